@@ -10,7 +10,8 @@
 namespace streamld::store {
 
 /// What is known of a stream. head and horizon are stored numbers that only rise. They are not
-/// derived from the events' rows, since none may be left after a trim.
+/// derived from the events' rows, since none may be left after a trim. A deleted stream does not
+/// exist, but both are its last head: made again, it goes on from there under a new epoch.
 struct stream_bounds {
     bool exists = false;
     std::string epoch;      // 16 lower-case hex digits; empty where the stream does not exist.

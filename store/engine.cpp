@@ -16,4 +16,57 @@ engine::named_streams(std::vector<std::string> names, deadline_t deadline) {
     co_return found;
 }
 
+boost::asio::awaitable<std::vector<event_page>>
+engine::read_many(std::vector<read_request> requests, std::size_t bytes_max, deadline_t deadline) {
+    std::vector<event_page> pages;
+    std::size_t bytes = 0;
+    for (read_request& request : requests) {
+        event_page page = co_await read(std::move(request), deadline);
+        for (const event_view& event : page.events)
+            bytes += event.payload.size();
+        pages.push_back(std::move(page));
+        if (bytes >= bytes_max) break;
+    }
+    co_return pages;
+}
+
+boost::asio::awaitable<latest_offsets> engine::find_latest(latest_request, deadline_t) {
+    throw error(errc::unavailable, "this engine cannot find the newest event of each key");
+}
+
+boost::asio::awaitable<journal_page> engine::read_journal(journal_request, deadline_t) {
+    throw error(errc::unavailable, "this engine cannot read across streams");
+}
+
+boost::asio::awaitable<stream_info> engine::delete_stream(delete_request, deadline_t) {
+    throw error(errc::unavailable, "this engine cannot delete streams");
+}
+
+boost::asio::awaitable<std::vector<std::uint32_t>>
+engine::payload_sizes(std::string, offset_t, offset_t, deadline_t) {
+    throw error(errc::unavailable, "this engine cannot measure payloads");
+}
+
+boost::asio::awaitable<std::vector<retention_rule>>
+engine::rules(bool, std::string, std::size_t, deadline_t) {
+    throw error(errc::unavailable, "this engine cannot keep rules");
+}
+
+boost::asio::awaitable<void> engine::set_rule(retention_rule, deadline_t) {
+    throw error(errc::unavailable, "this engine cannot keep rules");
+}
+
+boost::asio::awaitable<void> engine::remove_rule(retention_scope, deadline_t) {
+    throw error(errc::unavailable, "this engine cannot keep rules");
+}
+
+boost::asio::awaitable<described_stream>
+engine::describe(std::string, std::vector<std::string>, deadline_t) {
+    throw error(errc::unavailable, "this engine cannot keep attributes");
+}
+
+boost::asio::awaitable<stream_info> engine::amend(amend_request, deadline_t) {
+    throw error(errc::unavailable, "this engine cannot keep attributes");
+}
+
 } // namespace streamld::store

@@ -6,12 +6,15 @@
 
 #include "store/cursor_verdict.hpp"
 #include "store/event.hpp"
+#include "store/journal.hpp"
+#include "store/retention.hpp"
 
 #include <boost/asio/awaitable.hpp>
 
 #include <chrono>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <span>
@@ -44,7 +47,9 @@ struct append_request {
     std::string stream;
     std::vector<new_event> events; // At least one, but none are needed to close the stream.
     std::string content_type{default_content_type};
-    std::optional<offset_t> expected_head; // errc::precondition unless the head is still this.
+    // errc::precondition unless the head is still this. 0 fits each stream that has had no event
+    // since it was made, and nothing else fits a deleted one.
+    std::optional<offset_t> expected_head;
     // Empty: none. Per stream, kept at least 24 h and as long as the event.
     std::string idempotency_key;
     bool is_batch = false; // Part of what makes two publishes the same.
@@ -97,6 +102,7 @@ struct read_request {
     std::size_t events_max = 512;
     std::size_t bytes_max = std::size_t{1} << 20; // A page ends behind the event that reaches it.
     std::string key;                              // Empty: all. Otherwise only this key's events.
+    std::vector<offset_t> offsets; // Empty: all. Otherwise only these, ascending; then no key.
 };
 
 /// A page never waits and never fails for a cursor: it begins at the first surviving event after
@@ -106,7 +112,7 @@ struct event_page {
     stream_bounds bounds;
     // The next cursor: every matching event after the request's and up to here is in the page.
     offset_t scanned = 0;
-    std::vector<event_view> events; // Ascending; dense unless a key filters.
+    std::vector<event_view> events; // Ascending; dense unless a key or offsets filter.
     // These back the views; an engine may chain several arenas.
     std::unique_ptr<char[]> bytes;
     std::vector<std::unique_ptr<char[]>> more_bytes;
@@ -125,7 +131,8 @@ struct start_point {
 };
 
 struct position {
-    // info.bounds.exists is false for a stream that does not exist; `after` is then 0 or `value`.
+    // info.bounds.exists is false for a stream that does not exist; `after` is then its head (0
+    // unless it was deleted), or the `value` of a start `after`.
     stream_info info;
     offset_t after = 0;
 };
@@ -135,6 +142,19 @@ struct position {
 struct found_moments {
     stream_bounds bounds;
     std::vector<offset_t> offsets; // In the order of the question.
+};
+
+struct latest_request {
+    std::string stream;
+    offset_t after = 0;
+    offset_t through = offset_max; // Later events do not count.
+    std::size_t offsets_max = 65536;
+};
+
+/// For each key its newest event up to `through`, where that is behind `after` and not trimmed.
+struct latest_offsets {
+    stream_bounds bounds;
+    std::vector<offset_t> offsets; // Ascending; the lowest ones, if there are more than asked for.
 };
 
 struct consumer_offset {
@@ -160,6 +180,32 @@ struct trim_outcome {
     std::int64_t removed = 0;
     stream_info info;                              // After the trim (dry run: as it would be).
     std::vector<consumer_offset> consumers_behind; // Saved offsets below the new horizon.
+};
+
+struct delete_request {
+    std::string stream;
+    // errc::precondition unless they are still the stream's. Empty: any.
+    std::optional<offset_t> expected_head;
+    std::string expected_epoch;
+    bool guard_consumers = false; // errc::consumers_behind while a saved offset is below the head.
+};
+
+/// What a program notes about a stream, by name: UTF-8, names of at most 1 KiB. They go with it.
+using stream_attributes = std::map<std::string, std::string>;
+
+struct described_stream {
+    stream_info info; // bounds.exists is false where there is no such stream.
+    stream_attributes attributes;
+    std::optional<retention_rule> rule; // Its own, not that of a prefix.
+};
+
+/// A publish, attributes and a rule, all or nothing.
+struct amend_request {
+    append_request append; // May have no events; has no idempotency key.
+    // errc::precondition unless this is the stream's epoch. Empty: it must not exist, and is made.
+    std::string expected_epoch;
+    stream_attributes attributes;       // These are set, the others stay.
+    std::optional<retention_rule> rule; // Becomes the stream's own; the scope is not looked at.
 };
 
 /// A transaction of the caller's own rows with events. One coroutine at a time; it dies with the
@@ -208,6 +254,7 @@ public:
         // The newest events up to the head, of one snapshot with the bounds, where the engine had
         // them at hand; mostly null.
         std::shared_ptr<const event_page> page;
+        bool is_deleted = false; // At this head, by whomever; it may have been made again since.
     };
 
     virtual ~store_observer() = default;
@@ -304,6 +351,47 @@ public:
     /// Those of these streams that there are, in byte order of names; no other rows are read.
     virtual boost::asio::awaitable<std::vector<stream_info>>
     named_streams(std::vector<std::string> names, deadline_t deadline);
+
+    /// One page for each request, in their order, at less cost than one read() each. Once the pages
+    /// have `bytes_max` together, the remaining requests get none; the first one always does.
+    virtual boost::asio::awaitable<std::vector<event_page>>
+    read_many(std::vector<read_request> requests, std::size_t bytes_max, deadline_t deadline);
+
+    // An engine that leaves out one of the following nine answers it with errc::unavailable.
+
+    /// The cost grows with the number of the stream's keys, not with that of its events.
+    virtual boost::asio::awaitable<latest_offsets>
+    find_latest(latest_request request, deadline_t deadline);
+
+    /// See journal.hpp.
+    virtual boost::asio::awaitable<journal_page>
+    read_journal(journal_request request, deadline_t deadline);
+
+    /// The stream is gone at once, with its consumers, idempotency keys, attributes and own rule;
+    /// rows are deleted later, in pieces. Only its name and head stay. The observer is told before
+    /// the caller. Returns the stream as it was. errc::unknown_stream.
+    virtual boost::asio::awaitable<stream_info>
+    delete_stream(delete_request request, deadline_t deadline);
+
+    /// The bytes of each payload behind `after` up to `through`, in order, without reading the
+    /// payloads. Those of trimmed events and beyond the head are left out. Ask for some thousands.
+    virtual boost::asio::awaitable<std::vector<std::uint32_t>>
+    payload_sizes(std::string stream, offset_t after, offset_t through, deadline_t deadline);
+
+    /// Those for prefixes or those for single streams, in byte order of names from `from` on
+    /// (inclusive), at most `limit`.
+    virtual boost::asio::awaitable<std::vector<retention_rule>>
+    rules(bool of_prefixes, std::string from, std::size_t limit, deadline_t deadline);
+    /// Replaces the rule of that scope. The stream need not exist.
+    virtual boost::asio::awaitable<void> set_rule(retention_rule rule, deadline_t deadline);
+    /// Also if there is none.
+    virtual boost::asio::awaitable<void> remove_rule(retention_scope scope, deadline_t deadline);
+
+    /// The stream with those of the named attributes that it has, of one snapshot.
+    virtual boost::asio::awaitable<described_stream>
+    describe(std::string stream, std::vector<std::string> attributes, deadline_t deadline);
+    /// Returns the stream as it is then. Refuses what append() refuses.
+    virtual boost::asio::awaitable<stream_info> amend(amend_request request, deadline_t deadline);
 
     [[nodiscard]] virtual engine_figures figures() const noexcept = 0;
 

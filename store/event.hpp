@@ -22,6 +22,9 @@ inline constexpr std::size_t name_bytes_max = 512;
 inline constexpr std::size_t payload_bytes_max = std::size_t{16} << 20; // What any engine takes.
 inline constexpr int json_depth_max = 64;
 inline constexpr std::string_view default_content_type = "application/json";
+/// An event of this type says that its key is deleted. Its payload is `null`.
+inline constexpr std::string_view tombstone_content_type =
+    "application/vnd.streamld.tombstone+json";
 
 /// A stream or consumer name: 1 to 512 bytes of UTF-8 without control characters, not "." or "..".
 /// Names are compared byte for byte; nothing is normalised.

@@ -7,6 +7,7 @@ namespace streamld::store {
 namespace {
 
 constexpr std::size_t content_type_bytes_max = 255;
+constexpr std::size_t attribute_name_bytes_max = 1024;
 
 bool starts_object(std::string_view json) {
     const auto first = json.find_first_not_of(" \t\r\n");
@@ -30,6 +31,16 @@ void require_payload(const new_event& event, bool is_json, bool is_object) {
     }
     if (is_object && !starts_object(payload))
         throw error(errc::invalid_payload, "a JSON-LD payload must be an object");
+}
+
+void require_limits(const retention_rule& rule) {
+    for (const auto& limit : {rule.count, rule.age, rule.bytes, rule.expire_after, rule.expire_at})
+        if (limit && (*limit < 0 || *limit > offset_max))
+            throw error(errc::invalid_payload, "a limit is a number from 0 to 2^53-1");
+}
+
+bool is_storable_text(std::string_view text) {
+    return is_utf8(text) && text.find('\0') == std::string_view::npos;
 }
 
 } // namespace
@@ -82,6 +93,34 @@ void require_valid(const trim_request& request) {
     require_stream_name(request.stream);
     require_offset(request.through);
     if (request.expected_head) require_offset(*request.expected_head);
+}
+
+void require_valid(const delete_request& request) {
+    require_stream_name(request.stream);
+    if (request.expected_head) require_offset(*request.expected_head);
+}
+
+void require_valid(const retention_scope& scope) {
+    if (!scope.is_prefix) return require_stream_name(scope.name);
+    if (scope.name.empty() || is_valid_key(scope.name)) return;
+    throw error(
+        errc::invalid_name, "a prefix is at most 512 bytes of UTF-8 without control characters"
+    );
+}
+
+void require_valid(const retention_rule& rule) {
+    require_valid(rule.scope);
+    require_limits(rule);
+}
+
+void require_valid(const amend_request& request) {
+    require_stream_name(request.append.stream);
+    if (!request.append.events.empty()) require_valid(request.append);
+    if (request.rule) require_limits(*request.rule);
+    for (const auto& [name, value] : request.attributes)
+        if (name.size() > attribute_name_bytes_max || !is_storable_text(name) ||
+            !is_storable_text(value))
+            throw error(errc::invalid_name, "an attribute is UTF-8, with a name of at most 1 KiB");
 }
 
 } // namespace streamld::store

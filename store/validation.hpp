@@ -15,5 +15,9 @@ void require_valid(const append_request& request);
 
 /// The name and the numbers of a trim.
 void require_valid(const trim_request& request);
+void require_valid(const delete_request& request);
+void require_valid(const retention_scope& scope);
+void require_valid(const retention_rule& rule);
+void require_valid(const amend_request& request);
 
 } // namespace streamld::store

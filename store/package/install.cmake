@@ -10,10 +10,12 @@ set(public_headers
     errors.hpp
     event.hpp
     job.hpp
+    journal.hpp
     maintenance.hpp
     moving.hpp
     open_store.hpp
     options.hpp
+    retention.hpp
     schema_state.hpp
     store.hpp
     verify_report.hpp

@@ -1,0 +1,53 @@
+#pragma once
+// The journal puts all streams of a store into one order, so that one number is a reader's place
+// in any set of them. It names events and does not hold them. Values; any thread.
+//
+// - Positions rise, with holes. Who has read up to P never sees an entry appear at or below P.
+// - The entries of one stream are in that stream's order, and name each event that is left once.
+// - What had committed before a transaction began stands before that transaction's entries. In
+//   SQLite the order is that of the commits. Events that are older than the journal come first,
+//   stream by stream.
+// - Entries of trimmed events are left out, but for the one that names the horizon; of a deleted
+//   stream only the newest deletion stays. So whoever has missed something meets an entry for it.
+
+#include "store/event.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+namespace streamld::store {
+
+enum class journal_kind : std::uint8_t {
+    events,   // Those behind `after`, up to `through`.
+    end,      // The stream was closed; `after` and `through` are its head.
+    deletion, // The same for a stream that was deleted.
+};
+
+struct journal_entry {
+    std::int64_t position = 0;
+    journal_kind kind = journal_kind::events;
+    std::string stream;
+    std::string epoch; // The stream's; empty for a deletion.
+    offset_t after = 0;
+    offset_t through = 0;
+};
+
+struct journal_request {
+    std::int64_t after = 0;
+    std::string prefix;            // Only streams whose names begin so.
+    std::size_t entries_max = 512; // 0 asks for the epoch and the head alone.
+};
+
+/// Of one snapshot, which has all that was committed before the call.
+struct journal_page {
+    std::string epoch;     // 16 lower-case hex digits; another one after a restore.
+    std::int64_t head = 0; // The newest position. It only rises.
+    // The next `after`. A call looks at a bounded number of entries, so this can be below the head
+    // although the page is not full, or is empty.
+    std::int64_t scanned = 0;
+    std::vector<journal_entry> entries;
+};
+
+} // namespace streamld::store

@@ -1,0 +1,32 @@
+#pragma once
+// Rules that say how much of a stream is kept, and how long the stream itself. The store keeps
+// them; a gateway applies them (PROTOCOL.md, "Retention"). Values; any thread.
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+namespace streamld::store {
+
+/// Which streams a rule is for.
+struct retention_scope {
+    std::string name;       // A stream's, or with is_prefix how names begin; then it may be empty.
+    bool is_prefix = false; // A rule for one stream goes when that stream is deleted.
+
+    friend bool operator==(const retention_scope&, const retention_scope&) = default;
+};
+
+/// An event is trimmed as soon as one limit says so. Absent: no limit. All are 0 to offset_max.
+struct retention_rule {
+    retention_scope scope;
+    std::optional<std::int64_t> count;        // So many of the newest events are kept.
+    std::optional<std::int64_t> age;          // Seconds.
+    std::optional<std::int64_t> bytes;        // Of the payloads that are kept.
+    std::optional<std::int64_t> expire_after; // Seconds without an event: the stream is deleted.
+    std::optional<std::int64_t> expire_at;    // Milliseconds since 1970: it is deleted then.
+    bool guard_consumers = false;             // Nothing goes that a consumer has not handled.
+
+    friend bool operator==(const retention_rule&, const retention_rule&) = default;
+};
+
+} // namespace streamld::store
