@@ -10,6 +10,7 @@
 #include "net/listen_address.hpp"
 #include "net/socket_file.hpp"
 #include "net/tls_identity.hpp"
+#include "retention/settings.hpp"
 #include "store/options.hpp"
 
 #include <boost/asio/ip/address_v4.hpp>
@@ -38,6 +39,7 @@ struct config {
     std::vector<std::string> metrics_streams;   // --metrics-stream; patterns.
     api::settings api;
     hub_limits hub;
+    retention::settings retention;
     net::connection_limits connections;
     store::open_options store;
     // --max-connections, all shards together; 0: what the descriptor limit allows.

@@ -37,6 +37,7 @@ gateway::gateway(
           .who = who_,
           .tickets = tickets_,
           .watched = watched_,
+          .rules = rules_,
           .limits = limits_,
           .identity = identity_.get(),
           .is_leaving = is_leaving_,

@@ -14,6 +14,7 @@
 #include "metrics/exposition.hpp"
 #include "net/connection_gate.hpp"
 #include "net/tls_identity.hpp"
+#include "retention/rule_book.hpp"
 #include "store/engine.hpp"
 
 #include <boost/asio/awaitable.hpp>
@@ -76,6 +77,7 @@ private:
     api::shared_limits limits_;
     std::atomic<bool> is_leaving_{false};
     std::atomic<bool> is_draining_{false};
+    retention::rule_book rules_;
     fanout fanout_;
     const std::unique_ptr<store::engine> engine_;
     auth::tickets tickets_;

@@ -41,6 +41,7 @@ shard::shard(const config& settings, const shard_links& links)
           .clients = client_log_,
           .readers = readers_,
           .watched = links.watched,
+          .rules = links.rules,
           .limits = api_settings_,
           .shared = links.limits,
           .is_leaving = links.is_leaving,

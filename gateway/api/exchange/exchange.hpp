@@ -34,6 +34,10 @@
 #include <utility>
 #include <vector>
 
+namespace streamld::retention {
+class rule_book;
+}
+
 namespace streamld::api {
 
 class client_log;
@@ -58,6 +62,7 @@ struct services {
     client_log& clients;
     live_readers& readers;
     watched_streams& watched;             // All shards'.
+    retention::rule_book& rules;          // All shards'.
     const settings& limits;               // May change between two turns of the shard.
     shared_limits& shared;                // All shards'.
     const std::atomic<bool>& is_leaving;  // SIGTERM came: load balancers are told to look away.

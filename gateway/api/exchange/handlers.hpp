@@ -21,6 +21,11 @@ answer_t save_consumer(exchange& request);      // PUT    /streams/{s}/consumers
 answer_t forget_consumer(exchange& request);    // DELETE /streams/{s}/consumers/{c}
 answer_t follow_streams(exchange& request);     // GET    /events
 answer_t list_subscriptions(exchange& request); // GET    /subscriptions
+answer_t delete_stream(exchange& request);      // DELETE /streams/{s}
+answer_t list_rules(exchange& request);         // GET    /retention
+answer_t get_rule(exchange& request);           // GET    /streams/{s}/retention
+answer_t set_rule(exchange& request);           // PUT    /streams/{s}/retention, /retention
+answer_t remove_rule(exchange& request);        // DELETE /streams/{s}/retention, /retention
 
 // api/site/
 answer_t show_front_page(exchange& request);   // GET    /

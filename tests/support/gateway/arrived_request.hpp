@@ -6,6 +6,7 @@
 #include "api/exchange/exchange.hpp"
 #include "api/exchange/live_readers.hpp"
 #include "api/exchange/watched_streams.hpp"
+#include "retention/rule_book.hpp"
 #include "support/gateway/loopback.hpp"
 #include "support/gateway/scripted_engine.hpp"
 #include "support/gateway/shard_loop.hpp"
@@ -75,6 +76,7 @@ private:
     const std::string address_ = "127.0.0.1:8080";
     api::client_log client_log_{shard_.dog};
     api::watched_streams watched_{engine_, {}};
+    retention::rule_book rules_;
     api::services lent_{
         .engine = engine_,
         .shard_hub = hub_,
@@ -90,6 +92,7 @@ private:
         .clients = client_log_,
         .readers = readers_,
         .watched = watched_,
+        .rules = rules_,
         .limits = limits,
         .shared = shared_,
         .is_leaving = is_leaving,

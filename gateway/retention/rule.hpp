@@ -1,0 +1,46 @@
+#pragma once
+// A rule with where it comes from, and the names of its limits. Values; any thread.
+
+#include "store/retention.hpp"
+
+#include <array>
+#include <cstdint>
+#include <optional>
+#include <string_view>
+
+namespace streamld::retention {
+
+enum class source : std::uint8_t { store, configuration };
+
+[[nodiscard]] constexpr std::string_view name_of(source from) noexcept {
+    return from == source::store ? "store" : "configuration";
+}
+
+struct sourced_rule {
+    store::retention_rule rule;
+    source from = source::store;
+
+    friend bool operator==(const sourced_rule&, const sourced_rule&) = default;
+};
+
+enum class unit { events, seconds, bytes, moment };
+
+struct rule_limit {
+    std::string_view member; // In JSON.
+    std::string_view word;   // In settings and options.
+    unit counted_in;
+    std::optional<std::int64_t> store::retention_rule::*value;
+};
+
+inline constexpr std::array<rule_limit, 5> rule_limits{{
+    {"count", "count", unit::events, &store::retention_rule::count},
+    {"age", "age", unit::seconds, &store::retention_rule::age},
+    {"bytes", "bytes", unit::bytes, &store::retention_rule::bytes},
+    {"expireAfter", "expire-after", unit::seconds, &store::retention_rule::expire_after},
+    {"expireAt", "expire-at", unit::moment, &store::retention_rule::expire_at},
+}};
+
+/// In 1973. A smaller expire_at was meant as seconds, and would delete its stream at once.
+inline constexpr std::int64_t expire_at_min = 100'000'000'000;
+
+} // namespace streamld::retention

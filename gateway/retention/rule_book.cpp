@@ -1,0 +1,74 @@
+#include "retention/rule_book.hpp"
+
+#include <utility>
+
+namespace streamld::retention {
+
+void rule_book::configure(settings changed) {
+    auto shared = std::make_shared<const settings>(std::move(changed));
+    const std::lock_guard lock{mutex_};
+    configured_ = std::move(shared);
+}
+
+std::shared_ptr<const settings> rule_book::configured() const {
+    const std::lock_guard lock{mutex_};
+    return configured_;
+}
+
+void rule_book::note_change(std::string_view stream) {
+    if (!are_changes_wanted_) return;
+    const std::lock_guard lock{mutex_};
+    if (changed_.names.contains(stream)) return;
+    if (changed_.names.size() < changed_names_max)
+        changed_.names.emplace(stream);
+    else
+        changed_.is_incomplete = true;
+}
+
+void rule_book::note_unknown_changes() {
+    const std::lock_guard lock{mutex_};
+    changed_.is_incomplete = true;
+}
+
+changed_streams rule_book::take_changes() {
+    const std::lock_guard lock{mutex_};
+    return std::exchange(changed_, {});
+}
+
+void rule_book::count(const sourced_rule& by, removals removed) {
+    const std::lock_guard lock{mutex_};
+    removals& of_rule = removed_[{by.rule.scope.name, by.rule.scope.is_prefix, by.from}];
+    for (removals* const sum : {&of_rule, &removed_by_all_}) {
+        sum->events += removed.events;
+        sum->streams += removed.streams;
+    }
+}
+
+void rule_book::forget(const store::retention_scope& scope, source from) {
+    const std::lock_guard lock{mutex_};
+    removed_.erase({scope.name, scope.is_prefix, from});
+}
+
+removals rule_book::removed_by(const sourced_rule& which) const {
+    const auto& scope = which.rule.scope;
+    const std::lock_guard lock{mutex_};
+    const auto found = removed_.find({scope.name, scope.is_prefix, which.from});
+    return found == removed_.end() ? removals{} : found->second;
+}
+
+removals rule_book::removed_by_all() const {
+    const std::lock_guard lock{mutex_};
+    return removed_by_all_;
+}
+
+void rule_book::report(keeper_figures now) {
+    const std::lock_guard lock{mutex_};
+    figures_ = std::move(now);
+}
+
+keeper_figures rule_book::figures() const {
+    const std::lock_guard lock{mutex_};
+    return figures_;
+}
+
+} // namespace streamld::retention

@@ -1,0 +1,77 @@
+#pragma once
+// What the keeper shares with the rest of the process: the configuration's rules, the streams that
+// have changed, and what rules have removed. One per process; any thread.
+
+#include "retention/rule.hpp"
+#include "retention/settings.hpp"
+
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <set>
+#include <string>
+#include <string_view>
+#include <tuple>
+#include <vector>
+
+namespace streamld::retention {
+
+struct removals {
+    std::int64_t events = 0; // Also those that an expired stream still had.
+    std::int64_t streams = 0;
+};
+
+struct changed_streams {
+    std::set<std::string, std::less<>> names;
+    bool is_incomplete = false; // Any other may have changed, too.
+};
+
+/// As the keeper's last round has left them.
+struct keeper_figures {
+    std::size_t stream_rules = 0;
+    std::size_t prefix_rules = 0;
+    std::vector<sourced_rule> first_prefix_rules; // Few enough for a label each.
+    std::uint64_t failures = 0;
+    std::int64_t delay_ms = 0; // For how long the most overdue stream has waited.
+};
+
+class rule_book {
+public:
+    static constexpr std::size_t changed_names_max = 65'536;
+
+    void configure(settings changed);
+    [[nodiscard]] std::shared_ptr<const settings> configured() const;
+
+    /// While there are no rules, nothing is noted, and publishers take no lock.
+    void want_changes(bool are_wanted) noexcept { are_changes_wanted_ = are_wanted; }
+
+    /// The stream was made, published to or deleted.
+    void note_change(std::string_view stream);
+    void note_unknown_changes();
+    [[nodiscard]] changed_streams take_changes();
+
+    void count(const sourced_rule& by, removals removed);
+    /// The rule is gone; what it has removed stays in the sum of all.
+    void forget(const store::retention_scope& scope, source from);
+    [[nodiscard]] removals removed_by(const sourced_rule& which) const;
+    [[nodiscard]] removals removed_by_all() const;
+
+    void report(keeper_figures now);
+    [[nodiscard]] keeper_figures figures() const;
+
+private:
+    using rule_key = std::tuple<std::string, bool, source>;
+
+    std::atomic<bool> are_changes_wanted_{false};
+    mutable std::mutex mutex_; // Guards what follows; held for a look-up only.
+    std::shared_ptr<const settings> configured_ = std::make_shared<const settings>();
+    changed_streams changed_;
+    std::map<rule_key, removals> removed_;
+    removals removed_by_all_;
+    keeper_figures figures_;
+};
+
+} // namespace streamld::retention

@@ -1,0 +1,17 @@
+#pragma once
+// retention/ applies the rules that say how much of a stream is kept (PROTOCOL.md, "Retention").
+//
+// What an operator sets for it. Values; any thread.
+
+#include "store/retention.hpp"
+
+#include <vector>
+
+namespace streamld::retention {
+
+struct settings {
+    std::vector<store::retention_rule> rules; // --retention; no two of one scope.
+    bool is_applied = true;                   // --apply-retention; also for the store's rules.
+};
+
+} // namespace streamld::retention
