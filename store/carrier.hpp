@@ -32,7 +32,15 @@ struct carried_event {
     std::string payload;
 };
 
-/// A part of one stream, to be stored behind what is there.
+/// What is left of a stream that was deleted and not made again.
+struct deleted_stream {
+    std::string stream;
+    offset_t head = 0;
+};
+
+/// A part of one stream, to be stored behind what is there, and named in the journal. A deleted
+/// stream is made again: `expected_head` is its last head then, and the horizon is not below that.
+/// A stream that comes without events and without last_event_at stays without that time.
 struct stream_piece {
     // As it shall be: bounds.head is that of the piece's last event, and is_closed ends it there.
     stream_info stream;
@@ -40,6 +48,7 @@ struct stream_piece {
     std::vector<carried_event> events;
     std::vector<consumer_offset> consumers;
     std::vector<idempotency_record> idempotency_keys;
+    stream_attributes attributes; // These are set, the others stay.
 };
 
 class carrier {
@@ -60,6 +69,24 @@ public:
     /// All pieces in one durable transaction, which running gateways notice like any other.
     /// errc::precondition where a head is not the expected one.
     virtual void write(std::span<const stream_piece> pieces) = 0;
+
+    // The following have defaults for an engine without deletions, rules and attributes. A store
+    // that is only read may be older than their tables, and has none then.
+
+    /// Lists as above, but from the name `from` on (inclusive), since some names may be empty.
+    virtual std::vector<deleted_stream> deleted_streams(const std::string& from);
+    virtual std::vector<retention_rule> rules(bool of_prefixes, const std::string& from);
+    virtual stream_attributes attributes(const std::string& stream, const std::string& from);
+
+    /// The head of a stream that is deleted now, otherwise 0.
+    virtual offset_t deleted_head(const std::string& stream);
+
+    /// In one durable transaction, each like a deletion at that head, but a rule of that name
+    /// stays. Skips a stream that exists, and one that is deleted at this head or a higher one.
+    virtual void write_deleted(std::span<const deleted_stream> streams);
+
+    /// In one durable transaction. Each replaces the rule of its scope.
+    virtual void write_rules(std::span<const retention_rule> rules);
 };
 
 enum class carrier_use {
