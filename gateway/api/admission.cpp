@@ -161,7 +161,8 @@ admission admit(exchange& request) {
     request.pattern = row.pattern;
     request.is_head = head.method == "HEAD";
     request.names = std::move(found.names);
-    if (!row.offers.empty()) request.accepted = negotiate(accept_of(head), row.offers);
+    if (!row.offers.empty())
+        request.accepted = negotiate(accept_of(head), offers_of(row, request.raw_query()));
     check_right(request, row);
     check_room(request);
     if (row.is_new_work) refuse_while_draining(request, "work");

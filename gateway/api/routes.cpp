@@ -1,5 +1,6 @@
 #include "api/routes.hpp"
 
+#include "api/exchange/credential.hpp"
 #include "api/exchange/handlers.hpp"
 #include "api/exchange/parameters.hpp"
 #include "api/exchange/problem.hpp"
@@ -20,10 +21,11 @@ using names = std::string_view;
 
 constexpr names list_names[] = {"prefix", "after", "limit"};
 constexpr names subscription_names[] = {"stream", "after", "limit"};
-constexpr names publish_names[] = {"key", "snapshot", "close"};
+constexpr names publish_names[] = {"key", "snapshot", "close", "tombstone"};
 constexpr names trim_names[] = {"through", "dry-run", "guard"};
 constexpr names event_names[] = {
     "after",
+    "latestThrough",
     "last",
     "since",
     "from",
@@ -40,7 +42,13 @@ constexpr names event_names[] = {
     "lastEventId",
     "Last-Event-ID"};
 constexpr names follow_names[] = {
+    "stream", "match", "prefix",   "limit",     "wait",        "latestThrough", "after",
+    "last",   "since", "from",     "consumer",  "key",         "epoch",         "format",
+    "id",     "gap",   "position", "heartbeat", "lastEventId", "Last-Event-ID"};
+constexpr names replication_names[] = {
     "stream",
+    "match",
+    "latestThrough",
     "after",
     "last",
     "since",
@@ -48,15 +56,7 @@ constexpr names follow_names[] = {
     "consumer",
     "key",
     "epoch",
-    "format",
-    "id",
-    "gap",
-    "position",
-    "heartbeat",
-    "lastEventId",
-    "Last-Event-ID"};
-constexpr names replication_names[] = {
-    "stream", "after", "last", "since", "from", "consumer", "key", "epoch", "heartbeat"};
+    "heartbeat"};
 constexpr names activity_names[] = {"from", "until", "steps"};
 constexpr names timed_names[] = {"events", "silence"};
 
@@ -67,6 +67,7 @@ using form = representation;
 // The first one is for clients that do not say what they accept.
 constexpr form events_forms[] = {form::json, form::jsonld, form::ndjson, form::event_stream};
 constexpr form event_forms[] = {form::json, form::jsonld};
+constexpr form match_forms[] = {form::event_stream, form::json, form::jsonld, form::ndjson};
 constexpr form follow_forms[] = {form::event_stream};
 
 constexpr route table[] = {
@@ -207,6 +208,14 @@ route_match find_route(std::string_view method, std::string_view path) {
     if (found.row == nullptr) found.allow = methods_of(given);
     found.names = names_of(of_path->pattern, given);
     return found;
+}
+
+std::span<const representation> offers_of(const route& row, std::string_view query) {
+    if (row.answer != &follow_streams) return row.offers;
+    if (find_in_query(query, "prefix")) return events_forms;
+    if (!find_in_query(query, "match")) return row.offers;
+    const bool is_paged = find_in_query(query, "limit") || find_in_query(query, "wait");
+    return is_paged ? events_forms : match_forms;
 }
 
 bool is_operation(std::string_view path) noexcept {

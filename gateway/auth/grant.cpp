@@ -51,28 +51,4 @@ std::shared_ptr<grant> read_grant(const boost::json::value& json) {
     return allowed;
 }
 
-bool covers(std::string_view pattern, std::string_view name) noexcept {
-    constexpr auto none = std::string_view::npos;
-    std::size_t at = 0;    // In the pattern.
-    std::size_t taken = 0; // Of the name.
-    // Only the last star met has to be tried again, so no pattern is slow.
-    std::size_t star = none;
-    std::size_t star_end = 0; // Up to where of the name that star reaches.
-    while (taken < name.size()) {
-        if (at < pattern.size() && pattern[at] == '*') {
-            star = at++;
-            star_end = taken;
-        } else if (at < pattern.size() && pattern[at] == name[taken]) {
-            ++at;
-            ++taken;
-        } else if (star != none) {
-            at = star + 1;
-            taken = ++star_end;
-        } else {
-            return false;
-        }
-    }
-    return pattern.find_first_not_of('*', at) == none;
-}
-
 } // namespace streamld::auth

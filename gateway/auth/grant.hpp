@@ -1,6 +1,8 @@
 #pragma once
 // What a token allows, and how long (PROTOCOL.md section 9). Plain values; immutable once shared.
 
+#include "base/name_pattern.hpp"
+
 #include <boost/json/value.hpp>
 
 #include <atomic>
@@ -44,8 +46,6 @@ using grant_ptr = std::shared_ptr<const grant>;
 /// std::invalid_argument, whose text names the member and never a value.
 [[nodiscard]] std::shared_ptr<grant> read_grant(const boost::json::value& json);
 
-/// Does `pattern` cover the whole of `name`? `*` stands for any run of characters, also an empty
-/// one.
-[[nodiscard]] bool covers(std::string_view pattern, std::string_view name) noexcept;
+using streamld::covers;
 
 } // namespace streamld::auth

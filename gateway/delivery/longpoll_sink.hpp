@@ -15,14 +15,6 @@ public:
     longpoll_sink(std::size_t limit, std::size_t bytes_max)
         : limit_(limit), bytes_max_(bytes_max) {}
 
-    void watch(wakeup&) override {}
-
-    void unwatch(wakeup&) noexcept override {}
-
-    [[nodiscard]] bool is_ready() const noexcept override { return true; }
-
-    [[nodiscard]] bool is_gone() const noexcept override { return false; }
-
     [[nodiscard]] bool wants_more() const noexcept override {
         return !is_full() && items_.size() < bytes_max_;
     }

@@ -2,26 +2,17 @@
 // A range of events, one EventEnvelope a line, in constant memory. At most `limit` of them. Single
 // thread.
 
-#include "hub/sink.hpp"
-#include "net/outbox.hpp"
+#include "delivery/outbox_outlet.hpp"
+#include "net/http_connection.hpp"
 
 #include <cstdint>
 
 namespace streamld {
 
-class ndjson_sink final : public sink {
+class ndjson_sink final : public outbox_outlet<sink> {
 public:
-    ndjson_sink(net::outbox& out, std::uint64_t limit) noexcept : out_(out), left_(limit) {}
-
-    void watch(wakeup& waiting) override { out_.watch(waiting); }
-
-    void unwatch(wakeup& waiting) noexcept override { out_.unwatch(waiting); }
-
-    [[nodiscard]] bool is_ready() const noexcept override { return out_.is_ready(); }
-
-    [[nodiscard]] bool is_gone() const noexcept override { return out_.is_closed(); }
-
-    [[nodiscard]] ending why_gone() const noexcept override { return out_.why_closed(); }
+    ndjson_sink(net::outbox& out, std::uint64_t limit) noexcept
+        : outbox_outlet(out), left_(limit) {}
 
     [[nodiscard]] bool wants_more() const noexcept override { return left_ > 0; }
 
@@ -35,8 +26,12 @@ public:
     void gap(const gap_signal&) override {}
 
 private:
-    net::outbox& out_; // The connection's.
     std::uint64_t left_;
 };
+
+[[nodiscard]] net::response ndjson_head();
+
+/// Unless the range is complete it lacks its last chunk, by which the client sees that it was cut.
+boost::asio::awaitable<void> end_ndjson(net::http_connection& connection, ending why);
 
 } // namespace streamld

@@ -9,8 +9,6 @@
 
 namespace streamld {
 
-namespace {
-
 std::string heartbeat_event(bool is_jsonld) {
     std::string block = "event: heartbeat\ndata: ";
     json_object data{block};
@@ -18,8 +16,6 @@ std::string heartbeat_event(bool is_jsonld) {
     data.text("@type", "Heartbeat").close();
     return block + "\n\n";
 }
-
-} // namespace
 
 net::response event_stream_head() {
     net::response head{200};
@@ -41,17 +37,18 @@ sse_response::sse_response(
     net::http_connection& connection, watchdog& clock, const sse_options& options
 )
     : connection_(connection), out_(connection.out()), options_(options),
-      // Ticks are coarse: the heartbeat goes out with the last one that is still in time.
-      silence_max_(std::max(options.heartbeat - clock.period(), options.heartbeat / 2)),
+      silence_max_(longest_silence(options, clock)),
       watch_(clock, [this](watchdog::clock::time_point now) { look(now); }) {}
 
-std::size_t
-sse_response::add(std::string stream, const store::stream_bounds& bounds, offset_t start) {
+std::size_t sse_response::add(
+    std::string stream, const store::stream_bounds& bounds, offset_t start, offset_t latest_through
+) {
     place one;
     one.encoded = form_encode(stream);
     one.stream = std::move(stream);
     one.epoch = bounds.epoch;
     one.cursor = start;
+    one.latest_through = latest_through;
     one.head = bounds.head;
     places_.push_back(std::move(one));
     return places_.size() - 1;
@@ -84,11 +81,8 @@ void sse_response::append_id(std::string& out, bool has_epochs) const {
             out += one.encoded;
             out += '=';
         }
-        append_integer(out, one.cursor);
-        if (has_epochs && !one.epoch.empty()) {
-            out += '.';
-            out += one.epoch;
-        }
+        const std::string_view epoch = one.epoch;
+        append_event_id(out, one.cursor, one.latest_through, has_epochs ? epoch : "");
     }
     out += '\n';
 }
@@ -119,8 +113,10 @@ void sse_response::append_position_data(std::string& out, bool has_heads) const 
         data.raw("cursors", by_stream(&place::cursor));
         if (has_heads) data.raw("heads", by_stream(&place::head));
     } else {
-        data.number("cursor", places_.front().cursor);
-        if (has_heads) data.number("head", places_.front().head);
+        const place& one = places_.front();
+        data.number("cursor", one.cursor);
+        if (one.cursor < one.latest_through) data.number("latestThrough", one.latest_through);
+        if (has_heads) data.number("head", one.head);
     }
     data.close();
     out += '\n';
@@ -153,6 +149,10 @@ void sse_response::moved(std::size_t index, offset_t scanned) {
     has_moved_ = true;
 }
 
+void sse_response::passed_latest() {
+    if (has_moved_) push_position();
+}
+
 void sse_response::caught_up() {
     tell_position();
 }
@@ -168,11 +168,16 @@ void sse_response::look(watchdog::clock::time_point now) {
 
 /// Where the key left out what came since the last id; else false.
 bool sse_response::tell_position() {
-    if (!options_.is_filtered || !std::exchange(has_moved_, false)) return false;
+    if (!options_.is_filtered || !has_moved_) return false;
+    push_position();
+    return true;
+}
+
+void sse_response::push_position() {
+    has_moved_ = false;
     std::string block;
     append_position(block, false);
     push(block);
-    return true;
 }
 
 void sse_response::gap(const gap_signal& signal) {
@@ -202,8 +207,23 @@ void sse_response::ended(std::size_t index, offset_t head) {
     push("event: end\n" + id + "data: " + data + "\n\n");
 }
 
-void sse_response::ask_to_return() {
-    push(retry_line(1000, 10'000) + "\n");
+std::chrono::milliseconds
+longest_silence(const sse_options& options, const watchdog& clock) noexcept {
+    return std::max(options.heartbeat - clock.period(), options.heartbeat / 2);
+}
+
+boost::asio::awaitable<void>
+end_event_stream(net::http_connection& connection, ending why, bool tells_gap) {
+    if (why == ending::gap && !tells_gap) {
+        // The reader takes it for a fault and returns, and hears of the gap then.
+        co_await connection.out().drained();
+        connection.abort();
+        co_return;
+    }
+    // These will pass, so the reader is told when to return.
+    if (why == ending::shutdown || why == ending::store_failed)
+        connection.out().push_copy(retry_line(1000, 10'000) + "\n");
+    co_await connection.end_stream();
 }
 
 } // namespace streamld

@@ -43,18 +43,21 @@ public:
     sse_response& operator=(const sse_response&) = delete;
 
     /// Before begin(), in the order in which ids name them. Returns its index.
-    std::size_t add(std::string stream, const store::stream_bounds& bounds, offset_t start);
+    std::size_t
+    add(std::string stream,
+        const store::stream_bounds& bounds,
+        offset_t start,
+        offset_t latest_through);
 
     /// Headers and the first block: `retry:` and the named event `position`.
     void begin(const net::response& head);
 
     void frames(std::size_t index, const frame_slice& slice);
     void moved(std::size_t index, offset_t scanned);
+    void passed_latest();
     void caught_up();
     void gap(const gap_signal& signal);
     void ended(std::size_t index, offset_t head);
-    /// The reason of the end will pass (a restart, a store that is away): says when to return.
-    void ask_to_return();
 
     /// Where each stream stands, as far as was written.
     [[nodiscard]] std::vector<reader_place> places() const;
@@ -69,6 +72,7 @@ private:
         std::string encoded; // As it stands in an id over several streams.
         std::string epoch;
         offset_t cursor = 0;
+        offset_t latest_through = 0;
         offset_t head = 0; // When the response began.
     };
 
@@ -78,6 +82,7 @@ private:
     void append_position_data(std::string& out, bool has_heads) const;
     [[nodiscard]] std::string by_stream(offset_t place::*number) const;
     bool tell_position();
+    void push_position();
     void push(std::string_view text);
 
     net::http_connection& connection_;
@@ -109,6 +114,8 @@ public:
 
     void moved(offset_t scanned) override { response_.moved(index_, scanned); }
 
+    void passed_latest() override { response_.passed_latest(); }
+
     void caught_up(offset_t) override { response_.caught_up(); }
 
     void gap(const gap_signal& signal) override { response_.gap(signal); }
@@ -122,6 +129,17 @@ private:
 
 /// The headers of every event stream.
 [[nodiscard]] net::response event_stream_head();
+
+/// The last words of a response whose reader has ended, and its end.
+boost::asio::awaitable<void>
+end_event_stream(net::http_connection& connection, ending why, bool tells_gap);
+
+/// Ticks are coarse: the heartbeat goes out with the last one that is still in time.
+[[nodiscard]] std::chrono::milliseconds
+longest_silence(const sse_options& options, const watchdog& clock) noexcept;
+
+/// The event named `heartbeat`.
+[[nodiscard]] std::string heartbeat_event(bool is_jsonld);
 
 /// `retry:` in milliseconds, jittered so that clients do not return in one instant.
 [[nodiscard]] std::string retry_line(int least, int most);

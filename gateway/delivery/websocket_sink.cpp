@@ -9,6 +9,10 @@ void websocket_sink::frames(const frame_slice& slice) {
     out_.push(net::piece{slice.block, slice.bytes()});
 }
 
+void websocket_sink::passed_latest() {
+    if (scanned_ > told_) say("Position", scanned_);
+}
+
 void websocket_sink::caught_up(offset_t head) {
     say("CaughtUp", head);
 }

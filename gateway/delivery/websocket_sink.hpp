@@ -2,7 +2,7 @@
 // One subscription's way into a WebSocket: shared pre-framed events, and its own few words. Single
 // thread.
 
-#include "hub/sink.hpp"
+#include "delivery/outbox_outlet.hpp"
 #include "net/websocket_connection.hpp"
 
 #include <string>
@@ -10,7 +10,7 @@
 
 namespace streamld {
 
-class websocket_sink final : public sink {
+class websocket_sink final : public outbox_outlet<sink> {
 public:
     /// `ref_json`: the SubscriptionRequest's ref as JSON text; empty: it had none and gets neither
     /// CaughtUp nor Position.
@@ -20,27 +20,18 @@ public:
         std::string ref_json,
         bool is_jsonld
     )
-        : connection_(connection), out_(connection.out()), is_jsonld_(is_jsonld),
+        : outbox_outlet(connection.out()), connection_(connection), is_jsonld_(is_jsonld),
           stream_(std::move(stream)), ref_json_(std::move(ref_json)) {}
 
     [[nodiscard]] const std::string& stream() const noexcept { return stream_; }
 
     [[nodiscard]] const std::string& ref_json() const noexcept { return ref_json_; }
 
-    void watch(wakeup& waiting) override { out_.watch(waiting); }
-
-    void unwatch(wakeup& waiting) noexcept override { out_.unwatch(waiting); }
-
-    [[nodiscard]] bool is_ready() const noexcept override { return out_.is_ready(); }
-
-    [[nodiscard]] bool is_gone() const noexcept override { return out_.is_closed(); }
-
-    [[nodiscard]] ending why_gone() const noexcept override { return out_.why_closed(); }
-
     void frames(const frame_slice& slice) override;
 
     void moved(offset_t scanned) override { scanned_ = scanned; }
 
+    void passed_latest() override;
     void caught_up(offset_t head) override;
     void gap(const gap_signal& signal) override;
     void ended(offset_t head) override;
@@ -53,7 +44,7 @@ private:
     void say(std::string_view type, offset_t cursor);
 
     net::websocket_connection& connection_;
-    net::outbox& out_; // The connection's.
+
     offset_t scanned_ = 0;
     offset_t told_ = 0; // The last position that the client got, with an event or without.
     bool is_jsonld_;

@@ -6,7 +6,8 @@ namespace streamld {
 
 step cursor::next(const tail_view& tail) const noexcept {
     if (position_ >= through_) return step::finish;
-    if (!tail.is_placed) return tail.is_closing ? step::finish : step::read_page;
+    if (!tail.is_placed || is_among_latest())
+        return tail.is_closing ? step::finish : step::read_page;
     if (position_ >= tail.last) {
         if (tail.is_ended) return step::end;
         return tail.is_closing ? step::finish : step::wait_for_more;
@@ -15,6 +16,16 @@ step cursor::next(const tail_view& tail) const noexcept {
     // While draining, a reader far behind goes on elsewhere from its cursor: reading history would
     // hold up the end.
     return tail.is_closing ? step::finish : step::read_page;
+}
+
+store::verdict
+cursor::judge(const std::string& epoch, const store::stream_bounds& bounds) const noexcept {
+    if (!is_among_latest()) return store::judge(position_, epoch, bounds);
+    // A key whose newest event is trimmed meanwhile is gone, as it is for a reader that comes
+    // later.
+    const store::verdict at_end = store::judge(latest_through_, epoch, bounds);
+    if (at_end != store::verdict::resolvable) return at_end;
+    return store::judge(latest_through_ - 1, epoch, bounds);
 }
 
 void cursor::advance(offset_t to) noexcept {

@@ -1,6 +1,7 @@
 #pragma once
 // A position and one question: what next? Pure: no clock, no I/O; tested by plain calls.
 
+#include "store/cursor_verdict.hpp"
 #include "store/event.hpp"
 
 #include <string>
@@ -29,13 +30,23 @@ enum class step {
 
 class cursor {
 public:
-    cursor(offset_t position, offset_t through) noexcept : position_(position), through_(through) {}
+    cursor(offset_t position, offset_t through, offset_t latest_through = 0) noexcept
+        : position_(position), through_(through), latest_through_(latest_through) {}
 
     [[nodiscard]] step next(const tail_view& tail) const noexcept;
+
+    /// Can a log with these bounds serve it? An empty epoch: any.
+    [[nodiscard]] store::verdict
+    judge(const std::string& epoch, const store::stream_bounds& bounds) const noexcept;
 
     [[nodiscard]] offset_t position() const noexcept { return position_; }
 
     [[nodiscard]] offset_t through() const noexcept { return through_; }
+
+    /// Up to here only the newest event of each key is asked for.
+    [[nodiscard]] offset_t latest_through() const noexcept { return latest_through_; }
+
+    [[nodiscard]] bool is_among_latest() const noexcept { return position_ < latest_through_; }
 
     /// Only forward.
     void advance(offset_t to) noexcept;
@@ -43,6 +54,7 @@ public:
 private:
     offset_t position_;
     offset_t through_; // Nothing beyond is asked for; offset_max: never finishes.
+    offset_t latest_through_;
 };
 
 /// How far a reader has come in one of its streams.

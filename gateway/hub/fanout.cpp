@@ -1,11 +1,13 @@
 #include "hub/fanout.hpp"
 
 #include "hub/hub.hpp"
+#include "hub/pattern_feeds.hpp"
 
 #include <boost/asio/post.hpp>
 
 #include <algorithm>
 #include <memory>
+#include <set>
 #include <utility>
 
 namespace streamld {
@@ -13,6 +15,8 @@ namespace streamld {
 namespace {
 
 constexpr std::size_t block_bytes_max = 128 * 1024;
+// Feeds pass over so many changes of other streams at a time, so that they are never far behind.
+constexpr std::size_t passed_changes_max = 256;
 
 struct delivery {
     std::string stream;
@@ -65,6 +69,10 @@ public:
     void
     add(const store::store_observer::committed_append& append, std::vector<encoding_run>& runs) {
         for (encoding_run& run : runs) {
+            if (run.builder.epoch() != append.epoch) { // Deleted and made again in this commit.
+                finish(append.stream, run);
+                run.builder = block_builder{append.stream, append.epoch, run.format};
+            }
             for (std::size_t i = 0; i < append.events.size(); ++i) {
                 run.builder.add(view_of(append, i));
                 if (run.builder.bytes() >= block_bytes_max) finish(append.stream, run);
@@ -133,6 +141,31 @@ void fanout::forget(std::size_t shard, const std::string& stream, wire_format fo
     if (of_stream->second.empty()) followed_.erase(of_stream);
 }
 
+void fanout::follow_prefix(hub& shard, const std::string& prefix) {
+    const std::lock_guard lock{mutex_};
+    prefixes_.add(prefix, &shard);
+}
+
+void fanout::forget_prefix(hub& shard, const std::string& prefix) {
+    const std::lock_guard lock{mutex_};
+    prefixes_.remove(prefix, &shard);
+}
+
+template <class Change>
+void fanout::wake_feeds(std::span<const Change> changes) {
+    const std::lock_guard lock{mutex_};
+    if (prefixes_.empty()) return;
+    changes_since_all_looked_ += changes.size();
+    const bool is_for_all = changes_since_all_looked_ >= passed_changes_max;
+    if (is_for_all) changes_since_all_looked_ = 0;
+    std::set<hub*> concerned;
+    for (const Change& one : changes)
+        prefixes_.visit(one.stream, [&concerned](hub* shard) { concerned.insert(shard); });
+    for (hub* const shard : shards_)
+        if (is_for_all || concerned.contains(shard))
+            boost::asio::post(shard->shard_turn().loop(), [shard] { shard->feeds().look(); });
+}
+
 std::vector<fanout::followed> fanout::followers_of(std::string_view stream) {
     const std::lock_guard lock{mutex_};
     const auto at = followed_.find(stream);
@@ -145,6 +178,7 @@ std::vector<hub*> fanout::shards() {
 }
 
 void fanout::committed(std::span<const committed_append> appends) noexcept {
+    wake_feeds(appends);
     const std::vector<hub*> shards = this->shards();
     commit_encoder encoder{shards.size()};
     for (const committed_append& append : appends) {
@@ -180,6 +214,7 @@ bool fanout::is_followed(std::string_view stream) noexcept {
 }
 
 void fanout::grown(std::vector<grown_stream> streams) noexcept {
+    wake_feeds<grown_stream>(streams);
     std::erase_if(streams, [this](const grown_stream& one) { return !is_followed(one.stream); });
     if (streams.empty()) return;
     const auto hints = std::make_shared<const std::vector<grown_stream>>(std::move(streams));

@@ -63,6 +63,17 @@ bool stands_as_linked_data(const store::event_view& event) {
 
 } // namespace
 
+void append_event_id(
+    std::string& out, offset_t cursor, offset_t latest_through, std::string_view epoch
+) {
+    append_integer(out, cursor);
+    if (cursor < latest_through) {
+        out += '~';
+        append_integer(out, latest_through);
+    }
+    if (!epoch.empty()) out.append(".").append(epoch);
+}
+
 void set_jsonld_context_url(std::string url) {
     context_url = std::move(url);
 }
@@ -95,25 +106,27 @@ std::size_t block_builder::size() const noexcept {
     return block_->entries_.size();
 }
 
-void block_builder::add(const store::event_view& event) {
-    std::string& out = block_->bytes_;
+void block_builder::encode(
+    std::string& out, const store::event_view& event, std::string_view members
+) {
     switch (format_.how) {
     case framing::sse:
         out += "id: ";
-        append_integer(out, event.offset);
-        if (format_.has_epoch_id) {
-            out += '.';
-            out += block_->epoch_;
-        }
+        append_event_id(
+            out,
+            event.offset,
+            latest_through_,
+            format_.has_epoch_id ? std::string_view{block_->epoch_} : std::string_view{}
+        );
         out += '\n';
         [[fallthrough]];
     case framing::sse_bare:
-        append_data(out, event);
+        append_data(out, event, members);
         out += '\n';
         break;
     case framing::websocket:
         scratch_.clear();
-        append_frame(scratch_, event);
+        append_frame(scratch_, event, members);
         append_message(out, scratch_);
         break;
     case framing::line:
@@ -126,10 +139,17 @@ void block_builder::add(const store::event_view& event) {
     case framing::item:
         append_envelope(out, event, format_.is_jsonld);
         break;
+    case framing::payload:
+        out += event.payload;
+        break;
     }
+}
+
+void block_builder::add(const store::event_view& event) {
+    encode(block_->bytes_, event, {});
     frame_block::entry entry;
     entry.sequence = event.offset;
-    entry.end = static_cast<std::uint32_t>(out.size());
+    entry.end = static_cast<std::uint32_t>(block_->bytes_.size());
     entry.key_begin = static_cast<std::uint32_t>(block_->keys_.size());
     entry.key_bytes = static_cast<std::uint16_t>(event.key.size());
     block_->keys_ += event.key;
@@ -137,13 +157,15 @@ void block_builder::add(const store::event_view& event) {
 }
 
 /// The data lines of an event stream.
-void block_builder::append_data(std::string& out, const store::event_view& event) {
+void block_builder::append_data(
+    std::string& out, const store::event_view& event, std::string_view members
+) {
     if (format_.is_payload_alone && is_text(event)) return append_data_lines(out, event.payload);
     out += "data: ";
     if (format_.is_payload_alone)
         append_payload(out, event);
     else
-        append_frame(out, event);
+        append_frame(out, event, members);
     out += '\n';
 }
 
@@ -161,7 +183,9 @@ void block_builder::append_message(std::string& out, std::string_view text) cons
     out += text;
 }
 
-void block_builder::append_frame(std::string& out, const store::event_view& event) {
+void block_builder::append_frame(
+    std::string& out, const store::event_view& event, std::string_view members
+) {
     out += '{';
     if (format_.is_jsonld) {
         out += R"("@context":)";
@@ -170,6 +194,7 @@ void block_builder::append_frame(std::string& out, const store::event_view& even
     }
     out += R"("@type":"ReplicationFrame","cursor":)";
     append_integer(out, event.offset);
+    out += members;
     out += R"(,"event":)";
     append_envelope(out, event, true);
     out += '}';
@@ -191,7 +216,9 @@ void block_builder::append_envelope(
     append_integer(out, event.created_at);
     out += R"(,"createdAtMs":)";
     append_integer(out, event.created_at_ms());
-    if (type_of(event) != store::default_content_type) {
+    if (type_of(event) == store::tombstone_content_type) {
+        out += R"(,"deleted":true)";
+    } else if (type_of(event) != store::default_content_type) {
         out += R"(,"contentType":)";
         append_json_string(out, event.content_type);
     }

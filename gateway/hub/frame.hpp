@@ -26,6 +26,7 @@ enum class framing : std::uint8_t {
     websocket, // RFC 6455 text frame header and the ReplicationFrame.
     line,      // One EventEnvelope and a line feed (NDJSON).
     item,      // One EventEnvelope (the events of a page).
+    payload,   // The bytes that were published, and nothing else.
 };
 
 /// How frames are written. Part of a tail's identity: one encoding per stream and format, whoever
@@ -111,23 +112,38 @@ class block_builder {
 public:
     block_builder(std::string_view stream, std::string_view epoch, wire_format format);
 
+    /// The events are the newest of their keys as of this one, and their SSE ids say so.
+    void set_latest_through(offset_t through) noexcept { latest_through_ = through; }
+
     void add(const store::event_view& event);
+    /// The same bytes, elsewhere. `members`: more for the ReplicationFrame, each behind a comma.
+    void encode(std::string& out, const store::event_view& event, std::string_view members);
+
+    [[nodiscard]] const std::string& epoch() const noexcept { return block_->epoch(); }
+
     [[nodiscard]] std::size_t bytes() const noexcept;
     [[nodiscard]] std::size_t size() const noexcept;
     [[nodiscard]] block_ptr finish(std::chrono::steady_clock::time_point noticed_at);
 
 private:
     void append_message(std::string& out, std::string_view text) const;
-    void append_data(std::string& out, const store::event_view& event);
-    void append_frame(std::string& out, const store::event_view& event);
+    void append_data(std::string& out, const store::event_view& event, std::string_view members);
+    void append_frame(std::string& out, const store::event_view& event, std::string_view members);
     void append_envelope(std::string& out, const store::event_view& event, bool is_typed);
     void append_payload(std::string& out, const store::event_view& event);
 
     wire_format format_;
+    offset_t latest_through_ = 0;
     std::string stream_json_; // The name as a JSON string, escaped once.
     std::unique_ptr<frame_block> block_;
     std::string scratch_; // One WebSocket message, whose length goes first.
 };
+
+/// A reader's place in one stream as an SSE id: `41`, with `~900` while it is below
+/// `latest_through`, and with `.<epoch>` unless that is empty.
+void append_event_id(
+    std::string& out, offset_t cursor, offset_t latest_through, std::string_view epoch
+);
 
 /// The absolute URL of the JSON-LD context, for formats with is_jsonld. Set once before any loop
 /// runs.

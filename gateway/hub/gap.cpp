@@ -6,7 +6,11 @@
 namespace streamld {
 
 gap_reason reason_of(const gap_signal& gap) noexcept {
-    switch (gap.reason) {
+    return reason_of(gap.reason);
+}
+
+gap_reason reason_of(store::verdict why) noexcept {
+    switch (why) {
     case store::verdict::ahead:
         return gap_reason::ahead;
     case store::verdict::foreign:
@@ -28,6 +32,21 @@ std::string gap_json(const gap_signal& gap, std::string_view ref_json, bool is_j
     object.number("head", gap.bounds.head);
     if (!gap.bounds.epoch.empty()) object.text("epoch", gap.bounds.epoch);
     object.text("reason", name_of(reason_of(gap)));
+    if (gap.is_deleted) object.boolean("deleted", true);
+    if (!ref_json.empty()) object.raw("ref", ref_json);
+    object.close();
+    return out;
+}
+
+std::string pattern_gap_json(
+    std::string_view pattern, store::verdict why, std::string_view ref_json, bool is_jsonld
+) {
+    std::string out;
+    json_object object{out};
+    if (is_jsonld) object.text("@context", jsonld_context_url());
+    object.text("@type", "GapSignal")
+        .text("match", pattern)
+        .text("reason", name_of(reason_of(why)));
     if (!ref_json.empty()) object.raw("ref", ref_json);
     object.close();
     return out;

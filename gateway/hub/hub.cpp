@@ -3,6 +3,7 @@
 #include "base/job_log.hpp"
 #include "base/nothrow.hpp"
 #include "hub/fanout.hpp"
+#include "hub/pattern_feeds.hpp"
 
 #include <boost/asio/steady_timer.hpp>
 #include <boost/assert.hpp>
@@ -56,7 +57,9 @@ void tail_lease::release() noexcept {
 
 hub::hub(store::engine& log, fanout& group, turn& owner, probes& counters, hub_limits limits)
     : fanout_(group), turn_(owner), probes_(counters), limits_(limits),
-      reads_(log, owner, counters, limits_), jobs_(owner, log::failed_jobs_of("hub")) {}
+      reads_(log, owner, counters, limits_),
+      feeds_(std::make_unique<pattern_feeds>(*this, log, group, reads_)),
+      jobs_(owner, log::failed_jobs_of("hub")) {}
 
 hub::~hub() {
     BOOST_ASSERT(tails_.empty());
@@ -76,6 +79,13 @@ tail_lease hub::attach(const std::string& stream, wire_format format) {
         if (is_draining_) tail->close();
     }
     return tail_lease{*this, tail};
+}
+
+std::ranges::subrange<hub::tail_map::const_iterator> hub::tails_of(const std::string& stream
+) const {
+    const auto first = tails_.lower_bound(tail_key{stream, wire_format{framing::sse}});
+    const auto is_another = [&stream](const auto& one) { return one.first.stream != stream; };
+    return {first, std::find_if(first, tails_.end(), is_another)};
 }
 
 void hub::detach(stream_tail& tail) noexcept {
@@ -101,8 +111,8 @@ bool hub::is_same_log(const stream_tail& tail, const std::string& epoch) {
 
 void hub::abandon(const std::string& stream) {
     reads_.share_none_begun();
-    for (const auto& [key, tail] : tails_)
-        if (key.stream == stream) abandon(*tail);
+    for (const auto& [key, tail] : tails_of(stream))
+        abandon(*tail);
 }
 
 void hub::abandon(stream_tail& tail) noexcept {
@@ -113,6 +123,7 @@ void hub::abandon(stream_tail& tail) noexcept {
 }
 
 void hub::restored() {
+    feeds_->look();
     reads_.share_none_begun();
     for (const auto& [key, tail] : tails_)
         abandon(*tail);
@@ -143,13 +154,31 @@ boost::asio::awaitable<opening> hub::open(
         found.bounds = std::move(place.info.bounds);
         found.after = place.after;
     }
-    learn(tail, found.bounds);
-    const store::verdict verdict = store::judge(found.after, epoch, found.bounds);
-    if (verdict != store::verdict::resolvable) {
-        found.gap.emplace(tail.stream(), verdict, found.bounds);
-        probes_.gap_told(reason_of(*found.gap));
-    }
+    judge(found, epoch);
     co_return found;
+}
+
+boost::asio::awaitable<opening> hub::open_latest(
+    std::string stream, offset_t after, offset_t through, std::string epoch, wire_format format
+) {
+    opening found;
+    found.tail = attach(stream, format);
+    found.bounds = co_await reads_.bounds(std::move(stream));
+    const bool is_new = through == store::offset_max;
+    found.after = is_new ? found.bounds.horizon : after;
+    found.latest_through = is_new ? found.bounds.head : through;
+    judge(found, epoch);
+    co_return found;
+}
+
+/// Its bounds were just read.
+void hub::judge(opening& found, const std::string& epoch) {
+    learn(*found.tail, found.bounds);
+    const cursor reader{found.after, store::offset_max, found.latest_through};
+    const store::verdict verdict = reader.judge(epoch, found.bounds);
+    if (verdict == store::verdict::resolvable) return;
+    found.gap.emplace(found.tail->stream(), verdict, found.bounds);
+    probes_.gap_told(reason_of(*found.gap));
 }
 
 boost::asio::awaitable<store::stream_bounds> hub::look(std::string stream) {
@@ -229,11 +258,9 @@ void hub::take_block(const std::string& stream, wire_format format, const block_
 }
 
 void hub::take_hint(const store::store_observer::grown_stream& grown) {
-    const tail_key first{grown.stream, wire_format{framing::sse, false, false}};
-    for (auto at = tails_.lower_bound(first);
-         at != tails_.end() && at->first.stream == grown.stream;
-         ++at) {
-        stream_tail& tail = *at->second;
+    if (grown.is_deleted) return abandon(grown.stream);
+    for (const auto& [key, kept] : tails_of(grown.stream)) {
+        stream_tail& tail = *kept;
         if (grown.page && !is_same_log(tail, grown.page->bounds.epoch)) continue;
         const bool has_news = !tail.view().is_placed || grown.head > tail.view().last ||
                               (grown.is_closed && !tail.bounds.is_closed);
@@ -261,20 +288,21 @@ bool hub::take_page(stream_tail& tail, const store::event_page& page) {
 }
 
 void hub::look_at_all() {
+    feeds_->look();
     // One more than known: the follower reads and finds out.
     for (const auto& [key, tail] : tails_)
         hint(*tail, tail->view().last + 1);
 }
 
 void hub::take_horizon(const std::string& stream, offset_t horizon) {
-    for (const auto& [key, tail] : tails_)
-        if (key.stream == stream) tail->bounds.horizon = std::max(tail->bounds.horizon, horizon);
+    for (const auto& [key, tail] : tails_of(stream))
+        tail->bounds.horizon = std::max(tail->bounds.horizon, horizon);
 }
 
 std::size_t hub::readers_of(const std::string& stream) const {
     std::size_t readers = 0;
-    for (const auto& [key, tail] : tails_)
-        if (key.stream == stream) readers += tail->waiter_count();
+    for (const auto& [key, tail] : tails_of(stream))
+        readers += tail->waiter_count();
     return readers;
 }
 
@@ -350,19 +378,19 @@ boost::asio::awaitable<void> hub::follow_once(std::shared_ptr<stream_tail> tail)
     }
 }
 
-boost::asio::awaitable<page_ptr>
-hub::catch_up(stream_tail& tail, offset_t after, offset_t through, std::string key) {
+boost::asio::awaitable<page_ptr> hub::catch_up(stream_tail& tail, cursor reader, std::string key) {
     page_request wanted;
     wanted.stream = tail.stream();
     wanted.format = tail.format();
-    wanted.after = after;
-    wanted.through = through;
+    wanted.after = reader.position();
+    wanted.is_latest = reader.is_among_latest();
+    wanted.through = wanted.is_latest ? reader.latest_through() : reader.through();
     wanted.key = std::move(key);
-    const bool is_whole = wanted.key.empty();
+    const bool is_whole = wanted.key.empty() && !wanted.is_latest;
     // What the tail holds need not be read again; the page then fits right in front of it.
     const offset_t first = tail.view().first;
-    if (is_whole && tail.has_blocks() && after < first - 1)
-        wanted.through = std::min(through, first - 1);
+    if (is_whole && tail.has_blocks() && wanted.after < first - 1)
+        wanted.through = std::min(wanted.through, first - 1);
     const page_ptr page = co_await reads_.page(std::move(wanted));
     if (learn(tail, page->bounds) && is_whole && page->block) keep_page(tail, *page);
     co_return page;
@@ -399,6 +427,7 @@ boost::asio::awaitable<void> hub::pause(std::chrono::milliseconds time) {
 
 void hub::begin_drain() {
     is_draining_ = true;
+    feeds_->notify_all();
     for (const auto& [key, tail] : tails_)
         tail->close();
     for (boost::asio::steady_timer* const timer : pauses_)
@@ -410,6 +439,7 @@ boost::asio::awaitable<void> hub::close() {
     for (boost::asio::steady_timer* const timer : pauses_)
         timer->cancel();
     co_await jobs_.join();
+    co_await feeds_->close();
     co_await reads_.close();
 }
 

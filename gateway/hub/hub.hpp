@@ -19,6 +19,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <ranges>
 #include <string>
 #include <utility>
 
@@ -26,6 +27,7 @@ namespace streamld {
 
 class fanout;
 class hub;
+class pattern_feeds;
 
 /// A share of a tail. The tail lives while one exists. Movable.
 class tail_lease {
@@ -52,6 +54,7 @@ private:
 struct opening {
     tail_lease tail;
     offset_t after = 0;
+    offset_t latest_through = 0; // Up to here only the newest event of each key is given.
     store::stream_bounds bounds;
     std::optional<gap_signal> gap; // To be told; it is counted already.
 };
@@ -76,6 +79,12 @@ public:
         wire_format format
     );
 
+    /// The same for a reader that wants only the newest event of each key up to `through`;
+    /// offset_max: up to the head.
+    boost::asio::awaitable<opening> open_latest(
+        std::string stream, offset_t after, offset_t through, std::string epoch, wire_format format
+    );
+
     /// The same for a reader that has just read `bounds`, and knows where it begins.
     [[nodiscard]] opening open_at(
         const std::string& stream, offset_t after, store::stream_bounds bounds, wire_format format
@@ -88,10 +97,17 @@ public:
     /// The tail alone.
     [[nodiscard]] tail_lease attach(const std::string& stream, wire_format format);
 
-    /// A page of frames after `after`; what touches the tail becomes part of it. The caller holds a
+    /// The next page of a reader; what touches the tail becomes part of it. The caller holds a
     /// lease. Throws store::error.
-    boost::asio::awaitable<page_ptr>
-    catch_up(stream_tail& tail, offset_t after, offset_t through, std::string key);
+    boost::asio::awaitable<page_ptr> catch_up(stream_tail& tail, cursor reader, std::string key);
+
+    /// See latest_reads::read.
+    boost::asio::awaitable<store::event_page> read_latest(store::read_request request) {
+        return reads_.latest(std::move(request));
+    }
+
+    /// For readers of patterns.
+    [[nodiscard]] pattern_feeds& feeds() noexcept { return *feeds_; }
 
     /// What this shard knows of a tail's log at this moment.
     [[nodiscard]] static store::stream_bounds known_bounds(const stream_tail& tail);
@@ -132,6 +148,11 @@ private:
         friend auto operator<=>(const tail_key&, const tail_key&) = default;
     };
 
+    using tail_map = std::map<tail_key, std::shared_ptr<stream_tail>>;
+
+    [[nodiscard]] std::ranges::subrange<tail_map::const_iterator> tails_of(const std::string& stream
+    ) const;
+    void judge(opening& found, const std::string& epoch);
     void detach(stream_tail& tail) noexcept;
     [[nodiscard]] bool is_same_log(const stream_tail& tail, const std::string& epoch);
     void abandon(const std::string& stream);
@@ -151,9 +172,10 @@ private:
     probes& probes_;
     hub_limits limits_;
     shared_reads reads_;
+    std::unique_ptr<pattern_feeds> feeds_;
     nursery jobs_; // The followers of tails.
     std::size_t shard_index_ = 0;
-    std::map<tail_key, std::shared_ptr<stream_tail>> tails_; // Each as long as it has leases.
+    tail_map tails_;                 // Each as long as it has leases.
     std::list<stream_tail*> by_age_; // Tails that hold frames, the one that grew longest ago first.
     std::size_t tail_bytes_ = 0;
     std::list<boost::asio::steady_timer*> pauses_;

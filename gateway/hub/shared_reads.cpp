@@ -1,6 +1,7 @@
 #include "hub/shared_reads.hpp"
 
 #include "base/job_log.hpp"
+#include "hub/shared_reading.hpp"
 
 #include <boost/scope_exit.hpp>
 
@@ -11,31 +12,10 @@
 
 namespace streamld {
 
-/// What several wait for. Finished exactly once, with a value or a fault.
-struct shared_reads::reading {
-    std::vector<wakeup*> waiting;
-    std::exception_ptr fault;
-    bool is_done = false;
-
-    void finish() {
-        is_done = true;
-        for (wakeup* const one : waiting)
-            one->notify();
-    }
-};
-
-struct shared_reads::bounds_reading : reading {
-    store::stream_bounds bounds;
-};
-
-struct shared_reads::page_reading : reading {
-    page_ptr page;
-};
-
 shared_reads::shared_reads(
     store::engine& log, turn& owner, probes& counters, const hub_limits& limits
 )
-    : engine_(log), turn_(owner), probes_(counters), limits_(limits),
+    : engine_(log), turn_(owner), probes_(counters), limits_(limits), latest_(log),
       jobs_(owner, log::failed_jobs_of("hub")) {}
 
 boost::asio::awaitable<store::position>
@@ -54,8 +34,8 @@ boost::asio::awaitable<store::stream_bounds> shared_reads::bounds(std::string st
         queue.is_served = true;
         jobs_.spawn("bounds", serve_bounds(std::move(stream)));
     }
-    co_await finished(mine);
-    co_return mine->bounds;
+    store::stream_bounds found = co_await mine->result(turn_);
+    co_return found;
 }
 
 /// Reads again for as long as callers have joined the next reading.
@@ -65,21 +45,20 @@ boost::asio::awaitable<void> shared_reads::serve_bounds(std::string stream) {
         const std::shared_ptr<bounds_reading> begun =
             std::exchange(bounds_queues_[stream].next, nullptr);
         if (!begun) break;
-        try {
-            co_await read_bounds(*begun, stream);
-        } catch (...) {
-            begun->fault = std::current_exception();
-        }
-        begun->finish();
+        co_await begun->serve(read_bounds(stream));
     }
     bounds_queues_.erase(stream);
 }
 
-boost::asio::awaitable<void> shared_reads::read_bounds(bounds_reading& into, std::string stream) {
+boost::asio::awaitable<store::stream_bounds> shared_reads::read_bounds(std::string stream) {
     const slot mine = co_await take_slot();
-    const std::optional<store::stream_info> info =
-        co_await engine_.info(std::move(stream), deadline());
-    if (info) into.bounds = info->bounds;
+    const std::optional<store::stream_info> info = co_await engine_.info(stream, deadline());
+    if (info) co_return info->bounds;
+    // It may have been deleted, and then it has a head.
+    const store::start_point live;
+    const std::string any_key;
+    const store::position place = co_await engine_.locate(stream, live, any_key, deadline());
+    co_return place.info.bounds;
 }
 
 boost::asio::awaitable<page_ptr> shared_reads::page(page_request wanted) {
@@ -88,20 +67,15 @@ boost::asio::awaitable<page_ptr> shared_reads::page(page_request wanted) {
     // Held from here on: a reading that is answered at once leaves the map inside spawn().
     const std::shared_ptr<page_reading> mine = at->second;
     if (is_new) jobs_.spawn("catch-up", serve_page(std::move(wanted), mine));
-    co_await finished(mine);
-    co_return mine->page;
+    page_ptr found = co_await mine->result(turn_);
+    co_return found;
 }
 
 boost::asio::awaitable<void>
 shared_reads::serve_page(page_request wanted, std::shared_ptr<page_reading> begun) {
-    try {
-        begun->page = co_await fresh_page(wanted);
-    } catch (...) {
-        begun->fault = std::current_exception();
-    }
+    co_await begun->serve(fresh_page(wanted));
     const auto at = page_readings_.find(wanted);
     if (at != page_readings_.end() && at->second == begun) page_readings_.erase(at);
-    begun->finish();
 }
 
 boost::asio::awaitable<page_ptr> shared_reads::fresh_page(page_request wanted) {
@@ -113,12 +87,15 @@ boost::asio::awaitable<page_ptr> shared_reads::fresh_page(page_request wanted) {
     request.key = std::move(wanted.key);
     request.events_max = limits_.page_events_max;
     request.bytes_max = limits_.page_bytes_max;
-    const store::event_page read = co_await engine_.read(std::move(request), deadline());
+    auto reading = wanted.is_latest ? latest_.read(std::move(request), deadline())
+                                    : engine_.read(std::move(request), deadline());
+    const store::event_page read = co_await std::move(reading);
     auto page = std::make_shared<frame_page>();
     page->bounds = read.bounds;
     page->scanned = read.scanned;
     if (!read.events.empty()) {
         block_builder builder{wanted.stream, read.bounds.epoch, wanted.format};
+        if (wanted.is_latest) builder.set_latest_through(wanted.through);
         for (const store::event_view& event : read.events)
             builder.add(event);
         page->block = builder.finish({});
@@ -126,15 +103,10 @@ boost::asio::awaitable<page_ptr> shared_reads::fresh_page(page_request wanted) {
     co_return page;
 }
 
-boost::asio::awaitable<void> shared_reads::finished(std::shared_ptr<reading> awaited) {
-    wakeup done{turn_};
-    awaited->waiting.push_back(&done);
-    BOOST_SCOPE_EXIT_ALL(&awaited, &done) {
-        std::erase(awaited->waiting, &done);
-    };
-    while (!awaited->is_done)
-        co_await done.wait();
-    if (awaited->fault) std::rethrow_exception(awaited->fault);
+boost::asio::awaitable<store::event_page> shared_reads::latest(store::read_request request) {
+    const slot mine = co_await take_slot();
+    store::event_page page = co_await latest_.read(std::move(request), deadline());
+    co_return page;
 }
 
 boost::asio::awaitable<shared_reads::slot> shared_reads::take_slot() {

@@ -6,6 +6,7 @@
 #include "base/nursery.hpp"
 #include "hub/frame.hpp"
 #include "hub/hub_limits.hpp"
+#include "hub/latest_reads.hpp"
 #include "metrics/probes.hpp"
 #include "store/engine.hpp"
 
@@ -25,7 +26,8 @@ struct page_request {
     wire_format format;
     offset_t after = 0;
     offset_t through = store::offset_max;
-    std::string key; // Empty: every event.
+    std::string key;        // Empty: every event.
+    bool is_latest = false; // Only the newest event of each key, as of `through`.
 
     friend auto operator<=>(const page_request&, const page_request&) = default;
 };
@@ -39,7 +41,14 @@ struct frame_page {
 
 using page_ptr = std::shared_ptr<const frame_page>;
 
+template <class Value>
+class shared_reading;
+
 class shared_reads {
+    struct leave {
+        void operator()(shared_reads* reads) const noexcept { reads->leave_slot(); }
+    };
+
 public:
     shared_reads(store::engine& log, turn& owner, probes& counters, const hub_limits& limits);
     shared_reads(const shared_reads&) = delete;
@@ -62,31 +71,29 @@ public:
     /// A page whose reading begins after the call.
     boost::asio::awaitable<page_ptr> fresh_page(page_request wanted);
 
+    /// See latest_reads::read. Never shared.
+    boost::asio::awaitable<store::event_page> latest(store::read_request request);
+
+    /// The right to read, given back when it is destroyed.
+    using slot = std::unique_ptr<shared_reads, leave>;
+    boost::asio::awaitable<slot> take_slot();
+
     /// Waits for the reads that are shared.
     boost::asio::awaitable<void> close();
 
 private:
-    struct reading;
-    struct bounds_reading;
-    struct page_reading;
+    using bounds_reading = shared_reading<store::stream_bounds>;
+    using page_reading = shared_reading<page_ptr>;
 
     struct bounds_queue {
         std::shared_ptr<bounds_reading> next; // Has not begun: all who ask now join it.
         bool is_served = false;
     };
 
-    struct leave {
-        void operator()(shared_reads* reads) const noexcept { reads->leave_slot(); }
-    };
-
-    /// The right to read, given back when it is destroyed.
-    using slot = std::unique_ptr<shared_reads, leave>;
-
-    boost::asio::awaitable<slot> take_slot();
     void leave_slot() noexcept;
-    boost::asio::awaitable<void> finished(std::shared_ptr<reading> awaited);
+
     boost::asio::awaitable<void> serve_bounds(std::string stream);
-    boost::asio::awaitable<void> read_bounds(bounds_reading& into, std::string stream);
+    boost::asio::awaitable<store::stream_bounds> read_bounds(std::string stream);
     boost::asio::awaitable<void>
     serve_page(page_request wanted, std::shared_ptr<page_reading> begun);
     [[nodiscard]] store::deadline_t deadline() const;
@@ -95,6 +102,7 @@ private:
     turn& turn_;
     probes& probes_;
     const hub_limits& limits_;
+    latest_reads latest_;
     std::map<std::string, bounds_queue> bounds_queues_;
     std::map<page_request, std::shared_ptr<page_reading>> page_readings_;
     std::size_t under_way_ = 0;

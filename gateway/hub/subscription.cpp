@@ -5,15 +5,10 @@
 
 namespace streamld {
 
-namespace {
-
-constexpr std::chrono::milliseconds outage_pause_most{2000};
-
-} // namespace
-
 subscription::subscription(hub& owner, opening found, sink& to, subscription_options options)
     : hub_(owner), tail_(std::move(found.tail)), sink_(to), options_(std::move(options)),
-      cursor_(found.after, options_.through), began_at_(found.after), wakeup_(owner.shard_turn()) {
+      cursor_(found.after, options_.through, found.latest_through), began_at_(found.after),
+      wakeup_(owner.shard_turn()) {
     if (options_.epoch.empty()) options_.epoch = std::move(found.bounds.epoch);
     // A live event costs its readers a plain call each; the coroutine is resumed for the rest.
     wakeup_.handle_first(
@@ -161,14 +156,15 @@ boost::asio::awaitable<std::optional<ending>> subscription::take_page() {
     // only once a page has told that the log is still its own.
     tail_lease successor;
     if (tail_->is_abandoned()) {
-        if (options_.epoch.empty()) options_.epoch = tail_->bounds.epoch;
+        if (options_.epoch.empty() && cursor_.position() != began_at_)
+            options_.epoch = tail_->bounds.epoch;
         successor = hub_.attach(tail_->stream(), tail_->format());
     }
     stream_tail& tail = successor ? *successor : *tail_;
     page_ptr page;
     std::optional<store::errc> fault;
     try {
-        page = co_await hub_.catch_up(tail, cursor_.position(), cursor_.through(), options_.key);
+        page = co_await hub_.catch_up(tail, cursor_, options_.key);
     } catch (const store::error& caught) {
         fault = caught.which(); // Not logged here: the store's trouble is, once.
     }
@@ -176,33 +172,30 @@ boost::asio::awaitable<std::optional<ending>> subscription::take_page() {
         const std::optional<ending> ended = co_await wait_out(*fault);
         co_return ended;
     }
-    outage_.reset();
+    outage_.end();
     if (stopped_ || sink_.is_gone()) co_return std::nullopt;
     if (const auto lost = lost_in(*page)) co_return tell_gap(*lost, page->bounds);
     if (successor) move_to(std::move(successor));
     if (options_.epoch.empty()) options_.epoch = page->bounds.epoch;
+    const bool was_among_latest = cursor_.is_among_latest();
     if (page->block) give(page->block, 0);
     cursor_.advance(page->scanned);
     sink_.moved(cursor_.position());
+    if (was_among_latest && !cursor_.is_among_latest()) sink_.passed_latest();
     co_return std::nullopt;
 }
 
 /// A subscription keeps its place while the store is away for a while; then, and a read at once, it
 /// is told to come back.
 boost::asio::awaitable<std::optional<ending>> subscription::wait_out(store::errc fault) {
-    const auto now = std::chrono::steady_clock::now();
-    if (!outage_) outage_.emplace(now);
-    const bool is_passing = fault == store::errc::unavailable || fault == store::errc::busy;
-    const bool is_over = now - outage_->since >= hub_.limits().outage_patience;
-    if (!is_passing || is_over || options_.is_read || hub_.is_draining())
-        co_return ending::store_failed;
-    outage_->pause = std::min(outage_->pause * 2, outage_pause_most);
-    co_await hub_.pause(outage_->pause);
+    const auto pause = outage_.next_pause(fault, hub_.limits().outage_patience);
+    if (!pause || options_.is_read || hub_.is_draining()) co_return ending::store_failed;
+    co_await hub_.pause(*pause);
     co_return std::nullopt;
 }
 
 std::optional<store::verdict> subscription::lost_in(const frame_page& page) const {
-    const store::verdict now = store::judge(cursor_.position(), options_.epoch, page.bounds);
+    const store::verdict now = cursor_.judge(options_.epoch, page.bounds);
     const bool may_skip = options_.is_read && cursor_.position() == began_at_;
     const bool goes_on =
         now == store::verdict::resolvable || (may_skip && now != store::verdict::foreign);

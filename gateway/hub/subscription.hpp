@@ -6,6 +6,7 @@
 
 #include "hub/cursor.hpp"
 #include "hub/hub.hpp"
+#include "hub/outage.hpp"
 #include "hub/sink.hpp"
 #include "metrics/probes.hpp"
 
@@ -84,15 +85,7 @@ private:
     wakeup wakeup_;
     std::optional<ending> stopped_;
 
-    /// Reads of the store fail since then.
-    struct outage {
-        explicit outage(std::chrono::steady_clock::time_point began) : since(began) {}
-
-        std::chrono::steady_clock::time_point since;
-        std::chrono::milliseconds pause{50}; // Doubled before the next try.
-    };
-
-    std::optional<outage> outage_;
+    outage outage_;
     bool was_caught_up_ = false;
     bool has_given_ = false;
     bool has_ended_ = false;

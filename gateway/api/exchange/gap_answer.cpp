@@ -2,13 +2,25 @@
 
 namespace streamld::api {
 
-net::response gap_answer(const gap_signal& gap, bool is_jsonld) {
+namespace {
+
+net::response gap_response(std::string signal, bool is_jsonld) {
     net::response answer{409};
     answer.problem = "gap";
     answer.set("Content-Type", is_jsonld ? "application/ld+json" : "application/json");
     answer.set("Cache-Control", "no-store");
-    answer.body = gap_json(gap, {}, is_jsonld);
+    answer.body = std::move(signal);
     return answer;
+}
+
+} // namespace
+
+net::response gap_answer(const gap_signal& gap, bool is_jsonld) {
+    return gap_response(gap_json(gap, {}, is_jsonld), is_jsonld);
+}
+
+net::response gap_answer(const pattern_request& asked, store::verdict why, bool is_jsonld) {
+    return gap_response(pattern_gap_json(asked.names.text, why, {}, is_jsonld), is_jsonld);
 }
 
 std::optional<net::response> refuse_foreign_epoch(

@@ -11,6 +11,8 @@
 namespace streamld::api {
 
 [[nodiscard]] net::response gap_answer(const gap_signal& gap, bool is_jsonld);
+[[nodiscard]] net::response
+gap_answer(const pattern_request& asked, store::verdict why, bool is_jsonld);
 
 /// What alone can keep a read from its start (it leaves out what was trimmed): it names an epoch
 /// that is not the stream's. Counts the gap; empty if the read may begin.

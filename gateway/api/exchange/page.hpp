@@ -5,6 +5,7 @@
 #include "net/response.hpp"
 #include "store/cursor_verdict.hpp"
 
+#include <chrono>
 #include <cstddef>
 #include <string>
 #include <string_view>
@@ -13,6 +14,8 @@ namespace streamld::api {
 
 /// A page ends behind the event that reaches it.
 inline constexpr std::size_t page_bytes_max = std::size_t{8} << 20;
+/// What is there already may be read for so long beyond the wait.
+inline constexpr std::chrono::seconds page_reading_max{5};
 
 struct page_facts {
     std::string stream;
@@ -21,7 +24,8 @@ struct page_facts {
     store::offset_t last = 0;  // The last event's number; meaningful if count > 0.
     std::size_t count = 0;
     std::size_t limit = 100;
-    store::offset_t scanned = 0; // max(after, head) if the page is not full.
+    store::offset_t scanned = 0;        // max(after, head) if the page is not full.
+    store::offset_t latest_through = 0; // Up to here it has only the newest event of each key.
     bool is_jsonld = false;
 
     /// The page is of the moment when `head` was the newest event.
@@ -36,8 +40,14 @@ struct page_facts {
 /// problem invalid-parameter.
 [[nodiscard]] std::size_t page_limit(const parameters& query);
 
-/// `items`: the EventEnvelopes joined by commas (format `item`). Sets Content-Type, Link (next,
-/// context), Vary and Cache-Control.
+/// `wait=` of a long-poll. Throws problem invalid-parameter.
+[[nodiscard]] std::chrono::seconds read_wait(const parameters& query);
+
+/// Content-Type, the Link to the context, Vary and Cache-Control.
+void add_page_headers(net::response& answer, bool is_jsonld);
+
+/// `items`: the EventEnvelopes joined by commas (format `item`). With those headers, and the Link
+/// to the next page.
 [[nodiscard]] net::response
 page_response(const exchange& request, const page_facts& facts, std::string_view items);
 

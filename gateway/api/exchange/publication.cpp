@@ -171,6 +171,7 @@ read_publication(const net::request& head, const parameters& query, std::string 
     wanted.key = read_key(single_header(head, "StreamLD-Key"), query.find("key"));
     wanted.is_snapshot = query.flag("snapshot");
     wanted.request.closes = query.flag("close");
+    if (query.flag("tombstone")) wanted.body = body_kind::tombstone;
     wanted.request.stream = std::move(stream);
     wanted.request.idempotency_key = read_idempotency_key(single_header(head, "Idempotency-Key"));
     wanted.condition = read_head_condition(head);
@@ -183,7 +184,24 @@ std::size_t longest_body(const publication& wanted, const settings& limits) {
     return is_longer ? limits.body_bytes_max : limits.payload_bytes_max;
 }
 
+void add_tombstone(
+    store::append_request& request, std::optional<std::string> key, bool has_content
+) {
+    if (!key)
+        throw problem(kind::invalid_parameter, "a tombstone deletes a key; name it with `key`");
+    if (has_content)
+        throw problem(
+            kind::invalid_parameter,
+            "a tombstone has no payload and is no snapshot; send the key alone"
+        );
+    request.content_type = store::tombstone_content_type;
+    request.is_batch = false;
+    request.events.emplace_back("null", std::move(key));
+}
+
 void add_events(publication& wanted, std::string body, const settings& limits) {
+    if (wanted.body == body_kind::tombstone)
+        return add_tombstone(wanted.request, wanted.key, !body.empty() || wanted.is_snapshot);
     if (body.empty() && wanted.request.closes) return check_close(wanted);
     if (wanted.request.is_batch) {
         wanted.request.events = read_lines(body, wanted, limits);

@@ -22,6 +22,7 @@ enum class body_kind {
     form,           // What `curl -d` and webhooks send: JSON, or the field `payload` with it.
     lines,          // NDJSON, a payload a line.
     envelope_lines, // NDJSON, {"payload":...,"key"?,"isSnapshot"?} a line.
+    tombstone,      // None: the event says that its key is deleted.
 };
 
 struct publication {
@@ -44,6 +45,11 @@ read_publication(const net::request& head, const parameters& query, std::string 
 
 /// Makes the body the request's events. An empty one has none, which is enough to close a stream.
 void add_events(publication& wanted, std::string body, const settings& limits);
+
+/// Gives the request its one event, which deletes the key.
+void add_tombstone(
+    store::append_request& request, std::optional<std::string> key, bool has_content
+);
 
 /// The events of an NDJSON body.
 [[nodiscard]] std::vector<store::new_event>

@@ -101,6 +101,8 @@ void read_envelope(
             key = member.raw;
         else if (member.name == "isSnapshot")
             snapshot = member.raw;
+        else if (member.name == "deleted")
+            throw place.fault("a batch has no tombstones; publish each with ?tombstone=true");
         else if (!is_of_the_log(member.name))
             throw place.fault("unknown member " + quoted(member.name));
     }

@@ -23,6 +23,11 @@ answer_t answer_long_poll(exchange& request, std::string stream, bool is_jsonld)
 /// Every EventEnvelope of a range, one a line, with constant memory.
 answer_t answer_ndjson(exchange& request, std::string stream);
 
+/// The same for `GET /events` with `match` or `prefix`; the page also where it does not wait.
+answer_t answer_pattern_event_stream(exchange& request);
+answer_t answer_pattern_page(exchange& request, bool is_jsonld);
+answer_t answer_pattern_ndjson(exchange& request);
+
 /// GET /replication.
 answer_t answer_replication(exchange& request);
 

@@ -46,9 +46,9 @@ store::start_point read_start(const parameters& query, store::start_kind when_ab
         start.kind = store::start_kind::moment;
         start.value = read_moment("since", *since);
     } else if (const auto* from = query.find("from")) {
-        if (*from != "snapshot")
-            throw problem(kind::invalid_parameter, "`from` can only be `snapshot`");
-        start.kind = store::start_kind::snapshot;
+        if (*from != "snapshot" && *from != "latest")
+            throw problem(kind::invalid_parameter, "`from` is `snapshot` or `latest`");
+        start.kind = *from == "latest" ? store::start_kind::oldest : store::start_kind::snapshot;
     } else if (const auto* consumer = query.find("consumer")) {
         if (!store::is_valid_name(*consumer))
             throw problem(
@@ -59,6 +59,41 @@ store::start_point read_start(const parameters& query, store::start_kind when_ab
         start.consumer = *consumer;
     }
     return start;
+}
+
+std::string read_key_filter(const parameters& query) {
+    const auto* key = query.find("key");
+    if (key == nullptr) return {};
+    if (!store::is_valid_key(*key))
+        throw problem(
+            kind::invalid_name, "`key` is 1 to 512 bytes of UTF-8 without control characters"
+        );
+    return *key;
+}
+
+void read_latest(const parameters& query, subscribe_request& wanted) {
+    if (const auto* text = query.find("latestThrough")) {
+        const auto through = parse_offset(*text);
+        if (!through || *through == store::offset_max)
+            throw problem(
+                kind::invalid_cursor, "`latestThrough` is the number that the server gave"
+            );
+        if (wanted.start.kind != store::start_kind::after || !wanted.key.empty())
+            throw problem(
+                kind::invalid_parameter,
+                "`latestThrough` continues a read that began with from=latest; it goes with "
+                "`after`, and without `key`"
+            );
+        wanted.latest_through = *through;
+    }
+    const auto* from = query.find("from");
+    if (from == nullptr || *from != "latest") return;
+    if (wanted.key.empty()) {
+        wanted.latest_through = store::offset_max;
+    } else {
+        wanted.start.kind = store::start_kind::last;
+        wanted.start.value = 1;
+    }
 }
 
 /// What stands behind `http://`, `https://`, `ws://` or `wss://`.
@@ -96,19 +131,30 @@ read_subscribe_request(std::string stream, const parameters& query, store::start
     subscribe_request wanted;
     wanted.stream = std::move(stream);
     wanted.start = read_start(query, when_absent);
-    if (const auto* key = query.find("key")) {
-        if (!store::is_valid_key(*key))
-            throw problem(
-                kind::invalid_name, "`key` is 1 to 512 bytes of UTF-8 without control characters"
-            );
-        wanted.key = *key;
-    }
+    wanted.key = read_key_filter(query);
+    read_latest(query, wanted);
     if (const auto* epoch = query.find("epoch")) {
         if (!is_epoch(*epoch))
             throw problem(kind::invalid_parameter, "`epoch` is 16 lower-case hexadecimal digits");
         wanted.epoch = *epoch;
     }
     return wanted;
+}
+
+subscribe_request read_pattern_subscription(const parameters& query) {
+    subscribe_request wanted;
+    wanted.pattern = read_pattern_request(query);
+    wanted.key = read_key_filter(query);
+    return wanted;
+}
+
+boost::asio::awaitable<opening>
+open_subscription(hub& shard_hub, const subscribe_request& asked, wire_format format) {
+    if (asked.latest_through == 0)
+        return shard_hub.open(asked.stream, asked.start, asked.epoch, asked.key, format);
+    return shard_hub.open_latest(
+        asked.stream, asked.start.value, asked.latest_through, asked.epoch, format
+    );
 }
 
 std::string

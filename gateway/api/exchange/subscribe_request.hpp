@@ -2,6 +2,8 @@
 // Three doors (header, query, WebSocket message), one struct, one set of rules.
 
 #include "api/exchange/parameters.hpp"
+#include "api/exchange/pattern_request.hpp"
+#include "hub/hub.hpp"
 #include "store/engine.hpp"
 
 #include <array>
@@ -20,16 +22,26 @@ struct subscribe_request {
     store::start_point start;
     std::string epoch; // Empty: none named.
     std::string key;   // Empty: all.
+    // Up to here only the newest event of each key; offset_max: up to the head. Never with a key.
+    store::offset_t latest_through = 0;
+    std::optional<pattern_request> pattern; // In place of all the above, but for the key.
 };
 
 /// 16 lower-case hexadecimal digits.
 [[nodiscard]] bool is_epoch(std::string_view text) noexcept;
 
-/// Reads start_names, `key` and `epoch` (two starts: invalid-parameter; a bad `after`:
-/// invalid-cursor; a bad name or empty key: invalid-name).
-/// `when_absent`: what no start option means (live for a subscription, oldest for a read).
+/// Reads start_names, `latestThrough`, `key` and `epoch` (two starts: invalid-parameter; a bad
+/// `after`: invalid-cursor; a bad name or empty key: invalid-name). `when_absent`: what no start
+/// option means (live for a subscription, oldest for a read).
 [[nodiscard]] subscribe_request
 read_subscribe_request(std::string stream, const parameters& query, store::start_kind when_absent);
+
+/// The same for `match` or `prefix`, with `after` and `key`. Throws problem.
+[[nodiscard]] subscribe_request read_pattern_subscription(const parameters& query);
+
+/// Where a subscription to one stream begins. Throws store::error.
+boost::asio::awaitable<opening>
+open_subscription(hub& shard_hub, const subscribe_request& asked, wire_format format);
 
 /// A name outside a path: this server's own /streams/ URL with one more segment names that stream;
 /// any other string is the name as it stands. Throws problem invalid-name.

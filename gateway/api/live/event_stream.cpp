@@ -55,9 +55,7 @@ answer_event_stream(exchange& request, std::vector<std::string> streams, bool is
     hub& shard_hub = request.here.shard_hub;
     std::vector<opening> openings;
     for (const subscribe_request& asked : start.requests) {
-        opening found = co_await shard_hub.open(
-            asked.stream, asked.start, asked.epoch, asked.key, start.format(is_multiple)
-        );
+        opening found = co_await open_subscription(shard_hub, asked, start.format(is_multiple));
         if (found.gap) co_return refuse_start(request, start, *found.gap);
         openings.push_back(std::move(found));
     }

@@ -81,7 +81,7 @@ void event_stream_session::begin(
     std::vector<opening> found
 ) {
     for (std::size_t i = 0; i < found.size(); ++i)
-        response_.add(asked[i].stream, found[i].bounds, found[i].after);
+        response_.add(asked[i].stream, found[i].bounds, found[i].after, found[i].latest_through);
     open_streams_ = found.size();
     response_.begin(head);
     for (std::size_t i = 0; i < found.size(); ++i) {
@@ -125,14 +125,7 @@ boost::asio::awaitable<bool> event_stream_session::work() {
         co_return false;
     }
     co_await boost::asio::this_coro::throw_if_cancelled(true);
-    if (ended_ == ending::gap && !response_.tells_gap()) {
-        // The reader takes it for a fault and returns, and hears of the gap then.
-        co_await connection_->out().drained();
-        connection_->abort();
-        co_return false;
-    }
-    if (ended_ == ending::shutdown || ended_ == ending::store_failed) response_.ask_to_return();
-    co_await connection_->end_stream();
+    co_await end_event_stream(*connection_, *ended_, response_.tells_gap());
     co_return false;
 }
 

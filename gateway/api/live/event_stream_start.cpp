@@ -40,25 +40,10 @@ void read_forms(const parameters& query, event_stream_start& start) {
     start.position = *position == "id" ? position_form::id : position_form::line;
 }
 
-/// Header over query: a browser refreshes only the header. Empty counts as absent.
-std::string last_event_id(const exchange& request) {
-    if (request.request().count("Last-Event-ID") > 1)
-        throw problem(kind::invalid_request, "send one Last-Event-ID header");
-    const auto header = request.header("Last-Event-ID");
-    const std::string* const camel = request.query.find("lastEventId");
-    const std::string* const dashed = request.query.find("Last-Event-ID");
-    if (camel != nullptr && dashed != nullptr)
-        throw problem(
-            kind::invalid_parameter, "lastEventId and Last-Event-ID are one parameter; give it once"
-        );
-    if (header && !header->empty()) return std::string{*header};
-    if (camel != nullptr) return *camel;
-    return dashed != nullptr ? *dashed : std::string{};
-}
-
 void start_at(subscribe_request& request, const event_id& id) {
     request.start.kind = store::start_kind::after;
     request.start.value = id.after;
+    request.latest_through = request.key.empty() ? id.latest_through : 0;
     if (!id.epoch.empty()) request.epoch = id.epoch;
 }
 
@@ -89,14 +74,38 @@ void apply_last_event_id(event_stream_start& start, const std::string& text, boo
 
 } // namespace
 
+/// Header over query: a browser refreshes only the header. Empty counts as absent.
+std::string last_event_id(const exchange& request) {
+    if (request.request().count("Last-Event-ID") > 1)
+        throw problem(kind::invalid_request, "send one Last-Event-ID header");
+    const auto header = request.header("Last-Event-ID");
+    const std::string* const camel = request.query.find("lastEventId");
+    const std::string* const dashed = request.query.find("Last-Event-ID");
+    if (camel != nullptr && dashed != nullptr)
+        throw problem(
+            kind::invalid_parameter, "lastEventId and Last-Event-ID are one parameter; give it once"
+        );
+    if (header && !header->empty()) return std::string{*header};
+    if (camel != nullptr) return *camel;
+    return dashed != nullptr ? *dashed : std::string{};
+}
+
 std::optional<event_id> parse_event_id(std::string_view text) {
     const std::size_t dot = text.find('.');
-    const auto offset = parse_offset(text.substr(0, dot));
+    const std::string_view numbers = text.substr(0, dot);
+    const std::size_t tilde = numbers.find('~');
+    const auto offset = parse_offset(numbers.substr(0, tilde));
     if (!offset) return std::nullopt;
-    if (dot == std::string_view::npos) return event_id{*offset, {}};
-    const std::string_view epoch = text.substr(dot + 1);
-    if (!is_epoch(epoch)) return std::nullopt;
-    return event_id{*offset, std::string{epoch}};
+    event_id id{*offset, {}};
+    if (tilde != std::string_view::npos) {
+        const auto through = parse_offset(numbers.substr(tilde + 1));
+        if (!through || *through == store::offset_max) return std::nullopt;
+        id.latest_through = *through;
+    }
+    if (dot == std::string_view::npos) return id;
+    id.epoch = text.substr(dot + 1);
+    if (!is_epoch(id.epoch)) return std::nullopt;
+    return id;
 }
 
 std::optional<std::map<std::string, event_id>> parse_event_ids(std::string_view text) {
@@ -136,14 +145,19 @@ sse_options event_stream_start::options(bool is_multiple) const {
     return how;
 }
 
+event_stream_start read_event_stream_form(const parameters& query) {
+    event_stream_start start;
+    start.tells_gap_as_event = is_given(query, "gap", "event");
+    start.has_epoch_id = is_given(query, "id", "epoch");
+    start.has_heartbeat_event = is_given(query, "heartbeat", "event");
+    read_forms(query, start);
+    return start;
+}
+
 event_stream_start read_event_stream_start(
     const exchange& request, const std::vector<std::string>& streams, bool is_multiple
 ) {
-    event_stream_start start;
-    start.tells_gap_as_event = is_given(request.query, "gap", "event");
-    start.has_epoch_id = is_given(request.query, "id", "epoch");
-    start.has_heartbeat_event = is_given(request.query, "heartbeat", "event");
-    read_forms(request.query, start);
+    event_stream_start start = read_event_stream_form(request.query);
     if (is_multiple && request.query.find("epoch") != nullptr)
         throw problem(
             kind::invalid_parameter,

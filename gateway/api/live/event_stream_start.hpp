@@ -18,11 +18,12 @@ namespace streamld::api {
 struct event_id {
     store::offset_t after = 0;
     std::string epoch; // Empty where the id names none.
+    store::offset_t latest_through = 0;
 
     event_id(store::offset_t position, std::string log) : after(position), epoch(std::move(log)) {}
 };
 
-/// `41` or `41.<epoch>`.
+/// What append_event_id() writes.
 [[nodiscard]] std::optional<event_id> parse_event_id(std::string_view text);
 
 /// `a=41&b=7`, form-encoded names, each position in either form. Empty optional where malformed.
@@ -43,6 +44,12 @@ struct event_stream_start {
     /// The response's; what does not come from the request is left as it is.
     [[nodiscard]] sse_options options(bool is_multiple) const;
 };
+
+/// The id that the reader shows, or empty. Throws problem.
+[[nodiscard]] std::string last_event_id(const exchange& request);
+
+/// How it is written, without any request. Throws problem.
+[[nodiscard]] event_stream_start read_event_stream_form(const parameters& query);
 
 /// Throws problem.
 [[nodiscard]] event_stream_start read_event_stream_start(

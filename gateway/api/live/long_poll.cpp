@@ -18,27 +18,18 @@ namespace streamld::api {
 
 namespace {
 
-constexpr store::offset_t wait_seconds_max = 60;
-constexpr std::chrono::seconds reading_max{5}; // For what is there already.
 // A loop that knows no ends asks again and again behind the last event.
 constexpr std::chrono::milliseconds pause_at_end{200};
-
-std::chrono::seconds read_wait(const parameters& query) {
-    const std::string* const text = query.find("wait");
-    const auto seconds = text == nullptr ? std::nullopt : parse_offset(*text);
-    if (!seconds || *seconds > wait_seconds_max)
-        throw problem(kind::invalid_parameter, "wait is a number of seconds from 0 to 60");
-    return std::chrono::seconds{*seconds};
-}
 
 /// Where the wait began, and what the head was then.
 struct beginning {
     explicit beginning(const opening& found) noexcept
-        : after(found.after), head(found.bounds.head),
+        : after(found.after), head(found.bounds.head), latest_through(found.latest_through),
           is_at_end(found.bounds.is_closed && after >= head) {}
 
     store::offset_t after;
     store::offset_t head;
+    store::offset_t latest_through;
     bool is_at_end;
 };
 
@@ -52,6 +43,7 @@ page_facts facts_of(
     facts.stream = asked.stream;
     facts.bounds = std::move(bounds);
     facts.after = start.after;
+    facts.latest_through = start.latest_through;
     facts.last = page.last();
     facts.count = page.count();
     facts.scanned = std::max(start.after, page.scanned());
@@ -83,9 +75,7 @@ answer_t answer_long_poll(exchange& request, std::string stream, bool is_jsonld)
     wire_format format;
     format.how = framing::item;
     format.is_jsonld = is_jsonld;
-    opening found = co_await request.here.shard_hub.open(
-        asked.stream, asked.start, asked.epoch, asked.key, format
-    );
+    opening found = co_await open_subscription(request.here.shard_hub, asked, format);
     if (found.gap) co_return gap_answer(*found.gap, is_jsonld);
     const beginning start{found};
     const live_client who = live_client_of(request, transport::longpoll);
@@ -100,7 +90,7 @@ answer_t answer_long_poll(exchange& request, std::string stream, bool is_jsonld)
     const auto until = std::chrono::steady_clock::now() + wait;
     const watchdog::member alarm{
         request.here.shard_watchdog, [&reader, &page, until](watchdog::clock::time_point now) {
-            const auto end = page.is_waiting() ? until : until + reading_max;
+            const auto end = page.is_waiting() ? until : until + page_reading_max;
             if (now >= end) reader.stop(ending::finished);
         }};
     const access_watch guard{

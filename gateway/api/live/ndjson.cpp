@@ -10,6 +10,7 @@
 #include "delivery/ndjson_sink.hpp"
 #include "hub/subscription.hpp"
 
+#include <algorithm>
 #include <limits>
 #include <utility>
 
@@ -24,14 +25,6 @@ std::uint64_t line_limit(const parameters& query) {
     if (!lines || *lines == 0)
         throw problem(kind::invalid_parameter, "limit is a number of events from 1 on");
     return static_cast<std::uint64_t>(*lines);
-}
-
-net::response ndjson_head() {
-    net::response head{200};
-    head.set("Content-Type", "application/x-ndjson");
-    head.set("Cache-Control", "no-cache");
-    head.set("Vary", "Accept");
-    return head;
 }
 
 } // namespace
@@ -56,6 +49,7 @@ answer_t answer_ndjson(exchange& request, std::string stream) {
     opening found = request.here.shard_hub.open_at(
         asked.stream, place.after, std::move(place.info.bounds), format
     );
+    found.latest_through = std::min(asked.latest_through, found.bounds.head);
     const live_client who = live_client_of(request, transport::ndjson);
     ndjson_sink lines{request.connection->out(), limit};
     subscription_options options;
@@ -72,11 +66,7 @@ answer_t answer_ndjson(exchange& request, std::string stream) {
         request.here.shard_watchdog, request.rights, [&reader](ending over) { reader.stop(over); }};
     const ending why = co_await reader.run();
     request.here.clients.ended(who, why, {{asked.stream, reader.position()}});
-    // Without its last chunk the client sees that the body was cut.
-    if (why == ending::finished)
-        co_await request.connection->end_stream();
-    else
-        request.connection->abort();
+    co_await end_ndjson(*request.connection, why);
     co_return std::nullopt;
 }
 

@@ -36,10 +36,12 @@ std::string choose_subprotocol(const net::request& head) {
 
 bool names_a_start(const parameters& query) {
     const auto is_given = [&query](std::string_view name) { return query.find(name) != nullptr; };
-    return std::ranges::any_of(start_names, is_given) || is_given("key") || is_given("epoch");
+    return std::ranges::any_of(start_names, is_given) || is_given("key") || is_given("epoch") ||
+           is_given("latestThrough");
 }
 
 std::vector<subscribe_request> read_queries(const exchange& request, const own_names& names) {
+    if (names_pattern(request.query)) return {read_pattern_subscription(request.query)};
     const std::size_t most = request.here.limits.subscriptions_per_connection_max;
     if (request.query.all("stream").size() > most) {
         request.here.shard_probes.refused(limit::subscriptions);

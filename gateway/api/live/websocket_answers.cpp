@@ -18,6 +18,7 @@ subscribed_answer(std::string_view stream, const opening& found, std::string_vie
     answer.text("@type", "Subscribed").text("stream", stream);
     if (!found.bounds.epoch.empty()) answer.text("epoch", found.bounds.epoch);
     answer.number("after", found.after).number("head", found.bounds.head);
+    if (found.after < found.latest_through) answer.number("latestThrough", found.latest_through);
     answer.raw("ref", ref_json).close();
     return text;
 }
@@ -29,6 +30,23 @@ std::string unsubscribed_answer(std::string_view stream, std::string_view ref_js
         .text("stream", stream)
         .raw("ref", ref_json)
         .close();
+    return text;
+}
+
+std::string pattern_subscribed_answer(
+    std::string_view pattern, const journal_position& from, std::string_view ref_json
+) {
+    std::string text;
+    json_object answer{text};
+    answer.text("@type", "Subscribed").text("match", pattern);
+    answer.text("position", position_text(from)).raw("ref", ref_json).close();
+    return text;
+}
+
+std::string pattern_unsubscribed_answer(std::string_view pattern, std::string_view ref_json) {
+    std::string text;
+    json_object answer{text};
+    answer.text("@type", "Unsubscribed").text("match", pattern).raw("ref", ref_json).close();
     return text;
 }
 

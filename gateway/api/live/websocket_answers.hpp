@@ -4,6 +4,7 @@
 // Pure.
 
 #include "hub/hub.hpp"
+#include "hub/journal_position.hpp"
 #include "store/engine.hpp"
 
 #include <string>
@@ -17,6 +18,13 @@ namespace streamld::api {
 subscribed_answer(std::string_view stream, const opening& found, std::string_view ref_json);
 
 [[nodiscard]] std::string unsubscribed_answer(std::string_view stream, std::string_view ref_json);
+
+/// The same two for a pattern.
+[[nodiscard]] std::string pattern_subscribed_answer(
+    std::string_view pattern, const journal_position& from, std::string_view ref_json
+);
+[[nodiscard]] std::string
+pattern_unsubscribed_answer(std::string_view pattern, std::string_view ref_json);
 
 [[nodiscard]] std::string published_answer(
     std::string_view stream,

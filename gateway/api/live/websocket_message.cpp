@@ -3,6 +3,7 @@
 #include "api/exchange/json_fault.hpp"
 #include "api/exchange/problem.hpp"
 #include "api/exchange/publication.hpp"
+#include "base/ascii.hpp"
 #include "base/text_file.hpp"
 #include "store/json_text.hpp"
 
@@ -15,10 +16,26 @@ namespace streamld::api {
 namespace {
 
 constexpr std::string_view subscription_members[] = {
-    "stream", "after", "last", "since", "from", "consumer", "epoch", "key"};
-constexpr std::string_view unsubscribe_members[] = {"stream"};
+    "stream",
+    "after",
+    "last",
+    "since",
+    "from",
+    "consumer",
+    "epoch",
+    "key",
+    "latestThrough",
+    "match"};
+constexpr std::string_view unsubscribe_members[] = {"stream", "match"};
 constexpr std::string_view publish_members[] = {
-    "stream", "payload", "key", "isSnapshot", "contentType", "idempotencyKey", "close"};
+    "stream",
+    "payload",
+    "key",
+    "isSnapshot",
+    "contentType",
+    "idempotencyKey",
+    "close",
+    "tombstone"};
 constexpr std::string_view offset_members[] = {"stream", "consumer", "offset"};
 constexpr std::string_view token_members[] = {"token"};
 
@@ -189,9 +206,13 @@ subscribe_request websocket_message::to_subscribe_request(const own_names& names
     check_members();
     // The same rules as a query's: numbers are given as their digits, the rest as text.
     std::vector<std::pair<std::string, std::string>> options;
-    for (const std::string_view name : {"after", "last"}) {
+    for (const std::string_view name : {"after", "last", "latestThrough"}) {
         const auto raw = find(name);
         if (!raw) continue;
+        if (has_pattern() && raw->starts_with('"')) { // A position.
+            options.emplace_back(name, text(name));
+            continue;
+        }
         if (!parse_offset(*raw))
             refuse(
                 name == "after" ? kind::invalid_cursor : kind::invalid_parameter,
@@ -200,11 +221,12 @@ subscribe_request websocket_message::to_subscribe_request(const own_names& names
             );
         options.emplace_back(name, *raw);
     }
-    for (const std::string_view name : {"since", "from", "consumer", "epoch", "key"})
+    for (const std::string_view name :
+         {"since", "from", "consumer", "epoch", "key", "match", "stream"})
         if (auto value = optional_text(name)) options.emplace_back(name, std::move(*value));
-    return read_subscribe_request(
-        stream(names), parameters{std::move(options)}, store::start_kind::live
-    );
+    const parameters query{std::move(options)};
+    if (has_pattern()) return read_pattern_subscription(query);
+    return read_subscribe_request(stream(names), query, store::start_kind::live);
 }
 
 store::append_request
@@ -215,6 +237,13 @@ websocket_message::to_append_request(const own_names& names, std::size_t payload
     if (const auto flag = find("close")) request.closes = read_flag("close", *flag);
     if (const auto token = optional_text("idempotencyKey"))
         request.idempotency_key = read_idempotency_key(*token);
+    if (const auto flag = find("tombstone"); flag && read_flag("tombstone", *flag)) {
+        const bool has_content = find("payload").value_or("null") != "null" ||
+                                 find("isSnapshot").value_or("false") != "false" ||
+                                 find("contentType");
+        add_tombstone(request, optional_text("key"), has_content);
+        return request;
+    }
     const bool has_event = !request.closes || find("payload") || find("key") ||
                            find("isSnapshot") || find("contentType");
     if (!has_event) return request;

@@ -52,6 +52,8 @@ public:
     /// The ref as JSON text, or empty.
     [[nodiscard]] std::string_view ref_json() const noexcept { return ref_json_; }
 
+    [[nodiscard]] bool has_pattern() const noexcept { return find("match").has_value(); }
+
     [[nodiscard]] subscribe_request to_subscribe_request(const own_names& names) const;
     /// `payload_bytes_max`: payload-too-large beyond. Without an event it only closes the stream.
     [[nodiscard]] store::append_request

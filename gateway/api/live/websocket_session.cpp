@@ -115,7 +115,7 @@ void websocket_session::begin(websocket_start start) {
         if (one.fault)
             send(one.fault->to_message(no_ref));
         else
-            follow(one.asked, std::move(one.found), no_ref);
+            follow(std::move(one), no_ref);
     }
     if (start.is_store_away) close_without_log(*connection_);
 }
@@ -203,13 +203,13 @@ boost::asio::awaitable<void>
 websocket_session::subscribe(subscribe_request asked, std::string ref_json) {
     rights_.require(auth::right::subscribe, asked.stream);
     rights_.require_consumer(asked.start.consumer);
-    subscriptions_.end(asked.stream, ending::replaced);
+    subscriptions_.end(asked, ending::replaced);
     if (subscriptions_.count() >= here_.limits.subscriptions_per_connection_max)
         throw here_.shared.refuse(limit::subscriptions, here_.shard_probes);
     const wire_format how = format();
-    opening found =
-        co_await here_.shard_hub.open(asked.stream, asked.start, asked.epoch, asked.key, how);
-    follow(asked, std::move(found), std::move(ref_json));
+    opened_subscription one{std::move(asked)};
+    co_await one.open(here_.shard_hub, how);
+    follow(std::move(one), std::move(ref_json));
 }
 
 wire_format websocket_session::format() const noexcept {
@@ -217,19 +217,34 @@ wire_format websocket_session::format() const noexcept {
 }
 
 /// Gives the stream's events from there on, or the GapSignal.
-void websocket_session::follow(
-    const subscribe_request& asked, opening found, std::string ref_json
-) {
+void websocket_session::follow(opened_subscription opened, std::string ref_json) {
+    const subscribe_request& asked = opened.asked;
+    if (asked.pattern)
+        return follow_pattern(asked, std::move(opened.found_pattern), std::move(ref_json));
+    opening& found = opened.found;
     if (found.gap) return send(gap_json(*found.gap, ref_json));
     if (!ref_json.empty()) send(subscribed_answer(asked.stream, found, ref_json));
     subscriptions_.begin(asked, std::move(found), std::move(ref_json));
 }
 
+void websocket_session::follow_pattern(
+    const subscribe_request& asked, pattern_opening found, std::string ref_json
+) {
+    const std::string& pattern = asked.pattern->names.text;
+    if (found.verdict != store::verdict::resolvable)
+        return send(pattern_gap_json(pattern, found.verdict, ref_json));
+    if (!ref_json.empty()) send(pattern_subscribed_answer(pattern, found.from, ref_json));
+    subscriptions_.begin(asked, std::move(found), std::move(ref_json));
+}
+
 void websocket_session::unsubscribe(const websocket_message& message) {
-    message.check_members();
-    const std::string stream = message.stream(*names_);
-    subscriptions_.end(stream, ending::client_left);
-    if (!message.ref_json().empty()) send(unsubscribed_answer(stream, message.ref_json()));
+    const subscribe_request named = message.to_subscribe_request(*names_);
+    subscriptions_.end(named, ending::client_left);
+    if (message.ref_json().empty()) return;
+    if (named.pattern)
+        send(pattern_unsubscribed_answer(named.pattern->names.text, message.ref_json()));
+    else
+        send(unsubscribed_answer(named.stream, message.ref_json()));
 }
 
 boost::asio::awaitable<void> websocket_session::save_offset(const websocket_message& message) {

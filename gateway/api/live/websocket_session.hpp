@@ -67,7 +67,9 @@ private:
     boost::asio::awaitable<void> dispatch(const websocket_message& message);
     boost::asio::awaitable<void> subscribe(subscribe_request asked, std::string ref_json);
     boost::asio::awaitable<void> save_offset(const websocket_message& message);
-    void follow(const subscribe_request& asked, opening found, std::string ref_json);
+    void follow(opened_subscription opened, std::string ref_json);
+    void
+    follow_pattern(const subscribe_request& asked, pattern_opening found, std::string ref_json);
     boost::asio::awaitable<void> authenticate(const websocket_message& message);
     void end_uncovered();
     boost::asio::awaitable<void> begin_publish(const websocket_message& message);

@@ -1,6 +1,15 @@
 #include "api/live/websocket_start.hpp"
 
+#include "api/live/pattern_start.hpp"
+
 namespace streamld::api {
+
+boost::asio::awaitable<void> opened_subscription::open(hub& shard_hub, wire_format format) {
+    if (asked.pattern)
+        found_pattern = co_await open_pattern(shard_hub, asked, format);
+    else
+        found = co_await open_subscription(shard_hub, asked, format);
+}
 
 boost::asio::awaitable<websocket_start> open_subscriptions(
     hub& shard_hub, const access& rights, std::vector<subscribe_request> asked, wire_format format
@@ -12,8 +21,7 @@ boost::asio::awaitable<websocket_start> open_subscriptions(
         try {
             rights.require(auth::right::subscribe, from.stream);
             rights.require_consumer(from.start.consumer);
-            one.found =
-                co_await shard_hub.open(from.stream, from.start, from.epoch, from.key, format);
+            co_await one.open(shard_hub, format);
         } catch (const problem& refused) {
             one.fault = refused; // The others may begin all the same.
         } catch (const store::error& refused) {

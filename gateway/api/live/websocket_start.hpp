@@ -7,6 +7,7 @@
 #include "api/exchange/problem.hpp"
 #include "api/exchange/subscribe_request.hpp"
 #include "hub/hub.hpp"
+#include "hub/pattern_feeds.hpp"
 
 #include <boost/asio/awaitable.hpp>
 
@@ -20,9 +21,13 @@ namespace streamld::api {
 struct opened_subscription {
     subscribe_request asked;
     opening found;
-    std::optional<problem> fault; // Then nothing was found.
+    pattern_opening found_pattern; // In its place, where a pattern is asked for.
+    std::optional<problem> fault;  // Then nothing was found.
 
     explicit opened_subscription(subscribe_request wanted) : asked(std::move(wanted)) {}
+
+    /// Throws store::error.
+    boost::asio::awaitable<void> open(hub& shard_hub, wire_format format);
 };
 
 struct websocket_start {

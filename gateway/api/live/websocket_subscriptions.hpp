@@ -1,6 +1,6 @@
 #pragma once
-// The subscriptions of one WebSocket, at most one a stream. Each works in the session's nursery and
-// leaves this list when it has ended. Single thread.
+// The subscriptions of one WebSocket, at most one a stream or pattern. Each works in the session's
+// nursery and leaves this list when it has ended. Single thread.
 
 #include "api/exchange/access.hpp"
 #include "api/exchange/client_log.hpp"
@@ -8,6 +8,7 @@
 #include "api/exchange/subscribe_request.hpp"
 #include "base/nursery.hpp"
 #include "hub/cursor.hpp"
+#include "hub/pattern_feeds.hpp"
 #include "hub/subscription.hpp"
 #include "net/websocket_connection.hpp"
 
@@ -40,9 +41,10 @@ public:
 
     /// Gives the stream's events from there on. `found` has no gap.
     void begin(const subscribe_request& asked, opening found, std::string ref_json);
+    void begin(const subscribe_request& asked, pattern_opening found, std::string ref_json);
 
-    /// No event of that stream is given from here on.
-    void end(std::string_view stream, ending why);
+    /// Ends the one for the same stream or pattern: it gives no event from here on.
+    void end(const subscribe_request& named, ending why);
     void end_all(ending why) noexcept;
 
     struct uncovered {
@@ -56,11 +58,15 @@ public:
     /// Where each stands; also where those stood that ended with the gateway or its store.
     [[nodiscard]] std::vector<reader_place> places() const;
 
-    /// Tells those that filter by key how far the log was read.
+    /// Tells those that filter by key or pattern how far the log was read.
     void tell_positions();
 
 private:
     class reader;
+    class stream_reader;
+    class pattern_reader;
+
+    void keep(std::unique_ptr<reader> one);
 
     void remember(reader_place ended);
 

@@ -1,5 +1,6 @@
 // GET /streams/{s}/events: Accept decides whether it is a page, a range as NDJSON or an event
-// stream; and GET /events, which is an event stream of one or more streams named by `?stream=`.
+// stream; and GET /events, which is an event stream of one or more streams named by `?stream=`,
+// or any of these forms for the streams of a pattern.
 
 #include "api/exchange/answers.hpp"
 #include "api/exchange/gap_answer.hpp"
@@ -21,6 +22,7 @@ constexpr std::string_view only_event_streams[] = {
     "id", "gap", "position", "heartbeat", "lastEventId", "Last-Event-ID"};
 constexpr std::string_view only_pages[] = {"wait"};
 constexpr std::string_view never_endless[] = {"wait", "limit"};
+constexpr std::string_view never_in_pattern_ranges[] = {"limit", "format"};
 
 void refuse_names(
     const parameters& query, std::span<const std::string_view> names, std::string_view where
@@ -86,7 +88,7 @@ struct read_range {
 /// last event is the newest, whatever is published before it is read.
 boost::asio::awaitable<read_range> find_range(exchange& request, const subscribe_request& asked) {
     read_range range;
-    if (asked.start.kind == store::start_kind::oldest) co_return range;
+    if (asked.start.kind == store::start_kind::oldest && asked.latest_through == 0) co_return range;
     if (asked.start.kind == store::start_kind::after) {
         range.after = asked.start.value;
         co_return range;
@@ -115,7 +117,12 @@ answer_t read_page(exchange& request, bool is_jsonld) {
     wanted.events_max = facts.limit;
     wanted.bytes_max = page_bytes_max;
     wanted.key = asked.key;
-    const auto page = co_await request.here.engine.read(std::move(wanted), request.deadline());
+    facts.latest_through = std::min(asked.latest_through, range.through);
+    const bool is_latest = wanted.after < facts.latest_through;
+    if (is_latest) wanted.through = facts.latest_through;
+    auto reading = is_latest ? request.here.shard_hub.read_latest(std::move(wanted))
+                             : request.here.engine.read(std::move(wanted), request.deadline());
+    const auto page = co_await std::move(reading);
     require(page.bounds);
     facts.after = range.after.value_or(page.bounds.horizon);
     if (auto refusal = refuse_foreign_epoch(request, asked, page.bounds, is_jsonld))
@@ -130,38 +137,59 @@ answer_t read_page(exchange& request, bool is_jsonld) {
     co_return answer;
 }
 
-} // namespace
-
-answer_t read_events(exchange& request) {
-    const auto wanted = request.accepted;
-    if (!wanted)
+/// The form that Accept has chosen, which the parameters must fit.
+representation require_form(const exchange& request) {
+    if (!request.accepted)
         throw problem(
             kind::not_acceptable,
             "events are application/json, application/ld+json, application/x-ndjson or "
             "text/event-stream"
         );
-    check_names(request.query, *wanted);
-    const bool is_page = *wanted == representation::json || *wanted == representation::jsonld;
-    const bool is_jsonld = is_page && is_jsonld_page(request.query, *wanted);
+    check_names(request.query, *request.accepted);
+    return *request.accepted;
+}
+
+answer_t read_by_pattern(exchange& request) {
+    const representation wanted = require_form(request);
+    if (wanted == representation::event_stream) return answer_pattern_event_stream(request);
+    if (wanted != representation::ndjson)
+        return answer_pattern_page(request, is_jsonld_page(request.query, wanted));
+    refuse_names(
+        request.query, never_in_pattern_ranges, "is not for a range of several streams; read pages"
+    );
+    return answer_pattern_ndjson(request);
+}
+
+} // namespace
+
+answer_t read_events(exchange& request) {
+    const representation wanted = require_form(request);
+    const bool is_page = wanted == representation::json || wanted == representation::jsonld;
+    const bool is_jsonld = is_page && is_jsonld_page(request.query, wanted);
     if (is_page && request.query.find("wait") == nullptr) return read_page(request, is_jsonld);
     // The others stay for a while.
     refuse_while_draining(request, "readers");
     if (is_page) return answer_long_poll(request, request.names[0], is_jsonld);
-    if (*wanted == representation::ndjson) return answer_ndjson(request, request.names[0]);
+    if (wanted == representation::ndjson) return answer_ndjson(request, request.names[0]);
     std::vector<std::string> streams(1, request.names[0]);
     return answer_event_stream(request, std::move(streams), false);
 }
 
 answer_t follow_streams(exchange& request) {
+    if (names_pattern(request.query)) return read_by_pattern(request);
     if (!request.accepted)
         throw problem(kind::not_acceptable, "this path answers with text/event-stream");
+    check_names(request.query, representation::event_stream);
     const auto host = request.header("Host").value_or(std::string_view{});
     const auto public_url = request.host_url();
     std::vector<std::string> streams;
     for (const auto& text : request.query.all("stream"))
         streams.push_back(resolve_stream_name(text, host, public_url));
     if (streams.empty())
-        throw problem(kind::invalid_parameter, "`stream` is missing; name one or more");
+        throw problem(
+            kind::invalid_parameter,
+            "`stream` is missing; name one or more, or a pattern with `match`"
+        );
     if (streams.size() > request.here.limits.subscriptions_per_connection_max) {
         request.here.shard_probes.refused(limit::subscriptions);
         throw problem(kind::invalid_parameter, "too many streams for one connection");

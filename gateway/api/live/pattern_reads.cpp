@@ -1,0 +1,121 @@
+// The streams of a pattern as a page, a long-poll or an NDJSON range (PROTOCOL.md, "Patterns").
+
+#include "api/exchange/access_watch.hpp"
+#include "api/exchange/answers.hpp"
+#include "api/exchange/gap_answer.hpp"
+#include "api/exchange/live_readers.hpp"
+#include "api/exchange/page.hpp"
+#include "api/exchange/problem.hpp"
+#include "api/exchange/streaming.hpp"
+#include "api/live/pattern_start.hpp"
+#include "base/json_string.hpp"
+#include "base/percent_encoding.hpp"
+#include "delivery/ndjson_sink.hpp"
+#include "delivery/pattern_sinks.hpp"
+
+#include <utility>
+
+namespace streamld::api {
+
+namespace {
+
+/// The same read, from there on.
+std::string link_behind(const parameters& query, const journal_position& next) {
+    std::string link = "</events?after=" + position_text(next);
+    for (const std::string name : {"match", "prefix", "limit", "key", "format"})
+        if (const auto* value = query.find(name)) link += '&' + name + '=' + percent_encode(*value);
+    return link + ">; rel=\"next\"";
+}
+
+net::response pattern_page_response(
+    const parameters& query,
+    const pattern_subscription& reader,
+    const pattern_page_sink& page,
+    bool is_jsonld
+) {
+    net::response answer;
+    json_object body(answer.body);
+    if (is_jsonld) body.text("@context", jsonld_context_url());
+    body.text("@type", "PatternPage").text("match", reader.pattern());
+    body.raw("events", page.events()).raw("signals", page.signals());
+    body.text("next", position_text(reader.position()))
+        .boolean("caughtUp", reader.is_caught_up())
+        .close();
+    if (!reader.is_caught_up()) answer.set("Link", link_behind(query, reader.position()));
+    add_page_headers(answer, is_jsonld);
+    return answer;
+}
+
+/// All three outlive the call.
+boost::asio::awaitable<ending>
+run_listed(exchange& request, const live_client& who, pattern_subscription& reader) {
+    const live_readers::entry listed{request.here.readers, who, reader};
+    const access_watch guard{
+        request.here.shard_watchdog, request.rights, [&reader](ending over) { reader.stop(over); }};
+    const ending why = co_await reader.run();
+    request.here.clients.ended(who, why, {place_of(reader)});
+    co_return why;
+}
+
+} // namespace
+
+answer_t answer_pattern_page(exchange& request, bool is_jsonld) {
+    const bool waits = request.query.find("wait") != nullptr;
+    const auto until =
+        watchdog::clock::now() + (waits ? read_wait(request.query) : std::chrono::seconds{});
+    subscribe_request asked = read_pattern_subscription(request.query);
+    if (!waits && !asked.pattern->after) asked.pattern->after.emplace();
+    pattern_page_sink page{page_limit(request.query), page_bytes_max};
+    const wire_format format{framing::item, is_jsonld};
+    pattern_opening found = co_await open_pattern(request.here.shard_hub, asked, format);
+    if (found.verdict != store::verdict::resolvable)
+        co_return gap_answer(*asked.pattern, found.verdict, is_jsonld);
+
+    const live_client who = live_client_of(request, transport::longpoll);
+    const auto extent = waits ? pattern_extent::first_items : pattern_extent::to_the_head;
+    const journal_place start = found.from.place;
+    pattern_subscription reader{
+        request.here.shard_hub, std::move(found), page, pattern_options_of(asked, who, extent)};
+    const watchdog::member alarm{
+        request.here.shard_watchdog, [&reader, start, until](watchdog::clock::time_point now) {
+            // However slow the store is, a page gets somewhere.
+            const bool has_read_enough =
+                now >= until + page_reading_max && reader.position().place > start;
+            if (has_read_enough || (now >= until && reader.is_caught_up()))
+                reader.stop(ending::finished);
+        }};
+    const ending why = co_await run_listed(request, who, reader);
+
+    request.rights.require_current();
+    if (why == ending::store_failed)
+        throw problem(kind::store_unavailable, "the log cannot be read now; try again");
+    if (page.told_gap()) co_return gap_answer(*asked.pattern, *page.told_gap(), is_jsonld);
+    co_return pattern_page_response(request.query, reader, page, is_jsonld);
+}
+
+answer_t answer_pattern_ndjson(exchange& request) {
+    subscribe_request asked = read_pattern_subscription(request.query);
+    if (!asked.pattern->after) asked.pattern->after.emplace();
+    const wire_format format{framing::line};
+    pattern_opening found = co_await open_pattern(request.here.shard_hub, asked, format);
+    if (found.verdict != store::verdict::resolvable)
+        co_return gap_answer(*asked.pattern, found.verdict, false);
+
+    net::response head = ndjson_head();
+    head.set("Link", link_behind(request.query, {found.from.epoch, found.head}));
+    if (request.is_head) co_return head;
+    request.dress(head);
+    const live_client who = live_client_of(request, transport::ndjson);
+    request.connection->begin_stream(head, true);
+    pattern_outbox_sink lines{request.connection->out()};
+    pattern_subscription reader{
+        request.here.shard_hub,
+        std::move(found),
+        lines,
+        pattern_options_of(asked, who, pattern_extent::to_the_head)};
+    const ending why = co_await run_listed(request, who, reader);
+    co_await end_ndjson(*request.connection, why);
+    co_return std::nullopt;
+}
+
+} // namespace streamld::api

@@ -1,0 +1,30 @@
+#pragma once
+// The part of a sink that writes into a connection's outbox, and is as ready as that. Single
+// thread.
+
+#include "hub/sink.hpp"
+#include "net/outbox.hpp"
+
+namespace streamld {
+
+/// `Sink` is the kind of outlet: `sink` or `pattern_sink`.
+template <class Sink>
+class outbox_outlet : public Sink {
+public:
+    explicit outbox_outlet(net::outbox& out) noexcept : out_(out) {}
+
+    void watch(wakeup& waiting) final { out_.watch(waiting); }
+
+    void unwatch(wakeup& waiting) noexcept final { out_.unwatch(waiting); }
+
+    [[nodiscard]] bool is_ready() const noexcept final { return out_.is_ready(); }
+
+    [[nodiscard]] bool is_gone() const noexcept final { return out_.is_closed(); }
+
+    [[nodiscard]] ending why_gone() const noexcept final { return out_.why_closed(); }
+
+protected:
+    net::outbox& out_; // The connection's.
+};
+
+} // namespace streamld

@@ -1,0 +1,106 @@
+#pragma once
+// How each transport takes the items of a pattern (PROTOCOL.md, "Patterns"). The items are ready
+// for the wire; a sink adds its few own words. Single thread.
+
+#include "delivery/outbox_outlet.hpp"
+#include "delivery/sse_response.hpp"
+#include "hub/pattern_subscription.hpp"
+#include "net/outbox.hpp"
+#include "net/websocket_connection.hpp"
+
+#include <optional>
+#include <set>
+#include <string>
+
+namespace streamld {
+
+/// The items alone, as NDJSON wants them.
+class pattern_outbox_sink : public outbox_outlet<pattern_sink> {
+public:
+    using outbox_outlet::outbox_outlet;
+
+    std::size_t items(const feed_block_ptr& block, std::size_t from, std::size_t to) override;
+};
+
+class pattern_sse_sink final : public pattern_outbox_sink {
+public:
+    /// `feed` is used only while its subscription lives.
+    pattern_sse_sink(net::outbox& out, const feed_key& feed, const sse_options& options) noexcept
+        : pattern_outbox_sink(out), feed_(feed), form_(options.position),
+          tells_gap_(options.tells_gap) {}
+
+    void caught_up(const journal_position& at) override { say(at, true); }
+
+    void moved(const journal_position& to) override { say(to, false); }
+
+    void gap(store::verdict why) override;
+
+private:
+    void say(const journal_position& at, bool is_caught_up);
+
+    const feed_key& feed_;
+    position_form form_;
+    bool tells_gap_;
+};
+
+class pattern_websocket_sink final : public pattern_outbox_sink {
+public:
+    /// `feed` as above. Without a ref the client gets only items and a gap.
+    pattern_websocket_sink(
+        net::websocket_connection& connection, const feed_key& feed, std::string ref_json
+    )
+        : pattern_outbox_sink(connection.out()), connection_(connection), feed_(feed),
+          ref_json_(std::move(ref_json)) {}
+
+    [[nodiscard]] const std::string& ref_json() const noexcept { return ref_json_; }
+
+    void caught_up(const journal_position& at) override { say("CaughtUp", at); }
+
+    void moved(const journal_position& to) override { say("Position", to); }
+
+    void gap(store::verdict why) override;
+
+private:
+    void say(std::string_view type, const journal_position& at);
+
+    net::websocket_connection& connection_;
+    const feed_key& feed_;
+    std::string ref_json_;
+};
+
+/// Gathers a page: at most `limit` events and as many signals, and about `bytes_max`. A page lists
+/// them apart, so it ends before a gap in a stream of which it has something already.
+class pattern_page_sink final : public pattern_sink {
+public:
+    pattern_page_sink(std::size_t limit, std::size_t bytes_max) noexcept
+        : limit_(limit), bytes_max_(bytes_max) {}
+
+    [[nodiscard]] bool wants_more() const noexcept override { return !is_full_; }
+
+    std::size_t items(const feed_block_ptr& block, std::size_t from, std::size_t to) override;
+
+    void gap(store::verdict why) override { gap_ = why; }
+
+    /// As JSON lists.
+    [[nodiscard]] std::string events() const { return '[' + events_.json + ']'; }
+
+    [[nodiscard]] std::string signals() const { return '[' + signals_.json + ']'; }
+
+    [[nodiscard]] std::optional<store::verdict> told_gap() const noexcept { return gap_; }
+
+private:
+    struct list {
+        std::string json;
+        std::size_t size = 0;
+    };
+
+    std::size_t limit_;
+    std::size_t bytes_max_;
+    list events_;
+    list signals_;
+    std::set<std::string> streams_;
+    bool is_full_ = false;
+    std::optional<store::verdict> gap_;
+};
+
+} // namespace streamld

@@ -1,0 +1,40 @@
+#pragma once
+// A reader's place in any set of streams: one in the store's journal (store/journal.hpp). Clients
+// see it as a short text that they do not look into. Values; any thread.
+
+#include "store/event.hpp"
+
+#include <compare>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace streamld {
+
+/// Behind an entry, or behind one of the events that it names.
+struct journal_place {
+    std::int64_t entry = 0;
+    store::offset_t sequence = store::offset_max;
+
+    [[nodiscard]] bool is_inside_entry() const noexcept { return sequence != store::offset_max; }
+
+    friend auto operator<=>(const journal_place&, const journal_place&) = default;
+};
+
+struct journal_position {
+    std::string epoch; // The journal's. Empty: the beginning of any.
+    journal_place place;
+    // The head when its reader began. That reader has seen nothing of streams that were deleted by
+    // then, and is not told of them.
+    std::int64_t began = 0;
+};
+
+/// `<epoch>-<entry>`, with `.<sequence>` inside an entry, and with `~<began>` while that lies
+/// ahead.
+[[nodiscard]] std::string position_text(const journal_position& position);
+
+/// That form, or `0` for the beginning.
+[[nodiscard]] std::optional<journal_position> parse_position(std::string_view text);
+
+} // namespace streamld

@@ -1,0 +1,54 @@
+#pragma once
+// Pages that have only the newest event of each key. Finding those looks at every key, so what was
+// found is kept for the following pages, whoever asks for them: a reader holds nothing but its
+// cursor. At most 8 MiB. Owned by shared_reads. Single thread.
+
+#include "store/engine.hpp"
+
+#include <boost/asio/awaitable.hpp>
+
+#include <cstddef>
+#include <list>
+#include <memory>
+#include <string>
+#include <vector>
+
+namespace streamld {
+
+class latest_reads {
+public:
+    /// `offsets_max`: so many are found at a time.
+    explicit latest_reads(store::engine& log, std::size_t offsets_max = 131'072) noexcept
+        : engine_(log), offsets_max_(offsets_max) {}
+
+    /// As engine::read, of the events that are their key's newest up to `request.through`. Throws
+    /// store::error.
+    boost::asio::awaitable<store::event_page>
+    read(store::read_request request, store::deadline_t deadline);
+
+private:
+    /// All such events behind `after` up to `scanned`. True as long as the epoch is the stream's.
+    struct finding {
+        std::string stream;
+        std::string epoch;
+        store::offset_t through = 0;
+        store::offset_t after = 0;
+        store::offset_t scanned = 0;
+        std::vector<store::offset_t> offsets;
+
+        [[nodiscard]] store::read_request narrow(store::read_request request) const;
+    };
+
+    using finding_ptr = std::shared_ptr<const finding>;
+
+    [[nodiscard]] finding_ptr recall(const store::read_request& request);
+    boost::asio::awaitable<finding_ptr>
+    find(const store::read_request& request, store::deadline_t deadline);
+    void keep(finding_ptr found);
+
+    store::engine& engine_;
+    std::size_t offsets_max_;
+    std::list<finding_ptr> kept_; // The one that was used last comes first.
+};
+
+} // namespace streamld
