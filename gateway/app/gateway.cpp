@@ -37,6 +37,7 @@ gateway::gateway(
           .who = who_,
           .tickets = tickets_,
           .watched = watched_,
+          .appends = appends_,
           .rules = rules_,
           .limits = limits_,
           .identity = identity_.get(),

@@ -2,6 +2,7 @@
 // What serves: the store, the shards, and what the shards share. Belongs to the main thread, which
 // calls everything here; each shard has a thread of its own.
 
+#include "api/durable/append_lines.hpp"
 #include "api/exchange/shared_limits.hpp"
 #include "api/exchange/watched_streams.hpp"
 #include "app/config.hpp"
@@ -82,6 +83,7 @@ private:
     const std::unique_ptr<store::engine> engine_;
     auth::tickets tickets_;
     api::watched_streams watched_;
+    api::durable::append_lines appends_;
     std::atomic<std::uint64_t> reader_numbers_{0}; // The last one given.
     const shard_links links_;
     shard_list shards_;

@@ -41,6 +41,7 @@ shard::shard(const config& settings, const shard_links& links)
           .clients = client_log_,
           .readers = readers_,
           .watched = links.watched,
+          .appends = links.appends,
           .rules = links.rules,
           .limits = api_settings_,
           .shared = links.limits,

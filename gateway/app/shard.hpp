@@ -42,6 +42,7 @@ struct shard_links {
     auth::authenticator& who;
     auth::tickets& tickets;
     api::watched_streams& watched;
+    api::durable::append_lines& appends;
     retention::rule_book& rules;
     api::shared_limits& limits;
     const net::tls_identity* identity; // Null: ports speak plain HTTP.

@@ -6,7 +6,7 @@ import re
 from sources import ROOT, cpp_files, finish
 
 API = {"delivery", "retention", "hub", "auth", "net", "metrics", "base", "store"}
-ROOMS = {"api/exchange", "api/streams", "api/live", "api/site"}
+ROOMS = {"api/exchange", "api/streams", "api/live", "api/site", "api/durable"}
 
 # folder: what it may include besides itself, each folder for itself and not for those in it
 LAYERS = {
@@ -25,6 +25,7 @@ LAYERS = {
     "gateway/api/streams": API | {"api/exchange"},
     "gateway/api/live": API | {"api/exchange"},
     "gateway/api/site": API | {"api/exchange"},
+    "gateway/api/durable": API | {"api/exchange"},
     "gateway/api": API | ROOMS,
     "gateway/app": API | ROOMS | {"api"},
     "gateway": API | ROOMS | {"api", "app"},  # main.cpp

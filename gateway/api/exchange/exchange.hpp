@@ -46,6 +46,10 @@ class watched_streams;
 struct listed_reader;
 struct reader_query;
 
+namespace durable {
+class append_lines;
+}
+
 /// What a shard lends to its sessions; all of it outlives them.
 struct services {
     store::engine& engine;
@@ -62,6 +66,7 @@ struct services {
     client_log& clients;
     live_readers& readers;
     watched_streams& watched;             // All shards'.
+    durable::append_lines& appends;       // All shards'.
     retention::rule_book& rules;          // All shards'.
     const settings& limits;               // May change between two turns of the shard.
     shared_limits& shared;                // All shards'.

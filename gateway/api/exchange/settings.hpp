@@ -22,7 +22,8 @@ struct settings {
     bool may_deflate_websockets = false;                  // --websocket-compression
     std::size_t subscriptions_per_connection_max = 1000;
     std::size_t publishes_per_connection_max = 256; // Under way at the same time on one WebSocket.
-    std::string public_url; // --public-url, without a trailing slash; may be empty.
+    std::string public_url;   // --public-url, without a trailing slash; may be empty.
+    std::string durable_path; // --durable-streams; empty: off.
     std::vector<std::string> allowed_origins;              // --allow-origin
     std::string token_cookie;                              // --token-cookie; empty: none.
     net::trusted_proxies trusted_proxies;                  // --trusted-proxy

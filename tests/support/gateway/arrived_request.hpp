@@ -2,6 +2,7 @@
 // A request as the door sees it: its head was read from a connection, nothing was judged yet. For
 // plain calls of what stands between a head and its handler.
 
+#include "api/durable/append_lines.hpp"
 #include "api/exchange/client_log.hpp"
 #include "api/exchange/exchange.hpp"
 #include "api/exchange/live_readers.hpp"
@@ -76,6 +77,7 @@ private:
     const std::string address_ = "127.0.0.1:8080";
     api::client_log client_log_{shard_.dog};
     api::watched_streams watched_{engine_, {}};
+    api::durable::append_lines appends_;
     retention::rule_book rules_;
     api::services lent_{
         .engine = engine_,
@@ -92,6 +94,7 @@ private:
         .clients = client_log_,
         .readers = readers_,
         .watched = watched_,
+        .appends = appends_,
         .rules = rules_,
         .limits = limits,
         .shared = shared_,
