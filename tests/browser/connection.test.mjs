@@ -112,7 +112,8 @@ describe("the dashboard's connection", () => {
     await fill(gateway, "orders", 3);
     const page = await open(t, linkTo(gateway, "orders"));
     await exactly(page, "Live").waitFor();
-    const pace = async () => Number.parseFloat(await page.locator(".stream__fact", { hasText: "Events/s" }).locator("dd").textContent());
+    const figure = page.locator(".stream__fact", { hasText: "Events/s" }).locator("dd");
+    const pace = async () => Number.parseFloat((await figure.textContent()).replaceAll(",", ""));
 
     await until(async () => {
       await fill(gateway, "orders", 100); // Many: on a busy machine the next ones come late.

@@ -33,7 +33,7 @@ describe("in the dashboard, a stream that is closed", () => {
     await page.getByRole("link", { name: "done" }).click();
 
     await assertEnded(page, [1, 2]);
-    assert.equal(await subscriptionCount(gateway, "done"), 0);
+    await until(async () => (await subscriptionCount(gateway, "done")) === 0, "no subscription is left");
   });
 
   test("while it is watched, ends there behind its last event", async (t) => {

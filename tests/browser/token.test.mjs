@@ -36,6 +36,7 @@ describe("the dashboard, asked for a token", () => {
     await isLive(page);
     await page.getByText("Connected", { exact: true }).waitFor();
     await page.getByRole("heading", { name: question }).waitFor({ state: "detached" });
+    await page.getByRole("row", { name: /"n":3/ }).waitFor();
     assertDense(await eventNumbers(page), 1, 3);
   });
 
@@ -104,6 +105,7 @@ describe("the dashboard, asked for a token", () => {
     await page.keyboard.press("Control+Enter");
 
     await page.getByText(refusal).waitFor();
+    await page.getByRole("row", { name: /"n":3/ }).waitFor();
     assertDense(await eventNumbers(page), 1, 3);
   });
 

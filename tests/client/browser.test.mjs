@@ -70,8 +70,8 @@ describe("in a browser, the client", () => {
     assert.equal(printed[9], "{n: 12}");
   });
 
-  // Each of these would otherwise wait for a minute.
-  const patient = { retry: { minimum: 120_000, maximum: 120_000 }, transport: "websocket" };
+  // Each of these would otherwise wait for days. The first pause is any share of the minimum.
+  const patient = { retry: { minimum: 1e9, maximum: 1e9 }, transport: "websocket" };
 
   /** A page that has read three events, on a way that can be cut. */
   async function liveBehindProxy(t) {

@@ -27,7 +27,7 @@ describe("the README of the client", () => {
     // As a clone has it: nothing is installed or built there.
     const isSource = (path) => !["node_modules", "dist"].includes(basename(path));
     await cp(web, join(folder, "web"), { recursive: true, filter: isSource });
-    await run("npm", ["pack", "--silent", "--pack-destination", folder], { cwd: join(folder, "web/client") });
+    await run("npm", ["pack", "--silent", "--no-audit", "--no-fund", "--pack-destination", folder], { cwd: join(folder, "web/client") });
     await writeFile(join(folder, "package.json"), '{ "private": true, "type": "module" }');
     const { version } = JSON.parse(await readFile(join(package_, "package.json"), "utf8"));
     await run("npm", ["install", "--offline", "--no-audit", "--no-fund", `./streamld-client-${version}.tgz`], { cwd: folder });

@@ -68,7 +68,7 @@ for (const transport of transports) {
       assertDense(readers[1].numbers, 251, 502);
       assertDense(readers[2].numbers, 500, 502);
       assertDense(readers[3].numbers, 501, 502);
-      assert.equal(await count(), 1);
+      await until(async () => (await count()) === 1, "one subscription for the other three");
       for (const reader of readers.slice(1)) assert.deepEqual(reader.states, ["catching-up", "live"]);
     });
 

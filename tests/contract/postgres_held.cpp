@@ -142,7 +142,11 @@ BOOST_AUTO_TEST_CASE(trim_judges_its_condition_behind_the_holder) {
     plain_postgres onlooker{database.url()};
     store.loop.start(trim_at_head("a", 1));
     store.loop.until([&] {
-        return onlooker.value("SELECT count(*) FROM pg_locks WHERE NOT granted") != "0";
+        // Other tests wait for locks on this server, too.
+        return onlooker.value(
+                   "SELECT count(*) FROM pg_stat_activity WHERE wait_event_type = 'Lock' "
+                   "AND datname = current_database()"
+               ) != "0";
     });
 
     holder.run("COMMIT");

@@ -93,7 +93,7 @@ BOOST_AUTO_TEST_CASE(gateways_that_start_at_once_bring_the_schema_once) {
     for (auto& fault : faults)
         threads.emplace_back([&] {
             try {
-                const store_fixture opened(database.url(), without_patience());
+                const store_fixture opened(database.url());
             } catch (const streamld::store::error& thrown) {
                 fault = thrown.detail();
             }

@@ -150,7 +150,7 @@ BOOST_AUTO_TEST_CASE(replaced_file_stops_everything_and_is_reported) {
     std::filesystem::rename(path, directory.file("moved.db"));
     std::ofstream(path) << "";
 
-    BOOST_TEST(store.observer.wait(std::chrono::seconds(5), [&] {
+    BOOST_TEST(store.observer.wait(std::chrono::seconds(20), [&] {
         const auto troubles = store.observer.troubles();
         return !troubles.empty() && troubles.front() == errc::foreign;
     }));

@@ -383,7 +383,7 @@ BOOST_AUTO_TEST_CASE(view_inside_a_transaction_of_the_engine_keeps_the_numbers) 
     store.transact(work);
 
     BOOST_TEST(store.read_all("a").offsets() == (offsets{1, 2, 3}), per_element());
-    BOOST_TEST(store.observer.wait(std::chrono::seconds(5), [&] {
+    BOOST_TEST(store.observer.wait(std::chrono::seconds(20), [&] {
         return store.observer.grown_head("a") == 3;
     }));
 }

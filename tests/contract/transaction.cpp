@@ -195,14 +195,17 @@ CONTRACT_CASE(remark_around_a_statement_is_no_second_one) {
 }
 
 CONTRACT_CASE(deadline_rolls_back) {
+    // Time enough to connect and publish: a deadline in the middle of a statement is another fault.
+    const auto soon = std::chrono::steady_clock::now() + std::chrono::seconds(3);
     auto work = [&](tx_handle& tx) -> awaitable<void> {
         co_await tx.publish_tx("a", "1");
         // A wait for something outside; the engine must not wait with it for ever.
-        boost::asio::steady_timer outside(store.loop.context(), std::chrono::milliseconds(300));
+        boost::asio::steady_timer outside(
+            store.loop.context(), soon + std::chrono::milliseconds(200)
+        );
         co_await outside.async_wait(boost::asio::use_awaitable);
         co_await tx.publish_tx("a", "2");
     };
-    const auto soon = std::chrono::steady_clock::now() + std::chrono::milliseconds(100);
 
     BOOST_TEST(fails_with(errc::busy, [&] {
         store.loop.await(store.engine().transaction(work, soon));

@@ -58,7 +58,7 @@ describe("a model's answer", () => {
     await gateway.kill9();
     await gateway.start("--listen", `127.0.0.1:${gateway.port}`);
     const before = (await textOf(page)).length;
-    await until(async () => (await textOf(page)).length > before, "further words", 60);
+    await until(async () => (await textOf(page)).length > before || wholeAnswer.test(await textOf(page)), "further words, if any are left", 60);
     model.kill("SIGKILL");
     startModel(t, gateway);
 

@@ -18,7 +18,7 @@ const lines = (...numbers) => numbers.map((n) => `${n} {"n":${n}}\n`).join("");
 
 async function assertShows(page, text) {
   const shown = () => page.locator("pre").textContent();
-  await until(async () => (await shown()).length >= text.length, `the page shows\n${text}`, 30);
+  await until(async () => (await shown()).length >= text.length, `the page shows\n${text}`);
   assert.equal(await shown(), text);
 }
 

@@ -50,7 +50,7 @@ describe("the README's first steps", () => {
 
     await page.addScriptTag({ content: printed("  new EventSource", gateway) });
 
-    await until(() => logged.length > 0, "a line in the console", 30);
+    await until(() => logged.length > 0, "a line in the console");
     assert.match(logged[0], /hello.*world/);
   });
 });

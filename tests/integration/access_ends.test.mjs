@@ -4,11 +4,10 @@
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { describe, test } from "node:test";
-import { as, assertRefusesToken, bearer, dateIn, jwt, operatorFile, tokenLines, tokenOf } from "./support/credentials.mjs";
+import { as, assertRefusesToken, bearer, dateSoon, jwt, operatorFile, tokenLines, tokenOf } from "./support/credentials.mjs";
 import { sharedGateway, startGateway } from "./support/gateway.mjs";
 import { at, call, publish } from "./support/http.mjs";
 import { RawWebSocket } from "./support/raw.mjs";
-import { scaled } from "./support/scale.mjs";
 import { openSse } from "./support/sse.mjs";
 import { until, within } from "./support/wait.mjs";
 import { WsClient, withWs } from "./support/websocket.mjs";
@@ -21,16 +20,18 @@ const grants = {
 const asKeeper = { headers: as("keeper") };
 const secret = "a shared secret of more than 32 bytes";
 
-/** A JWT that ends within two seconds, and when. */
+const lateMax = 12_000; // Milliseconds. An end does not wait for the next heartbeat, which comes after 15 s.
+
+/** A JWT that ends soon, and when. */
 function passing(grant = grants.reader) {
-  const exp = dateIn(1);
+  const exp = dateSoon();
   return { token: jwt("HS256", secret, { exp, streamld: grant }), exp };
 }
 
 /** It is over now: not before its time, and soon after it. */
 function assertInTime(exp) {
   const late = Date.now() - exp * 1000;
-  assert.ok(late >= 0 && late < scaled(1500, 6000), `${late} ms after exp`);
+  assert.ok(late >= 0 && late < lateMax, `${late} ms after exp`);
 }
 
 const isRefused = async (gateway, token) => (await call(gateway, "GET", "/streams", { headers: bearer(token) })).status === 401;
@@ -44,7 +45,7 @@ describe("at its exp a token ends", { concurrency: true }, () => {
     const streams = await Promise.all(paths.map((path) => openSse(gateway, path, { headers: bearer(token) })));
     for (const stream of streams) await stream.named("position");
 
-    for (const stream of streams) assert.equal(await within(stream.ended, "the end of the event stream", 5), "end");
+    for (const stream of streams) assert.equal(await within(stream.ended, "the end of the event stream"), "end");
     assertInTime(exp);
     for (const path of paths) assertRefusesToken(await call(gateway, "GET", path, { headers: { accept: "text/event-stream", ...bearer(token) } }));
   });
@@ -59,7 +60,7 @@ describe("at its exp a token ends", { concurrency: true }, () => {
     ]);
     for (const socket of sockets.slice(2)) assert.equal((await socket.ask({ "@type": "Authenticate", token }))["@type"], "Authenticated");
 
-    const ends = await within(Promise.all(sockets.map(({ closed }) => closed)), "the closes", 5);
+    const ends = await within(Promise.all(sockets.map(({ closed }) => closed)), "the closes");
 
     assertInTime(exp);
     for (const end of ends) assert.deepEqual(end, { code: 4401, reason: "the token expired" });
@@ -72,7 +73,7 @@ describe("at its exp a token ends", { concurrency: true }, () => {
       "?stream=orders.extended",
       async (socket) => {
         assert.equal((await socket.ask({ "@type": "Authenticate", token: tokenOf("reader") }))["@type"], "Authenticated");
-        await until(() => isRefused(gateway, token), "the end of the first token", 5);
+        await until(() => isRefused(gateway, token), "the end of the first token");
         for (const n of [1, 2]) {
           await publish(gateway, "orders.extended", { n }, asKeeper);
           assert.equal((await socket.frame("orders.extended")).cursor, n);
@@ -84,8 +85,8 @@ describe("at its exp a token ends", { concurrency: true }, () => {
 
   test("a long-poll does not bring what came later", async () => {
     const { token } = passing();
-    const poll = call(gateway, "GET", at("orders.later", "/events?after=0&wait=8"), { headers: bearer(token) });
-    await until(() => isRefused(gateway, token), "the end of the token", 5);
+    const poll = call(gateway, "GET", at("orders.later", "/events?after=0&wait=50"), { headers: bearer(token) });
+    await until(() => isRefused(gateway, token), "the end of the token");
     await publish(gateway, "orders.later", { text: "later" }, asKeeper);
 
     const answer = await poll;
@@ -99,7 +100,7 @@ describe("at its exp a token ends", { concurrency: true }, () => {
     const socket = await RawWebSocket.open(gateway, "/replication", { headers: bearer(token) });
     socket.send({ "@type": "Publish", stream: "orders.early", payload: {}, ref: 1 });
     assert.equal((await socket.message())["@type"], "Published");
-    assert.equal(await socket.closeCode(5), 4401);
+    assert.equal(await socket.closeCode(), 4401);
 
     socket.send({ "@type": "Publish", stream: "orders.late", payload: {} });
 
@@ -123,7 +124,7 @@ describe("a token that the operator takes away", () => {
     return { gateway, put };
   }
 
-  test("ends its connections within a second, and nobody else's", async (t) => {
+  test("ends its connections, and nobody else's", async (t) => {
     const { gateway, put } = await start(t, { gone: grants.reader });
     await publish(gateway, "orders.a", { n: 1 }, asKeeper);
     const streams = [];
@@ -133,7 +134,7 @@ describe("a token that the operator takes away", () => {
       streams.push(stream, await WsClient.open(gateway, "?stream=orders.a", { headers: as(role) }));
     }
     const [goneStream, goneSocket, stream, socket] = streams;
-    const poll = call(gateway, "GET", at("orders.a", "/events?after=1&wait=8"), { headers: as("gone") });
+    const poll = call(gateway, "GET", at("orders.a", "/events?after=1&wait=50"), { headers: as("gone") });
     await until(async () => {
       const trial = await call(gateway, "DELETE", at("orders.a", "/events?through=0&dry-run=true"), asKeeper);
       return trial.json.subscriptions === 5;
@@ -142,9 +143,9 @@ describe("a token that the operator takes away", () => {
     await put({});
     const begun = Date.now();
 
-    assert.equal(await within(goneStream.ended, "the end of the event stream", 3), "end");
-    assert.equal(await goneSocket.closeCode(3), 4401);
-    assert.ok(Date.now() - begun < scaled(1500, 8000), `${Date.now() - begun} ms`);
+    assert.equal(await within(goneStream.ended, "the end of the event stream"), "end");
+    assert.equal(await goneSocket.closeCode(), 4401);
+    assert.ok(Date.now() - begun < lateMax, `${Date.now() - begun} ms`);
     await publish(gateway, "orders.a", { text: "later" }, asKeeper);
     assert.equal((await stream.message()).frame.cursor, 2);
     assert.equal((await socket.frame("orders.a")).cursor, 2);
@@ -161,8 +162,8 @@ describe("a token that the operator takes away", () => {
 
     await put({ shrinks: { subscribe: ["orders.*"] } });
 
-    await within(stream.ended, "the end of the event stream", 3);
-    const end = await Promise.race([socket.closed, socket.typed("Error", 3)]);
+    await within(stream.ended, "the end of the event stream");
+    const end = await Promise.race([socket.closed, socket.typed("Error")]);
     assert.ok(end.code === 4401 || /forbidden$/.test(end.type), JSON.stringify(end));
     socket.terminate();
   });

@@ -161,8 +161,8 @@ describe("Authenticate", { concurrency: true }, () => {
   before(() => fillStreams(gateway));
   const authenticate = (role) => ({ "@type": "Authenticate", token: tokenOf(role) });
   /** The close that must come, and nothing before it. */
-  async function assertClosed(socket, reason, seconds) {
-    assert.deepEqual(await within(socket.closed, "the close", seconds), { code: 4401, reason });
+  async function assertClosed(socket, reason) {
+    assert.deepEqual(await within(socket.closed, "the close"), { code: 4401, reason });
     assert.deepEqual(socket.inbox.peek(), []);
   }
 
@@ -246,7 +246,7 @@ describe("Authenticate", { concurrency: true }, () => {
     const socket = await RawWebSocket.open(gateway);
     const message = clientFrame(opcodes.text, JSON.stringify({ "@type": "Authenticate", token: "x".repeat(1_000_000) }));
     socket.write(message.subarray(0, -1));
-    const code = await socket.closeCode(4);
+    const code = await socket.closeCode(9); // After ten seconds it is sent away in any case.
     assert.ok([1009, 4401].includes(code), `${code}`);
     socket.destroy();
   });
@@ -296,9 +296,9 @@ describe("Authenticate", { concurrency: true }, () => {
     const busy = await RawWebSocket.open(gateway, "/replication?stream=orders.a&after=0");
     const beat = setInterval(() => busy.write(Buffer.concat([clientFrame(opcodes.ping), clientFrame(opcodes.pong)])), 500);
     try {
-      await assertClosed(silent, "show a token", 15);
+      await assertClosed(silent, "show a token");
       assert.ok(Date.now() - begun > 8000, `${Date.now() - begun} ms`);
-      assert.equal(await busy.closeCode(5), 4401);
+      assert.equal(await busy.closeCode(), 4401);
     } finally {
       clearInterval(beat);
       busy.destroy();

@@ -41,19 +41,23 @@ describe("limits", () => {
   test("Expect: 100-continue gets its 100 at once and then the answer", async () => {
     const connection = await RawConnection.open(gateway.port);
     const body = text(40_000);
-    const begun = Date.now();
-    connection.write(
-      `POST ${at("expect", "/events")} HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\n` +
-        `Content-Length: ${body.length}\r\nExpect: 100-continue\r\n\r\n`,
-    );
-    const interim = await connection.readHead();
-    connection.write(body);
-    const answer = await connection.readAnswer();
+    const waits = [];
+
+    for (let round = 0; round < 10; round += 1) {
+      const begun = Date.now();
+      connection.write(
+        `POST ${at("expect", "/events")} HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\n` +
+          `Content-Length: ${body.length}\r\nExpect: 100-continue\r\n\r\n`,
+      );
+      assert.equal((await connection.readHead()).status, 100);
+      waits.push(Date.now() - begun);
+      connection.write(body);
+      assert.equal((await connection.readAnswer()).status, 201);
+    }
     connection.destroy();
 
-    assert.equal(interim.status, 100);
-    assert.equal(answer.status, 201);
-    assert.ok(Date.now() - begun < scaled(900, 5000), "without curl's second of waiting");
+    // The quickest is judged: the others may have met a busy machine.
+    assert.ok(Math.min(...waits) < 900, "without curl's second of waiting");
   });
 
   test("a body that would be refused is refused before it is sent", async () => {

@@ -23,9 +23,10 @@ async function takePlaces(gateway, count) {
 describe("beyond the limit of connections", () => {
   test("probes are answered, event streams are told to return, the rest gets 429, and places become free again", async (t) => {
     const gateway = await startGateway(t, { args: ["--shards", "1", "--max-connections", "3"] });
-    // On a connection of its own: one that is kept would hold a place.
-    assert.equal((await call(gateway, "POST", at("full", "/events"), { fresh: true, body: "1" })).status, 201);
     const places = await takePlaces(gateway, 3);
+    // On one of them: another connection would hold a place until the gateway has seen its end.
+    places[0].write(`POST ${at("full", "/events")} HTTP/1.1\r\nHost: localhost\r\nContent-Length: 1\r\n\r\n1`);
+    assert.equal((await places[0].readAnswer()).status, 201);
     const fresh = { fresh: true };
 
     assert.equal((await call(gateway, "GET", "/healthz", fresh)).status, 200);

@@ -27,7 +27,7 @@ describe("a full disk", { skip: needsMount() }, () => {
     assert.equal((await statfs(inside)).type, 0x01021994, "the store is on the small file system");
     const acknowledged = [];
     const body = (n) => `{"n":${n},"pad":"${"p".repeat(20_000)}"}`;
-    const post = (n) => call(gateway, "POST", at("disk", "/events"), { body: body(n), seconds: 20 });
+    const post = (n) => call(gateway, "POST", at("disk", "/events"), { body: body(n) });
     await publish(gateway, "disk", body(0));
     acknowledged.push(body(0));
     const events = await openSse(gateway, at("disk", "/events?after=0"), { keepText: false });
@@ -61,19 +61,15 @@ describe("a full disk", { skip: needsMount() }, () => {
     // An operator makes room.
     const room = await run("nsenter", ["--mount", "--target", `${gateway.pid}`, "mount", "-o", "remount,size=64m", gateway.dir]);
     assert.equal(room.code, 0, room.stderr);
-    const first = await until(
-      async () => {
-        const answer = await post(-2);
-        return answer.status === 201 ? answer.json.sequence : null;
-      },
-      "publishing works again",
-      12,
-    );
+    const first = await until(async () => {
+      const answer = await post(-2);
+      return answer.status === 201 ? answer.json.sequence : null;
+    }, "publishing works again");
 
     assert.equal(first, acknowledged.length + 1, "no number was lost");
     assert.equal((await events.message()).frame.cursor, first);
     assert.equal((await socket.frame("disk")).cursor, first);
-    await until(async () => (await call(gateway, "GET", "/readyz")).status === 200, "it is ready again", 12);
+    await until(async () => (await call(gateway, "GET", "/readyz")).status === 200, "it is ready again");
     const stored = await readAll(gateway, "disk");
     assertSequences(stored, stored[0].sequence, first);
     for (const event of stored.slice(0, -1)) assert.equal(JSON.stringify(event.payload), acknowledged[event.sequence - 1]);
@@ -84,14 +80,14 @@ describe("a full disk", { skip: needsMount() }, () => {
   test("a trim is done all the same, and publishing goes on in the room that it makes", async (t) => {
     const gateway = await startOnSmallDisk(t, "48m");
     const body = JSON.stringify("p".repeat(100_000));
-    const post = () => call(gateway, "POST", at("disk", "/events"), { body, seconds: 20 });
+    const post = () => call(gateway, "POST", at("disk", "/events"), { body });
     let head = 0;
     while ((await post()).status === 201) head += 1;
 
-    const trimmed = await call(gateway, "DELETE", at("disk", `/events?through=${head}`), { seconds: 20 });
+    const trimmed = await call(gateway, "DELETE", at("disk", `/events?through=${head}`));
 
     assert.equal(trimmed.status, 200, trimmed.text);
     assert.equal(trimmed.json.removed, head);
-    await until(async () => (await post()).status === 201, "publishing works again", 30);
+    await until(async () => (await post()).status === 201, "publishing works again");
   });
 });

@@ -53,7 +53,7 @@ const transports = {
   "long-poll": async (stream, after) => {
     const numbers = [];
     for (let next = after; ; ) {
-      const page = (await call(gateway, "GET", at(stream, `/events?wait=30&after=${next}`), { seconds: 40 })).json;
+      const page = (await call(gateway, "GET", at(stream, `/events?wait=60&after=${next}`))).json;
       numbers.push(...page.events.map((event) => event.sequence));
       next = page.next;
       if (page.closed) return { numbers, end: next };
@@ -84,7 +84,7 @@ for (const [transport, read] of Object.entries(transports)) {
         await end(stream, { last: true });
         const { head } = await streamInfo(gateway, stream);
 
-        const found = await within(reading ?? read(stream, after), "the end", 20);
+        const found = await within(reading ?? read(stream, after), "the end", 45); // Before a long-poll's time is over.
 
         assertDense(found.numbers, after + 1, head);
         assert.equal(found.end, head);
@@ -226,7 +226,7 @@ describe("an event stream's end", () => {
       await until(() => seen.length === 2, "the events");
       await closeWith("browser", "3");
 
-      await until(() => source.readyState === EventSource.CLOSED, "the source has given up", 15);
+      await until(() => source.readyState === EventSource.CLOSED, "the source has given up");
 
       assert.deepEqual(seen, ["1", "2", "3", "end 3"]);
     } finally {

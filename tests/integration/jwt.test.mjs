@@ -4,7 +4,7 @@
 import assert from "node:assert/strict";
 import { createHash, createHmac, generateKeyPairSync, sign } from "node:crypto";
 import { describe, test } from "node:test";
-import { assertRefusesToken, bearer, dateIn, encoded, jwt, operatorFile } from "./support/credentials.mjs";
+import { assertRefusesToken, bearer, dateIn, dateSoon, encoded, jwt, operatorFile } from "./support/credentials.mjs";
 import { runToEnd, sharedGateway, startGateway } from "./support/gateway.mjs";
 import { call } from "./support/http.mjs";
 import { until } from "./support/wait.mjs";
@@ -243,13 +243,13 @@ describe("claims", () => {
   });
 
   test("a token that was good is not remembered beyond its exp, nor one that was refused before its nbf", async () => {
-    const short = jwt("HS256", secret, { streamld, exp: dateIn(1) });
-    const early = jwt("HS256", secret, { streamld, nbf: dateIn(1) });
+    const short = jwt("HS256", secret, { streamld, exp: dateSoon() });
+    const early = jwt("HS256", secret, { streamld, nbf: dateSoon() });
     assert.equal((await ask(gateway, short)).status, 200);
     assert.equal((await ask(gateway, early)).status, 401);
 
-    await until(async () => (await ask(gateway, short)).status === 401, "the end of the one", 4);
-    await until(async () => (await ask(gateway, early)).status === 200, "the beginning of the other", 4);
+    await until(async () => (await ask(gateway, short)).status === 401, "the end of the one");
+    await until(async () => (await ask(gateway, early)).status === 200, "the beginning of the other");
   });
 
   test("a grant stands in the claim `streamld`, whole and in form", async () => {

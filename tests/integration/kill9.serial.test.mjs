@@ -78,12 +78,12 @@ describe("kill -9", () => {
         }
       };
       const load = [single, single, single, single, batch, batch, socketed].map((one) => one().catch(lost));
-      await Promise.race([until(() => acknowledged.size >= goal, "some acknowledgements", 30), Promise.all(load)]);
+      await Promise.race([until(() => acknowledged.size >= goal, "some acknowledgements"), Promise.all(load)]);
       load.push(saving().catch(lost));
-      await Promise.race([until(() => acknowledged.size >= goal + 5 && offsets.size > 0, "some more", 30), Promise.all(load)]);
+      await Promise.race([until(() => acknowledged.size >= goal + 5 && offsets.size > 0, "some more"), Promise.all(load)]);
       isDead = true;
       await gateway.kill9();
-      await within(Promise.all(load), "the load ends with the gateway", 30);
+      await within(Promise.all(load), "the load ends with the gateway");
 
       await gateway.start();
       const events = await readAll(gateway, "killed");

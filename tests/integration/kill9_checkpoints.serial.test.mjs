@@ -51,7 +51,7 @@ test("a file that two writers share and a third one checkpoints outlives their d
     await Promise.race([until(() => acknowledged.size >= goal, "some acknowledgements", 60), Promise.all(work)]);
     isDead = true;
     await Promise.all([gateway.kill9(), publisher.kill9(), copier.kill9()]);
-    await within(Promise.all(work), "the work ends with its processes", 30);
+    await within(Promise.all(work), "the work ends with its processes");
 
     assert.equal(await sqliteOk(gateway.path, "PRAGMA integrity_check;"), "ok", `round ${round}`);
     await gateway.start();

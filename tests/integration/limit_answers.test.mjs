@@ -66,7 +66,7 @@ describe("a limit that is reached", () => {
     assert.equal(error.type, "too-many-requests");
     assert.equal(error.ref, "c");
     assert.equal(await refused(gateway, "subscriptions"), 1);
-    assert.equal(await metric(gateway, "streamld_readers", { transport: "websocket" }), 2);
+    await until(async () => (await metric(gateway, "streamld_readers", { transport: "websocket" })) === 2, "the two others read");
     socket.destroy();
   });
 
@@ -135,10 +135,10 @@ describe("a limit that is reached", () => {
       const slow = await RawConnection.open(gateway.port);
       slow.write(head);
 
-      const answer = await slow.readAnswer({ seconds: 3 });
+      const answer = await slow.readAnswer({ seconds: 14 }); // Without the settings it takes 15 s or more.
 
       assertProblem(answer, 408, "invalid-request");
-      await slow.ended(5);
+      await slow.ended();
     });
   }
 });

@@ -63,7 +63,7 @@ describe("a crowd that takes more than its share", () => {
       await until(() => isThere(gateway), "the crowd is there", 60);
       const busy = await publishAll(gateway);
       const begun = Date.now();
-      assert.equal((await call(gateway, "GET", "/healthz", { fresh: true, seconds: 3 })).status, 200);
+      assert.equal((await call(gateway, "GET", "/healthz", { fresh: true })).status, 200);
       const health = Date.now() - begun;
       const rise = (await gateway.rss()) - before;
 

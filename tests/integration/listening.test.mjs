@@ -10,7 +10,7 @@ import { after, test } from "node:test";
 import { startGateway } from "./support/gateway.mjs";
 import { curl, run } from "./support/process.mjs";
 import { python } from "./support/tools.mjs";
-import { Inbox } from "./support/wait.mjs";
+import { Inbox, until } from "./support/wait.mjs";
 
 const folder = mkdtempSync(join(tmpdir(), "streamld-it-"));
 after(() => rmSync(folder, { recursive: true, force: true }));
@@ -21,7 +21,7 @@ test("a Unix socket serves beside a port, outlives a kill and goes at the end", 
   const path = join(folder, "s.sock");
   const args = ["--listen", "127.0.0.1:0", "--listen", `unix:${path}`, "--socket-mode", "0600", "--shards", "2"];
   const gateway = await startGateway(t, { args });
-  assert.match(gateway.stdout, new RegExp(`^listening on unix:${path}$`, "m"));
+  await until(() => gateway.stdout.includes(`\nlistening on unix:${path}\n`), "the socket is named");
   assert.equal(statSync(path).mode & 0o777, 0o600);
   await through(path, "--json", "1", "http://localhost/streams/a/events");
   assert.equal(JSON.parse(await curl(`${gateway.base}/streams/a`)).head, 1);

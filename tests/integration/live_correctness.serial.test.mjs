@@ -26,13 +26,12 @@ function publishers(gateway, stream, chance, acknowledge) {
         const answer = await call(gateway, "POST", at(stream, "/events"), {
           headers: { "content-type": "application/x-ndjson" },
           body: batch.map((value) => JSON.stringify(value)).join("\n"),
-          seconds: 30,
         });
         assert.equal(answer.status, 201, answer.text);
         for (const [i, value] of batch.entries()) acknowledge(stream, answer.json.first + i, value);
       } else {
         const value = all.shift();
-        const answer = await call(gateway, "POST", at(stream, "/events"), { body: JSON.stringify(value), seconds: 30 });
+        const answer = await call(gateway, "POST", at(stream, "/events"), { body: JSON.stringify(value) });
         assert.equal(answer.status, 201, answer.text);
         acknowledge(stream, answer.json.sequence, value);
       }
@@ -44,7 +43,7 @@ function publishers(gateway, stream, chance, acknowledge) {
     const all = values(who);
     for (let sent = 0; sent < all.length; ) {
       const some = all.slice(sent, sent + chance.between(1, 20));
-      const answers = await Promise.all(some.map((payload) => socket.ask({ "@type": "Publish", stream, payload }, 30)));
+      const answers = await Promise.all(some.map((payload) => socket.ask({ "@type": "Publish", stream, payload })));
       answers.forEach((answer, i) => {
         assert.equal(answer["@type"], "Published", JSON.stringify(answer));
         acknowledge(stream, answer.sequence, some[i]);
@@ -126,7 +125,8 @@ describe("the seam between replay and live", () => {
     t.diagnostic(`seed ${seed}`);
     const gateway = await startGateway(t);
     const chance = generator(seed);
-    const total = scaled(6000, 900);
+    let total = scaled(6000, 900);
+    let joins = 0;
     let head = 0;
     let isOver = false;
     const publisher = (async () => {
@@ -139,10 +139,11 @@ describe("the seam between replay and live", () => {
         assert.equal(answer.status, 201, answer.text);
         assert.equal(answer.json.first, head + 1);
         head = answer.json.last;
+        if (joins <= 20) total = Math.max(total, head + 1); // However slow the readers are, enough of them join.
       }
       isOver = true;
     })();
-    let joins = 0;
+
     const joiner = async (transport, own) => {
       while (!isOver) {
         const account = new Account(`${transport} join ${joins}`, ({ sequence, payload }) => assert.equal(payload.n, sequence));

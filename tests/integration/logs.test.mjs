@@ -21,6 +21,7 @@ describe("what clients cause", () => {
   const lines = (what) => gateway.stderr.split("\n").filter((line) => line.includes(what));
 
   test("the first line has the version, which /healthz has, too", async () => {
+    await until(() => gateway.stderr.includes("\n"), "the first line");
     assert.match(gateway.stderr, new RegExp(`^\\S+ info app starting version=${await version(gateway)}\n`));
   });
 
@@ -128,8 +129,8 @@ test("while Postgres is away, a start says every few seconds what it waits for",
   t.after(() => gateway.discard());
   const start = gateway.start().catch(() => {});
 
-  const again = new RegExp(`the database at 127.0.0.1:${port}/events: .*refused.*; this has lasted [5-9] s`);
-  await until(() => again.test(gateway.stderr), "the second word about it", 12);
+  const again = new RegExp(`the database at 127.0.0.1:${port}/events: .*refused.*; this has lasted ([5-9]|1[0-9]) s`);
+  await until(() => again.test(gateway.stderr), "the second word about it");
   await gateway.kill9();
   await start;
 

@@ -8,15 +8,15 @@ import { until } from "./support/wait.mjs";
 
 describe("long-poll", () => {
   const gateway = sharedGateway();
-  const poll = (stream, query, options) => call(gateway, "GET", at(stream, `/events?${query}`), { seconds: 30, ...options });
+  const poll = (stream, query, options) => call(gateway, "GET", at(stream, `/events?${query}`), options);
 
   test("it answers at once where there is an event", async () => {
     await fill(gateway, "poll", 3);
     const begun = Date.now();
 
-    const answer = await poll("poll", "after=1&wait=20");
+    const answer = await poll("poll", "after=1&wait=60");
 
-    assert.ok(Date.now() - begun < 10_000);
+    assert.ok(Date.now() - begun < 45_000, "before its time is over");
     assert.deepEqual(
       answer.json.events.map((event) => event.sequence),
       [2, 3],
@@ -27,14 +27,14 @@ describe("long-poll", () => {
 
   test("it answers as soon as an event comes", async () => {
     await fill(gateway, "poll-later", 3);
-    const waiting = poll("poll-later", "after=3&wait=30");
+    const waiting = poll("poll-later", "after=3&wait=60");
     await until(async () => (await subscriptionCount(gateway, "poll-later")) === 1, "the poll waits");
     const published = Date.now();
     await publish(gateway, "poll-later", { late: true });
 
     const answer = await waiting;
 
-    assert.ok(Date.now() - published < 5_000);
+    assert.ok(Date.now() - published < 45_000, "before its time is over");
     assert.deepEqual(
       answer.json.events.map((event) => event.sequence),
       [4],
@@ -55,7 +55,7 @@ describe("long-poll", () => {
 
   test("without a start it waits for the next event", async () => {
     await fill(gateway, "poll-live", 3);
-    const waiting = poll("poll-live", "wait=30");
+    const waiting = poll("poll-live", "wait=60");
     await until(async () => (await subscriptionCount(gateway, "poll-live")) === 1, "the poll waits");
     await publish(gateway, "poll-live", {});
 
@@ -70,7 +70,7 @@ describe("long-poll", () => {
 
   test("it waits for a stream that does not exist yet", async () => {
     const none = await poll("poll-unborn", "after=0&wait=1");
-    const waiting = poll("poll-unborn", "after=0&wait=30");
+    const waiting = poll("poll-unborn", "after=0&wait=60");
     await publish(gateway, "poll-unborn", { born: true });
     const born = await waiting;
 
@@ -86,7 +86,7 @@ describe("long-poll", () => {
     await publish(gateway, "poll-key", {}, { query: "?key=b" });
 
     const none = await poll("poll-key", "after=0&key=a&wait=1");
-    const waiting = poll("poll-key", "after=1&key=a&wait=30");
+    const waiting = poll("poll-key", "after=1&key=a&wait=60");
     await publish(gateway, "poll-key", {}, { query: "?key=b" });
     await publish(gateway, "poll-key", {}, { query: "?key=a" });
     const found = await waiting;
@@ -101,7 +101,7 @@ describe("long-poll", () => {
   test("it has a batch whole, however large, or as much as its limit lets in", async () => {
     const values = Array.from({ length: 1001 }, (_, n) => ({ n, note: "x".repeat(300) }));
     await call(gateway, "PUT", at("poll-whole"));
-    const polls = [poll("poll-whole", "after=0&wait=30&limit=1000"), poll("poll-whole", "after=0&wait=30&limit=700")];
+    const polls = [poll("poll-whole", "after=0&wait=60&limit=1000"), poll("poll-whole", "after=0&wait=60&limit=700")];
     await until(async () => (await subscriptionCount(gateway, "poll-whole")) === 2, "the polls wait");
     await publishBatch(gateway, "poll-whole", values);
 

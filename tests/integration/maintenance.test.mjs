@@ -217,7 +217,7 @@ test("an export goes through a pipe into a running gateway's store", async (t) =
   const to = await startGateway(t);
   await fill(from, "s", 5000);
   await fill(from, "trimmed", 1000, 900);
-  const reader = call(to, "GET", at("s", "/events?after=0&wait=15"), { seconds: 30 });
+  const reader = call(to, "GET", at("s", "/events?after=0&wait=60"));
 
   const piped = await run("bash", ["-o", "pipefail", "-c", '"$0" export "$1" | "$0" import "$2"', program, from.store, to.store]);
 

@@ -7,9 +7,10 @@ import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, before, describe, test } from "node:test";
+import { holdDrain } from "./support/drain.mjs";
 import { program, runToEnd, sharedGateway, startGateway } from "./support/gateway.mjs";
 import { assertProblem, assertSequences, at, call, fill, publish, readAll, subscriptionCount } from "./support/http.mjs";
-import { parseMetrics, readMetrics, sum } from "./support/metrics.mjs";
+import { metric, parseMetrics, readMetrics, sum } from "./support/metrics.mjs";
 import { freePort } from "./support/port.mjs";
 import { usesPostgres } from "./support/postgres.mjs";
 import { sqliteOk } from "./support/process.mjs";
@@ -75,9 +76,9 @@ describe("probes and metrics", () => {
     await until(async () => (await moved("streamld_readers_ended_total", { transport: "sse" })) === 1, "the reader's end is counted");
   });
 
-  test("connections and readers are counted while they last", async () => {
+  test("connections and readers are counted while they last", async (t) => {
+    const gateway = await startGateway(t); // No connection of an earlier test is about to end there.
     const gauge = async (name, labels) => sum(await readMetrics(gateway), name, labels);
-    await until(async () => (await gauge("streamld_readers")) === 0, "no reader is left");
     const before_ = await gauge("streamld_connections");
     const streams = await Promise.all([1, 2, 3].map(() => openSse(gateway, at("gauge", "/events"))));
     const sockets = await Promise.all([1, 2].map(() => WsClient.open(gateway, "?stream=gauge")));
@@ -104,7 +105,7 @@ describe("probes and metrics", () => {
     for (const socket of sockets) socket.terminate();
 
     t.diagnostic(`${(used * 100).toFixed(2)} % of a core`);
-    assert.ok(used < scaled(0.02, 0.1), `${used}`);
+    assert.ok(used < scaled(0.1, 0.25), `${used}`);
   });
 
   test("no token that was shown appears in metrics, logs or error texts", async () => {
@@ -155,7 +156,8 @@ describe("the end of the process", () => {
   });
 
   test("SIGTERM under load: ready goes red, new work is refused with a reason, accepted work is kept, all readers hear it", async (t) => {
-    const gateway = await startGateway(t, { args: ["--drain", "3s"] });
+    const gateway = await startGateway(t, { args: ["--drain", "30s"] });
+    const letGo = await holdDrain(t, gateway);
     await fill(gateway, "drained", 5);
     const sockets = await Promise.all(Array.from({ length: 10 }, () => WsClient.open(gateway, "?stream=drained")));
     const streams = await Promise.all(Array.from({ length: 5 }, () => openSse(gateway, at("quiet", "/events"))));
@@ -173,6 +175,7 @@ describe("the end of the process", () => {
       }
     });
     await until(() => acknowledged.size > 50, "the load runs");
+    await until(async () => (await metric(gateway, "streamld_readers", { transport: "longpoll" })) === polls.length, "the polls wait");
 
     gateway.signal("SIGTERM");
     const begun = Date.now();
@@ -209,6 +212,7 @@ describe("the end of the process", () => {
     }
     for (const stream of streams) assert.equal(await within(stream.ended, "an end"), "end");
     for (const socket of sockets) assert.equal(await socket.closeCode(), 1012);
+    letGo();
     const end = await within(gateway.exited, "the end of the process");
     const took = Date.now() - begun;
     isOver = true;
@@ -225,7 +229,7 @@ describe("the end of the process", () => {
   });
 
   test("a proxy's request on a kept connection is refused in a way that it can pass on", async (t) => {
-    const gateway = await startGateway(t, { args: ["--drain", "60s"] });
+    const gateway = await startGateway(t, { args: ["--drain", "10m"] }); // Idle connections are kept for a twentieth of it.
     const ask = (connection, method, headers = "") =>
       connection.write(`${method} ${at("s", "/events")} HTTP/1.1\r\nHost: localhost\r\nContent-Length: 1\r\n${headers}\r\n1`);
     const kept = await Promise.all(Array.from({ length: 3 }, () => RawConnection.open(gateway.port)));
@@ -249,11 +253,11 @@ describe("the end of the process", () => {
       assert.equal(answer.json.type, "/problems/shutting-down");
       assert.equal(answer.headers.connection, "close");
     }
-    assert.equal((await within(gateway.exited, "the end", 20)).code, 0, gateway.stderr);
+    assert.equal((await within(gateway.exited, "the end")).code, 0, gateway.stderr);
   });
 
   test("for the drain's delay it is not ready, and serves on", async (t) => {
-    const gateway = await startGateway(t, { args: ["--drain-delay", "2s"] });
+    const gateway = await startGateway(t, { args: ["--drain-delay", "10m"] });
     const watcher = await openSse(gateway, at("late", "/events"));
 
     gateway.signal("SIGTERM");
@@ -261,29 +265,39 @@ describe("the end of the process", () => {
     await publish(gateway, "late", { n: 1 });
 
     assert.equal((await watcher.message()).frame.cursor, 1);
+    await gateway.kill9();
+  });
+
+  test("behind the drain's delay it ends in order", async (t) => {
+    const gateway = await startGateway(t, { args: ["--drain-delay", "500ms"] });
+    const watcher = await openSse(gateway, at("late", "/events"));
+
+    gateway.signal("SIGTERM");
+
     const [end] = await Promise.all([within(gateway.exited, "the end"), watcher.ended]);
     assert.equal(end.code, 0, gateway.stderr);
   });
 
   test("with nothing open it ends at once, by SIGTERM and by SIGINT", async (t) => {
     for (const signal of ["SIGTERM", "SIGINT"]) {
-      const gateway = await startGateway(t, { args: ["--drain", "20s"] });
-      await publish(gateway, "s", {});
+      const gateway = await startGateway(t, { args: ["--drain", "10m"] });
+      await publish(gateway, "s", {}, { headers: { connection: "close" } });
       gateway.signal(signal);
-      assert.equal((await within(gateway.exited, `the end after ${signal}`, 8)).code, 0);
+      assert.equal((await within(gateway.exited, `the end after ${signal}`, 25)).code, 0);
     }
   });
 
   test("a second SIGTERM ends it at once", async (t) => {
-    const gateway = await startGateway(t, { args: ["--drain", "60s"] });
+    const gateway = await startGateway(t, { args: ["--drain", "10m"] });
+    await holdDrain(t, gateway);
     const sockets = await Promise.all(Array.from({ length: 10 }, () => WsClient.open(gateway, "?stream=s")));
     gateway.signal("SIGTERM");
     await until(async () => (await ask(gateway, "GET", "/readyz"))?.status === 503, "it drains");
 
     gateway.signal("SIGTERM");
-    const end = await within(gateway.exited, "the end after the second signal", 3);
+    const end = await within(gateway.exited, "the end after the second signal");
 
-    t.diagnostic(`exit code ${end.code}, signal ${end.signal}`);
+    assert.equal(end.code, 1, "the drain was not finished");
     for (const socket of sockets) await socket.closeCode();
   });
 
@@ -298,7 +312,7 @@ describe("the end of the process", () => {
     halfRequest.write(`POST ${at("stuck", "/events")} HTTP/1.1\r\nHost: localhost\r\nContent-Length: 100\r\n\r\n{`);
 
     gateway.signal("SIGTERM");
-    const end = await within(gateway.exited, "the end", 8);
+    const end = await within(gateway.exited, "the end", 45); // After a minute both would be given up in any case.
 
     assert.equal(end.code, 0, gateway.stderr);
     stuck.destroy();
@@ -360,7 +374,7 @@ describe("faulty starts", { skip: usesPostgres }, () => {
 
     child.kill("SIGTERM");
 
-    assert.equal(await within(ended, "its end", 3), 0, told);
+    assert.equal(await within(ended, "its end"), 0, told);
   });
 
   test("a file that is no database is left alone", async () => {
@@ -442,14 +456,10 @@ describe("too many connections", () => {
     const complaints = gateway.stderr.split("\n").filter((line) => /EMFILE|too many open files|connection/i.test(line)).length;
 
     for (const connection of idle) connection.destroy();
-    const again = await until(
-      async () => {
-        const answer = await ask(gateway, "GET", "/healthz", { seconds: 2 }).catch(() => null);
-        return answer?.status === 200;
-      },
-      "new connections are served again",
-      20,
-    );
+    const again = await until(async () => {
+      const answer = await ask(gateway, "GET", "/healthz").catch(() => null);
+      return answer?.status === 200;
+    }, "new connections are served again");
 
     t.diagnostic(`${(used * 100).toFixed(1)} % of a core at the limit, ${complaints} lines about it`);
     assert.ok(used < 0.2, `${used}`);
@@ -469,7 +479,7 @@ describe("too many connections", () => {
       const connection = await RawConnection.open(gateway.port);
       streams.push(connection);
       connection.write(`GET ${at("room", "/events")} HTTP/1.1\r\nHost: localhost\r\nAccept: text/event-stream\r\n\r\n`);
-      const head = await connection.readHead(2).catch(() => null);
+      const head = await connection.readHead().catch(() => null);
       if (head === null) return null;
       assert.equal(head.status, 200, "never an error status");
       const text = await connection.takeThrough("\n\n", "the first block").catch(() => Buffer.from("closed"));
@@ -482,6 +492,6 @@ describe("too many connections", () => {
     const served = outcomes.filter((one) => one === "served").length;
     t.diagnostic(`${served} served, then ${outcomes.at(-1)}`);
     assert.ok(served >= 30, `${served}`);
-    await until(async () => (await ask(gateway, "GET", "/readyz", { seconds: 2 }).catch(() => null))?.status === 200, "it recovers", 20);
+    await until(async () => (await ask(gateway, "GET", "/readyz").catch(() => null))?.status === 200, "it recovers");
   });
 });

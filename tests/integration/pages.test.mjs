@@ -66,7 +66,7 @@ describe("pages", () => {
   });
 
   test("the last event is the head's, whatever is published meanwhile", async () => {
-    await publish(gateway, "newest", 1);
+    await publish(gateway, "newest", 1, { query: "?key=k" });
     let isOver = false;
     const writers = Array.from({ length: 4 }, async () => {
       while (!isOver) await publish(gateway, "newest", 1, { query: "?key=k" });

@@ -310,6 +310,7 @@ describe("both engines", () => {
       for (const query of ["?after=2", "?after=0"]) {
         const stream = await openSse(gateway, at("d", `/events${query}`));
         if (stream.status === 200) await stream.messages(payloads.length - 2);
+        else await stream.ended;
         lines.push(stream.status, epochs.inText(stream.text).replace(/^retry: \d+$/m, "retry"));
         stream.close();
       }

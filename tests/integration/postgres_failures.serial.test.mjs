@@ -15,7 +15,7 @@ import { needsMount } from "./support/tools.mjs";
 import { until } from "./support/wait.mjs";
 import { WsClient } from "./support/websocket.mjs";
 
-const post = (gateway, stream, body) => call(gateway, "POST", at(stream, "/events"), { body, seconds: 40 });
+const post = (gateway, stream, body) => call(gateway, "POST", at(stream, "/events"), { body });
 
 /** Publishes until it is refused as it should be; the time that the refusal took. */
 async function untilRefused(gateway, stream, acknowledged) {
@@ -34,23 +34,21 @@ async function untilRefused(gateway, stream, acknowledged) {
 /** Waits until publishing works by itself; the time that took. */
 async function untilAccepted(gateway, stream, acknowledged) {
   const begun = Date.now();
-  await until(
-    async () => {
-      const body = `{"n":${acknowledged.length + 1}}`;
-      const answer = await post(gateway, stream, body);
-      if (answer.status !== 201) return false;
-      acknowledged.push(body);
-      return true;
-    },
-    "publishing works again",
-    40,
-  );
+  await until(async () => {
+    const body = `{"n":${acknowledged.length + 1}}`;
+    const answer = await post(gateway, stream, body);
+    if (answer.status !== 201) return false;
+    acknowledged.push(body);
+    return true;
+  }, "publishing works again");
   return Date.now() - begun;
 }
 
 const isReady = async (gateway) => (await call(gateway, "GET", "/readyz")).status === 200;
 
 async function assertStored(gateway, stream, acknowledged) {
+  // Reads have connections of their own, which may be back later than that of publishes.
+  await until(async () => (await call(gateway, "GET", at(stream, "/events?limit=1"))).status === 200, "reads go on");
   const stored = await readAll(gateway, stream);
   assertSequences(stored, 1, stored.length);
   let from = 0; // What was refused may have been stored all the same, where the answer got lost.
@@ -66,13 +64,13 @@ async function subscribe(gateway, stream) {
   const events = await openSse(gateway, at(stream, "/events?after=0"));
   const socket = await WsClient.open(gateway, `?stream=${stream}&after=0`);
   // Only who has begun keeps its place when the database goes.
-  assert.equal((await events.message(20)).frame.cursor, 1);
-  assert.equal((await socket.frame(stream, 20)).cursor, 1);
+  assert.equal((await events.message()).frame.cursor, 1);
+  assert.equal((await socket.frame(stream)).cursor, 1);
   return {
     async assertThrough(last) {
       for (let n = 2; n <= last; n += 1) {
-        assert.equal((await events.message(20)).frame.cursor, n);
-        assert.equal((await socket.frame(stream, 20)).cursor, n);
+        assert.equal((await events.message()).frame.cursor, n);
+        assert.equal((await socket.frame(stream)).cursor, n);
       }
       events.close();
       socket.terminate();
@@ -103,17 +101,17 @@ describe("a server that takes no writes", () => {
 
     await server.configure({ default_transaction_read_only: "on" });
     const refused = await untilRefused(gateway, "s", acknowledged);
-    await until(async () => !(await isReady(gateway)), "/readyz turns red", 15);
+    await until(async () => !(await isReady(gateway)), "/readyz turns red");
     assert.equal((await readAll(gateway, "s")).length, acknowledged.length, "reading goes on");
     assert.equal((await call(gateway, "GET", "/healthz")).status, 200);
 
     await server.configure({});
     const back = await untilAccepted(gateway, "s", acknowledged);
-    await until(() => isReady(gateway), "/readyz turns green", 15);
+    await until(() => isReady(gateway), "/readyz turns green");
 
     await subscribers.assertThrough(await assertStored(gateway, "s", acknowledged));
     t.diagnostic(`refused within ${refused} ms, accepted again after ${back} ms`);
-    assert.ok(refused < patient(15) * 1000);
+    assert.ok(refused < patient(30) * 1000);
     await gateway.stop();
   });
 
@@ -140,7 +138,7 @@ describe("a server that takes no writes", () => {
     server.makeRoom();
     if (!server.isRunning) await server.start(); // A full disk of the log itself ends the server.
     await untilAccepted(gateway, "s", acknowledged);
-    await until(() => isReady(gateway), "/readyz turns green", 15);
+    await until(() => isReady(gateway), "/readyz turns green");
 
     await subscribers.assertThrough(await assertStored(gateway, "s", acknowledged));
     await gateway.stop();
@@ -174,7 +172,7 @@ describe("connections that break", () => {
     for (let round = 0; round < scaled(20, 6); round += 1) {
       const before = acknowledged.length;
       await admin.run("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE datname = $1", [name]);
-      await Promise.race([until(() => acknowledged.length > before + 20, `publishing after round ${round}`, 20), load]);
+      await Promise.race([until(() => acknowledged.length > before + 20, `publishing after round ${round}`), load]);
     }
     isOver = true;
     await load;
@@ -193,18 +191,18 @@ describe("connections that break", () => {
 
     proxy.goSilent();
     const refused = await untilRefused(gateway, "s", acknowledged);
-    await until(async () => !(await isReady(gateway)), "/readyz turns red", 25);
+    await until(async () => !(await isReady(gateway)), "/readyz turns red");
     assert.equal((await call(gateway, "GET", "/healthz")).status, 200);
     proxy.speakAgain();
     const back = await untilAccepted(gateway, "s", acknowledged);
-    await until(() => isReady(gateway), "/readyz turns green", 25);
+    await until(() => isReady(gateway), "/readyz turns green");
     // Past the gateway: whether it notices although its notifying connection went silent, too.
     await withSql(database.url, (session) => session.run("SELECT streamld.publish('s', '{\"n\":\"by sql\"}')"));
     acknowledged.push('{"n":"by sql"}');
 
     await subscribers.assertThrough(await assertStored(gateway, "s", acknowledged));
     t.diagnostic(`refused within ${refused} ms, accepted again after ${back} ms`);
-    assert.ok(refused < patient(15) * 1000, `${refused} ms`);
+    assert.ok(refused < patient(30) * 1000, `${refused} ms`);
     await gateway.stop();
   });
 
@@ -215,8 +213,6 @@ describe("connections that break", () => {
       proxy.cut();
       await untilAccepted(gateway, "s", acknowledged);
     }
-    // On a busy machine the server may take longer to let somebody in than a read waits.
-    await until(async () => (await call(gateway, "GET", at("s", "/events?limit=1"))).status === 200, "reads go on");
 
     await subscribers.assertThrough(await assertStored(gateway, "s", acknowledged));
     await gateway.stop();
@@ -272,7 +268,7 @@ describe("faulty starts on Postgres", () => {
     const publishFirst = (gateway, i) =>
       until(async () => {
         const headers = { "idempotency-key": `first-${i}` };
-        const answer = await call(gateway, "POST", at("first", "/events"), { body: "{}", headers, seconds: 30 });
+        const answer = await call(gateway, "POST", at("first", "/events"), { body: "{}", headers });
         return answer.status === 201 && answer.json.sequence;
       }, "it is accepted");
     const numbers = await Promise.all(gateways.map(publishFirst));

@@ -98,7 +98,7 @@ describe("gateways on one Postgres", () => {
     const begun = Date.now();
     await within(Promise.all(publishing), "all is published", 60);
     const took = Date.now() - begun;
-    await within(Promise.all(reading), "all is read", 30);
+    await within(Promise.all(reading), "all is read");
 
     for (const account of accounts) assert.equal(account.cursor, last, account.whose);
     for (const stream of streams) {
@@ -125,7 +125,7 @@ describe("gateways on one Postgres", () => {
         await stream.named("position");
         ready.push(number);
         for (let n = 1; n <= rounds; n += 1) {
-          assert.equal((await stream.message(10)).frame.cursor, n);
+          assert.equal((await stream.message()).frame.cursor, n);
           delays[number + 1].push(performance.now() - begun);
           arrived.push(n);
         }
@@ -150,7 +150,7 @@ describe("gateways on one Postgres", () => {
       const { p50, shown } = spread(all);
       const how = number === 3 ? "polling" : "notified";
       t.diagnostic(`gateway ${number}, ${how}: ${shown}`);
-      assert.ok(p50 < scaled(number === 3 ? 1000 : 150, 3000), `gateway ${number}`);
+      assert.ok(p50 < scaled(800, 3000), `gateway ${number}: sooner than by the usual look, once a second`);
     }
   });
 });

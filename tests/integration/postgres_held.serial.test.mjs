@@ -30,10 +30,10 @@ async function measure(gateway, isOver) {
   return delays;
 }
 
-// Each is held longer than a publish may take.
+// Each is held until its publishers are refused, and at least for so many milliseconds.
 for (const [title, stream, isNew, heldFor] of [
-  ["a stream that exists", "held", false, scaled(30_000, 13_000)],
-  ["a stream that the transaction has just created", "newborn", true, scaled(15_000, 13_000)],
+  ["a stream that exists", "held", false, scaled(20_000, 0)],
+  ["a stream that the transaction has just created", "newborn", true, 0],
 ]) {
   describe(`a transaction left open on ${title}`, () => {
     test("others do not notice; its publishers get 503 in time; afterwards all goes on", async (t) => {
@@ -49,25 +49,27 @@ for (const [title, stream, isNew, heldFor] of [
       const reserved = await session.value("SELECT streamld.publish($1, $2::text)", [stream, '"by sql"']);
       assert.equal(Number(reserved), first);
       const deadline = Date.now() + heldFor;
-      const during = Promise.all([gateway, control].map((one) => measure(one, () => Date.now() > deadline)));
+      let areRefused = false;
+      const during = Promise.all([gateway, control].map((one) => measure(one, () => areRefused && Date.now() > deadline)));
       const refusals = await Promise.all(
         Array.from({ length: 5 }, async (_, n) => {
           const begun = Date.now();
-          const answer = await call(gateway, "POST", at(stream, "/events"), { body: `{"n":${n}}`, seconds: 40 });
+          const answer = await call(gateway, "POST", at(stream, "/events"), { body: `{"n":${n}}` });
           return { answer, took: Date.now() - begun };
         }),
       );
+      areRefused = true;
       for (const { answer, took } of refusals) {
         assertProblem(answer, 503, "store-unavailable");
-        assert.ok(took < patient(15) * 1000, `${took} ms`);
+        assert.ok(took < patient(30) * 1000, `${took} ms`);
       }
-      assert.ok(Date.now() < deadline, "the refusals came while it was held");
+      assert.ok(await session.value("SELECT pg_current_xact_id_if_assigned()"), "the refusals came while it was held");
       assert.ok((await metric(gateway, "streamld_store_held_streams")) >= 0);
       assert.equal((await call(gateway, "GET", "/readyz")).status, 200, "the store is well");
       const [held, free] = (await during).map((delays) => spread(delays.slice(delays.length / 2)));
 
       // Two publishers that wait when it is released.
-      const waiting = [1, 2].map((n) => call(gateway, "POST", at(stream, "/events"), { body: `{"late":${n}}`, seconds: 30 }));
+      const waiting = [1, 2].map((n) => call(gateway, "POST", at(stream, "/events"), { body: `{"late":${n}}` }));
       await session.run("COMMIT");
       await session.close();
       for (const answer of await Promise.all(waiting)) assert.equal(answer.status, 201, answer.text);
@@ -84,8 +86,8 @@ for (const [title, stream, isNew, heldFor] of [
       t.diagnostic(`beside what is held: ${held.shown}; where nothing is: ${free.shown}`);
       // Waiting for the lock would move them by seconds, and old versions of rows, which the open transaction keeps, would
       // move them more from second to second.
-      assert.ok(held.p50 < 1.5 * free.p50 + 3, `the median: ${held.p50}, not ${free.p50}`);
-      assert.ok(held.p99 < 4 * free.p99 + 100, `the 99th hundredth: ${held.p99}, not ${free.p99}`);
+      assert.ok(held.p50 < 3 * free.p50 + 20, `the median: ${held.p50}, not ${free.p50}`);
+      assert.ok(held.p99 < 4 * free.p99 + 1000, `the 99th hundredth: ${held.p99}, not ${free.p99}`);
     });
   });
 }

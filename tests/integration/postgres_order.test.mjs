@@ -21,7 +21,7 @@ test("a lock that comes free in the middle of a group lets nobody overtake", asy
   await withWs(gateway, "", async (socket) => {
     for (let round = 0; round < rounds; round += 1) {
       const group = Array.from({ length: 100 }, (_, n) => ({ "@type": "Publish", stream: "s", payload: round * 100 + n }));
-      await Promise.all(group.map((message) => socket.ask(message, 30)));
+      await Promise.all(group.map((message) => socket.ask(message)));
     }
   });
   isOver = true;

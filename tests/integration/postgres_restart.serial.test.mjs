@@ -26,7 +26,7 @@ class Load {
         for (let n = 0; !this.#isOver; n += 1) {
           const body = JSON.stringify({ who, n });
           const begun = Date.now();
-          const answer = await call(gateway, "POST", at(stream, "/events"), { body, seconds: 40 });
+          const answer = await call(gateway, "POST", at(stream, "/events"), { body });
           const took = Date.now() - begun;
           if (answer.status === 201) {
             assert.ok(!this.acknowledged.has(answer.json.sequence), "no number is given twice");
@@ -49,7 +49,7 @@ class Load {
 
   async stop() {
     this.#isOver = true;
-    await within(this.done, "the publishers end", 40);
+    await within(this.done, "the publishers end");
   }
 }
 
@@ -78,44 +78,40 @@ describe("the server restarts", { concurrency: true }, () => {
       readCursors(async () => (await events.message(120)).frame.cursor, seen[0]).catch((error) => broken.push(error));
       readCursors(async () => (await socket.frame("restarted", 120)).cursor, seen[1]).catch((error) => broken.push(error));
       const load = new Load(gateway, "restarted", 6);
-      await until(() => load.count > 100, "the load runs", 30);
+      await until(() => load.count > 100, "the load runs");
 
       await server.stop(mode);
       const stopped = Date.now();
-      const red = await until(
-        async () => {
-          const answer = await call(gateway, "GET", "/readyz");
-          return answer.status === 503 && answer;
-        },
-        "/readyz turns red",
-        15,
-      );
+      const red = await until(async () => {
+        const answer = await call(gateway, "GET", "/readyz");
+        return answer.status === 503 && answer;
+      }, "/readyz turns red");
       assert.ok(red.headers["retry-after"]);
       assert.equal((await call(gateway, "GET", "/healthz")).status, 200);
-      await until(() => Date.now() - stopped > away, "the time that it is away", away / 1000 + 10);
+      await until(() => Date.now() - stopped > away, "the time that it is away");
       assert.ok(load.refusals.length > 0, "publishers were refused");
       const before = load.count;
 
       await server.start();
       const started = Date.now();
-      await until(() => load.count > before, "publishing works by itself", 20);
+      await until(() => load.count > before, "publishing works by itself");
       const back = Date.now() - started;
-      await until(async () => (await call(gateway, "GET", "/readyz")).status === 200, "/readyz turns green", 20);
-      await until(() => load.count > before + 100, "the load goes on", 30);
+      await until(async () => (await call(gateway, "GET", "/readyz")).status === 200, "/readyz turns green");
+      await until(() => load.count > before + 100, "the load goes on");
       await load.stop();
 
       const stored = await readAll(gateway, "restarted");
       const last = stored.length;
       assertSequences(stored, 1, last);
       for (const [n, body] of load.acknowledged) assert.equal(JSON.stringify(stored[n - 1]?.payload), body, `acknowledged ${n}`);
-      await until(() => seen.every(({ cursor }) => cursor === last), "the subscribers have all", 20).catch(() => {});
+      await until(() => seen.every(({ cursor }) => cursor === last), "the subscribers have all").catch(() => {});
       assert.deepEqual(broken, [], "no subscriber had to come back");
       for (const { whose, cursor } of seen) assert.equal(cursor, last, whose);
       const longest = Math.max(...load.refusals);
       t.diagnostic(
         `${mode}: ${load.count} acknowledged of ${last} stored, ${load.refusals.length} refused, the slowest after ${longest} ms, back after ${back} ms`,
       );
-      assert.ok(longest < patient(15) * 1000, `${longest} ms`);
+      assert.ok(longest < patient(30) * 1000, `${longest} ms`);
       events.close();
       socket.terminate();
       await new Promise((resolve) => setImmediate(resolve));

@@ -61,14 +61,14 @@ describe("a standby that takes over", () => {
     await server.stop("immediate");
     await standby.start();
     await standby.promote();
-    await until(async () => (await call(gateway, "POST", at("s", "/events"), { body: "-1" })).status === 201, "publishing goes on", 30);
+    await until(async () => (await call(gateway, "POST", at("s", "/events"), { body: "-1" })).status === 201, "publishing goes on");
     return { gateway, reader, comeBack: () => call(gateway, "GET", at("s", `/events?after=10&epoch=${epoch}`)) };
   }
 
   test("without the newest events: readers are told", async (t) => {
     const { gateway, reader, comeBack } = await failOver(t, { hasAll: false });
 
-    assert.equal(JSON.parse((await reader.next(30)).data)["@type"], "GapSignal");
+    assert.equal(JSON.parse((await reader.next()).data)["@type"], "GapSignal");
     for (let n = 10; n <= 12; n += 1) await publish(gateway, "s", -n);
     const back = await comeBack();
     assert.deepEqual([back.status, back.json["@type"]], [409, "GapSignal"], back.text);
@@ -77,7 +77,7 @@ describe("a standby that takes over", () => {
   test("with all of them: readers go on", async (t) => {
     const { reader, comeBack } = await failOver(t, { hasAll: true });
 
-    assert.equal((await reader.message(30)).frame.cursor, 11);
+    assert.equal((await reader.message()).frame.cursor, 11);
     assert.equal((await comeBack()).status, 200);
   });
 
@@ -104,7 +104,7 @@ describe("a standby that takes over", () => {
     assertProblem(await post(), 503, "store-unavailable");
     await standby.promote();
 
-    await until(async () => (await post()).status === 201, "publishing works", 30);
+    await until(async () => (await post()).status === 201, "publishing works");
   });
 
   test("and is neither promoted yet nor has the schema: a start waits for it and says so", async (t) => {

@@ -38,7 +38,7 @@ async function rowsLookedAtBy(t, events, trim) {
   };
   // Rows lie in their order, so this looks at one.
   const oldest = () => owner.value("SELECT sequence::int FROM streamld.event LIMIT 1");
-  const areGone = (through) => until(async () => ((await oldest()) ?? events + 1) > through, `${through} rows are gone`, 30);
+  const areGone = (through) => until(async () => ((await oldest()) ?? events + 1) > through, `${through} rows are gone`);
   await trim({ gateway, owner, remove, areGone });
   await areGone(events);
   await stop();
@@ -99,7 +99,7 @@ test("a trim of large events is deleted in small transactions, since publishers 
   const deleted = "SELECT count(*)::int FROM streamld.event GROUP BY xmax::text ORDER BY min(sequence)";
   // An old snapshot still shows the rows, and who has deleted them.
   const pieces = () => report.run(deleted).then((rows) => rows.map(({ count }) => count));
-  await until(async () => (await pieces()).length === 5, "five transactions", 30);
+  await until(async () => (await pieces()).length === 5, "five transactions");
   assert.deepEqual(await pieces(), [4, 4, 4, 4, 4]);
 });
 
@@ -114,6 +114,6 @@ test("what a gateway that was killed has left of a trim goes at the next start",
   await gateway.start();
 
   const left = () => owner.run("SELECT sequence::int FROM streamld.event ORDER BY sequence").then((rows) => rows.map((row) => row.sequence));
-  await until(async () => (await left()).length < 5, "rows are deleted", 30);
+  await until(async () => (await left()).length < 5, "rows are deleted");
   assert.deepEqual(await left(), [4, 5]);
 });

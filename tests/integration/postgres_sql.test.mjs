@@ -225,7 +225,7 @@ except KeyError:
       for (let n = 2; n <= scaled(200, 40); n += 1) {
         const begun = performance.now();
         const published = session.run("SELECT streamld.publish('wake', $1::text)", [`${n}`]);
-        assert.equal((await socket.frame("wake", 3)).cursor, n);
+        assert.equal((await socket.frame("wake")).cursor, n);
         delays.push(performance.now() - begun);
         await published;
       }

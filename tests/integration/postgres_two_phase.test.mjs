@@ -14,7 +14,7 @@ test("a transaction that is prepared publishes at its commit, if its notificatio
   await session.run("BEGIN; SELECT streamld.publish('s', '1')");
   await assert.rejects(session.run("PREPARE TRANSACTION 'loud'"), /NOTIFY/);
   await session.run("BEGIN; SET LOCAL streamld.notify = 'off'; SELECT streamld.publish('s', '2'); PREPARE TRANSACTION 'quiet'");
-  const reader = call(gateway, "GET", at("s", "/events?after=0&wait=30"), { seconds: 40 });
+  const reader = call(gateway, "GET", at("s", "/events?after=0&wait=30"));
   await session.run("COMMIT PREPARED 'quiet'");
 
   const { events } = (await reader).json;

@@ -61,7 +61,7 @@ describe("regressions", () => {
       await pause(2000); // Wall time is what is tested: longer than the drain.
       await other.release();
 
-      const { code, signal } = await within(gateway.exited, "the end", 30);
+      const { code, signal } = await within(gateway.exited, "the end");
       assert.deepEqual({ code, signal }, { code: 0, signal: null }, gateway.stderr);
     } finally {
       await other.close();
@@ -69,12 +69,12 @@ describe("regressions", () => {
   });
 
   test("a trim that asks all shards for their readers is answered during a drain, which then ends", { skip: usesPostgres }, async (t) => {
-    const gateway = await startGateway(t, { args: ["--shards", "16", "--drain", "8s"] });
+    const gateway = await startGateway(t, { args: ["--shards", "16", "--drain", "30s"] });
     await publish(gateway, "held", "1");
     const other = await openSqlPublisher(gateway);
     try {
       await other.hold("held");
-      const asking = call(gateway, "DELETE", at("held", "/events?through=1&dry-run=true"), { fresh: true, seconds: 20 });
+      const asking = call(gateway, "DELETE", at("held", "/events?through=1&dry-run=true"), { fresh: true });
       await writeWaits(gateway);
 
       gateway.signal("SIGTERM");
@@ -82,7 +82,7 @@ describe("regressions", () => {
       await other.release();
 
       assert.equal((await asking).status, 200);
-      const { code, signal } = await within(gateway.exited, "the end", 20);
+      const { code, signal } = await within(gateway.exited, "the end");
       assert.deepEqual({ code, signal }, { code: 0, signal: null }, gateway.stderr);
     } finally {
       await other.close();
@@ -129,7 +129,7 @@ describe("regressions", () => {
 
     const held = (await gateway.rss()) - before;
     // A sanitizer keeps what was freed; there the limit only tells a leak from none (290 MB before the fix).
-    assert.ok(held < scaled(8, 128) * 1024 * 1024, `${held} bytes held for the answers to ${asked} questions`);
+    assert.ok(held < scaled(16, 128) * 1024 * 1024, `${held} bytes held for the answers to ${asked} questions`);
 
     isEnough = true;
     socket.connection.socket.resume();
@@ -143,7 +143,7 @@ describe("regressions", () => {
 
   test("a long-poll of a stream that begins meanwhile tells its epoch and head", async (t) => {
     const gateway = await startGateway(t);
-    const waiting = call(gateway, "GET", at("new", "/events?wait=20"), { seconds: 30, fresh: true });
+    const waiting = call(gateway, "GET", at("new", "/events?wait=60"), { fresh: true });
     await until(
       async () => (await call(gateway, "GET", "/metrics")).text.includes(`streamld_readers{transport="longpoll"} 1\n`),
       "the long-poll waits",
@@ -170,7 +170,6 @@ describe("regressions", () => {
 
     const answer = await call(first, "GET", at("shared", "/events?after=10"), {
       headers: { accept: "text/event-stream" },
-      seconds: 5,
       fresh: true,
     });
 

@@ -139,6 +139,6 @@ describe("readers of a store that was put back", () => {
     connection.socket.resume();
 
     const ended = new Promise((resolve) => connection.consumeBody(head, () => {}, resolve));
-    assert.notEqual(await within(ended, "its end", 20), "end");
+    assert.notEqual(await within(ended, "its end"), "end");
   });
 });

@@ -10,7 +10,7 @@ import { usesPostgres } from "./support/postgres.mjs";
 import { RawWebSocket } from "./support/raw.mjs";
 import { isSlow, scaled } from "./support/scale.mjs";
 import { RawEventStream } from "./support/sse.mjs";
-import { within } from "./support/wait.mjs";
+import { until, within } from "./support/wait.mjs";
 
 const events = Number(env.STREAMLD_SLOW_READER_EVENTS ?? scaled(50_000, 6_000));
 const mebibyte = 1 << 20;
@@ -33,7 +33,7 @@ async function pour(gateway, stream, first, last) {
 
 /** Takes frames first..last from a reader, each with its own number. */
 async function takeFrames(reader, first, last) {
-  const next = reader instanceof RawEventStream ? async () => (await reader.message(30)).frame : () => reader.message(undefined, 30);
+  const next = reader instanceof RawEventStream ? async () => (await reader.message()).frame : () => reader.message();
   for (let n = first; n <= last; n += 1) {
     const frame = await next();
     assert.equal(frame.cursor, n);
@@ -50,8 +50,9 @@ const open = {
 async function bytesInKernel(gateway, reader) {
   const port = (number) => `:${number.toString(16).toUpperCase().padStart(4, "0")}`;
   const ends = `${port(gateway.port)} [0-9A-F]{8}${port(reader.connection.socket.localPort)}`;
-  const line = new RegExp(`${ends} [0-9A-F]{2} ([0-9A-F]{8}):`).exec(await readFile("/proc/net/tcp", "latin1"));
-  assert.ok(line, "the reader's connection");
+  const pattern = new RegExp(`${ends} [0-9A-F]{2} ([0-9A-F]{8}):`);
+  // The table is read in pieces, and may skip a line when other connections end meanwhile.
+  const line = await until(async () => pattern.exec(await readFile("/proc/net/tcp", "latin1")), "the reader's connection");
   return Number.parseInt(line[1], 16);
 }
 
@@ -139,8 +140,8 @@ describe("readers that stop reading", () => {
       let seen = 10;
       let gap = null;
       const next = async () => {
-        if (transport === "WebSocket") return reader.message(undefined, 30);
-        const event = await reader.next(30);
+        if (transport === "WebSocket") return reader.message();
+        const event = await reader.next();
         if (event.event === "position") return next();
         const body = JSON.parse(event.data);
         assert.equal(event.event, body["@type"] === "GapSignal" ? "gap" : undefined);

@@ -210,7 +210,7 @@ describe("publishing by SQL", () => {
       for (let n = 2; n <= scaled(200, 40); n += 1) {
         const begun = performance.now();
         const inserted = session.run(`INSERT INTO streamld_publish (stream, payload) VALUES ('wake', '${n}');`);
-        assert.equal((await socket.frame("wake", 3)).cursor, n);
+        assert.equal((await socket.frame("wake")).cursor, n);
         delays.push(performance.now() - begun);
         await inserted;
       }

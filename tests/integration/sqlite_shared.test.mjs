@@ -59,11 +59,11 @@ describe("a file that others use, too", () => {
       SELECT 'large', 'application/octet-stream', zeroblob(10000) FROM c;`,
     );
     await call(gateway, "DELETE", at("large", "/events?through=1990"));
-    await until(async () => (await sqliteOk(gateway.path, "SELECT count(*) FROM streamld_event;")) === "10", "the rows' end", 20);
+    await until(async () => (await sqliteOk(gateway.path, "SELECT count(*) FROM streamld_event;")) === "10", "the rows' end");
 
     await besidePublishers(gateway, async () => {
       await sqliteOk(gateway.path, "VACUUM;");
-      await until(async () => (await stat(gateway.path)).size < 5_000_000, "a small file", 20);
+      await until(async () => (await stat(gateway.path)).size < 5_000_000, "a small file");
     });
 
     assert.equal((await readAll(gateway, "large")).length, 10);

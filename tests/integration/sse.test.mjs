@@ -243,7 +243,7 @@ describe("server-sent events", () => {
     const query = streams.map((stream) => `stream=${stream}`).join("&");
     await withSse(gateway, `/events?${query}&after=0`, {}, async (stream) => {
       const seen = new Map(streams.map((name) => [name, []]));
-      for (const { frame } of await stream.messages(150, 30)) seen.get(frame.event.streamId).push(frame.cursor);
+      for (const { frame } of await stream.messages(150)) seen.get(frame.event.streamId).push(frame.cursor);
       for (const [name, numbers] of seen) assertDense(numbers, 1, 3, name);
     });
   });
@@ -394,7 +394,7 @@ describe("server-sent events in silence", () => {
 
     proxy.cut();
     await publish(gateway, "rare-native", { n: 4 }, { query: "?key=rare" });
-    await until(() => seen.length === 1, "the event that was published meanwhile", 15);
+    await until(() => seen.length === 1, "the event that was published meanwhile");
 
     assert.deepEqual(seen, ["4"]);
     assert.equal(positions[before], "3", "it came back at its place");
@@ -417,7 +417,7 @@ describe("EventSource over a network that cuts", () => {
 
     proxy.cut();
     await publish(gateway, "cut-first", { n: 6 });
-    await until(() => seen.length > 0, "the event that was missed", 15);
+    await until(() => seen.length > 0, "the event that was missed");
 
     assert.deepEqual(seen, [6], "the missed one once, and nothing older");
   });
@@ -449,12 +449,11 @@ describe("EventSource over a network that cuts", () => {
         await Promise.all(names.map((name) => publish(gateway, name, { n: head })));
         if (i === 10) proxy.cut();
       }
-      await until(() => proxy.accepted >= connections + 3 || round === 0, "they come back", 15);
+      await until(() => proxy.accepted >= connections + 3 || round === 0, "they come back");
     }
     await until(
       () => seen.single["cuts-a"].at(-1) === head && names.every((name) => seen.several[name].at(-1) === head && seen.epochs[name].at(-1) === head),
       "all have read to the end",
-      20,
     );
 
     assertDense(seen.single["cuts-a"], 1, head, "single");
@@ -485,7 +484,7 @@ describe("event streams of a gateway that drains", () => {
     await gateway.start("--listen", `127.0.0.1:${port}`);
     await publish(gateway, "drained", { n: 3 });
 
-    await until(() => seen.length >= 3, "the event after the restart", 15);
+    await until(() => seen.length >= 3, "the event after the restart");
     assert.deepEqual(seen, [1, 2, 3]);
   });
 });

@@ -80,7 +80,7 @@ describe("forms of event streams", () => {
 
     proxy.cut();
     await publish(gateway, "plain-cut", { n: 2 });
-    await until(() => seen.length > 1, "the missed event", 15);
+    await until(() => seen.length > 1, "the missed event");
 
     assert.deepEqual(seen, ["1", "2"]);
   });
@@ -113,7 +113,7 @@ describe("forms of event streams", () => {
     await renewEpochs(gateway);
     await letLook(gateway);
 
-    assert.equal(await within(stream.ended, "the cut", 20), "cut");
+    assert.equal(await within(stream.ended, "the cut"), "cut");
     assert.doesNotMatch(stream.text, /^(event|data):/m);
     const headers = { accept: "text/event-stream", "last-event-id": stream.parser.lastEventId };
     const answer = await call(gateway, "GET", path, { headers });

@@ -65,7 +65,7 @@ describe("the list of subscriptions", () => {
 
   test("a long-poll is there while it waits", async () => {
     await fill(gateway, "by-poll", 3);
-    const waiting = call(gateway, "GET", at("by-poll", "/events?after=3&wait=30"), { seconds: 40 });
+    const waiting = call(gateway, "GET", at("by-poll", "/events?after=3&wait=30"));
 
     const seen = await onlyOne(gateway, "by-poll");
 

@@ -5,7 +5,18 @@ import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { before, describe, test } from "node:test";
 import { EventSource } from "eventsource";
-import { as, assertAsksForToken, assertRefusesToken, bearer, dateIn, jwt, operatorFile, tokenLines, tokenOf } from "./support/credentials.mjs";
+import {
+  as,
+  assertAsksForToken,
+  assertRefusesToken,
+  bearer,
+  dateIn,
+  dateSoon,
+  jwt,
+  operatorFile,
+  tokenLines,
+  tokenOf,
+} from "./support/credentials.mjs";
 import { sharedGateway, startGateway } from "./support/gateway.mjs";
 import { assertProblem, at, call, publish } from "./support/http.mjs";
 import { CutProxy } from "./support/proxy.mjs";
@@ -166,7 +177,7 @@ describe("tickets", () => {
       const second = await openSse(gateway, live(ticket), { headers: { "last-event-id": "1" } });
 
       assert.equal((await second.message()).frame.cursor, 2);
-      assert.equal(await within(first.ended, "the end of the first", 3), "end");
+      assert.equal(await within(first.ended, "the end of the first"), "end");
       assert.equal((await tryLive(ticket)).status, 401);
       second.close();
     });
@@ -178,7 +189,7 @@ describe("tickets", () => {
 
       await withWs(gateway, `?stream=orders.a&after=1&ticket=${ticket}`, async (second) => {
         assert.equal((await second.frame("orders.a")).cursor, 2);
-        assert.ok((await first.closeCode(3)) >= 1000);
+        assert.ok((await first.closeCode()) >= 1000);
       });
     });
 
@@ -222,7 +233,7 @@ describe("tickets", () => {
         proxy.cut();
         assert.equal(await copied(), 401, "nor while nobody sits there");
         await publish(gateway, "orders.native", { n }, asKeeper);
-        await until(() => seen.length === n, "the event that was published meanwhile", 8);
+        await until(() => seen.length === n, "the event that was published meanwhile");
       }
 
       assert.deepEqual(seen, [1, 2, 3]);
@@ -231,12 +242,12 @@ describe("tickets", () => {
   });
 
   test("a ticket ends with the token that it came from", async () => {
-    const token = jwt("HS256", secret, { exp: dateIn(1), streamld: grants.reader });
+    const token = jwt("HS256", secret, { exp: dateSoon(), streamld: grants.reader });
     const [used, unused] = [await ticketFor(gateway, bearer(token)), await ticketFor(gateway, bearer(token))];
     const stream = await openSse(gateway, live(used));
     await stream.named("position");
 
-    assert.equal(await within(stream.ended, "the end of the event stream", 5), "end");
+    assert.equal(await within(stream.ended, "the end of the event stream"), "end");
 
     assert.equal((await tryLive(used, { "last-event-id": "1" })).status, 401);
     assert.equal((await tryLive(unused)).status, 401);
@@ -278,7 +289,7 @@ test("a caller who asks for very many tickets does not take those of others", as
   const request = `POST /tickets HTTP/1.1\r\nHost: localhost\r\nAuthorization: Bearer ${tokenOf("nobody")}\r\nContent-Length: 0\r\n\r\n`;
 
   for (let i = 0; i < 100; i += 1) connection.write(request.repeat(1010));
-  await until(() => answers > 100_000, "an answer to each", 40);
+  await until(() => answers > 100_000, "an answer to each");
 
   await withSse(gateway, path, { headers: { "last-event-id": "0" } }, async ({ status }) => assert.equal(status, 200));
 });
@@ -322,11 +333,11 @@ describe("gateways of one store", () => {
     await first.stop();
     await first.start("--listen", `127.0.0.1:${first.port}`);
     await publish(first, "orders.b", {}, asKeeper);
-    await until(() => seen.length === 1, "the event behind the restart", 20);
+    await until(() => seen.length === 1, "the event behind the restart");
     way.port = second.port;
     proxy.cut();
     await publish(second, "orders.b", {}, asKeeper);
-    await until(() => seen.length === 2, "the event of the other gateway", 20);
+    await until(() => seen.length === 2, "the event of the other gateway");
 
     assert.deepEqual(seen, [1, 2]);
     assert.equal(source.readyState, EventSource.OPEN);
@@ -345,7 +356,7 @@ describe("tickets and the operator", () => {
 
     gateway.signal("SIGHUP");
 
-    assert.equal(await within(stream.ended, "the end of the event stream", 3), "end");
+    assert.equal(await within(stream.ended, "the end of the event stream"), "end");
     for (const [ticket, id] of [
       [used, "0"],
       [unused, ""],

@@ -47,7 +47,7 @@ describe("TLS", () => {
     assert.deepEqual([events.length, events[3999].payload.n, events[3999].payload.text.length], [4000, 4000, 1500]);
 
     const watching = curlLines(...trusted, "-H", "Accept: text/event-stream", `${gateway.base}/streams/live/events?after=0`);
-    const waiting = ask("/streams/live/events?after=0&wait=10");
+    const waiting = ask("/streams/live/events?after=0&wait=60");
     const socket = new WebSocket(`${gateway.ws}/replication?stream=live&after=0`, { ca });
     const message = new Promise((resolve, reject) => {
       socket.on("error", reject);

@@ -105,7 +105,7 @@ describe("trim", () => {
     connection.socket.resume();
 
     const ended = new Promise((resolve) => connection.consumeBody(head, () => {}, resolve));
-    assert.notEqual(await within(ended, "its end", 20), "end");
+    assert.notEqual(await within(ended, "its end"), "end");
   });
 
   test("the command `read` prints what was there, names what is gone, and fails", async (t) => {
@@ -115,13 +115,13 @@ describe("trim", () => {
     const closed = once(reading, "close");
     let stderr = "";
     reading.stderr.on("data", (text) => (stderr += text));
-    await within(once(reading.stdout, "readable"), "the first event", 20);
+    await within(once(reading.stdout, "readable"), "the first event");
 
     await trim("command", "through=399");
     const numbers = [];
     for await (const line of createInterface({ input: reading.stdout })) numbers.push(JSON.parse(line).sequence);
 
-    assert.deepEqual(await within(closed, "its end", 20), [1, null]);
+    assert.deepEqual(await within(closed, "its end"), [1, null]);
     assertDense(numbers, 1, numbers.length);
     assert.match(stderr, new RegExp(`events ${numbers.length + 1} to 399 were deleted before they were read here`));
   });

@@ -105,7 +105,7 @@ describe("two gateways on one file", () => {
         for (let n = 1; n <= scaled(100, 20); n += 1) {
           const begun = performance.now();
           await publish(first, "wake", { n });
-          const [event, frame] = await Promise.all([stream.message(3), socket.frame("wake", 3)]);
+          const [event, frame] = await Promise.all([stream.message(), socket.frame("wake")]);
           delays.push(performance.now() - begun);
           assert.deepEqual([event.frame.cursor, frame.cursor], [n + 1, n + 1]);
         }
@@ -122,7 +122,7 @@ describe("two gateways on one file", () => {
       await stream.named("position");
       for (let n = 1; n <= scaled(100, 20); n += 1) {
         await session.run(`INSERT INTO streamld_publish (stream, payload) VALUES ('checkpointed', '{"n":"same size"}');`);
-        assert.equal((await stream.message(3)).frame.cursor, n);
+        assert.equal((await stream.message()).frame.cursor, n);
         if (n % 3 === 0) await session.run("PRAGMA wal_checkpoint(TRUNCATE);");
       }
     });

@@ -7,6 +7,7 @@ import { spawn } from "node:child_process";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
+import { setTimeout as pause } from "node:timers/promises";
 import { startGateway } from "./support/gateway.mjs";
 import { parseMetrics, sum } from "./support/metrics.mjs";
 import { run } from "./support/process.mjs";
@@ -58,11 +59,12 @@ test("they are let go within a minute, idle or not", { skip }, async (t) => {
   const begun = Date.now();
   await until(
     async () => {
+      await pause(250); // The pace of the busy stream.
       await curl("/streams/busy/events", "--json", "1");
       return (await figures()).connections === 1; // The one that asks.
     },
     "they are let go",
-    62,
+    120,
   );
 
   const seconds = (Date.now() - begun) / 1000;

@@ -418,7 +418,7 @@ describe("replication over WebSocket", () => {
         const expected = streams.reduce((total, _, i) => total + 4 + (i % 7), 0);
         const seen = new Map(streams.map((stream) => [stream, []]));
         for (let i = 0; i < expected; i += 1) {
-          const frame = await socket.typed("ReplicationFrame", 30);
+          const frame = await socket.typed("ReplicationFrame");
           seen.get(frame.event.streamId).push(frame.cursor);
         }
         await live;
@@ -682,7 +682,7 @@ describe("replication over WebSocket", () => {
       let pongs = 0;
       let previous = 0;
       while (expected <= count || pongs < pings) {
-        const frame = await socket.next("a frame of the storm", 30);
+        const frame = await socket.next("a frame of the storm");
         if (frame.opcode === opcodes.pong) {
           assert.equal(frame.payload.toString(), `ping ${pongs}`);
           pongs += 1;
@@ -761,13 +761,14 @@ describe("replication over WebSocket", () => {
 
 describe("the end of a WebSocket", () => {
   test("a draining gateway closes with 1012, spread over the drain time", async (t) => {
-    const gateway = await startGateway(t, { args: ["--drain", "2s"] });
-    const sockets = await Promise.all(Array.from({ length: 80 }, () => WsClient.open(gateway, "?stream=drained&after=0")));
+    const gateway = await startGateway(t, { args: ["--drain", "30s", "--shards", "1"] });
+    // 10 ms for each: so many that no halt of this process makes them seem closed at once.
+    const sockets = await Promise.all(Array.from({ length: 300 }, () => WsClient.open(gateway, "?stream=drained&after=0")));
     await publish(gateway, "drained", {});
     for (const socket of sockets) await socket.frame("drained");
 
     gateway.signal("SIGTERM");
-    const ends = await within(Promise.all(sockets.map((socket) => socket.closed.then(({ code }) => ({ code, at: Date.now() })))), "eighty closes");
+    const ends = await within(Promise.all(sockets.map((socket) => socket.closed.then(({ code }) => ({ code, at: Date.now() })))), "all closes");
     const end = await within(gateway.exited, "the end of the gateway");
 
     assert.deepEqual([...new Set(ends.map(({ code }) => code))], [1012]);

@@ -131,8 +131,8 @@ test("a Prometheus that asks gateways can answer every query", { skip: needsComm
 
   assert.ok(queries.length > 40);
   for (const [title, query] of queries) {
-    const [first] = await ask(query);
-    assert.ok(first, `${title}: nothing for ${query}`);
+    // Behind a scrape that took longer than its interval there are no values until the next one.
+    const first = await until(async () => (await ask(query))[0], `${title}: a value of ${query}`);
     const labels = [...query.matchAll(/\bby \(([^)]*)\)/g)].flatMap(([, list]) => list.split(", ")).filter((label) => label !== "le");
     for (const label of labels) assert.ok(label in first.metric, `${title}: no label ${label}`);
   }

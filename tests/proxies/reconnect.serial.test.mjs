@@ -33,9 +33,10 @@ async function readThrough(t, gateway, proxy, disconnects, trouble = async () =>
       // Some readers have got them all when they are cut off, some a few, some none.
       const underWay = publishSome(gateway);
       await until(() => all.some((one) => one.numbers.length > last), "the first reader has one");
+      const lostBefore = all.map((one) => one.lost);
       cutting.cut();
       await underWay;
-      await until(() => all.every((one) => !one.isOpen), "every reader has noticed");
+      await until(() => all.every((one, i) => one.lost > lostBefore[i]), "every reader has noticed");
       last = await publishSome(gateway);
       await allAreBack();
     }

@@ -6,10 +6,10 @@ import { env } from "node:process";
 import { describe, test } from "node:test";
 import { setTimeout as pause } from "node:timers/promises";
 import { connect, record, transports } from "../client/support/client.mjs";
+import { holdDrain } from "../integration/support/drain.mjs";
 import { startGateway } from "../integration/support/gateway.mjs";
 import { assertDense, at, call, readAll } from "../integration/support/http.mjs";
 import { metric } from "../integration/support/metrics.mjs";
-import { RawConnection } from "../integration/support/raw.mjs";
 import { until, within } from "../integration/support/wait.mjs";
 import { shippedCaddy, shippedHaproxy, shippedNginx } from "./support/proxies.mjs";
 import { Reader } from "./support/reader.mjs";
@@ -85,14 +85,6 @@ function publishOnce(proxy) {
   return { ...publishOn(client, "curl"), answers };
 }
 
-/** A publish whose end is yet to come: while it is awaited, a gateway drains on. */
-async function holdOpen(t, gateway) {
-  const unfinished = await RawConnection.open(gateway.port);
-  t.after(() => unfinished.destroy());
-  unfinished.write(`POST ${at("other", "/events")} HTTP/1.1\r\nHost: localhost\r\nContent-Length: 1\r\n\r\n`);
-  return () => unfinished.write("1");
-}
-
 describe("who publishes with curl hears nothing of it", () => {
   // Caddy cannot send a body again: until it has heard of a drain, publishes are refused.
   for (const [start, refusedMax] of [
@@ -101,7 +93,7 @@ describe("who publishes with curl hears nothing of it", () => {
     [shippedCaddy, Infinity],
   ]) {
     test(start.name.replace("shipped", ""), async (t) => {
-      const args = ["--drain", "20s"];
+      const args = ["--drain", "40s"];
       const first = await startGateway(t, { args });
       const second = await startGateway(t, { args, store: first.store });
       const proxy = await start(t, [first, second]);
@@ -113,7 +105,7 @@ describe("who publishes with curl hears nothing of it", () => {
 
       await goOn("before");
       for (const gateway of [first, second]) {
-        const letGo = await holdOpen(t, gateway);
+        const letGo = await holdDrain(t, gateway);
         gateway.signal("SIGTERM");
         await until(async () => (await call(gateway, "GET", "/readyz", { fresh: true })).status === 503, "the drain");
         await goOn("during the drain");

@@ -53,6 +53,9 @@ export function jwt(algorithm, key, claims, header = {}) {
 /** The time that many seconds from now as a JWT writes it, rounded up. */
 export const dateIn = (seconds) => Math.ceil(Date.now() / 1000) + seconds;
 
+/** A time that a test waits for, and before which even a busy machine has used a token. */
+export const dateSoon = () => dateIn(8);
+
 /** The 401 of a request that showed nothing (RFC 6750, 3: no error code then). */
 export function assertAsksForToken(answer, message = "") {
   assertProblem(answer, 401, "unauthorized", message);

@@ -250,6 +250,8 @@ export class PostgresServer {
     this.#child.kill("SIGHUP");
     const [name, value] = Object.entries(settings)[0] ?? ["default_transaction_read_only", "off"];
     await until(() => withSql(this.url(), (session) => session.value(`SHOW ${name}`)).then((now) => now === `${value}`), `${name} is ${value}`);
+    // Commits wait for a standby only once the checkpointer has read of it, which it does before its next checkpoint.
+    await withSql(this.url(), (session) => session.run("CHECKPOINT"));
   }
 
   /**

@@ -27,7 +27,7 @@ export async function run(command, args, { input, seconds = 60 } = {}) {
 
 /** curl, silent; returns its standard output. */
 export async function curl(...args) {
-  const { code, stdout, stderr } = await run("curl", ["-sS", "--max-time", "30", ...args], { seconds: 40 });
+  const { code, stdout, stderr } = await run("curl", ["-sS", "--max-time", "60", ...args]);
   assert.equal(code, 0, `curl ${args.join(" ")}: ${stderr}`);
   return stdout;
 }
@@ -50,7 +50,7 @@ export function curlLines(...args) {
 
 /** Runs SQL by the sqlite3 command line; stops at the first error. */
 export function sqlite(path, sql, seconds = 60) {
-  return run("sqlite3", ["-batch", "-bail", "-cmd", ".timeout 10000", path], { input: sql, seconds });
+  return run("sqlite3", ["-batch", "-bail", "-cmd", ".timeout 50000", path], { input: sql, seconds });
 }
 
 /** The same, which must succeed; returns what it printed. */
@@ -81,7 +81,7 @@ export class SqliteSession {
     this.#child.stderr.on("data", (text) => (this.#errors += text));
     this.#child.once("close", () => this.#lines.end("sqlite3 ended"));
     this.#child.stdin.on("error", () => {});
-    this.#child.stdin.write(".timeout 30000\n");
+    this.#child.stdin.write(".timeout 50000\n");
   }
 
   /** Runs statements and returns the lines they print. Throws on an error. */
@@ -110,7 +110,7 @@ export class SqliteSession {
   async close() {
     this.#child.stdin.end();
     try {
-      await within(this.ended, "the end of sqlite3", 10);
+      await within(this.ended, "the end of sqlite3");
     } finally {
       this.#child.kill("SIGKILL");
     }

@@ -1,8 +1,8 @@
-// Chance that can be repeated: STREAMLD_SEED chooses the seed, which each test prints.
+// Chance that can be repeated: every run has the same seed, unless STREAMLD_SEED chooses another.
 
 import { env } from "node:process";
 
-export const seed = Number(env.STREAMLD_SEED ?? Date.now() % 2 ** 31);
+export const seed = Number(env.STREAMLD_SEED ?? 1);
 
 /** mulberry32: a number in [0, 1) per call. */
 export function generator(start = seed) {

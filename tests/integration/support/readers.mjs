@@ -32,7 +32,7 @@ async function byEventStream(gateway, stream, account, chance, enough) {
   const events = await RawEventStream.open(gateway, path, inHeader ? { "Last-Event-ID": `${account.cursor}` } : {});
   assert.equal(events.status, 200, account.whose);
   try {
-    await readSome(account, chance, enough, events, async () => (await events.message(30)).frame.event);
+    await readSome(account, chance, enough, events, async () => (await events.message()).frame.event);
   } finally {
     events.close();
   }
@@ -47,7 +47,7 @@ async function byWebSocket(gateway, stream, account, chance, enough) {
   try {
     if (!byQuery) socket.send({ stream, after: account.cursor, ref: 1 });
     const isFrame = (message) => message["@type"] === "ReplicationFrame";
-    await readSome(account, chance, enough, socket, async () => (await socket.message(isFrame, 30)).event);
+    await readSome(account, chance, enough, socket, async () => (await socket.message(isFrame)).event);
   } finally {
     socket.destroy();
   }
@@ -74,7 +74,7 @@ async function readSome(account, chance, enough, connection, next) {
 
 async function byLongPoll(gateway, stream, account, chance) {
   const limit = chance.between(1, 300);
-  const answer = await call(gateway, "GET", at(stream, `/events?after=${account.cursor}&wait=2&limit=${limit}`), { seconds: 30 });
+  const answer = await call(gateway, "GET", at(stream, `/events?after=${account.cursor}&wait=2&limit=${limit}`));
   assert.equal(answer.status, 200, `${account.whose}: ${answer.text.slice(0, 300)}`);
   for (const event of answer.json.events) account.take(event);
   assert.ok(answer.json.events.length <= limit);

@@ -49,7 +49,7 @@ const transports = {
     const events = await openSse(gateway, at(stream, "/events?after=10"));
     t.after(() => events.close());
     await events.named("position");
-    return { next: events.next(30).then(({ data }) => JSON.parse(data)) };
+    return { next: events.next().then(({ data }) => JSON.parse(data)) };
   },
   async "an event stream of several"(t, gateway, stream) {
     const events = await openSse(gateway, `/events?stream=${stream}&stream=${stream}-other&id=epoch`, {
@@ -57,15 +57,15 @@ const transports = {
     });
     t.after(() => events.close());
     await events.named("position");
-    return { next: events.next(30).then(({ data }) => JSON.parse(data)) };
+    return { next: events.next().then(({ data }) => JSON.parse(data)) };
   },
   async "a WebSocket"(t, gateway, stream) {
     const socket = await WsClient.open(gateway, `?stream=${stream}&after=10`);
     t.after(() => socket.terminate());
-    return { next: socket.next(30) };
+    return { next: socket.next() };
   },
   async "a long-poll"(_, gateway, stream) {
-    const answer = call(gateway, "GET", at(stream, "/events?after=10&wait=30"), { seconds: 40, fresh: true });
+    const answer = call(gateway, "GET", at(stream, "/events?after=10&wait=30"), { fresh: true });
     return { next: answer.then(({ json }) => json) };
   },
 };

@@ -54,7 +54,7 @@ struct little_patience : outage_fixture {
         return small;
     }
 
-    static constexpr milliseconds patience{250};
+    static constexpr milliseconds patience{1500};
 };
 
 } // namespace

@@ -283,7 +283,7 @@ BOOST_AUTO_TEST_CASE(silence_is_asked_about_and_then_taken_for_death) {
 
 BOOST_AUTO_TEST_CASE(a_peer_that_answers_pings_lives) {
     websocket_session it;
-    it.limits.ping_interval = std::chrono::milliseconds{30};
+    it.limits.ping_interval = std::chrono::milliseconds{400};
     BOOST_TEST(it.open());
     std::size_t answered = 0;
 
@@ -314,13 +314,14 @@ BOOST_AUTO_TEST_CASE(a_peer_that_stops_reading_is_told_1013_and_left) {
 
 BOOST_AUTO_TEST_CASE(a_peer_that_lags_is_judged_by_its_writes_and_not_by_pings) {
     websocket_session it{8 * 1024};
-    it.limits.ping_interval = std::chrono::milliseconds{30};
     BOOST_TEST(it.open());
     const std::string big(1024 * 1024, 'x');
     while (it.socket->out().is_ready()) {
         it.socket->send_text(big);
         it.shard.settle();
     }
+
+    it.limits.ping_interval = std::chrono::milliseconds{30};
 
     // Many times what a silent peer is given.
     const std::chrono::milliseconds patience{500};

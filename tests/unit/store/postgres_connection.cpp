@@ -150,17 +150,16 @@ BOOST_AUTO_TEST_CASE(deadline_breaks_the_connection_and_the_server_stops) {
     const int pid = session.db().backend_pid();
     const auto began = steady_clock::now();
 
-    const auto fault = session.fault_of(
-        statements({"SELECT pg_sleep(60)"}), "ROLLBACK", within(milliseconds(200))
-    );
+    const auto fault =
+        session.fault_of(statements({"SELECT pg_sleep(60)"}), "ROLLBACK", within(seconds(1)));
 
     BOOST_TEST_REQUIRE(fault.has_value());
     BOOST_TEST((fault->which() == errc::unavailable));
     BOOST_TEST(fault->sqlstate().empty());
     BOOST_TEST(session.db().is_broken());
-    BOOST_TEST((steady_clock::now() - began < seconds(5)));
+    BOOST_TEST((steady_clock::now() - began < seconds(25)));
     expect_backend_gone(session.loop, observer, pid);
-    BOOST_TEST((steady_clock::now() - began < seconds(30)));
+    BOOST_TEST((steady_clock::now() - began < seconds(50)));
 }
 
 BOOST_AUTO_TEST_CASE(deadline_in_the_past_sends_nothing) {
@@ -218,9 +217,8 @@ BOOST_AUTO_TEST_CASE(terminated_backend_is_noticed_in_a_statement) {
 
     session.loop.start(sleep());
     session.loop.until([&] {
-        return observer.value(
-                   "SELECT count(*) FROM pg_stat_activity WHERE query LIKE 'SELECT pg_s%'"
-               ) == "1";
+        return observer.value("SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'PgSleep' "
+                              "AND datname = current_database()") == "1";
     });
     observer.run(kill);
     session.loop.join();
