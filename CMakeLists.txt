@@ -22,11 +22,27 @@ set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 # NDEBUG stays off on purpose: a violated invariant stops the program in every build.
 set(CMAKE_CXX_FLAGS_RELEASE "-O2 -g1")
 
+# Most of a build's time goes into reading headers, so release, asan and tsan compile the sources of a
+# folder together (CMakePresets.json). streamld_layer() makes the groups: those of CMake name their
+# sources by whole paths, so that no clone could take what was compiled for another one.
+set(is_grouped ${CMAKE_UNITY_BUILD})
+set(CMAKE_UNITY_BUILD OFF)
+
 # CCACHE_DEPEND: what is not in the cache yet is read once, not twice.
 if(PROJECT_IS_TOP_LEVEL AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
   find_program(CCACHE ccache)
   if(CCACHE)
-    set(CMAKE_CXX_COMPILER_LAUNCHER "${CMAKE_COMMAND}" -E env CCACHE_DEPEND=1 "${CCACHE}")
+    set(ccache_settings CCACHE_DEPEND=1)
+    if(is_grouped)
+      # The folder of the clone does not count, and the tests' precompiled header is no obstacle.
+      list(APPEND ccache_settings "CCACHE_BASEDIR=${PROJECT_SOURCE_DIR}" CCACHE_NOHASHDIR=1
+           CCACHE_SLOPPINESS=pch_defines,time_macros
+      )
+    endif()
+    set(CMAKE_CXX_COMPILER_LAUNCHER "${CMAKE_COMMAND}" -E env ${ccache_settings} "${CCACHE}")
+    if(NOT CMAKE_C_COMPILER_LAUNCHER)
+      set(CMAKE_C_COMPILER_LAUNCHER ${CMAKE_CXX_COMPILER_LAUNCHER})
+    endif()
   endif()
 endif()
 
@@ -51,11 +67,12 @@ target_compile_options(
             -fmacro-prefix-map=${PROJECT_SOURCE_DIR}/=
             $<$<BOOL:${STREAMLD_WERROR}>:-Werror>
 )
-# Most of a build's time goes into reading headers, so release, asan and tsan compile the sources of a
-# folder together, eight at a time (CMakePresets.json). There GCC takes each source for a header, and
-# reports what is unnamed in it, and what a coroutine's frame is allocated with.
-if(CMAKE_UNITY_BUILD)
+if(is_grouped)
+  # GCC takes each source of a group for a header, and reports what is unnamed in it, and what a
+  # coroutine's frame is allocated with.
   target_compile_options(streamld_options INTERFACE -Wno-subobject-linkage -Wno-mismatched-new-delete)
+  # ccache names the sources as they are seen from build/<preset>.
+  target_compile_options(streamld_options INTERFACE -fmacro-prefix-map=../../=)
 endif()
 # Checks indexes and iterators of the standard library in the builds that look for faults.
 target_compile_definitions(streamld_options INTERFACE $<$<CONFIG:Debug>:_GLIBCXX_ASSERTIONS>)
@@ -95,9 +112,23 @@ if(STREAMLD_PROGRAM)
   endif()
 endif()
 
-# Adds the sources of one folder to <target>.
+# Adds the sources of one folder to <target>: each by itself, or in groups of eight. Those that
+# compile a part of Boost stay alone.
 function(streamld_layer target folder)
-  file(GLOB sources CONFIGURE_DEPENDS "${PROJECT_SOURCE_DIR}/${folder}/*.cpp")
+  file(GLOB sources CONFIGURE_DEPENDS RELATIVE "${PROJECT_SOURCE_DIR}" "${PROJECT_SOURCE_DIR}/${folder}/*.cpp")
+  if(is_grouped)
+    set(rest ${sources})
+    list(FILTER rest EXCLUDE REGEX "/boost_[a-z_]*impl")
+    list(FILTER sources INCLUDE REGEX "/boost_[a-z_]*impl")
+    while(rest)
+      list(SUBLIST rest 0 8 members)
+      list(REMOVE_ITEM rest ${members})
+      list(GET members 0 first)
+      list(JOIN members ">\n#include <" lines)
+      file(CONFIGURE OUTPUT "groups/${first}" CONTENT "#include <${lines}>\n")
+      list(APPEND sources "${PROJECT_BINARY_DIR}/groups/${first}")
+    endwhile()
+  endif()
   target_sources(${target} PRIVATE ${sources})
 endfunction()
 
@@ -187,7 +218,6 @@ target_link_libraries(
   PUBLIC Boost::headers Boost::system Boost::json Threads::Threads
   PRIVATE OpenSSL::Crypto $<BUILD_INTERFACE:streamld_options>
 )
-set_source_files_properties(store/boost_asio_impl.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 
 if(PROJECT_IS_TOP_LEVEL)
   include(store/package/install.cmake)
@@ -231,7 +261,6 @@ target_link_libraries(
   PUBLIC streamld_store Boost::program_options
   PRIVATE PkgConfig::liburing PkgConfig::libidn2 OpenSSL::SSL ZLIB::ZLIB CURL::libcurl streamld_options
 )
-set_source_files_properties(gateway/net/boost_impl.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 
 # ---------------------------------------------------------------- program
 

@@ -17,15 +17,12 @@
 # hub_cursor, tests/contract/publish.cpp has contract_publish. A filter that matches nothing
 # is a failure, so a misnamed suite cannot be skipped silently.
 
-# Each test file may name its fixtures as it likes.
-set(CMAKE_UNITY_BUILD OFF)
-
 set(timeout_factor 1)
 if(STREAMLD_SANITIZE)
   set(timeout_factor 4)
 endif()
-math(EXPR unit_timeout "60 * ${timeout_factor}")
-math(EXPR contract_timeout "120 * ${timeout_factor}")
+math(EXPR unit_timeout "180 * ${timeout_factor}")
+math(EXPR contract_timeout "300 * ${timeout_factor}")
 
 # The server's port is not known before it runs, but the file that will name it is.
 set(postgres_file "${CMAKE_BINARY_DIR}/postgres/url")
@@ -74,6 +71,23 @@ file(GLOB support_sources CONFIGURE_DEPENDS "support/*.cpp")
 list(REMOVE_ITEM support_sources "${CMAKE_CURRENT_SOURCE_DIR}/support/boost_test_main.cpp")
 file(GLOB gateway_support_sources CONFIGURE_DEPENDS "support/gateway/*.cpp")
 
+# Tests are not grouped, so that each file may name its fixtures as it likes. Where the libraries are, they
+# are not optimised instead, and share their support and one precompiled header.
+if(is_grouped)
+  add_library(streamld_test_shared OBJECT ${support_sources})
+  set(support_sources "")
+  target_compile_options(streamld_test_shared PUBLIC -O0)
+  target_compile_definitions(streamld_test_shared PUBLIC BOOST_TEST_DYN_LINK)
+  target_link_libraries(streamld_test_shared PRIVATE streamld_test_support streamld_options)
+  target_precompile_headers(
+    streamld_test_shared
+    PRIVATE <utility> <filesystem> <fstream> <random> <thread>
+            <boost/asio/co_spawn.hpp> <boost/asio/io_context.hpp> <boost/asio/ip/tcp.hpp>
+            <boost/asio/steady_timer.hpp> <boost/asio/use_awaitable.hpp> <boost/json/value.hpp>
+            <boost/test/unit_test.hpp> <boost/test/data/test_case.hpp>
+  )
+endif()
+
 # ---------------------------------------------------------------- Boost.Test programs
 
 # streamld_boost_tests(<program> <folder> <suite prefix> <timeout> <library>...)
@@ -89,6 +103,10 @@ function(streamld_boost_tests program folder prefix timeout)
   target_link_libraries(
     ${program} PRIVATE streamld_test_main streamld_test_support streamld_options ${ARGN}
   )
+  if(is_grouped)
+    target_link_libraries(${program} PRIVATE streamld_test_shared)
+    target_precompile_headers(${program} REUSE_FROM streamld_test_shared)
+  endif()
 
   foreach(source IN LISTS sources)
     file(STRINGS "${source}" cases REGEX "BOOST_[A-Z_]*TEST_(SUITE|CASE)" LIMIT_COUNT 1)
@@ -204,7 +222,12 @@ function(streamld_node_tests folder)
 endfunction()
 
 if(TARGET streamld)
-  streamld_node_tests(integration sqlite postgres)
+  if(STREAMLD_SANITIZE)
+    # The contract suites and the files about Postgres take sanitizers through that engine.
+    streamld_node_tests(integration sqlite)
+  else()
+    streamld_node_tests(integration sqlite postgres)
+  endif()
   streamld_node_tests(client sqlite)
   streamld_node_tests(browser sqlite)
   streamld_node_tests(proxies sqlite)
@@ -246,3 +269,31 @@ add_test(
   WORKING_DIRECTORY "${CMAKE_CURRENT_SOURCE_DIR}"
 )
 set_tests_properties(lint.javascript PROPERTIES LABELS lint TIMEOUT 120)
+
+# ---------------------------------------------------------------- what runs beside what
+
+# The presets give ctest eleven places, of which a test takes four: two work at a time, and what is left
+# is for those that wait. The long ones begin first. Names stand without their engine.
+set(only_waiting
+    integration.access_ends integration.access_streams integration.deadlines integration.health
+    integration.vanished_peers proxies.containers proxies.idle
+)
+set(mostly_waiting
+    client.credentials integration.cursor_verdicts integration.ended_streams integration.failures
+    integration.jwt integration.listener integration.logs integration.long_poll integration.operations
+    integration.pgbouncer integration.restart integration.sse integration.sse_forms integration.tickets
+    proxies.reconnect
+)
+get_directory_property(all_tests TESTS)
+foreach(test IN LISTS all_tests)
+  string(REPLACE ".postgres." "." name "${test}")
+  if(name IN_LIST only_waiting)
+    set_tests_properties(${test} PROPERTIES PROCESSORS 1 COST 300)
+  elseif(name IN_LIST mostly_waiting)
+    set_tests_properties(${test} PROPERTIES PROCESSORS 3 COST 100)
+  elseif(name MATCHES "^(browser|packages|proxies)[.]")
+    set_tests_properties(${test} PROPERTIES PROCESSORS 4 COST 200)
+  else()
+    set_tests_properties(${test} PROPERTIES PROCESSORS 4)
+  endif()
+endforeach()
