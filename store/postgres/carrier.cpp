@@ -3,6 +3,7 @@
 #include "store/options.hpp"
 #include "store/postgres/append_group.hpp"
 #include "store/postgres/blocking_connection.hpp"
+#include "store/postgres/pages.hpp"
 #include "store/postgres/queries.hpp"
 #include "store/postgres/reader.hpp"
 #include "store/postgres/schema.hpp"

@@ -24,10 +24,19 @@ bool known_heads::add_own(const std::string& stream, offset_t first, offset_t la
 
 bool known_heads::add(const std::string& stream, offset_t head, bool is_closed) {
     const auto [found, is_new] = at(stream);
-    const bool is_news = is_new || head > found.head || (is_closed && !found.is_closed);
+    const bool is_news = is_new || head > found.head || (is_closed && head > found.end);
     found.head = std::max(found.head, head);
-    found.is_closed = found.is_closed || is_closed;
+    if (is_closed) found.end = std::max(found.end, head);
     return is_news;
+}
+
+bool known_heads::add_deletion(const std::string& stream, offset_t head, std::int64_t id) {
+    known& found = at(stream).first;
+    if (id <= found.deleted_id) return false;
+    found.deleted_id = id;
+    found.head = std::max(found.head, head);
+    found.end = -1;
+    return true;
 }
 
 void known_heads::age() {

@@ -5,6 +5,7 @@
 
 #include "store/event.hpp"
 
+#include <cstdint>
 #include <string>
 #include <unordered_map>
 #include <utility>
@@ -20,6 +21,9 @@ public:
 
     /// True if that is news since the last age(). `is_closed`: the stream has ended there.
     bool add(const std::string& stream, offset_t head, bool is_closed = false);
+
+    /// The stream with this id was deleted at `head`. True if that is news.
+    bool add_deletion(const std::string& stream, offset_t head, std::int64_t id);
 
     /// Forgets the streams that were not heard of since the last call.
     void age();
@@ -39,8 +43,9 @@ public:
 private:
     struct known {
         offset_t head = 0;
-        offset_t own = 0; // The newest that this process has published.
-        bool is_closed = false;
+        offset_t own = 0;  // The newest that this process has published.
+        offset_t end = -1; // Where it was closed. A later life of the name may end elsewhere.
+        std::int64_t deleted_id = 0; // Of the newest life that was deleted; ids only rise.
     };
 
     using stream_map = std::unordered_map<std::string, known>;

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <utility>
 
 namespace streamld::store::postgres {
 
@@ -61,11 +62,17 @@ void notifier::start() {
 void notifier::add(commit_report appends, const ended_streams& ended) {
     for (const auto& append : appends) {
         const offset_t last = append.first + static_cast<offset_t>(append.events.size()) - 1;
-        offset_t& head = heads_[std::string(append.stream)].head;
-        head = std::max(head, last);
+        news& told = heads_[std::string(append.stream)];
+        if (last > told.head) told = news{last, false};
     }
     for (const store_observer::grown_stream& end : ended)
         heads_[end.stream] = news{end.head, true};
+    changed_.notify();
+}
+
+void notifier::add_deletion(const std::string& stream) {
+    heads_.erase(stream);
+    has_deletion_ = true;
     changed_.notify();
 }
 
@@ -85,13 +92,14 @@ std::vector<std::string> notifier::take_payloads() {
         payloads.back() += line;
     }
     heads_.clear();
+    if (std::exchange(has_deletion_, false)) payloads.emplace_back("*");
     if (payloads.size() > payloads_max) payloads.assign(1, "*");
     return payloads;
 }
 
 boost::asio::awaitable<void> notifier::serve() {
     for (;;) {
-        while (heads_.empty()) {
+        while (heads_.empty() && !has_deletion_) {
             if (is_closing_) co_return;
             co_await changed_.wait(deadline_t::max());
         }
@@ -106,6 +114,7 @@ boost::asio::awaitable<void> notifier::serve() {
             co_await db->exchange(std::move(tell), until);
         } catch (const error&) {
             heads_.clear();
+            has_deletion_ = false;
         }
         co_await pause_.wait(began + distance);
     }

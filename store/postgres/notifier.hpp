@@ -32,6 +32,8 @@ public:
 
     void start();
     void add(commit_report appends, const ended_streams& ended);
+    /// The others are told to look: their polls know one life of a name from another.
+    void add_deletion(const std::string& stream);
     void close() noexcept;
 
 private:
@@ -47,6 +49,7 @@ private:
     };
 
     std::map<std::string, news> heads_; // Not told yet.
+    bool has_deletion_ = false;
     signal changed_;
     signal pause_;
     bool is_closing_ = false;

@@ -3,12 +3,20 @@
 #include "store/closer.hpp"
 #include "store/json_text.hpp"
 #include "store/postgres/appender.hpp"
+#include "store/postgres/attributes.hpp"
+#include "store/postgres/caller_lane.hpp"
+#include "store/postgres/deletion.hpp"
+#include "store/postgres/journal.hpp"
 #include "store/postgres/notifier.hpp"
+#include "store/postgres/pages.hpp"
 #include "store/postgres/queries.hpp"
 #include "store/postgres/reader.hpp"
+#include "store/postgres/rules.hpp"
 #include "store/postgres/schema.hpp"
+#include "store/postgres/stream_reader.hpp"
 #include "store/postgres/sweeper.hpp"
 #include "store/postgres/transaction.hpp"
+#include "store/postgres/upkeep.hpp"
 #include "store/postgres/watcher.hpp"
 #include "store/postgres/writes.hpp"
 #include "store/silent_observer.hpp"
@@ -23,13 +31,10 @@ namespace {
 
 using boost::asio::awaitable;
 using clock = std::chrono::steady_clock;
-using std::chrono::milliseconds;
 
 constexpr std::size_t writers_max = 1;    // The main lane.
 constexpr std::size_t waiters_max = 4;    // The lanes of held streams.
 constexpr std::size_t background_max = 3; // The poll, NOTIFY, probes, trims.
-constexpr int read_tries = 4;             // Half a second in all.
-constexpr milliseconds retry_pause{80};   // Longer each time.
 constexpr std::chrono::seconds size_interval{30};
 constexpr std::chrono::seconds size_patience{5};
 constexpr std::chrono::seconds first_patience{5};
@@ -64,8 +69,10 @@ public:
           ),
           transactions_(loop_, callers_, actions(false)), sweeper_(loop_, background_),
           notifier_(loop_, background_),
-          watcher_(loop_, listen_at_, background_, observer_, options_),
-          measuring_(loop_.executor()) {
+          watcher_(loop_, listen_at_, background_, additions_, observer_, options_),
+          upkeep_(loop_, background_, additions_),
+          lane_(loop_, callers_, [this] { renew_pools(); }), reader_(lane_, additions_),
+          journal_(loop_, lane_, callers_, additions_), measuring_(loop_.executor()) {
         loop_.post([this] { start(); });
     }
 
@@ -79,14 +86,38 @@ public:
     }
 
     awaitable<event_page> read(read_request request, deadline_t deadline) override {
-        require_stream_name(request.stream);
-        require_offset(request.after);
-        if (!request.key.empty()) require_key(request.key);
-        auto work = [request = std::move(request), deadline](connection& db) {
-            return read_page(db, request, deadline);
+        return reader_.read(std::move(request), deadline);
+    }
+
+    awaitable<std::vector<event_page>> read_many(
+        std::vector<read_request> requests, std::size_t bytes_max, deadline_t deadline
+    ) override {
+        auto pages = co_await reader_.read_together(requests, bytes_max, deadline);
+        if (pages.empty())
+            pages = co_await engine::read_many(std::move(requests), bytes_max, deadline);
+        co_return pages;
+    }
+
+    awaitable<latest_offsets> find_latest(latest_request request, deadline_t deadline) override {
+        return reader_.find_latest(std::move(request), deadline);
+    }
+
+    awaitable<journal_page> read_journal(journal_request request, deadline_t deadline) override {
+        auto work = [this, request = std::move(request), deadline] {
+            return journal_.read(request, deadline);
         };
-        event_page page = co_await look_up<event_page>(std::move(work), deadline);
-        co_return page;
+        return loop_.run<journal_page>(std::move(work));
+    }
+
+    awaitable<std::vector<std::uint32_t>> payload_sizes(
+        std::string stream, offset_t after, offset_t through, deadline_t deadline
+    ) override {
+        require_stream_name(stream);
+        require_offset(after);
+        auto work = [stream = std::move(stream), after, through, deadline](connection& db) {
+            return read_payload_sizes(db, stream, after, through, deadline);
+        };
+        return lane_.look_up<std::vector<std::uint32_t>>(std::move(work), deadline);
     }
 
     awaitable<std::optional<stream_info>> info(std::string stream, deadline_t deadline) override {
@@ -94,34 +125,19 @@ public:
         auto work = [stream = std::move(stream), deadline](connection& db) {
             return read_info(db, stream, deadline);
         };
-        auto found = co_await look_up<std::optional<stream_info>>(std::move(work), deadline);
+        auto found = co_await lane_.look_up<std::optional<stream_info>>(std::move(work), deadline);
         co_return found;
     }
 
     awaitable<position>
     locate(std::string stream, start_point start, std::string key, deadline_t deadline) override {
-        require_stream_name(stream);
-        if (!key.empty()) require_key(key);
-        if (start.kind == start_kind::consumer) require_consumer_name(start.consumer);
-        if (start.kind == start_kind::after || start.kind == start_kind::last)
-            require_offset(start.value);
-        auto work =
-            [stream = std::move(stream), start = std::move(start), key = std::move(key), deadline](
-                connection& db
-            ) { return locate_start(db, stream, start, key, deadline); };
-        position found = co_await look_up<position>(std::move(work), deadline);
-        co_return found;
+        return reader_.locate(std::move(stream), std::move(start), std::move(key), deadline);
     }
 
     awaitable<found_moments> find_moments(
         std::string stream, std::vector<std::int64_t> moments, deadline_t deadline
     ) override {
-        require_stream_name(stream);
-        auto work = [stream = std::move(stream), moments = std::move(moments), deadline](
-                        connection& db
-                    ) { return postgres::find_moments(db, stream, moments, deadline); };
-        auto found = co_await look_up<found_moments>(std::move(work), deadline);
-        co_return found;
+        return reader_.find_moments(std::move(stream), std::move(moments), deadline);
     }
 
     awaitable<std::vector<stream_info>> streams(
@@ -133,7 +149,7 @@ public:
         auto work = [prefix = std::move(prefix), after = std::move(after), limit, deadline](
                         connection& db
                     ) { return list_streams(db, prefix, after, limit, deadline); };
-        auto found = co_await look_up<std::vector<stream_info>>(std::move(work), deadline);
+        auto found = co_await lane_.look_up<std::vector<stream_info>>(std::move(work), deadline);
         co_return found;
     }
 
@@ -143,7 +159,7 @@ public:
         auto work = [names = std::move(names), deadline](connection& db) {
             return read_named_streams(db, names, deadline);
         };
-        auto found = co_await look_up<std::vector<stream_info>>(std::move(work), deadline);
+        auto found = co_await lane_.look_up<std::vector<stream_info>>(std::move(work), deadline);
         co_return found;
     }
 
@@ -152,7 +168,7 @@ public:
         auto work = [stream = std::move(stream), deadline](connection& db) {
             return create_stream(db, stream, deadline);
         };
-        created result = co_await write<created>(std::move(work), deadline);
+        created result = co_await lane_.write<created>(std::move(work), deadline);
         co_return result;
     }
 
@@ -161,8 +177,53 @@ public:
         auto work = [this, request = std::move(request), deadline](connection& db) {
             return postgres::trim(db, sweeper_, request, deadline);
         };
-        trim_outcome outcome = co_await write<trim_outcome>(std::move(work), deadline);
+        trim_outcome outcome = co_await lane_.write<trim_outcome>(std::move(work), deadline);
         co_return outcome;
+    }
+
+    awaitable<stream_info> delete_stream(delete_request request, deadline_t deadline) override {
+        require_valid(request);
+        auto work = [this, request = std::move(request), deadline](connection& db) {
+            return delete_and_tell(db, request, deadline);
+        };
+        return write_with_additions<stream_info>(std::move(work), deadline);
+    }
+
+    awaitable<std::vector<retention_rule>>
+    rules(bool of_prefixes, std::string from, std::size_t limit, deadline_t deadline) override {
+        const retention_scope first{std::move(from), of_prefixes};
+        auto work = [this, first, limit, deadline](connection& db) {
+            return list_rules(db, additions_, first, limit, deadline);
+        };
+        return lane_.look_up<std::vector<retention_rule>>(std::move(work), deadline);
+    }
+
+    awaitable<void> set_rule(retention_rule rule, deadline_t deadline) override {
+        require_valid(rule);
+        return change_rule(set_rule_query(rule), deadline);
+    }
+
+    awaitable<void> remove_rule(retention_scope scope, deadline_t deadline) override {
+        require_valid(scope);
+        return change_rule(remove_rule_query(scope), deadline);
+    }
+
+    awaitable<described_stream>
+    describe(std::string stream, std::vector<std::string> names, deadline_t deadline) override {
+        require_stream_name(stream);
+        auto work = [this, stream, names, deadline](connection& db) {
+            return describe_stream(db, additions_, stream, names, deadline);
+        };
+        return lane_.look_up<described_stream>(std::move(work), deadline);
+    }
+
+    awaitable<stream_info> amend(amend_request request, deadline_t deadline) override {
+        require_valid(request);
+        if (request.append.expected_head) require_offset(*request.append.expected_head);
+        auto work = [this, request = std::move(request), deadline](connection& db) mutable {
+            return amend_stream(db, actions(false), std::move(request), deadline);
+        };
+        return write_with_additions<stream_info>(std::move(work), deadline);
     }
 
     awaitable<save_outcome> save_offset(
@@ -174,7 +235,7 @@ public:
         auto work = [stream = std::move(stream), consumer = std::move(consumer), offset, deadline](
                         connection& db
                     ) { return postgres::save_offset(db, stream, consumer, offset, deadline); };
-        const save_outcome outcome = co_await write<save_outcome>(std::move(work), deadline);
+        const save_outcome outcome = co_await lane_.write<save_outcome>(std::move(work), deadline);
         co_return outcome;
     }
 
@@ -185,7 +246,7 @@ public:
         auto work = [stream = std::move(stream), consumer = std::move(consumer), deadline](
                         connection& db
                     ) { return read_saved_offset(db, stream, consumer, deadline); };
-        const offset_t offset = co_await look_up<offset_t>(std::move(work), deadline);
+        const offset_t offset = co_await lane_.look_up<offset_t>(std::move(work), deadline);
         co_return offset;
     }
 
@@ -195,7 +256,8 @@ public:
         auto work = [stream = std::move(stream), deadline](connection& db) {
             return list_consumers(db, stream, deadline);
         };
-        auto found = co_await look_up<std::vector<consumer_offset>>(std::move(work), deadline);
+        auto found =
+            co_await lane_.look_up<std::vector<consumer_offset>>(std::move(work), deadline);
         co_return found;
     }
 
@@ -206,7 +268,7 @@ public:
         auto work = [stream = std::move(stream), consumer = std::move(consumer), deadline](
                         connection& db
                     ) { return postgres::forget_consumer(db, stream, consumer, deadline); };
-        co_await write<nothing>(std::move(work), deadline);
+        co_await lane_.write<nothing>(std::move(work), deadline);
     }
 
     awaitable<void>
@@ -258,9 +320,33 @@ private:
     /// Once it was found the schema keeps it; until then its owner may bring it at any time.
     awaitable<void> require_closing(deadline_t deadline) {
         auto work = [deadline](connection& db) { return can_close(db, deadline); };
-        const bool is_there = co_await look_up<bool>(std::move(work), deadline);
+        const bool is_there = co_await lane_.look_up<bool>(std::move(work), deadline);
         if (!is_there) throw cannot_close();
         can_close_.store(true);
+    }
+
+    template <class T, class Work>
+    awaitable<T> write_with_additions(Work work, deadline_t deadline) {
+        auto checked = [this, work = std::move(work), deadline](connection& db) mutable {
+            return additions_.require_for(work(db), db, deadline);
+        };
+        return lane_.write<T>(std::move(checked), deadline);
+    }
+
+    awaitable<void> change_rule(query change, deadline_t deadline) {
+        auto work = [change, deadline](connection& db) {
+            return write_patiently(db, change, deadline);
+        };
+        co_await write_with_additions<result>(std::move(work), deadline);
+    }
+
+    awaitable<stream_info>
+    delete_and_tell(connection& db, delete_request request, deadline_t deadline) {
+        const deleted_life gone =
+            co_await postgres::delete_stream(db, std::move(request), deadline);
+        watcher_.tell_deleted(gone);
+        if (options_.postgres.notify) notifier_.add_deletion(gone.info.stream);
+        co_return gone.info;
     }
 
     void start() {
@@ -268,6 +354,7 @@ private:
         sweeper_.start();
         notifier_.start();
         watcher_.start();
+        upkeep_.start();
         loop_.spawn(measure());
         for (pool* one : {&writers_, &callers_})
             loop_.spawn(open_first(*one));
@@ -302,64 +389,14 @@ private:
         sweeper_.close();
         notifier_.close();
         watcher_.close();
-    }
-
-    /// A read: idle connections that turn out to be dead are no reason to fail it.
-    template <class T, class Work>
-    awaitable<T> look_up(Work work, deadline_t deadline) {
-        auto on_loop = [this, work = std::move(work), deadline]() mutable {
-            return run_on<T>(callers_, std::move(work), deadline, read_tries);
-        };
-        return loop_.run<T>(std::move(on_loop));
-    }
-
-    template <class T, class Work>
-    awaitable<T> write(Work work, deadline_t deadline) {
-        auto on_loop = [this, work = std::move(work), deadline]() mutable {
-            return run_on<T>(callers_, std::move(work), deadline, 1);
-        };
-        return loop_.run<T>(std::move(on_loop));
-    }
-
-    /// work(connection) with one of the pool's. A connection that turns out to be dead ends a try;
-    /// where all were reset at once, connecting may fail for a moment, too, so the next one waits.
-    template <class T, class Work>
-    awaitable<T> run_on(pool& from, Work work, deadline_t deadline, int tries) {
-        std::optional<postgres_fault> fault;
-        for (int i = 0; i < tries && clock::now() < deadline; ++i) {
-            if (i > 0) co_await sleep_until(std::min(deadline, clock::now() + i * retry_pause));
-            fault.reset();
-            lease db;
-            try {
-                db = co_await from.acquire(deadline);
-            } catch (const postgres_fault& caught) {
-                fault = caught; // The connections that there are may be good.
-            }
-            if (!db) continue;
-            try {
-                T value = co_await work(*db);
-                co_return value;
-            } catch (const postgres_fault& caught) {
-                fault = caught;
-            }
-            if (!fault->ends_connection()) break;
-            db.give_back();
-            renew_pools();
-        }
-        if (fault) throw *fault;
-        throw error(errc::busy, "the deadline passed before the work began");
-    }
-
-    awaitable<void> sleep_until(deadline_t until) {
-        signal nobody(loop_.executor());
-        co_await nobody.wait(until);
+        upkeep_.close();
     }
 
     awaitable<nothing> probe_on_loop(deadline_t deadline) {
         if (health_.is_known_good()) co_return nothing{};
         auto touch = [deadline](connection& db) { return touch_probe(db, deadline); };
         try {
-            co_await run_on<nothing>(background_, std::move(touch), deadline, 1);
+            co_await lane_.run_on<nothing>(background_, std::move(touch), deadline, 1);
         } catch (const postgres_fault& fault) {
             health_.bad(fault, fault.for_log());
             throw;
@@ -397,12 +434,17 @@ private:
     pool waiters_;
     pool callers_; // Everything callers await but publishes.
     pool background_;
+    known_additions additions_;
     write_health health_;
     appender appender_;
     transactions transactions_;
     sweeper sweeper_;
     notifier notifier_;
     watcher watcher_;
+    upkeep upkeep_;
+    caller_lane lane_;
+    stream_reader reader_;
+    journal_reader journal_;
     signal measuring_;
     bool is_closing_ = false;
     std::atomic<bool> can_close_{false};

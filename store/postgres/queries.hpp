@@ -1,7 +1,7 @@
 #pragma once
 
-// Every statement of the Postgres engine; the rules of writing are functions of the schema
-// (schema/*.sql). Names are those of the SQLite engine where both have the statement.
+// The statements of the Postgres engine, but those that stand with their only caller. The rules of
+// writing are functions of the schema (schema/*.sql, additions/*.sql).
 
 namespace streamld::store::postgres::queries {
 
@@ -103,40 +103,9 @@ FROM )" STREAMLD_STREAMS R"( AS s
 WHERE s.name = ANY ($1)
 ORDER BY s.name)";
 
-// A page: bounds and events of one snapshot. One row more than asked for tells a full page from a
-// finished one (`found`); the sum keeps the answer within a number of bytes without reading the
-// payloads that are left out. A stream without events in the range gives one row. $6: one key only;
-// null: all. Unnamed statements are planned with their values, so either way the index is its own.
-// `millisecond`, too, is that of `otherwise` where the schema lacks its addition.
-inline constexpr const char* read_events = R"(
-SELECT
-    s.epoch, s.head, s.horizon, s.is_closed,
-    e.sequence, e.created_at, e.millisecond, e.is_snapshot, e.is_checked, e.content_type, e.key, e.payload,
-    e.found
-FROM (SELECT NULL::smallint AS millisecond) AS otherwise
-CROSS JOIN )" STREAMLD_STREAMS R"( AS s
-LEFT JOIN LATERAL (
-    SELECT
-        p.sequence, p.created_at, p.millisecond, p.is_snapshot, p.is_checked, p.content_type, p.key, p.payload,
-        count(*) OVER () AS found,
-        row_number() OVER before AS place,
-        sum(octet_length(p.payload)) OVER before - octet_length(p.payload) AS bytes_before
-    FROM (
-        SELECT sequence, created_at, millisecond, is_snapshot, is_checked, content_type, key, payload
-        FROM streamld.event
-        WHERE stream_id = s.id AND ($6::text IS NULL OR key = $6)
-            AND sequence > greatest($2, s.horizon) AND sequence <= least($3, s.head)
-        ORDER BY sequence
-        LIMIT $4 + 1
-    ) AS p
-    WINDOW before AS (ORDER BY p.sequence ROWS BETWEEN UNBOUNDED PRECEDING AND CURRENT ROW)
-) AS e ON e.bytes_before < $5 AND e.place <= $4
-WHERE s.name = $1
-ORDER BY e.sequence)";
-
 // For each of the moments $2 (milliseconds) the first event that is not older. All are halved
 // together: `older` is the horizon or an event that is older, `first` one that is not, or head + 1.
-// For `otherwise` see read_events.
+// `millisecond`, too, is that of `otherwise` where the schema lacks its addition.
 inline constexpr const char* find_moments = R"(
 WITH RECURSIVE asked AS (
     SELECT id, epoch, head, horizon, is_closed
@@ -212,7 +181,7 @@ ORDER BY c.name)";
 // lock for all streams.) Numbers beyond the newest are those of a restored backup's old server. The
 // first column is the snapshot for the next time, in every row.
 inline constexpr const char* changed_streams = R"(
-SELECT now.snapshot::text, s.name, s.head, s.is_closed
+SELECT now.snapshot::text, s.name, s.head, s.is_closed, NULL::bigint AS deleted_id
 FROM (SELECT pg_current_snapshot() AS snapshot, NULL::boolean AS is_closed) AS now
 LEFT JOIN LATERAL (
     SELECT i.name, h.head, h.changed, is_closed
@@ -221,8 +190,16 @@ LEFT JOIN LATERAL (
 ) AS s
     ON s.changed >= pg_snapshot_xmin($1::pg_snapshot)
     AND s.changed < pg_snapshot_xmax(now.snapshot)
-    AND NOT pg_visible_in_snapshot(s.changed, $1::pg_snapshot)
-LIMIT $2)";
+    AND NOT pg_visible_in_snapshot(s.changed, $1::pg_snapshot))";
+
+// Behind changed_streams, where the schema has the additions: those that were deleted meanwhile.
+inline constexpr const char* and_deleted_streams = R"(
+UNION ALL
+SELECT pg_current_snapshot()::text, name, head, NULL, stream_id
+FROM streamld.deleted_stream
+WHERE changed >= pg_snapshot_xmin($1::pg_snapshot)
+    AND changed < pg_snapshot_xmax(pg_current_snapshot())
+    AND NOT pg_visible_in_snapshot(changed, $1::pg_snapshot))";
 
 // Where the watcher begins.
 inline constexpr const char* current_snapshot = R"(
@@ -369,30 +346,23 @@ FROM renewed)";
 inline constexpr const char* oldest_stream = R"(
 SELECT s.id, s.written, coalesce((SELECT value FROM streamld.meta WHERE key = 'epochs_renewed'), ''),
     s.epoch,
-    coalesce((SELECT tableoid || '/' || xmin::text FROM streamld.meta WHERE key = 'schema_version'), '')
+    coalesce((SELECT tableoid || '/' || xmin::text FROM streamld.meta WHERE key = 'schema_version'), ''),
+    s.name
 FROM (
     (
-        SELECT id, tableoid || '/' || xmin::text AS written, epoch
+        SELECT id, tableoid || '/' || xmin::text AS written, epoch, name
         FROM streamld.stream_identity
         WHERE id = $1
     )
     UNION ALL
     (
-        SELECT id, tableoid || '/' || xmin::text, epoch
+        SELECT id, tableoid || '/' || xmin::text, epoch, name
         FROM streamld.stream_identity
         ORDER BY id
         LIMIT 1
     )
     LIMIT 1
 ) AS s)";
-
-// Has one of the streams $1 not come as far as $2 says?
-inline constexpr const char* is_behind = R"(
-SELECT EXISTS (
-    SELECT 1
-    FROM unnest($1, $2) AS k (name, head)
-    LEFT JOIN streamld.stream AS s ON s.name = k.name
-    WHERE s.head IS NULL OR s.head < k.head))";
 
 // Where the server's last recovery ended, how far its log is written, and whether either lies
 // before $1, as it does where the end of the log was lost. The recovery $2 was judged before.

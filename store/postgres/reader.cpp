@@ -4,79 +4,12 @@
 #include "store/refusals.hpp"
 
 #include <algorithm>
-#include <cstring>
 
 namespace streamld::store::postgres {
 
 namespace {
 
 using boost::asio::awaitable;
-
-// Columns of a page's rows behind those of the bounds.
-enum page_column {
-    epoch_column,
-    head_column,
-    horizon_column,
-    is_closed_column,
-    sequence_column,
-    created_at_column,
-    millisecond_column,
-    is_snapshot_column,
-    is_checked_column,
-    content_type_column,
-    key_column,
-    payload_column,
-    found_column,
-};
-
-void fill_bounds(stream_bounds& bounds, const result& rows, int row, int first) {
-    bounds.exists = true;
-    bounds.epoch = rows.text(row, first);
-    bounds.head = rows.integer(row, first + 1);
-    bounds.horizon = rows.integer(row, first + 2);
-    bounds.is_closed = rows.boolean(row, first + 3);
-}
-
-/// Copies a page's texts into one piece of memory that the page owns.
-class page_arena {
-public:
-    page_arena(event_page& page, const result& rows) {
-        std::size_t size = 0;
-        for (int row = 0; row < rows.rows(); ++row)
-            for (const int column : {payload_column, key_column, content_type_column})
-                size += rows.bytes(row, column).size();
-        page.bytes = std::make_unique_for_overwrite<char[]>(size);
-        next_ = page.bytes.get();
-    }
-
-    std::string_view keep(std::string_view bytes) {
-        char* const begin = next_;
-        if (!bytes.empty()) std::memcpy(begin, bytes.data(), bytes.size());
-        next_ += bytes.size();
-        return {begin, bytes.size()};
-    }
-
-private:
-    char* next_;
-};
-
-void fill_events(event_page& page, const result& rows) {
-    page_arena arena(page, rows);
-    page.events.reserve(static_cast<std::size_t>(rows.rows()));
-    for (int row = 0; row < rows.rows(); ++row) {
-        event_view& event = page.events.emplace_back();
-        event.offset = rows.integer(row, sequence_column);
-        event.created_at = rows.integer(row, created_at_column);
-        event.millisecond = static_cast<std::int16_t>(rows.integer(row, millisecond_column));
-        event.is_snapshot = rows.boolean(row, is_snapshot_column);
-        event.is_checked = rows.boolean(row, is_checked_column);
-        event.content_type = rows.is_null(row, content_type_column)
-                                 ? default_content_type
-                                 : arena.keep(rows.bytes(row, content_type_column));
-        event.key = arena.keep(rows.bytes(row, key_column));
-        event.payload = arena.keep(rows.bytes(row, payload_column));
-    }
-}
 
 /// Null where every key will do.
 void add_key(query& to, const std::string& key) {
@@ -87,45 +20,20 @@ void add_key(query& to, const std::string& key) {
     }
 }
 
-query page_query(const read_request& request, std::size_t events_max) {
-    query page(queries::read_events);
-    page.text(request.stream).integer(request.after).integer(request.through);
-    page.integer(static_cast<std::int64_t>(events_max));
-    page.integer(static_cast<std::int64_t>(std::max<std::size_t>(request.bytes_max, 1)));
-    add_key(page, request.key);
-    return page;
-}
-
 } // namespace
+
+void fill_bounds(stream_bounds& bounds, const result& rows, int row, int first) {
+    bounds.exists = true;
+    bounds.epoch = rows.text(row, first);
+    bounds.head = rows.integer(row, first + 1);
+    bounds.horizon = rows.integer(row, first + 2);
+    bounds.is_closed = rows.boolean(row, first + 3);
+}
 
 void fill_info(stream_info& info, const result& rows, int row, int first) {
     fill_bounds(info.bounds, rows, row, first);
     info.created_at = rows.integer(row, first + 4);
     if (!rows.is_null(row, first + 5)) info.last_event_at = rows.integer(row, first + 5);
-}
-
-// ---------------------------------------------------------------- events
-
-awaitable<event_page> read_page(connection& db, read_request request, deadline_t deadline) {
-    constexpr std::size_t events_limit = 65536; // What one statement may gather.
-    const std::size_t events_max = std::min(request.events_max, events_limit);
-    query what = page_query(request, events_max);
-    const result rows = co_await ask(db, std::move(what), deadline);
-    event_page page;
-    page.scanned = request.after;
-    if (rows.rows() == 0) co_return page;
-    fill_bounds(page.bounds, rows, 0, epoch_column);
-    const offset_t through = std::min(request.through, page.bounds.head);
-    const bool has_events = !rows.is_null(0, sequence_column);
-    if (has_events) fill_events(page, rows);
-    const auto found = has_events ? rows.integer(0, found_column) : 0;
-    const bool is_cut = static_cast<std::int64_t>(page.events.size()) < found;
-    if (is_cut) {
-        page.scanned = page.events.back().offset;
-    } else if (events_max > 0) {
-        page.scanned = std::max(request.after, through);
-    }
-    co_return page;
 }
 
 awaitable<found_moments> find_moments(

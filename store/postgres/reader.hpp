@@ -1,5 +1,5 @@
 #pragma once
-// Everything that is read for callers: pages, starts, lists. Each function is one statement over a
+// What callers read beside events: streams, starts, lists. Each function is one statement over a
 // connection that is lent to it, so bounds and events are of one snapshot. The engine's loop;
 // throws store::error. Arguments are owned by the coroutine.
 
@@ -13,9 +13,6 @@
 #include <vector>
 
 namespace streamld::store::postgres {
-
-boost::asio::awaitable<event_page>
-read_page(connection& db, read_request request, deadline_t deadline);
 
 boost::asio::awaitable<std::optional<stream_info>>
 read_info(connection& db, std::string stream, deadline_t deadline);
@@ -43,6 +40,9 @@ list_consumers(connection& db, std::string stream, deadline_t deadline);
 
 /// Does the schema have the addition that lets streams end?
 boost::asio::awaitable<bool> can_close(connection& db, deadline_t deadline);
+
+/// Columns epoch, head, horizon, is_closed from `first` on.
+void fill_bounds(stream_bounds& bounds, const result& rows, int row, int first);
 
 /// Columns epoch, head, horizon, is_closed, created_at, last_event_at from `first` on.
 void fill_info(stream_info& info, const result& rows, int row, int first);

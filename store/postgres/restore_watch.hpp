@@ -6,6 +6,7 @@
 // Each sign alone is blind to something: rows of another transaction betray a loaded dump, the
 // server's log position a lost end of the log, and lost numbers what happened since the last look.
 
+#include "store/postgres/known_additions.hpp"
 #include "store/postgres/known_heads.hpp"
 #include "store/postgres/libpq/connection.hpp"
 
@@ -18,6 +19,8 @@ namespace streamld::store::postgres {
 
 class restore_watch {
 public:
+    explicit restore_watch(known_additions& additions) : additions_(additions) {}
+
     /// True if the store has gone back since the last look, or somebody says so by new epochs; they
     /// are renewed by then. `heads`: what this process knows; `was_away`: the server may be another
     /// one than at the last look. Throws postgres_fault; then the next look finds the same.
@@ -29,13 +32,17 @@ public:
 
 private:
     void remember_row(const result& row);
+    boost::asio::awaitable<bool> was_deleted(connection& db, const result& row, deadline_t until);
     [[nodiscard]] bool has_new_epochs(const result& row) const;
     boost::asio::awaitable<bool>
     is_log_shorter(connection& db, bool has_new_events, deadline_t until);
 
+    known_additions& additions_;
+
     // The oldest stream's row and epoch, the latest renewal, and the row with the schema's version,
     // which only a loaded dump writes anew. Empty: there was none.
     std::int64_t stream_id_ = 0;
+    std::string name_;
     std::string row_;
     std::string epoch_;
     std::string renewal_;

@@ -36,13 +36,19 @@ TO streamld_publisher, streamld_gateway;
 -- Reads events, and which streams and consumers there are; changes nothing. Who consumes by plain SQL also needs
 --   GRANT EXECUTE ON FUNCTION streamld.save_offset(text, text, bigint) TO ...;
 -- which is no part of this role, since it may move anybody's saved offset.
-GRANT SELECT ON streamld.events, streamld.stream, streamld.consumer TO streamld_reader, streamld_gateway;
-GRANT EXECUTE ON FUNCTION streamld.text_of(bytea) TO streamld_reader, streamld_gateway;
+GRANT SELECT ON streamld.events, streamld.stream, streamld.consumer, streamld.retention
+TO streamld_reader, streamld_gateway;
+GRANT EXECUTE ON FUNCTION streamld.text_of(bytea), streamld.latest(text) TO streamld_reader, streamld_gateway;
 
 -- What `streamld serve` does. It changes no table's shape: a new version's schema is brought by the owner.
 GRANT SELECT, INSERT, UPDATE ON streamld.meta, streamld.stream_identity, streamld.stream_head TO streamld_gateway;
 GRANT SELECT, INSERT, DELETE ON streamld.event, streamld.idempotency TO streamld_gateway;
 GRANT SELECT, INSERT, UPDATE, DELETE ON streamld.consumer TO streamld_gateway;
+GRANT SELECT, INSERT, UPDATE ON streamld.attribute TO streamld_gateway;
+GRANT SELECT ON
+    streamld.retention_rule, streamld.deleted_stream, streamld.leftover,
+    streamld.journal, streamld.journal_head, streamld.journal_queue, streamld.journal_serial
+TO streamld_gateway;
 GRANT EXECUTE ON FUNCTION
     streamld.gateway_append(
         text[], int[], int[], bigint[], text[], bytea[], int[], int[], text[], boolean[], text[], bytea[], int
@@ -52,5 +58,18 @@ GRANT EXECUTE ON FUNCTION
     streamld.gateway_create(text),
     streamld.gateway_save_offset(text, text, bigint),
     streamld.gateway_trim(text, bigint, boolean, boolean, int),
+    streamld.gateway_delete(text, bigint, text, boolean),
+    streamld.gateway_place(bigint, boolean),
+    streamld.gateway_journal(bigint, text, bigint, bigint),
+    streamld.gateway_sweep(bigint, bigint),
+    streamld.gateway_latest(bigint, bigint, bigint),
+    streamld.gateway_read(text[], bigint[], bigint[], text[], bigint[], bigint[], bigint),
     streamld.save_offset(text, text, bigint)
+TO streamld_gateway;
+
+-- These remove events, so a publisher does not get them. Each is all that an application needs for its purpose.
+GRANT EXECUTE ON FUNCTION
+    streamld.delete_stream(text),
+    streamld.set_retention(text, text, bigint, bigint, bigint, bigint, bigint, boolean),
+    streamld.remove_retention(text, text)
 TO streamld_gateway;

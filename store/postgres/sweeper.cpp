@@ -23,7 +23,8 @@ constexpr std::size_t finished_max = 10'000;        // Beyond that all are forgo
 constexpr std::chrono::seconds sweep_patience{30};
 constexpr std::chrono::seconds pause_after_fault{5};
 
-/// What a lost server forgets is deleted again.
+} // namespace
+
 boost::asio::awaitable<result> delete_locally(connection& db, query rows, deadline_t until) {
     std::vector<query> pipeline;
     pipeline.emplace_back(queries::begin);
@@ -33,8 +34,6 @@ boost::asio::awaitable<result> delete_locally(connection& db, query rows, deadli
     std::vector<result> results = co_await db.exchange(std::move(pipeline), until);
     co_return std::move(results.at(2));
 }
-
-} // namespace
 
 sweeper::sweeper(engine_loop& loop, pool& background)
     : loop_(loop), background_(background), changed_(loop.executor()) {}

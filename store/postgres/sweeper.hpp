@@ -11,6 +11,9 @@
 
 namespace streamld::store::postgres {
 
+/// In a transaction that waits for no standby: what a lost server forgets is deleted again.
+boost::asio::awaitable<result> delete_locally(connection& db, query rows, deadline_t until);
+
 class sweeper {
 public:
     sweeper(engine_loop& loop, pool& background);

@@ -38,11 +38,13 @@ watcher::watcher(
     engine_loop& loop,
     const dsn& listen_at,
     pool& background,
+    known_additions& additions,
     store_observer& observer,
     const open_options& options
 )
-    : loop_(loop), listen_at_(listen_at), background_(background), observer_(observer),
-      options_(options), poll_trouble_(observer, reminder), listen_trouble_(observer),
+    : loop_(loop), listen_at_(listen_at), background_(background), additions_(additions),
+      observer_(observer), options_(options), poll_trouble_(observer, reminder),
+      listen_trouble_(observer), restores_(additions),
       name_(std::to_string(std::random_device{}())), poll_now_(loop.executor()),
       closing_(loop.executor()) {}
 
@@ -78,6 +80,15 @@ void watcher::saw_own(const ended_streams& ended) {
         heads_.add(end.stream, end.head, true);
 }
 
+void watcher::tell_deleted(const deleted_life& gone) {
+    if (!heads_.add_deletion(gone.info.stream, gone.info.bounds.head, gone.id)) return;
+    std::vector<store_observer::grown_stream> told(1);
+    told[0].stream = gone.info.stream;
+    told[0].head = gone.info.bounds.head;
+    told[0].is_deleted = true;
+    observer_.grown(std::move(told));
+}
+
 void watcher::tell(std::vector<store_observer::grown_stream> streams) {
     std::erase_if(streams, [this](const store_observer::grown_stream& grown) {
         return !heads_.add(grown.stream, grown.head, grown.is_closed);
@@ -101,6 +112,7 @@ boost::asio::awaitable<void> watcher::poll() {
             poll_trouble_.raise(fault->what, "looking for new events: " + fault->words);
             // Another server may answer next time, with other transaction numbers.
             snapshot_.clear();
+            additions_.forget();
             must_look_ = false;
         } else {
             poll_trouble_.clear();
@@ -136,7 +148,9 @@ boost::asio::awaitable<void> watcher::look() {
         observer_.look_at_all();
         co_return;
     }
-    query changes(queries::changed_streams);
+    const bool has_additions = co_await additions_.are_there(*db, until);
+    const char* const deletions = has_additions ? queries::and_deleted_streams : "";
+    query changes(std::string(queries::changed_streams) + deletions + " LIMIT $2");
     changes.text(snapshot_).integer(changed_max + 1);
     const result rows = co_await ask(*db, std::move(changes), until);
     snapshot_ = rows.text(0, 0);
@@ -144,19 +158,33 @@ boost::asio::awaitable<void> watcher::look() {
         observer_.look_at_all();
         co_return;
     }
+    tell_changes(rows);
+}
+
+// Deletions first: where a name is among both, it was made again.
+void watcher::tell_changes(const result& rows) {
+    std::vector<store_observer::grown_stream> deleted;
     std::vector<store_observer::grown_stream> grown;
     for (int row = 0; row < rows.rows(); ++row) {
         if (rows.is_null(row, 1)) continue;
-        store_observer::grown_stream& added = grown.emplace_back();
-        added.stream = rows.text(row, 1);
-        added.head = rows.integer(row, 2);
-        added.is_closed = rows.boolean(row, 3);
+        store_observer::grown_stream change;
+        change.stream = rows.text(row, 1);
+        change.head = rows.integer(row, 2);
+        change.is_closed = rows.boolean(row, 3);
+        change.is_deleted = !rows.is_null(row, 4);
+        if (!change.is_deleted) {
+            grown.push_back(std::move(change));
+        } else if (heads_.add_deletion(change.stream, change.head, rows.integer(row, 4))) {
+            deleted.push_back(std::move(change));
+        }
     }
+    if (!deleted.empty()) observer_.grown(std::move(deleted));
     tell(std::move(grown));
 }
 
 void watcher::tell_restored() {
     heads_.clear();
+    additions_.forget();
     snapshot_.clear(); // The next look, at once, begins anew.
     poke();
     observer_.restored();

@@ -7,6 +7,7 @@
 // at everything. The engine's loop.
 
 #include "store/options.hpp"
+#include "store/postgres/deletion.hpp"
 #include "store/postgres/engine_loop.hpp"
 #include "store/postgres/group_commit.hpp"
 #include "store/postgres/known_heads.hpp"
@@ -27,6 +28,7 @@ public:
         engine_loop& loop,
         const dsn& listen_at,
         pool& background,
+        known_additions& additions,
         store_observer& observer,
         const open_options& options
     );
@@ -37,6 +39,9 @@ public:
     /// were committed, so a number that comes twice tells of a restore.
     void saw_own(commit_report appends, bool is_in_order);
     void saw_own(const ended_streams& ended);
+
+    /// This process has deleted it. Tells the observer, unless a look was faster.
+    void tell_deleted(const deleted_life& gone);
 
     /// Look now.
     void poke() noexcept;
@@ -54,6 +59,7 @@ public:
 private:
     boost::asio::awaitable<void> poll();
     boost::asio::awaitable<void> look();
+    void tell_changes(const result& rows);
     void tell_restored();
     boost::asio::awaitable<void> listen();
     boost::asio::awaitable<void> listen_once();
@@ -67,6 +73,7 @@ private:
     engine_loop& loop_;
     const dsn& listen_at_;
     pool& background_;
+    known_additions& additions_;
     store_observer& observer_;
     const open_options& options_;
     trouble_report poll_trouble_;

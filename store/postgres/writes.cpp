@@ -24,12 +24,8 @@ milliseconds lock_patience(deadline_t deadline) {
     return std::max(left - server_margin, milliseconds{1});
 }
 
-/// The statement in a transaction that waits for locks no longer than the caller does.
 std::vector<query> patiently(query what, deadline_t deadline) {
-    std::vector<query> pipeline;
-    pipeline.emplace_back(queries::begin);
-    pipeline.emplace_back(queries::set_lock_timeout)
-        .text(std::to_string(lock_patience(deadline).count()));
+    std::vector<query> pipeline = begin_patiently(deadline);
     pipeline.push_back(std::move(what));
     pipeline.emplace_back(queries::commit);
     return pipeline;
@@ -49,6 +45,20 @@ query trim_query(const trim_request& request, deadline_t deadline) {
 }
 
 } // namespace
+
+std::vector<query> begin_patiently(deadline_t deadline) {
+    std::vector<query> pipeline;
+    pipeline.emplace_back(queries::begin);
+    pipeline.emplace_back(queries::set_lock_timeout)
+        .text(std::to_string(lock_patience(deadline).count()));
+    return pipeline;
+}
+
+awaitable<result> write_patiently(connection& db, query what, deadline_t deadline) {
+    auto pipeline = patiently(std::move(what), deadline);
+    std::vector<result> results = co_await db.exchange(std::move(pipeline), deadline);
+    co_return std::move(results.at(2));
+}
 
 query save_offset_query(const std::string& stream, const std::string& consumer, offset_t offset) {
     query call(queries::save_consumer);

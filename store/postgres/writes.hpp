@@ -9,8 +9,15 @@
 #include <boost/asio/awaitable.hpp>
 
 #include <string>
+#include <vector>
 
 namespace streamld::store::postgres {
+
+/// Two statements that begin a transaction which waits for locks no longer than the caller does.
+[[nodiscard]] std::vector<query> begin_patiently(deadline_t deadline);
+
+/// One statement as such a transaction.
+boost::asio::awaitable<result> write_patiently(connection& db, query what, deadline_t deadline);
 
 [[nodiscard]] query
 save_offset_query(const std::string& stream, const std::string& consumer, offset_t offset);

@@ -2,6 +2,7 @@
 
 #include "store/errors.hpp"
 
+#include <algorithm>
 #include <utility>
 
 namespace streamld::store::postgres {
@@ -88,6 +89,10 @@ std::string array_builder::take() && {
 
 // ---------------------------------------------------------------- query
 
+std::int64_t as_limit(std::size_t most) noexcept {
+    return static_cast<std::int64_t>(std::min<std::uint64_t>(most, INT64_MAX));
+}
+
 query::query(std::string sql, answer_format format) : sql_(std::move(sql)), format_(format) {
     // libpq takes a C string: the part behind a NUL would silently not be run.
     if (sql_.find('\0') != std::string::npos)
@@ -116,6 +121,10 @@ query& query::small(std::int32_t value) & {
     put(wire, static_cast<std::uint32_t>(value));
     parameters_.push_back({type_oid::int4, false, true, std::move(wire)});
     return *this;
+}
+
+query& query::integer_or_null(std::optional<std::int64_t> value) & {
+    return value ? integer(*value) : null(type_oid::int8);
 }
 
 query& query::boolean(bool value) & {

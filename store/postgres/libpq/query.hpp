@@ -3,6 +3,7 @@
 // it owns its bytes. The type numbers (OIDs) of built-in types are fixed for all servers.
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -55,6 +56,9 @@ struct parameter {
     std::string bytes;
 };
 
+/// A limit as an int8; one that is too great for that is as good as none.
+[[nodiscard]] std::int64_t as_limit(std::size_t most) noexcept;
+
 /// How the server writes the columns of the answer.
 enum class answer_format { text = 0, binary = 1 };
 
@@ -67,6 +71,7 @@ public:
     query& bytes(std::string_view value) &;
     query& integer(std::int64_t value) &; // int8
     query& small(std::int32_t value) &;   // int4
+    query& integer_or_null(std::optional<std::int64_t> value) &;
     query& boolean(bool value) &;
     query& array(array_builder&& values) &;
     query& null(type_oid type) &;

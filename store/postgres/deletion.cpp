@@ -1,0 +1,55 @@
+#include "store/postgres/deletion.hpp"
+
+#include "store/postgres/reader.hpp"
+#include "store/postgres/writes.hpp"
+#include "store/refusals.hpp"
+
+#include <utility>
+
+namespace streamld::store::postgres {
+
+namespace {
+
+// The epoch is anybody's bytes, and the server takes only UTF-8 as text.
+constexpr const char* delete_statement = R"(
+SELECT verdict, id, epoch, head, horizon, is_closed, created_at, last_event_at
+FROM streamld.gateway_delete($1, $2, nullif(encode($3, 'escape'), ''), $4))";
+
+constexpr const char* find_deleted_head = R"(
+SELECT head
+FROM streamld.deleted_stream
+WHERE name = $1)";
+
+} // namespace
+
+boost::asio::awaitable<deleted_life>
+delete_stream(connection& db, delete_request request, deadline_t deadline) {
+    query call(delete_statement);
+    call.text(request.stream).integer_or_null(request.expected_head);
+    call.bytes(request.expected_epoch).boolean(request.guard_consumers);
+    const result rows = co_await write_patiently(db, std::move(call), deadline);
+    const std::int64_t verdict = rows.integer(0, 0);
+    if (verdict == 1) throw unknown_stream();
+    deleted_life gone;
+    gone.id = rows.integer(0, 1);
+    gone.info.stream = std::move(request.stream);
+    fill_info(gone.info, rows, 0, 2);
+    if (verdict == 2) throw consumers_behind(gone.info.bounds.head);
+    if (verdict == 3) throw another_head(gone.info.bounds.head);
+    co_return gone;
+}
+
+boost::asio::awaitable<stream_bounds> bounds_of_missing(
+    connection& db, known_additions& additions, std::string stream, deadline_t deadline
+) {
+    stream_bounds bounds;
+    const bool can_be_deleted = co_await additions.are_there(db, deadline);
+    if (!can_be_deleted) co_return bounds;
+    query what(find_deleted_head);
+    what.text(stream);
+    const result rows = co_await ask(db, std::move(what), deadline);
+    if (rows.rows() > 0) bounds.head = bounds.horizon = rows.integer(0, 0);
+    co_return bounds;
+}
+
+} // namespace streamld::store::postgres

@@ -1,0 +1,108 @@
+#include "store/postgres/journal.hpp"
+
+#include "store/json_text.hpp"
+#include "store/postgres/writes.hpp"
+
+#include <algorithm>
+#include <exception>
+#include <utility>
+
+namespace streamld::store::postgres {
+
+namespace {
+
+using boost::asio::awaitable;
+
+constexpr std::int64_t placed_rows_max = 4096; // In one transaction.
+constexpr std::size_t journal_rows_max = 4096; // Looked at for one page.
+
+constexpr const char* place_statement = "SELECT streamld.gateway_place($1, $2)";
+
+constexpr const char* journal_statement = R"(
+SELECT place, kind, stream, epoch, after, through
+FROM streamld.gateway_journal($1, $2, $3, $4))";
+
+journal_entry journal_entry_in(const result& rows, int row) {
+    journal_entry entry;
+    entry.position = rows.integer(row, 0);
+    entry.kind = static_cast<journal_kind>(rows.integer(row, 1));
+    entry.stream = rows.text(row, 2);
+    entry.epoch = rows.text(row, 3);
+    entry.after = rows.integer(row, 4);
+    entry.through = rows.integer(row, 5);
+    return entry;
+}
+
+awaitable<journal_page> read_placed(connection& db, journal_request request, deadline_t deadline) {
+    const std::size_t entries_max = std::min(request.entries_max, journal_rows_max);
+    // The server takes only UTF-8, and no name begins with a control character either.
+    if (!is_plain_utf8(request.prefix)) request.prefix.assign(1, '\n');
+    query what(journal_statement);
+    what.integer(request.after).text(request.prefix);
+    what.integer(static_cast<std::int64_t>(entries_max)).integer(journal_rows_max);
+    const result rows = co_await ask(db, std::move(what), deadline);
+    const int last = rows.rows() - 1;
+    journal_page page;
+    page.epoch = rows.text(last, 3);
+    page.head = rows.integer(last, 5);
+    for (int row = 0; row < last; ++row)
+        page.entries.push_back(journal_entry_in(rows, row));
+    page.scanned = page.entries.empty() ? request.after : page.entries.back().position;
+    if (page.entries.size() < entries_max)
+        page.scanned = std::max(page.scanned, rows.integer(last, 0));
+    co_return page;
+}
+
+} // namespace
+
+awaitable<placing> place_entries(connection& db, bool waits, deadline_t deadline) {
+    query call(place_statement);
+    call.integer(placed_rows_max).boolean(waits);
+    const result rows = co_await write_patiently(db, std::move(call), deadline);
+    const std::int64_t placed = rows.integer(0, 0);
+    if (placed < 0) co_return placing::hindered;
+    co_return placed < placed_rows_max ? placing::done : placing::unfinished;
+}
+
+awaitable<journal_page> journal_reader::read(journal_request request, deadline_t deadline) {
+    // A step that is under way may have begun before the commit that the caller knows of.
+    const std::uint64_t needed = steps_begun_ + 1;
+    while (step_done_ < needed) {
+        if (std::chrono::steady_clock::now() >= deadline)
+            throw error(errc::busy, "the deadline passed before the journal was up to date");
+        if (is_placing_) {
+            co_await step_ended_.wait(deadline);
+        } else {
+            co_await take_step(deadline);
+        }
+    }
+    auto work = [&](connection& db) { return read_placed(db, request, deadline); };
+    auto page =
+        co_await lane_.run_on<journal_page>(callers_, work, deadline, caller_lane::read_tries);
+    co_return page;
+}
+
+awaitable<void> journal_reader::take_step(deadline_t deadline) {
+    is_placing_ = true;
+    ++steps_begun_;
+    auto outcome = placing::unfinished;
+    std::exception_ptr fault;
+    try {
+        auto work = [&](connection& db) {
+            return additions_.require_for(place_entries(db, true, deadline), db, deadline);
+        };
+        outcome = co_await lane_.run_on<placing>(callers_, work, deadline, caller_lane::read_tries);
+    } catch (...) {
+        fault = std::current_exception();
+    }
+    if (outcome == placing::done) step_done_ = steps_begun_;
+    is_placing_ = false;
+    step_ended_.notify();
+    if (fault) std::rethrow_exception(fault);
+    if (outcome == placing::hindered)
+        throw error(
+            errc::unavailable, "the journal is behind, and the database takes no writes now"
+        );
+}
+
+} // namespace streamld::store::postgres

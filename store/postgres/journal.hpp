@@ -1,0 +1,42 @@
+#pragma once
+// The journal (store/journal.hpp): publishers only queue their entries, so a reader first has
+// positions given to those that have committed. See additions/0009_journal.sql. The engine's loop.
+
+#include "store/postgres/caller_lane.hpp"
+#include "store/postgres/known_additions.hpp"
+
+#include <cstdint>
+
+namespace streamld::store::postgres {
+
+enum class placing {
+    done,       // All that had committed has its position.
+    unfinished, // Another step is needed.
+    hindered,   // The server takes no writes, or another gateway is at it and was not waited for.
+};
+
+/// One bounded step, durable.
+boost::asio::awaitable<placing> place_entries(connection& db, bool waits, deadline_t deadline);
+
+/// At most one of its callers places entries at a time. Those who come meanwhile share the next
+/// step, and hold no connection while they wait.
+class journal_reader {
+public:
+    journal_reader(engine_loop& loop, caller_lane& lane, pool& callers, known_additions& additions)
+        : lane_(lane), callers_(callers), additions_(additions), step_ended_(loop.executor()) {}
+
+    boost::asio::awaitable<journal_page> read(journal_request request, deadline_t deadline);
+
+private:
+    boost::asio::awaitable<void> take_step(deadline_t deadline);
+
+    caller_lane& lane_;
+    pool& callers_;
+    known_additions& additions_;
+    std::uint64_t steps_begun_ = 0;
+    std::uint64_t step_done_ = 0; // The newest one that left nothing.
+    bool is_placing_ = false;
+    signal step_ended_;
+};
+
+} // namespace streamld::store::postgres

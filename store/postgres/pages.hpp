@@ -1,0 +1,30 @@
+#pragma once
+// Events as callers read them: pages, the newest of each key, the sizes of payloads. Each function
+// is one statement, so bounds and events are of one snapshot. The engine's loop; throws
+// store::error. Arguments are owned by the coroutine.
+
+#include "store/postgres/libpq/connection.hpp"
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+namespace streamld::store::postgres {
+
+boost::asio::awaitable<event_page>
+read_page(connection& db, read_request request, deadline_t deadline);
+
+/// As engine::read_many(), for requests without `offsets`. Needs the additions.
+boost::asio::awaitable<std::vector<event_page>> read_pages(
+    connection& db, std::vector<read_request> requests, std::size_t bytes_max, deadline_t deadline
+);
+
+/// Needs the additions.
+boost::asio::awaitable<latest_offsets>
+find_latest(connection& db, latest_request request, deadline_t deadline);
+
+boost::asio::awaitable<std::vector<std::uint32_t>> read_payload_sizes(
+    connection& db, std::string stream, offset_t after, offset_t through, deadline_t deadline
+);
+
+} // namespace streamld::store::postgres

@@ -1,0 +1,79 @@
+#include "store/postgres/rules.hpp"
+
+#include "store/json_text.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace streamld::store::postgres {
+
+namespace {
+
+constexpr const char* rules_statement = R"(
+SELECT is_prefix, name, count, age, bytes, expire_after, expire_at, guard_consumers
+FROM streamld.retention_rule
+WHERE is_prefix = $1 AND name >= $2
+ORDER BY name
+LIMIT $3)";
+
+/// Its first parameters are the stream and the prefix.
+query query_about(const retention_scope& scope, const char* statement) {
+    query call(statement);
+    if (scope.is_prefix) {
+        call.null(type_oid::text).text(scope.name);
+    } else {
+        call.text(scope.name).null(type_oid::text);
+    }
+    return call;
+}
+
+} // namespace
+
+query set_rule_query(const retention_rule& rule) {
+    query call =
+        query_about(rule.scope, "SELECT streamld.set_retention($1, $2, $3, $4, $5, $6, $7, $8)");
+    for (const auto& limit : {rule.count, rule.age, rule.bytes, rule.expire_after, rule.expire_at})
+        call.integer_or_null(limit);
+    call.boolean(rule.guard_consumers);
+    return call;
+}
+
+query remove_rule_query(const retention_scope& scope) {
+    return query_about(scope, "SELECT streamld.remove_retention($1, $2)");
+}
+
+retention_rule rule_in(const result& rows, int row, int first) {
+    retention_rule rule;
+    rule.scope.is_prefix = rows.boolean(row, first);
+    rule.scope.name = rows.text(row, first + 1);
+    int column = first + 2;
+    for (auto* limit : {&rule.count, &rule.age, &rule.bytes, &rule.expire_after, &rule.expire_at}) {
+        if (!rows.is_null(row, column)) *limit = rows.integer(row, column);
+        ++column;
+    }
+    rule.guard_consumers = rows.boolean(row, column);
+    return rule;
+}
+
+boost::asio::awaitable<std::vector<retention_rule>> list_rules(
+    connection& db,
+    known_additions& additions,
+    retention_scope from,
+    std::size_t limit,
+    deadline_t deadline
+) {
+    if (!is_utf8(from.name)) throw error(errc::invalid_name, "the name is not UTF-8");
+    // A NUL behind a name asks for the next one. The server takes none, and no name has a 1 either.
+    std::ranges::replace(from.name, '\0', '\1');
+    std::vector<retention_rule> found;
+    const bool keeps_rules = co_await additions.are_there(db, deadline);
+    if (!keeps_rules) co_return found;
+    query what(rules_statement);
+    what.boolean(from.is_prefix).text(from.name).integer(as_limit(limit));
+    const result rows = co_await ask(db, std::move(what), deadline);
+    for (int row = 0; row < rows.rows(); ++row)
+        found.push_back(rule_in(rows, row, 0));
+    co_return found;
+}
+
+} // namespace streamld::store::postgres

@@ -1,0 +1,111 @@
+#include "store/postgres/stream_reader.hpp"
+
+#include "store/postgres/deletion.hpp"
+#include "store/postgres/pages.hpp"
+#include "store/postgres/reader.hpp"
+#include "store/validation.hpp"
+
+#include <utility>
+
+namespace streamld::store::postgres {
+
+namespace {
+
+using boost::asio::awaitable;
+
+void require_readable(const read_request& request) {
+    require_stream_name(request.stream);
+    require_offset(request.after);
+    if (!request.key.empty()) require_key(request.key);
+}
+
+awaitable<std::vector<event_page>> read_pages_if_able(
+    connection& db,
+    known_additions& additions,
+    std::vector<read_request> requests,
+    std::size_t bytes_max,
+    deadline_t deadline
+) {
+    std::vector<event_page> pages;
+    const bool is_able = co_await additions.are_there(db, deadline);
+    if (is_able) pages = co_await read_pages(db, std::move(requests), bytes_max, deadline);
+    co_return pages;
+}
+
+} // namespace
+
+awaitable<event_page> stream_reader::read(read_request request, deadline_t deadline) {
+    require_readable(request);
+    const std::string stream = request.stream;
+    auto work = [request = std::move(request), deadline](connection& db) {
+        return read_page(db, request, deadline);
+    };
+    event_page page = co_await lane_.look_up<event_page>(std::move(work), deadline);
+    if (!page.bounds.exists) page.bounds = co_await missing(stream, deadline);
+    co_return page;
+}
+
+awaitable<std::vector<event_page>> stream_reader::read_together(
+    std::vector<read_request> requests, std::size_t bytes_max, deadline_t deadline
+) {
+    std::vector<event_page> pages;
+    for (const read_request& request : requests) {
+        require_readable(request);
+        if (!request.offsets.empty()) co_return pages;
+    }
+    if (requests.empty()) co_return pages;
+    auto work = [this, requests = std::move(requests), bytes_max, deadline](connection& db) {
+        return read_pages_if_able(db, additions_, requests, bytes_max, deadline);
+    };
+    pages = co_await lane_.look_up<std::vector<event_page>>(std::move(work), deadline);
+    co_return pages;
+}
+
+awaitable<position>
+stream_reader::locate(std::string stream, start_point start, std::string key, deadline_t deadline) {
+    require_stream_name(stream);
+    if (!key.empty()) require_key(key);
+    if (start.kind == start_kind::consumer) require_consumer_name(start.consumer);
+    if (start.kind == start_kind::after || start.kind == start_kind::last)
+        require_offset(start.value);
+    auto work = [stream, start, key, deadline](connection& db) {
+        return locate_start(db, stream, start, key, deadline);
+    };
+    position found = co_await lane_.look_up<position>(std::move(work), deadline);
+    if (found.info.bounds.exists) co_return found;
+    found.info.bounds = co_await missing(stream, deadline);
+    if (start.kind != start_kind::after) found.after = found.info.bounds.head;
+    co_return found;
+}
+
+awaitable<found_moments> stream_reader::find_moments(
+    std::string stream, std::vector<std::int64_t> moments, deadline_t deadline
+) {
+    require_stream_name(stream);
+    auto work = [stream, moments = std::move(moments), deadline](connection& db) {
+        return postgres::find_moments(db, stream, moments, deadline);
+    };
+    auto found = co_await lane_.look_up<found_moments>(std::move(work), deadline);
+    if (!found.bounds.exists) found.bounds = co_await missing(stream, deadline);
+    co_return found;
+}
+
+awaitable<latest_offsets> stream_reader::find_latest(latest_request request, deadline_t deadline) {
+    require_stream_name(request.stream);
+    require_offset(request.after);
+    auto work = [this, request, deadline](connection& db) {
+        return additions_.require_for(postgres::find_latest(db, request, deadline), db, deadline);
+    };
+    auto found = co_await lane_.look_up<latest_offsets>(std::move(work), deadline);
+    if (!found.bounds.exists) found.bounds = co_await missing(request.stream, deadline);
+    co_return found;
+}
+
+awaitable<stream_bounds> stream_reader::missing(std::string stream, deadline_t deadline) {
+    auto work = [this, stream = std::move(stream), deadline](connection& db) {
+        return bounds_of_missing(db, additions_, stream, deadline);
+    };
+    return lane_.look_up<stream_bounds>(std::move(work), deadline);
+}
+
+} // namespace streamld::store::postgres

@@ -1,0 +1,40 @@
+#pragma once
+// The engine's reads that answer with a stream's bounds: it checks each request, and where the
+// stream is missing it looks whether it was deleted. The engine owns it; any thread.
+
+#include "store/postgres/caller_lane.hpp"
+#include "store/postgres/known_additions.hpp"
+
+#include <string>
+#include <vector>
+
+namespace streamld::store::postgres {
+
+class stream_reader {
+public:
+    stream_reader(caller_lane& lane, known_additions& additions)
+        : lane_(lane), additions_(additions) {}
+
+    boost::asio::awaitable<event_page> read(read_request request, deadline_t deadline);
+
+    /// As engine::read_many(), in one statement. No pages where the requests or the schema do not
+    /// allow that.
+    boost::asio::awaitable<std::vector<event_page>>
+    read_together(std::vector<read_request> requests, std::size_t bytes_max, deadline_t deadline);
+
+    boost::asio::awaitable<position>
+    locate(std::string stream, start_point start, std::string key, deadline_t deadline);
+
+    boost::asio::awaitable<found_moments>
+    find_moments(std::string stream, std::vector<std::int64_t> moments, deadline_t deadline);
+
+    boost::asio::awaitable<latest_offsets> find_latest(latest_request request, deadline_t deadline);
+
+private:
+    boost::asio::awaitable<stream_bounds> missing(std::string stream, deadline_t deadline);
+
+    caller_lane& lane_;
+    known_additions& additions_;
+};
+
+} // namespace streamld::store::postgres
