@@ -2,10 +2,14 @@
 
 #include "store/options.hpp"
 #include "store/postgres/append_group.hpp"
+#include "store/postgres/attributes.hpp"
 #include "store/postgres/blocking_connection.hpp"
+#include "store/postgres/carried_lives.hpp"
+#include "store/postgres/deletion.hpp"
 #include "store/postgres/pages.hpp"
 #include "store/postgres/queries.hpp"
 #include "store/postgres/reader.hpp"
+#include "store/postgres/rules.hpp"
 #include "store/postgres/schema.hpp"
 #include "store/refusals.hpp"
 #include "store/silent_observer.hpp"
@@ -35,12 +39,12 @@ WHERE i.name = $1 AND t.token > $2
 ORDER BY t.token
 LIMIT $3)";
 
-// An empty stream takes the epoch that its numbers come with.
+// A stream that has had no event takes the epoch that its numbers come with.
 constexpr const char* take_identity = R"(
 UPDATE streamld.stream_identity AS i
 SET epoch = $2, created_at = least(i.created_at, $3)
 FROM streamld.stream AS s
-WHERE s.name = $1 AND i.id = s.id AND s.head = 0 AND i.epoch <> $2)";
+WHERE s.name = $1 AND i.id = s.id AND s.last_event_at IS NULL AND s.head = s.horizon AND i.epoch <> $2)";
 
 constexpr const char* lock_stream = "SELECT id, head FROM streamld.lock_stream($1)";
 
@@ -225,7 +229,48 @@ public:
         db_.ask(query(queries::commit));
     }
 
+    std::vector<deleted_stream> deleted_streams(const std::string& from) override {
+        return has_additions() ? list_deleted_streams(db_, from) : std::vector<deleted_stream>();
+    }
+
+    std::vector<retention_rule> rules(bool of_prefixes, const std::string& from) override {
+        const retention_scope first{from, of_prefixes};
+        return db_.wait_for(list_rules(db_.raw(), additions_, first, rows_a_list, db_.deadline()));
+    }
+
+    stream_attributes attributes(const std::string& stream, const std::string& from) override {
+        return has_additions() ? list_attributes(db_, stream, from) : stream_attributes();
+    }
+
+    offset_t deleted_head(const std::string& stream) override {
+        const auto gone =
+            db_.wait_for(bounds_of_missing(db_.raw(), additions_, stream, db_.deadline()));
+        return gone.head == 0 || find(stream) ? 0 : gone.head;
+    }
+
+    void write_deleted(std::span<const deleted_stream> streams) override {
+        write_each(streams, carry_deletion_query);
+    }
+
+    void write_rules(std::span<const retention_rule> rules) override {
+        write_each(rules, set_rule_query);
+    }
+
 private:
+    bool has_additions() { return db_.wait_for(additions_.are_there(db_.raw(), db_.deadline())); }
+
+    template <class Item>
+    void write_each(std::span<const Item> items, query (*query_of)(const Item&)) {
+        if (items.empty()) return;
+        if (!has_additions()) throw additions_missing();
+        std::vector<query> changes;
+        for (const Item& item : items)
+            changes.push_back(query_of(item));
+        db_.begin("ISOLATION LEVEL READ COMMITTED");
+        db_.ask(std::move(changes));
+        db_.ask(query(queries::commit));
+    }
+
     void write(const stream_piece& piece) {
         const stream_info& stream = piece.stream;
         std::vector<query> begin;
@@ -237,6 +282,7 @@ private:
         begin.emplace_back(lock_stream).text(stream.stream);
         begin.emplace_back(queries::find_stream).text(stream.stream);
         const std::vector<result> answers = db_.ask(std::move(begin));
+        if (answers[2].is_null(0, 0)) throw somebody_else_publishes(stream.stream); // Just deleted.
         const std::int64_t id = answers[2].integer(0, 0);
         const offset_t head = answers[2].integer(0, 1);
         const offset_t horizon = answers[0].integer(0, 3);
@@ -266,10 +312,15 @@ private:
         if (!piece.consumers.empty()) changes.push_back(consumers_query(id, piece.consumers));
         if (!piece.idempotency_keys.empty())
             changes.push_back(idempotency_query(id, piece.idempotency_keys));
+        if (!piece.attributes.empty()) {
+            if (!has_additions()) throw additions_missing();
+            changes.push_back(set_attributes_query(stream.stream, piece.attributes));
+        }
         if (!changes.empty()) db_.ask(std::move(changes));
     }
 
     blocking_connection db_;
+    known_additions additions_;
     const char* carry_events_ = carry_events;
 };
 

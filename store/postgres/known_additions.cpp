@@ -24,8 +24,11 @@ boost::asio::awaitable<bool> known_additions::are_there(connection& db, deadline
 
 boost::asio::awaitable<void> known_additions::require(connection& db, deadline_t deadline) {
     const bool is_fit = co_await are_there(db, deadline);
-    if (is_fit) co_return;
-    throw error(
+    if (!is_fit) throw additions_missing();
+}
+
+error additions_missing() {
+    return error(
         errc::foreign,
         "the database's schema lacks the additions that this needs; its owner has to make them"
     );

@@ -11,11 +11,13 @@
 
 namespace streamld::store::postgres {
 
+[[nodiscard]] error additions_missing();
+
 class known_additions {
 public:
     boost::asio::awaitable<bool> are_there(connection& db, deadline_t deadline);
 
-    /// Throws errc::foreign where they are missing.
+    /// Throws additions_missing() unless they are there.
     boost::asio::awaitable<void> require(connection& db, deadline_t deadline);
 
     /// The same, and then the work.

@@ -2,7 +2,6 @@
 
 #include "store/json_text.hpp"
 
-#include <algorithm>
 #include <utility>
 
 namespace streamld::store::postgres {
@@ -63,13 +62,11 @@ boost::asio::awaitable<std::vector<retention_rule>> list_rules(
     deadline_t deadline
 ) {
     if (!is_utf8(from.name)) throw error(errc::invalid_name, "the name is not UTF-8");
-    // A NUL behind a name asks for the next one. The server takes none, and no name has a 1 either.
-    std::ranges::replace(from.name, '\0', '\1');
     std::vector<retention_rule> found;
     const bool keeps_rules = co_await additions.are_there(db, deadline);
     if (!keeps_rules) co_return found;
     query what(rules_statement);
-    what.boolean(from.is_prefix).text(from.name).integer(as_limit(limit));
+    what.boolean(from.is_prefix).text(as_lower_bound(from.name)).integer(as_limit(limit));
     const result rows = co_await ask(db, std::move(what), deadline);
     for (int row = 0; row < rows.rows(); ++row)
         found.push_back(rule_in(rows, row, 0));

@@ -3,6 +3,7 @@
 #include "store/postgres/blocking_connection.hpp"
 #include "store/postgres/migrations.hpp"
 #include "store/postgres/reader.hpp"
+#include "store/postgres/verify_journal.hpp"
 
 #include <charconv>
 #include <set>
@@ -67,10 +68,14 @@ FROM (
 ) AS wrong)";
 
 constexpr const char* stray_events = R"(
-SELECT EXISTS (
-    SELECT 1
-    FROM streamld.event AS e
-    WHERE NOT EXISTS (SELECT 1 FROM streamld.stream_identity AS i WHERE i.id = e.stream_id)))";
+SELECT count(*)
+FROM streamld.event AS t
+WHERE NOT EXISTS (SELECT 1 FROM streamld.stream_identity AS i WHERE i.id = t.stream_id))";
+
+// Behind a statement over `t`: the rows of a deleted stream are no fault while they wait to be
+// swept.
+constexpr const char* and_not_leftover = R"(
+    AND NOT EXISTS (SELECT 1 FROM streamld.leftover AS l WHERE l.stream_id = t.stream_id AND l.part = $1))";
 
 constexpr const char* wrong_offsets = R"(
 SELECT s.name, c.name, c.saved
@@ -82,7 +87,7 @@ constexpr const char* wrong_idempotency = R"(
 SELECT count(*)
 FROM streamld.idempotency AS t
 LEFT JOIN streamld.stream AS s ON s.id = t.stream_id
-WHERE s.id IS NULL OR t.first < 1 OR t.last < t.first OR t.last > s.head OR octet_length(t.fingerprint) NOT IN (0, 32))";
+WHERE (s.id IS NULL OR t.first < 1 OR t.last < t.first OR t.last > s.head OR octet_length(t.fingerprint) NOT IN (0, 32)))";
 
 /// "view stream" and so on, for each line of the schema that creates a part of it.
 std::set<std::string> created_parts(std::string_view sql) {
@@ -115,6 +120,7 @@ public:
         check_heads();
         check_streams();
         check_belongings();
+        if (has_journal_) verify_journal(db_, report_);
         return std::move(report_);
     }
 
@@ -136,6 +142,7 @@ private:
             }
         }
         check_version();
+        if (has_tables) has_journal_ = verify_additions(db_, report_);
         const result broken = db_.ask(query(broken_indexes));
         for (int row = 0; row < broken.rows(); ++row)
             report_.add_fault(
@@ -162,7 +169,7 @@ private:
         const std::int64_t wrong = db_.ask(query(wrong_heads)).integer(0, 0);
         if (wrong > 0)
             report_.add_fault(std::to_string(wrong) + " streams have no head, or more than one");
-        if (db_.ask(query(stray_events)).boolean(0, 0))
+        if (count_wrong(stray_events, "event") > 0)
             report_.add_fault("there are events that belong to no stream");
     }
 
@@ -204,7 +211,7 @@ private:
             consumer.offset = rows.integer(row, 2);
             report_.add_wrong_offset(rows.text(row, 0), consumer);
         }
-        const std::int64_t wrong = db_.ask(query(wrong_idempotency)).integer(0, 0);
+        const std::int64_t wrong = count_wrong(wrong_idempotency, "idempotency");
         if (wrong > 0) report_.add_wrong_idempotency_keys(wrong);
     }
 
@@ -214,8 +221,17 @@ private:
         return db_.ask(std::move(what));
     }
 
+    std::int64_t count_wrong(const char* sql, const char* table) {
+        query what(std::string(sql) + (has_journal_ ? and_not_leftover : ""));
+        if (has_journal_) what.text(table);
+        return db_.ask(std::move(what)).integer(0, 0);
+    }
+
     std::uint64_t count_rows(const std::string& table) {
-        const result counted = db_.ask(query("SELECT count(*) FROM streamld." + table));
+        const result counted = db_.ask(query(
+            "SELECT count(*) FROM streamld." + table +
+            " WHERE stream_id IN (SELECT id FROM streamld.stream_identity)"
+        ));
         return static_cast<std::uint64_t>(counted.integer(0, 0));
     }
 
@@ -223,6 +239,7 @@ private:
     const verify_options& options_;
     verify_report report_;
     job_progress progress_;
+    bool has_journal_ = false;
 };
 
 } // namespace

@@ -220,3 +220,27 @@ BEGIN
     RETURN head_found;
 END
 $$;
+
+-- For an import: as if the stream had been deleted at this head, unless it exists or has come so far. Its rule stays.
+CREATE OR REPLACE FUNCTION streamld.gateway_carry_deletion(p_stream text, p_head bigint)
+RETURNS void
+LANGUAGE plpgsql SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+SET enable_seqscan = off
+AS $$
+DECLARE
+    kept streamld.retention_rule[] :=
+        ARRAY(SELECT r FROM streamld.retention_rule AS r WHERE NOT r.is_prefix AND r.name = p_stream);
+BEGIN
+    IF EXISTS (SELECT 1 FROM streamld.deleted_stream WHERE name = p_stream AND head >= p_head) THEN
+        RETURN;
+    ELSIF (SELECT c.is_new FROM streamld.gateway_create(p_stream) AS c) THEN
+        UPDATE streamld.stream_head
+        SET head = greatest(head, p_head)
+        WHERE stream_id = (SELECT id FROM streamld.stream_identity WHERE name = p_stream);
+        PERFORM streamld.delete_stream(p_stream);
+        INSERT INTO streamld.retention_rule
+        SELECT * FROM unnest(kept);
+    END IF;
+END
+$$;

@@ -1,5 +1,5 @@
 -- The newest event of each key, and pages of many streams at once.
---   SELECT key, payload_text FROM streamld.latest('prices');
+--   SELECT key, payload_text FROM streamld.latest('prices') WHERE NOT deleted;
 
 -- For each key the number of its newest event up to p_through, where that is behind p_after; in no order. It steps through
 -- event_key from the last key to the first, so that one look finds both the next key and its newest event. Only that
@@ -41,13 +41,15 @@ $$;
 -- Rows of the view `events`, in their order. A deleted key is there with its tombstone.
 CREATE OR REPLACE FUNCTION streamld.latest(stream text)
 RETURNS TABLE (
-    sequence bigint, key text, payload bytea, payload_text text, content_type text, is_snapshot boolean, created_at bigint
+    sequence bigint, key text, payload bytea, payload_text text, content_type text, is_snapshot boolean, created_at bigint,
+    deleted boolean
 )
 LANGUAGE sql STABLE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
 SET jit = off
 AS $$
-    SELECT e.sequence, e.key, e.payload, e.payload_text, e.content_type, e.is_snapshot, e.created_at
+    SELECT e.sequence, e.key, e.payload, e.payload_text, e.content_type, e.is_snapshot, e.created_at,
+        e.content_type = 'application/vnd.streamld.tombstone+json'
     FROM streamld.stream AS s
     CROSS JOIN streamld.gateway_latest(s.id, s.horizon, s.head) AS l (sequence)
     CROSS JOIN LATERAL (SELECT * FROM streamld.events AS t WHERE t.stream = s.name AND t.sequence = l.sequence LIMIT 1) AS e

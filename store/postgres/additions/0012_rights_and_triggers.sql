@@ -19,7 +19,7 @@ BEGIN
     FOREACH part IN ARRAY ARRAY[
         'check_scope', 'set_retention', 'remove_retention', 'continue_numbers', 'gateway_delete', 'delete_stream',
         'queue_entries', 'queue_change', 'renew_journal', 'first_unplaced', 'gateway_place', 'gateway_journal',
-        'sweep_piece', 'gateway_sweep', 'gateway_latest', 'latest', 'gateway_read'
+        'sweep_piece', 'gateway_sweep', 'gateway_latest', 'latest', 'gateway_read', 'gateway_carry_deletion'
     ] LOOP
         EXECUTE format('ALTER FUNCTION streamld.%I OWNER TO %s', part, keeper);
         EXECUTE format('REVOKE ALL ON FUNCTION streamld.%I FROM PUBLIC', part);
@@ -38,7 +38,7 @@ BEGIN
                 ('UPDATE', 'stream_head', 'INSERT, UPDATE ON streamld.attribute'),
                 ('UPDATE', 'stream_head', 'EXECUTE ON FUNCTION streamld.set_retention, streamld.remove_retention, '
                     'streamld.gateway_delete, streamld.delete_stream, streamld.gateway_place, streamld.gateway_journal, '
-                    'streamld.gateway_sweep')
+                    'streamld.gateway_sweep, streamld.gateway_carry_deletion')
         ) AS r (who_may, on_table, rights)
         JOIN pg_class AS c ON c.oid = ('streamld.' || r.on_table)::regclass
         CROSS JOIN aclexplode(c.relacl) AS a

@@ -93,6 +93,11 @@ std::int64_t as_limit(std::size_t most) noexcept {
     return static_cast<std::int64_t>(std::min<std::uint64_t>(most, INT64_MAX));
 }
 
+std::string as_lower_bound(const std::string& from) {
+    const auto nul = from.find('\0');
+    return nul == std::string::npos ? from : from.substr(0, nul) + '\1';
+}
+
 query::query(std::string sql, answer_format format) : sql_(std::move(sql)), format_(format) {
     // libpq takes a C string: the part behind a NUL would silently not be run.
     if (sql_.find('\0') != std::string::npos)

@@ -59,6 +59,9 @@ struct parameter {
 /// A limit as an int8; one that is too great for that is as good as none.
 [[nodiscard]] std::int64_t as_limit(std::size_t most) noexcept;
 
+/// The first text from these bytes on that the server takes: it knows no NUL.
+[[nodiscard]] std::string as_lower_bound(const std::string& from);
+
 /// How the server writes the columns of the answer.
 enum class answer_format { text = 0, binary = 1 };
 
