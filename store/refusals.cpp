@@ -10,6 +10,10 @@ error another_head(offset_t head) {
     return error(errc::precondition, "the stream's head is another", head);
 }
 
+error another_epoch(offset_t head) {
+    return error(errc::precondition, "the stream's epoch is another", head);
+}
+
 error beyond_head(offset_t head) {
     return error(errc::invalid_cursor, "the offset is beyond the stream's head", head);
 }

@@ -13,6 +13,9 @@ namespace streamld::store {
 /// The head is not the one that the request expects.
 [[nodiscard]] error another_head(offset_t head);
 
+/// The stream is not the one that the request expects: it was made or deleted since.
+[[nodiscard]] error another_epoch(offset_t head);
+
 /// An offset to save lies beyond the head.
 [[nodiscard]] error beyond_head(offset_t head);
 

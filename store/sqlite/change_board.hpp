@@ -24,10 +24,10 @@ public:
         }
     }
 
-    /// The writer has reported its own change. The number is not raised where another program
-    /// committed just before: the watcher has to report that one.
-    void report_own(std::int64_t change) noexcept {
-        std::int64_t before = change - 1;
+    /// The writer has reported its own `count` changes up to this one. The number is not raised
+    /// where another program committed just before: the watcher has to report that one.
+    void report_own(std::int64_t change, std::int64_t count) noexcept {
+        std::int64_t before = change - count;
         reported_.compare_exchange_strong(before, change);
     }
 

@@ -117,6 +117,10 @@ statement& statement::bind_null(int index) {
     return *this;
 }
 
+statement& statement::bind_or_null(int index, std::optional<std::int64_t> value) {
+    return value ? bind(index, *value) : bind_null(index);
+}
+
 bool statement::step() {
     const int result = sqlite3_step(raw_);
     if (result == SQLITE_ROW) return true;
@@ -145,6 +149,11 @@ bool statement::is_real(int column) const noexcept {
 
 std::int64_t statement::integer(int column) const noexcept {
     return sqlite3_column_int64(raw_, column);
+}
+
+std::optional<std::int64_t> statement::integer_or_null(int column) const noexcept {
+    if (is_null(column)) return std::nullopt;
+    return integer(column);
 }
 
 double statement::real(int column) const noexcept {
@@ -229,6 +238,14 @@ std::string connection::text_of(std::string_view sql) {
 
 bool connection::is_in_transaction() const noexcept {
     return sqlite3_get_autocommit(raw_) == 0;
+}
+
+bool connection::has_table(const char* name) const {
+    const int result = sqlite3_table_column_metadata(
+        raw_, "main", name, nullptr, nullptr, nullptr, nullptr, nullptr, nullptr
+    );
+    if (result != SQLITE_OK && result != SQLITE_ERROR) fail(result);
+    return result == SQLITE_OK;
 }
 
 bool connection::roll_back() noexcept {

@@ -48,6 +48,7 @@ public:
     statement& bind_text(int index, std::string_view value);
     statement& bind_blob(int index, std::string_view value);
     statement& bind_null(int index);
+    statement& bind_or_null(int index, std::optional<std::int64_t> value);
 
     /// True while there is a row.
     bool step();
@@ -61,6 +62,7 @@ public:
     [[nodiscard]] bool is_null(int column) const noexcept;
     [[nodiscard]] bool is_real(int column) const noexcept;
     [[nodiscard]] std::int64_t integer(int column) const noexcept;
+    [[nodiscard]] std::optional<std::int64_t> integer_or_null(int column) const noexcept;
     [[nodiscard]] double real(int column) const noexcept;
 
     /// The bytes of a text or blob; valid until the next step.
@@ -73,6 +75,22 @@ private:
 
     sqlite3_stmt* raw_ = nullptr;
     connection* owner_ = nullptr;
+};
+
+/// Prepared at its first use: it names a table that a store may get only after it was opened.
+class late_statement {
+public:
+    late_statement(connection& owner, const char* sql) noexcept : owner_(owner), sql_(sql) {}
+
+    statement& get() {
+        if (prepared_.raw() == nullptr) prepared_ = statement(owner_, sql_);
+        return prepared_;
+    }
+
+private:
+    connection& owner_;
+    const char* sql_;
+    statement prepared_;
 };
 
 /// Resets a statement at the end of a scope, so that no row stays open and no lock with it.
@@ -116,6 +134,9 @@ public:
     [[nodiscard]] std::string text_of(std::string_view sql);
 
     [[nodiscard]] bool is_in_transaction() const noexcept;
+
+    /// As of the last statement that read a table. Cheap.
+    [[nodiscard]] bool has_table(const char* name) const;
 
     /// Rolls back what is open. False where even that failed: then the connection must be replaced.
     bool roll_back() noexcept;

@@ -17,9 +17,10 @@ inline constexpr int life_bits = 32;
     return changed >> life_bits;
 }
 
-/// Gives every stream a new epoch (see store/epoch.hpp) and begins a new life, inside the caller's
-/// transaction. `newest_known`: the highest number of streamld_stream.changed that anybody may have
-/// seen in this file before the restore, where that is known. Returns the new life's first number.
+/// Gives every stream and the journal a new epoch (see store/epoch.hpp) and begins a new life,
+/// inside the caller's transaction. `newest_known`: the highest number of streamld_stream.changed
+/// that anybody may have seen in this file before the restore, where that is known. Returns the new
+/// life's first number.
 std::int64_t renew_epochs(connection& db, std::int64_t newest_known = 0);
 
 } // namespace streamld::store::sqlite

@@ -8,26 +8,40 @@
 namespace streamld::store::sqlite {
 
 past_queries::past_queries(connection& db)
-    : newest_stream(db, queries::newest_publish), known_event(db, queries::known_publish) {}
+    : newest_stream(db, queries::newest_publish), known_event(db, queries::known_publish),
+      last_change(db, queries::newest_change), lives(db) {}
+
+std::int64_t past_queries::newest_change() {
+    const row_scope scope(last_change);
+    last_change.step();
+    return last_change.integer(0);
+}
 
 newest_publish past_queries::newest() {
     newest_publish found;
     const row_scope scope(newest_stream);
-    if (!newest_stream.step()) return found;
+    if (!newest_stream.step()) {
+        found.change = newest_change();
+        return found;
+    }
     found.change = newest_stream.integer(0);
     found.stream_id = newest_stream.integer(1);
     found.epoch = newest_stream.bytes(2);
     found.head = newest_stream.integer(3);
     found.created_at = newest_stream.integer(4);
+    found.stream = newest_stream.bytes(5);
     return found;
 }
 
-// A trimmed event is taken for the same. Where there was none, nothing can be missing.
+// A trimmed or deleted event is taken for the same. Where there was none, nothing can be missing.
 bool past_queries::has(const newest_publish& publish) {
     if (publish.head == 0) return true;
     known_event.bind(1, publish.stream_id).bind(2, packed_id(publish.stream_id, publish.head));
     const row_scope scope(known_event);
-    if (!known_event.step() || known_event.bytes(0) != publish.epoch) return false;
+    if (!known_event.step() || known_event.bytes(0) != publish.epoch) {
+        const auto deleted = lives.deletion_of(publish.stream);
+        return deleted.change > publish.change && deleted.head >= publish.head;
+    }
     if (known_event.integer(1) < publish.head) return false;
     const bool is_trimmed = known_event.integer(2) >= publish.head;
     return is_trimmed || known_event.integer(3) == publish.created_at;
@@ -58,9 +72,8 @@ bool known_past::has_gone_back(past_queries& ask, const std::optional<newest_pub
 void known_past::begin_anew(past_queries& ask) {
     newest_publish newest = ask.newest();
     const std::lock_guard lock(mutex_);
-    // The watcher may have met the new epochs already. A store without streams has none.
-    const bool is_told =
-        known_ && newest.stream_id != 0 && life_of(known_->change) >= life_of(newest.change);
+    // The watcher may have met the new epochs already.
+    const bool is_told = known_ && life_of(known_->change) >= life_of(newest.change);
     known_ = std::move(newest);
     if (!is_told) observer_.restored();
     observer_.trouble(

@@ -4,7 +4,7 @@
 // that was known, which is missing then. Any thread.
 
 #include "store/engine.hpp"
-#include "store/sqlite/connection.hpp"
+#include "store/sqlite/life_tables.hpp"
 
 #include <cstdint>
 #include <mutex>
@@ -13,10 +13,11 @@
 
 namespace streamld::store::sqlite {
 
-/// The newest publish of a store; all zero where there is none.
+/// The newest publish of a store; all but `change` are zero where there is none.
 struct newest_publish {
     std::int64_t change = 0; // streamld_stream.changed
     std::int64_t stream_id = 0;
+    std::string stream;
     std::string epoch;
     offset_t head = 0;
     std::int64_t created_at = 0;
@@ -27,9 +28,11 @@ struct past_queries {
     explicit past_queries(connection& db);
 
     [[nodiscard]] newest_publish newest();
+    [[nodiscard]] std::int64_t newest_change();
     [[nodiscard]] bool has(const newest_publish& publish);
 
-    statement newest_stream, known_event;
+    statement newest_stream, known_event, last_change;
+    life_tables lives;
 };
 
 class known_past {

@@ -7,8 +7,11 @@
 // (PRAGMA data_version, asked under the write lock), and written back once per transaction.
 
 #include "store/publishing.hpp"
+#include "store/sqlite/commit_news.hpp"
 #include "store/sqlite/database_file.hpp"
 #include "store/sqlite/known_past.hpp"
+#include "store/sqlite/life_tables.hpp"
+#include "store/sqlite/sweeper.hpp"
 
 #include <cstdint>
 #include <memory>
@@ -22,7 +25,9 @@ namespace streamld::store::sqlite {
 
 class ledger {
 public:
-    ledger(const database_settings& settings, patience how_long, known_past& past);
+    ledger(
+        const database_settings& settings, patience how_long, known_past& past, sweep_plan& plan
+    );
     ledger(const ledger&) = delete;
     ledger& operator=(const ledger&) = delete;
     ~ledger();
@@ -30,7 +35,7 @@ public:
     // ---- The transaction. begin() and commit() throw storage_fault; afterwards call roll_back().
 
     /// BEGIN IMMEDIATE. True if somebody else committed since the last time. Where a copy was put
-    /// back meanwhile, the epochs are renewed first.
+    /// back meanwhile, the epochs are renewed first; tables that the store lacks are made first.
     bool begin();
     void commit();
 
@@ -52,35 +57,37 @@ public:
     save_offset(const std::string& stream, const std::string& consumer, offset_t offset);
     void forget_consumer(const std::string& stream, const std::string& consumer);
     trim_outcome trim(const trim_request& request);
+    stream_info delete_stream(const delete_request& request);
+    /// `publish` is what was request.append.
+    stream_info amend(const checked_append& publish, const amend_request& request);
+
+    void set_rule(const retention_rule& rule) { lives_.set_rule(rule.scope, rule); }
+
+    void remove_rule(const retention_scope& scope) { lives_.remove_rule(scope); }
+
     void touch_probe();
 
     /// The caller's own statement.
     std::vector<tx_handle::sql_row>
     execute(const std::string& sql, const std::vector<tx_handle::sql_value>& parameters);
 
-    /// Deletes the next piece of what a trim has hidden. True when nothing is left.
-    bool delete_piece(std::int64_t stream_id);
+    /// Deletes the next piece of what trims and deletions have hidden. The last step before
+    /// commit().
+    void sweep(sweep_piece piece);
 
-    /// The ids of streams that have such rows.
-    [[nodiscard]] std::vector<std::int64_t> unfinished_trims();
+    /// Tells the plan of such rows that were there before; needs no transaction.
+    void find_unswept();
 
     // ---- What the last transaction did; valid until the next begin().
 
-    [[nodiscard]] const std::vector<store_observer::committed_append>& appends() const noexcept {
-        return appends_;
-    }
+    void report(store_observer& observer) { news_.report(observer); }
 
-    /// The streams that it ended, for the observer.
-    [[nodiscard]] std::vector<store_observer::grown_stream> take_ended() noexcept {
-        return std::exchange(ended_, {});
-    }
-
-    /// The ids of trimmed streams.
-    [[nodiscard]] const std::vector<std::int64_t>& trimmed() const noexcept { return trimmed_; }
-
-    /// The number this transaction gave to the streams it changed; absent if there were none, or
-    /// others besides.
+    /// The last number this transaction gave to the streams it changed; absent if there were none,
+    /// or others besides.
     [[nodiscard]] std::optional<std::int64_t> change() const noexcept;
+
+    /// How many such numbers it took.
+    [[nodiscard]] std::int64_t changes() const noexcept { return changes_; }
 
     /// True if the last commit put something into the file.
     [[nodiscard]] bool has_written() const noexcept { return has_written_; }
@@ -129,23 +136,25 @@ private:
     void forget_callers_writes() noexcept;
     std::vector<consumer_offset> consumers_below(const row& stream, offset_t horizon);
     void mark(row& stream);
-    bool delete_events_of(std::int64_t stream_id);
+    void take_change();
+    static void require_head(const row* stream, offset_t expected);
 
+    const std::string path_;
     known_past& past_;
     std::unique_ptr<connection> db_;
     std::unique_ptr<prepared> sql_;
+    life_tables lives_;
+    sweeper sweeper_;
     std::unordered_map<std::string, row> rows_;
-    std::vector<std::unordered_map<std::string, row>> retired_; // Keeps what appends_ views.
+    std::vector<std::unordered_map<std::string, row>> retired_; // Keeps what news_ views.
     std::vector<row*> dirty_;
     const row* newest_ = nullptr; // Of the last publish; null: not known.
-    std::vector<store_observer::committed_append> appends_;
-    std::vector<store_observer::grown_stream> ended_;
-    std::vector<std::int64_t> trimmed_;
+    commit_news news_;
     std::int64_t now_ = 0;
     std::int16_t millisecond_ = 0; // Of the second `now_`.
     std::int64_t data_version_ = -1;
     std::int64_t newest_change_ = -1; // -1: not read yet.
-    bool has_change_ = false;
+    std::int64_t changes_ = 0;
     bool has_foreign_change_ = false; // The caller's own SQL may have published, too.
     bool has_written_ = false;
     int wal_pages_ = 0;

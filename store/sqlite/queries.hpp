@@ -1,5 +1,6 @@
 #pragma once
-// Every statement of the SQLite engine. Ids of events are packed: stream id * 2^40 + offset.
+// The statements about streams, events and consumers; the others are in *_queries.hpp. Ids of
+// events are packed: stream id * 2^40 + offset.
 
 #include "store/event.hpp"
 
@@ -36,19 +37,17 @@ WHERE name >= ?1 AND name <> ?2
 ORDER BY name
 LIMIT ?3)";
 
-// Nothing where ?3 is taken: it is the last id that a stream may have.
+// Nothing where no id up to ?3 is left.
 inline constexpr const char* create_stream = R"(
-INSERT INTO streamld_stream (name, epoch, created_at)
-SELECT ?1, lower(hex(randomblob(8))), ?2
-WHERE NOT EXISTS (
-    SELECT 1
-    FROM streamld_stream
-    WHERE id = ?3))";
+INSERT INTO streamld_stream (id, name, epoch, created_at)
+SELECT id, ?1, lower(hex(randomblob(8))), ?2
+FROM streamld_next_id
+WHERE id <= ?3)";
 
 // The head and time of one stream at the end of a group of publishes. It must not name the horizon:
-// see additions/0004_closing.sql.
+// see additions/0004_closing.sql. OR FAIL: see insert_events.
 inline constexpr const char* update_stream = R"(
-UPDATE streamld_stream
+UPDATE OR FAIL streamld_stream
 SET head = ?2, changed = ?3, last_event_at = ?4
 WHERE id = ?1)";
 
@@ -66,12 +65,13 @@ WHERE id = ?1)";
 
 // The newest of the numbers that say what changed.
 inline constexpr const char* newest_change = R"(
-SELECT max(changed)
-FROM streamld_stream)";
+SELECT coalesce(
+    (SELECT max(changed) FROM streamld_stream),
+    (SELECT value FROM streamld_meta WHERE key = 'changed')))";
 
 // The stream that was published to last, and the time of its newest event.
 inline constexpr const char* newest_publish = R"(
-SELECT s.changed, s.id, s.epoch, s.head, e.created_at
+SELECT s.changed, s.id, s.epoch, s.head, e.created_at, s.name
 FROM streamld_stream AS s
 LEFT JOIN streamld_event AS e ON e.id = (s.id << 40) + s.head
 ORDER BY s.changed DESC
@@ -89,6 +89,11 @@ WHERE s.id = ?1)";
 inline constexpr const char* renew_epochs = R"(
 UPDATE streamld_stream
 SET epoch = ?1 || lower(hex(randomblob(5))), changed = ?2)";
+
+// Before renew_epochs: see additions/0008_deletion.sql.
+inline constexpr const char* renew_journal = R"(
+INSERT OR REPLACE INTO streamld_meta (key, value)
+VALUES ('changed', ?1), ('journal_epoch', lower(hex(randomblob(8)))))";
 
 // What the watcher asks after somebody's commit.
 inline constexpr const char* changed_streams = R"(
@@ -129,9 +134,28 @@ LIMIT ?3)";
 inline constexpr const char* read_key = R"(
 SELECT id, created_at, is_snapshot, is_checked, content_type, key, payload
 FROM streamld_event
-WHERE key = ?4 AND id > ?1 AND id <= ?2
+WHERE id >> 40 = ?1 >> 40 AND key = ?4 AND id > ?1 AND id <= ?2
 ORDER BY id
 LIMIT ?3)";
+
+inline constexpr const char* read_event = R"(
+SELECT id, created_at, is_snapshot, is_checked, content_type, key, payload
+FROM streamld_event
+WHERE id = ?1)";
+
+// The key before ?2 in the stream ?1, with its newest event: one seek.
+inline constexpr const char* previous_key = R"(
+SELECT id, key
+FROM streamld_event
+WHERE id >> 40 = ?1 AND key < ?2
+ORDER BY key DESC, id DESC
+LIMIT 1)";
+
+inline constexpr const char* keys_backwards = R"(
+SELECT id, key
+FROM streamld_event
+WHERE id > ?1 AND id <= ?2 AND key IS NOT NULL
+ORDER BY id DESC)";
 
 // When one event was stored.
 inline constexpr const char* event_moment = R"(
@@ -149,7 +173,7 @@ WHERE id = ?1)";
 inline constexpr const char* nth_last_of_key = R"(
 SELECT id
 FROM streamld_event
-WHERE key = ?4 AND id > ?1 AND id <= ?2
+WHERE id >> 40 = ?1 >> 40 AND key = ?4 AND id > ?1 AND id <= ?2
 ORDER BY id DESC
 LIMIT 1 OFFSET ?3)";
 
@@ -165,7 +189,7 @@ LIMIT 1)";
 inline constexpr const char* newest_snapshot_of_key = R"(
 SELECT id
 FROM streamld_event
-WHERE is_snapshot = 1 AND key = ?3 AND id > ?1 AND id <= ?2
+WHERE is_snapshot = 1 AND id >> 40 = ?1 >> 40 AND key = ?3 AND id > ?1 AND id <= ?2
 ORDER BY id DESC
 LIMIT 1)";
 
@@ -198,48 +222,6 @@ WHERE stream = ?1 AND token = ?2)";
 inline constexpr const char* save_idempotency = R"(
 INSERT INTO streamld_idempotency (stream, token, fingerprint, first, last, created_at)
 VALUES (?1, ?2, ?3, ?4, ?5, ?6))";
-
-// Trims that have rows left to delete: at the open, since a crash may have left some.
-inline constexpr const char* unfinished_trims = R"(
-SELECT s.id
-FROM streamld_stream AS s
-WHERE s.horizon > 0
-    AND (EXISTS (
-            SELECT 1
-            FROM streamld_event AS e
-            WHERE e.id > (s.id << 40) AND e.id <= (s.id << 40) + s.horizon)
-        OR EXISTS (
-            SELECT 1
-            FROM streamld_idempotency AS t
-            WHERE t.stream = s.id AND t.last <= s.horizon)))";
-
-// The oldest rows that a trim still has to delete, with their payloads' sizes.
-inline constexpr const char* trimmed_events = R"(
-SELECT e.id, length(CAST(e.payload AS BLOB))
-FROM streamld_stream AS s
-JOIN streamld_event AS e ON e.id > (s.id << 40) AND e.id <= (s.id << 40) + s.horizon
-WHERE s.id = ?1
-ORDER BY e.id
-LIMIT ?2)";
-
-inline constexpr const char* delete_events = R"(
-DELETE FROM streamld_event
-WHERE id >= ?1 AND id <= ?2)";
-
-// A piece of the tokens of trimmed events that are older than a day. Those that are younger follow
-// the others, so only the next ?3 are looked at: this holds the writer.
-inline constexpr const char* delete_idempotency = R"(
-DELETE FROM streamld_idempotency
-WHERE stream = ?1 AND token IN (
-    SELECT token
-    FROM (
-        SELECT token, created_at
-        FROM streamld_idempotency
-        WHERE stream = ?1
-            AND last <= (SELECT horizon FROM streamld_stream WHERE id = ?1)
-        ORDER BY last
-        LIMIT ?3)
-    WHERE created_at < ?2))";
 
 // What all who open the store know; the first one makes it.
 inline constexpr const char* find_secret = R"(

@@ -3,47 +3,12 @@
 #include "store/refusals.hpp"
 #include "store/sqlite/check_mark.hpp"
 #include "store/sqlite/end_mark.hpp"
-#include "store/sqlite/page_builder.hpp"
-#include "store/sqlite/queries.hpp"
+#include "store/sqlite/reader_snapshot.hpp"
 
 #include <algorithm>
 #include <limits>
 
 namespace streamld::store::sqlite {
-
-struct reader::opened {
-    explicit opened(std::unique_ptr<connection> from)
-        : db(std::move(from)), begin(*db, "BEGIN"), end(*db, "COMMIT"),
-          find_stream(*db, queries::find_stream), list_streams(*db, queries::list_streams),
-          read_events(*db, queries::read_events), read_key(*db, queries::read_key),
-          event_moment(*db, queries::event_moment), nth_last_of_key(*db, queries::nth_last_of_key),
-          newest_snapshot(*db, queries::newest_snapshot),
-          newest_snapshot_of_key(*db, queries::newest_snapshot_of_key),
-          find_consumer(*db, queries::find_consumer), list_consumers(*db, queries::list_consumers) {
-    }
-
-    std::unique_ptr<connection> db;
-    std::int64_t newest_change = 0; // Of the streams that were looked at.
-    statement begin, end;
-    statement find_stream, list_streams;
-    statement read_events, read_key, event_moment;
-    statement nth_last_of_key, newest_snapshot, newest_snapshot_of_key;
-    statement find_consumer, list_consumers;
-
-    std::optional<found_stream> find(const std::string& stream);
-    offset_t first_since(const found_stream& stream, std::int64_t moment);
-    std::int64_t moment_of(std::int64_t event_id);
-    offset_t start_of(const found_stream& stream, const start_point& start, const std::string& key);
-    offset_t before_last(const found_stream& stream, offset_t count, const std::string& key);
-    offset_t before_snapshot(const found_stream& stream, const std::string& key);
-    std::optional<offset_t>
-    consumer_offset_of(const found_stream& stream, const std::string& consumer);
-};
-
-struct reader::found_stream {
-    std::int64_t id = 0;
-    stream_info info;
-};
 
 namespace {
 
@@ -67,28 +32,6 @@ reader::reader(const database_settings& settings, held_files& files, seen_damage
 
 reader::~reader() = default;
 
-// Runs `work` in one read transaction. What it saw is durable before anybody gets it. After a fault
-// of the storage the next call opens another connection.
-template <class Work>
-auto reader::in_snapshot(Work work) {
-    if (!open_ || files_.is_replaced()) files_.check();
-    try {
-        if (!open_) open_ = std::make_unique<opened>(open_connection(settings_, true));
-        open_->begin.run();
-        auto result = work(*open_);
-        open_->end.run();
-        files_.make_durable(open_->newest_change);
-        return result;
-    } catch (const storage_fault& fault) {
-        open_.reset();
-        if (fault.which() == errc::corrupt) damage_.report();
-        throw;
-    } catch (...) {
-        if (!open_->db->roll_back()) open_.reset();
-        throw;
-    }
-}
-
 std::optional<reader::found_stream> reader::opened::find(const std::string& stream) {
     find_stream.bind_text(1, stream);
     const row_scope scope(find_stream);
@@ -100,6 +43,38 @@ std::optional<reader::found_stream> reader::opened::find(const std::string& stre
     return found;
 }
 
+stream_bounds reader::opened::bounds_of_absent(const std::string& stream) {
+    const auto deleted = lives.deletion_of(stream);
+    newest_change = std::max(newest_change, deleted.change);
+    stream_bounds bounds;
+    bounds.head = deleted.head;
+    bounds.horizon = deleted.head;
+    return bounds;
+}
+
+// For a read that begins with no stream. SQLite also learns by it which tables there are now.
+void reader::opened::look_at_whole_store() {
+    const row_scope scope(last_change);
+    last_change.step();
+    newest_change = std::max(newest_change, last_change.integer(0));
+}
+
+described_stream
+reader::describe(const std::string& stream, const std::vector<std::string>& attributes) {
+    return in_snapshot([&](opened& open) {
+        described_stream result;
+        if (auto found = open.find(stream)) {
+            result.info = std::move(found->info);
+            result.attributes = open.lives.attributes(found->id, attributes);
+        } else {
+            result.info.stream = stream;
+            result.info.bounds = open.bounds_of_absent(stream);
+        }
+        result.rule = open.lives.rule_of(stream);
+        return result;
+    });
+}
+
 std::optional<stream_info> reader::info(const std::string& stream) {
     return in_snapshot([&](opened& open) -> std::optional<stream_info> {
         auto found = open.find(stream);
@@ -108,52 +83,15 @@ std::optional<stream_info> reader::info(const std::string& stream) {
     });
 }
 
-// ---------------------------------------------------------------- events
-
-event_page reader::read(const read_request& request) {
-    return in_snapshot([&](opened& open) {
-        event_page page;
-        const auto found = open.find(request.stream);
-        if (!found) {
-            page.scanned = request.after;
-            return page;
-        }
-        page.bounds = found->info.bounds;
-        const offset_t from = std::max(request.after, page.bounds.horizon);
-        const offset_t through = std::min(request.through, page.bounds.head);
-        page.scanned = std::max(request.after, through);
-        if (from >= through || request.events_max == 0) {
-            if (from < through) page.scanned = request.after;
-            return page;
-        }
-        auto& query = request.key.empty() ? open.read_events : open.read_key;
-        query.bind(1, packed_id(found->id, from)).bind(2, packed_id(found->id, through));
-        // One row more than asked for tells a full page from a finished one.
-        query.bind(
-            3, static_cast<std::int64_t>(std::min(request.events_max, std::size_t{1} << 32)) + 1
-        );
-        if (!request.key.empty()) query.bind_text(4, request.key);
-        const row_scope scope(query);
-        page.events.reserve(std::min(request.events_max, static_cast<std::size_t>(through - from)));
-        page_builder build(page);
-        while (query.step()) {
-            if (page.events.size() >= request.events_max || build.size() >= request.bytes_max) {
-                page.scanned = page.events.back().offset;
-                break;
-            }
-            build.add(query, offset_of(query.integer(0)));
-        }
-        return page;
-    });
-}
+// ---------------------------------------------------------------- moments
 
 found_moments
 reader::find_moments(const std::string& stream, const std::vector<std::int64_t>& moments) {
     return in_snapshot([&](opened& open) {
         found_moments result;
         const auto found = open.find(stream);
+        result.bounds = found ? found->info.bounds : open.bounds_of_absent(stream);
         if (!found) return result;
-        result.bounds = found->info.bounds;
         for (const std::int64_t moment : moments)
             result.offsets.push_back(open.first_since(*found, moment));
         return result;
@@ -189,7 +127,8 @@ reader::locate(const std::string& stream, const start_point& start, const std::s
         auto found = open.find(stream);
         if (!found) {
             result.info.stream = stream;
-            if (start.kind == start_kind::after) result.after = start.value;
+            result.info.bounds = open.bounds_of_absent(stream);
+            result.after = start.kind == start_kind::after ? start.value : result.info.bounds.head;
             return result;
         }
         result.after = open.start_of(*found, start, key);
@@ -272,6 +211,14 @@ std::vector<stream_info> reader::named_streams(std::vector<std::string> names) {
         for (const std::string& name : names)
             if (auto one = open.find(name)) found.push_back(std::move(one->info));
         return found;
+    });
+}
+
+std::vector<retention_rule>
+reader::rules(bool of_prefixes, const std::string& from, std::size_t limit) {
+    return in_snapshot([&](opened& open) {
+        open.look_at_whole_store();
+        return open.lives.rules(of_prefixes, from, limit);
     });
 }
 

@@ -21,6 +21,16 @@ public:
     ~reader();
 
     event_page read(const read_request& request);
+    std::vector<event_page>
+    read_many(const std::vector<read_request>& requests, std::size_t bytes_max);
+    latest_offsets find_latest(const latest_request& request);
+    std::vector<std::uint32_t>
+    payload_sizes(const std::string& stream, offset_t after, offset_t through);
+    /// Nothing where the store has no journal yet.
+    std::optional<journal_page> read_journal(const journal_request& request);
+    std::vector<retention_rule> rules(bool of_prefixes, const std::string& from, std::size_t limit);
+    described_stream
+    describe(const std::string& stream, const std::vector<std::string>& attributes);
     std::optional<stream_info> info(const std::string& stream);
     found_moments find_moments(const std::string& stream, const std::vector<std::int64_t>& moments);
     position locate(const std::string& stream, const start_point& start, const std::string& key);

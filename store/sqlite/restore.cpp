@@ -5,6 +5,7 @@
 #include "store/sqlite/file_copy.hpp"
 #include "store/sqlite/file_rights.hpp"
 #include "store/sqlite/outside.hpp"
+#include "store/sqlite/queries.hpp"
 #include "store/sqlite/schema.hpp"
 
 #include <cerrno>
@@ -74,7 +75,7 @@ std::optional<std::int64_t> newest_change_in(const std::string& store) {
     if (std::filesystem::is_regular_file(store) && file_size(store) == 0) return std::nullopt;
     try {
         const auto db = open_store_to_read(store);
-        return db->integer_of("SELECT coalesce(max(changed), 0) FROM streamld_stream");
+        return db->integer_of(queries::newest_change);
     } catch (const error& fault) {
         if (fault.which() == errc::corrupt) return std::nullopt;
         throw;

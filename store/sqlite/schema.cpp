@@ -1,6 +1,7 @@
 #include "store/sqlite/schema.hpp"
 
 #include "store/secret.hpp"
+#include "store/sqlite/journal_queries.hpp"
 #include "store/sqlite/migrations.hpp"
 #include "store/sqlite/queries.hpp"
 
@@ -21,6 +22,7 @@ struct schema_part {
     std::string type;
     std::string name;
     std::string sql;
+    int addition = 0; // The one that brings it; 0: the schema itself.
 
     [[nodiscard]] bool is_table() const { return type == "table"; }
 };
@@ -115,17 +117,27 @@ public:
     schema_repair(connection& db, const std::string& path)
         : db_(db), path_(path), blueprint_(":memory:", {}, true) {
         run_scripts(blueprint_, migrations(), 0);
-        run_scripts(blueprint_, additions(), 0);
         wanted_ = parts_in(blueprint_);
+        for (const migration& step : additions()) {
+            blueprint_.execute(std::string(step.sql).c_str());
+            auto parts = parts_in(blueprint_);
+            for (schema_part& part : parts) {
+                const schema_part* const earlier = find_part(wanted_, part.name);
+                part.addition = earlier == nullptr ? step.version : earlier->addition;
+            }
+            wanted_ = std::move(parts);
+        }
     }
 
     [[nodiscard]] bool has_tables() {
+        const int last = number_in_meta(db_, "additions");
         const auto present = parts_in(db_);
         return number_in_meta(db_, "schema_version") == newest_of(migrations()) &&
                std::all_of(wanted_.begin(), wanted_.end(), [&](const schema_part& part) {
                    if (!part.is_table()) return true;
                    const schema_part* const found = find_part(present, part.name);
-                   return found != nullptr && missing_in(part, *found).empty();
+                   if (found == nullptr) return part.addition > last;
+                   return missing_in(part, *found).empty();
                });
     }
 
@@ -155,8 +167,10 @@ public:
     }
 
     void make_additions() {
+        create_missing(true);
         create_missing(false); // First, since the scripts refer to earlier parts.
         run_scripts(db_, additions(), number_in_meta(db_, "additions"));
+        db_.execute(queries::complete_journal);
         save_in_meta(db_, "additions", newest_of(additions()));
     }
 
@@ -204,7 +218,8 @@ private:
     // An empty table in place of a lost one would be a silent loss, unless there was nothing to
     // lose.
     void require_no_loss(const schema_part& table, const std::vector<schema_part>& present) {
-        if (table.name == "streamld_meta") return;
+        if (table.name == "streamld_meta" || table.addition > number_in_meta(db_, "additions"))
+            return;
         for (const char* const other : {"streamld_stream", "streamld_event"}) {
             if (find_part(present, other) == nullptr || !has_rows(db_, other)) continue;
             refuse_copy("the table " + table.name + " is missing, and what was in it");
@@ -234,8 +249,8 @@ std::string complete_schema(connection& db, const std::string& path) {
         if (!can_serve) throw;
         const std::string reason = sqlite3_errmsg(db.raw());
         db.roll_back();
-        return "the views and triggers for publishing by SQL could not be brought up to date (" +
-               reason + "); all else works, and the next start tries again";
+        return "the tables, views and triggers could not be brought up to date (" + reason +
+               "); events can be read, and it is tried again later";
     }
 }
 
@@ -258,6 +273,10 @@ std::string prepare_schema(connection& db, const std::string& path) {
                 ": the tables of streamld cannot be made or completed: " + sqlite3_errmsg(db.raw())
         );
     }
+}
+
+void make_additions(connection& db, const std::string& path) {
+    schema_repair(db, path).make_additions();
 }
 
 std::string kept_secret(connection& db) {

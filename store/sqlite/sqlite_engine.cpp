@@ -31,6 +31,12 @@ std::vector<std::unique_ptr<reader>> make_readers(
     return readers;
 }
 
+void require_readable(const read_request& request) {
+    require_stream_name(request.stream);
+    require_offset(request.after);
+    if (!request.key.empty()) require_key(request.key);
+}
+
 // The members' order is the order of construction; close() ends them the other way round.
 class sqlite_engine final : public engine {
 public:
@@ -61,9 +67,7 @@ public:
     }
 
     awaitable<event_page> read(read_request request, deadline_t deadline) override {
-        require_stream_name(request.stream);
-        require_offset(request.after);
-        if (!request.key.empty()) require_key(request.key);
+        require_readable(request);
         auto work = [request = std::move(request)](reader& from) { return from.read(request); };
         event_page page = co_await readers_.run(std::move(work), deadline);
         co_return page;
@@ -116,6 +120,114 @@ public:
         auto work = [names = std::move(names)](reader& from) { return from.named_streams(names); };
         auto found = co_await readers_.run(std::move(work), deadline);
         co_return found;
+    }
+
+    awaitable<std::vector<event_page>> read_many(
+        std::vector<read_request> requests, std::size_t bytes_max, deadline_t deadline
+    ) override {
+        for (const read_request& request : requests)
+            require_readable(request);
+        auto work = [requests = std::move(requests), bytes_max](reader& from) {
+            return from.read_many(requests, bytes_max);
+        };
+        auto found = co_await readers_.run(std::move(work), deadline);
+        co_return found;
+    }
+
+    awaitable<latest_offsets> find_latest(latest_request request, deadline_t deadline) override {
+        require_stream_name(request.stream);
+        require_offset(request.after);
+        auto work = [request = std::move(request)](reader& from) {
+            return from.find_latest(request);
+        };
+        auto found = co_await readers_.run(std::move(work), deadline);
+        co_return found;
+    }
+
+    awaitable<std::vector<std::uint32_t>> payload_sizes(
+        std::string stream, offset_t after, offset_t through, deadline_t deadline
+    ) override {
+        require_stream_name(stream);
+        require_offset(after);
+        auto work = [stream = std::move(stream), after, through](reader& from) {
+            return from.payload_sizes(stream, after, through);
+        };
+        auto found = co_await readers_.run(std::move(work), deadline);
+        co_return found;
+    }
+
+    awaitable<std::vector<retention_rule>>
+    rules(bool of_prefixes, std::string first, std::size_t limit, deadline_t deadline) override {
+        auto work = [of_prefixes, first = std::move(first), limit](reader& from) {
+            return from.rules(of_prefixes, first, limit);
+        };
+        auto found = co_await readers_.run(std::move(work), deadline);
+        co_return found;
+    }
+
+    awaitable<described_stream>
+    describe(std::string stream, std::vector<std::string> names, deadline_t deadline) override {
+        require_stream_name(stream);
+        auto work = [stream = std::move(stream), names = std::move(names)](reader& from) {
+            return from.describe(stream, names);
+        };
+        auto found = co_await readers_.run(std::move(work), deadline);
+        co_return found;
+    }
+
+    awaitable<journal_page> read_journal(journal_request request, deadline_t deadline) override {
+        for (;;) {
+            auto work = [request](reader& from) { return from.read_journal(request); };
+            auto page = co_await readers_.run(std::move(work), deadline);
+            if (page) co_return std::move(*page);
+            // Any turn of the writer gives the store its journal.
+            auto turn = [](ledger&) { return nothing{}; };
+            co_await writer_.run(std::move(turn), deadline, 1, write_bytes);
+        }
+    }
+
+    awaitable<void> set_rule(retention_rule rule, deadline_t deadline) override {
+        require_valid(rule);
+        auto work = [rule = std::move(rule)](ledger& books) {
+            books.set_rule(rule);
+            return nothing{};
+        };
+        co_await writer_.run(std::move(work), deadline, 1, write_bytes);
+    }
+
+    awaitable<void> remove_rule(retention_scope scope, deadline_t deadline) override {
+        require_valid(scope);
+        auto work = [scope = std::move(scope)](ledger& books) {
+            books.remove_rule(scope);
+            return nothing{};
+        };
+        co_await writer_.run(std::move(work), deadline, 1, write_bytes);
+    }
+
+    awaitable<stream_info> amend(amend_request request, deadline_t deadline) override {
+        require_valid(request);
+        space_.check();
+        checked_append publish;
+        publish.request = std::move(request.append);
+        publish.request.idempotency_key.clear();
+        const std::size_t events = std::max<std::size_t>(publish.request.events.size(), 1);
+        std::size_t bytes = bytes_of(publish.request);
+        for (const auto& [name, value] : request.attributes)
+            bytes += name.size() + value.size();
+        auto work = [publish = std::move(publish), request = std::move(request)](ledger& books) {
+            return books.amend(publish, request);
+        };
+        stream_info amended = co_await writer_.run(std::move(work), deadline, events, bytes);
+        co_return amended;
+    }
+
+    awaitable<stream_info> delete_stream(delete_request request, deadline_t deadline) override {
+        require_valid(request);
+        auto work = [request = std::move(request)](ledger& books) {
+            return books.delete_stream(request);
+        };
+        stream_info last = co_await writer_.run(std::move(work), deadline, 1, write_bytes);
+        co_return last;
     }
 
     awaitable<created> create(std::string stream, deadline_t deadline) override {

@@ -1,8 +1,10 @@
 #include "store/sqlite/watcher.hpp"
 
 #include "store/sqlite/end_mark.hpp"
+#include "store/sqlite/life_queries.hpp"
 #include "store/sqlite/page_builder.hpp"
 #include "store/sqlite/queries.hpp"
+#include "store/sqlite/schema.hpp"
 #include "store/sqlite/watch_pause.hpp"
 
 #include <algorithm>
@@ -26,14 +28,17 @@ constexpr std::size_t page_bytes_max = std::size_t{256} << 10;
 struct watcher::prepared {
     explicit prepared(connection& db)
         : data_version(db, "PRAGMA data_version"), changed_streams(db, queries::changed_streams),
-          newest_change(db, queries::newest_change), read_events(db, queries::read_events),
+          read_events(db, queries::read_events), deletions_since(db, queries::deletions_since),
           past(db) {}
 
-    statement data_version, changed_streams, newest_change, read_events;
+    statement data_version, changed_streams, read_events;
+    late_statement deletions_since;
     past_queries past;
 };
 
 struct watcher::change {
+    change() = default;
+
     explicit change(const statement& row) : number(row.integer(2)), id(row.integer(3)) {
         stream.stream = row.bytes(0);
         stream.head = row.integer(1);
@@ -47,8 +52,8 @@ struct watcher::change {
 
     store_observer::grown_stream stream;
     stream_bounds bounds;
-    std::int64_t number;
-    std::int64_t id;
+    std::int64_t number = 0;
+    std::int64_t id = 0;
 };
 
 watcher::watcher(
@@ -61,9 +66,7 @@ watcher::watcher(
     : settings_(settings), poll_interval_(poll_interval), observer_(observer), files_(files),
       board_(board), signal_(settings.path), trouble_(observer) {
     open();
-    const row_scope scope(sql_->newest_change);
-    sql_->newest_change.step();
-    board_.raise_reported(sql_->newest_change.integer(0));
+    board_.raise_reported(sql_->past.newest_change());
     board_.past().remember(sql_->past.newest());
 }
 
@@ -77,8 +80,8 @@ void watcher::stop() {
     if (thread_.joinable()) thread_.join();
 }
 
-void watcher::start(std::function<void()> restored) {
-    seems_restored_ = std::move(restored);
+void watcher::start(std::function<void()> call_writer) {
+    call_writer_ = std::move(call_writer);
     thread_ = std::thread([this] { serve(); });
 }
 
@@ -168,7 +171,7 @@ bool watcher::look() {
     }
     if (is_restored) {
         has_missed_ = true;
-        seems_restored_();
+        call_writer_();
         return false;
     }
     report(std::move(changes));
@@ -186,10 +189,9 @@ void watcher::report(std::vector<change> changes) {
         newest = std::max(newest, one.number);
         if (one.number > reported) grown.push_back(std::move(one.stream));
     }
+    if (!grown.empty() && grown.front().is_deleted) call_writer_();
     if (is_lost) {
-        const row_scope scope(sql_->newest_change);
-        sql_->newest_change.step();
-        newest = std::max(newest, sql_->newest_change.integer(0));
+        newest = std::max(newest, sql_->past.newest_change());
         has_missed_ = false;
         board_.raise_reported(newest);
         observer_.look_at_all();
@@ -200,10 +202,25 @@ void watcher::report(std::vector<change> changes) {
     if (!grown.empty()) observer_.grown(std::move(grown));
 }
 
-/// The streams that changed since, and the newest events of those that somebody follows, which
-/// saves a reader's thread its turn.
-std::vector<watcher::change> watcher::changes_after(std::int64_t number) {
+std::vector<watcher::change> watcher::deletions_after(std::int64_t number) {
     std::vector<change> changes;
+    if (!has_added_tables(*db_)) return changes;
+    auto& query = sql_->deletions_since.get().bind(1, number).bind(2, report_max + 1);
+    const row_scope scope(query);
+    while (query.step()) {
+        change& added = changes.emplace_back();
+        added.stream.stream = query.bytes(0);
+        added.stream.head = query.integer(1);
+        added.stream.is_deleted = true;
+        added.number = query.integer(2);
+    }
+    return changes;
+}
+
+/// The streams that changed since, deletions first, and the newest events of those that somebody
+/// follows, which saves a reader's thread its turn.
+std::vector<watcher::change> watcher::changes_after(std::int64_t number) {
+    std::vector<change> changes = deletions_after(number);
     {
         auto& query = sql_->changed_streams;
         query.bind(1, number).bind(2, report_max + 1);
@@ -213,7 +230,8 @@ std::vector<watcher::change> watcher::changes_after(std::int64_t number) {
     }
     if (changes.size() <= paged_streams_max) {
         for (change& one : changes)
-            if (observer_.is_followed(one.stream.stream)) one.stream.page = newest_events(one);
+            if (one.bounds.exists && observer_.is_followed(one.stream.stream))
+                one.stream.page = newest_events(one);
     }
     return changes;
 }

@@ -34,9 +34,10 @@ public:
     watcher& operator=(const watcher&) = delete;
     ~watcher();
 
-    /// Begins to watch; whatever changed since the construction is reported. `restored`: called
-    /// when the store seems to have been put back, which the writer can tell for certain.
-    void start(std::function<void()> restored);
+    /// Begins to watch; whatever changed since the construction is reported. `call_writer`: called
+    /// when the store seems to have been put back, which the writer can tell for certain, and when
+    /// a deletion has left it rows to delete.
+    void start(std::function<void()> call_writer);
 
     /// False: commits of others are noticed by the poll alone.
     [[nodiscard]] bool is_notified() const noexcept { return signal_.is_watching(); }
@@ -61,6 +62,7 @@ private:
     void wait_for_writers_rest() noexcept;
     void wait_for_own_report() const;
     void report(std::vector<change> changes);
+    std::vector<change> deletions_after(std::int64_t number);
     std::vector<change> changes_after(std::int64_t number);
     std::shared_ptr<const event_page> newest_events(const change& of);
 
@@ -71,7 +73,7 @@ private:
     change_board& board_;
     file_signal signal_;
     trouble_report trouble_;
-    std::function<void()> seems_restored_;
+    std::function<void()> call_writer_;
     std::atomic<bool> is_closed_{false};
     std::atomic<bool> is_poked_{false};
     std::unique_ptr<connection> db_;

@@ -11,10 +11,6 @@ using clock = std::chrono::steady_clock;
 constexpr std::chrono::milliseconds session_step_most{20}; // Then others' deadlines are looked at.
 constexpr std::chrono::seconds shared_interval{1};
 constexpr std::chrono::milliseconds give_way_max{2};
-// A trim's rows go slowly while the log has so many pages, so that it can be copied and begin anew.
-constexpr int long_log = 4096;
-constexpr std::chrono::milliseconds long_log_pause{100};
-constexpr std::chrono::milliseconds purge_retry_pause{1000};
 // So long without work is a rest: publishers that wait for each answer are back by then.
 constexpr std::chrono::milliseconds rest_after{2};
 
@@ -42,8 +38,7 @@ writer::writer(
 )
     : settings_(settings), observer_(observer), files_(files), board_(board),
       tell_(std::move(tell)), queue_(options), health_(observer) {
-    const auto unfinished = books().unfinished_trims();
-    purges_.assign(unfinished.begin(), unfinished.end());
+    books().find_unswept();
     thread_ = std::thread([this] { serve(); });
 }
 
@@ -79,15 +74,15 @@ void writer::serve() {
             give_way(last_group_.time);
         }
         if (own) serve_session(own);
-        if (!purges_.empty() && clock::now() >= next_purge_) delete_trimmed();
+        if (is_sweep_due()) sweep_alone();
     }
 }
 
 bool writer::wait_for_work() {
-    const bool has_own_work = !purges_.empty() && clock::now() >= next_purge_;
-    if (!has_own_work) {
+    if (!is_sweep_due()) {
         if (!board_.is_resting() && !queue_.wait(rest_after)) rest();
-        if (purges_.empty() || queue_.wait(long_log_pause)) queue_.gather(last_group_);
+        const auto pause = ceil<std::chrono::milliseconds>(sweep_.next_alone() - clock::now());
+        if (sweep_.streams.empty() || queue_.wait(pause)) queue_.gather(last_group_);
     }
     return !queue_.is_finished();
 }
@@ -106,7 +101,7 @@ ledger& writer::books() {
             rest(); // Somebody else has the lock, and may commit many times.
             queue_.refuse_late();
         };
-        books_ = std::make_unique<ledger>(settings_, std::move(how_long), board_.past());
+        books_ = std::make_unique<ledger>(settings_, std::move(how_long), board_.past(), sweep_);
     }
     return *books_;
 }
@@ -128,11 +123,9 @@ void writer::commit() {
 
 // After the COMMIT: first the reports, in commit order, then the answers (by the caller of this).
 void writer::finish_commit() {
-    if (const auto change = books_->change()) board_.report_own(*change);
+    if (const auto change = books_->change()) board_.report_own(*change, books_->changes());
     board_.end_writing();
-    purges_.insert(purges_.end(), books_->trimmed().begin(), books_->trimmed().end());
-    if (!books_->appends().empty()) observer_.committed(books_->appends());
-    if (auto ended = books_->take_ended(); !ended.empty()) observer_.grown(std::move(ended));
+    books_->report(observer_);
     if (!books_->has_written()) return;
     tell_.wal_has_pages(books_->wal_pages());
     health_.good();
@@ -140,6 +133,7 @@ void writer::finish_commit() {
 
 void writer::commit_group() {
     const auto began = clock::now();
+    const bool sweeps = sweep_.goes_with_groups();
     write_group members;
     std::exception_ptr fault;
     try {
@@ -147,6 +141,7 @@ void writer::commit_group() {
         // Taken under the lock: what came in while we waited for it joins this group.
         members = queue_.take_group();
         apply_group(members);
+        if (sweeps) sweep_beside(members);
         commit();
     } catch (const error& caught) {
         fault = recover(caught);
@@ -154,6 +149,8 @@ void writer::commit_group() {
         fault = recover(error(errc::unavailable, "out of memory"));
     }
     if (fault && members.empty()) members = queue_.take_group();
+    if (fault && sweeps) sweep_.note_failure(clock::now());
+    sweep_.note_group(clock::now());
     if (!fault) finish_commit();
     {
         const answers_together batch;
@@ -249,23 +246,36 @@ void writer::leave_session() noexcept {
     board_.end_writing();
 }
 
-// ---------------------------------------------------------------- trimmed rows
+// ---------------------------------------------------------------- hidden rows
+
+void writer::sweep_beside(const write_group& members) {
+    std::size_t events = 0;
+    std::size_t bytes = 0;
+    for (const auto& member : members) {
+        events += member->events();
+        bytes += member->bytes();
+    }
+    books_->sweep(sweep_.piece_beside(events, bytes, clock::now()));
+}
+
+bool writer::is_sweep_due() const {
+    return !sweep_.streams.empty() && clock::now() >= sweep_.next_alone();
+}
 
 // One piece in a short transaction of its own, so a publish waits for no more than that.
-void writer::delete_trimmed() {
+void writer::sweep_alone() {
     try {
         begin();
-        const bool is_done = books_->delete_piece(purges_.front());
+        books_->sweep(sweep_piece());
         commit();
         board_.end_writing();
         tell_.wal_has_pages(books_->wal_pages());
-        if (is_done) purges_.pop_front();
-        if (books_->wal_pages() > long_log) next_purge_ = clock::now() + long_log_pause;
+        sweep_.note_alone(books_->wal_pages(), clock::now());
     } catch (const error& fault) {
         recover(fault);
         // The events are hidden already, so their rows can wait for the lock or for space.
-        if (fault.which() != errc::busy && fault.which() != errc::full) purges_.clear();
-        next_purge_ = clock::now() + purge_retry_pause;
+        if (fault.which() != errc::busy && fault.which() != errc::full) sweep_.streams.clear();
+        sweep_.note_failure(clock::now());
     }
 }
 

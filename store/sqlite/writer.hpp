@@ -2,14 +2,13 @@
 // The one thread that writes. What waits is taken together and made durable by one commit (group
 // commit); each waiter is answered after it. A request that fails its own check fails alone; if the
 // storage fails, all of the group do, and the connection is opened anew by itself. Between groups
-// it runs the callers' transactions and deletes trimmed rows.
+// it runs the callers' transactions. It deletes hidden rows as its sweep_plan says.
 
 #include "store/sqlite/change_board.hpp"
 #include "store/sqlite/held_files.hpp"
 #include "store/sqlite/write_queue.hpp"
 #include "store/write_health.hpp"
 
-#include <deque>
 #include <functional>
 #include <memory>
 #include <thread>
@@ -79,7 +78,9 @@ private:
     void serve_session(const std::shared_ptr<session>& own);
     std::exception_ptr run_session(session& own);
     void leave_session() noexcept;
-    void delete_trimmed();
+    void sweep_beside(const write_group& members);
+    [[nodiscard]] bool is_sweep_due() const;
+    void sweep_alone();
     std::exception_ptr recover(const error& fault) noexcept;
 
     const database_settings settings_;
@@ -91,9 +92,8 @@ private:
     write_health health_;
 
     // The writer's thread only.
+    sweep_plan sweep_;
     std::unique_ptr<ledger> books_;
-    std::deque<std::int64_t> purges_; // The streams whose trimmed rows are still there.
-    deadline_t next_purge_{};         // Not before this.
     past_group last_group_;
     deadline_t foreign_at_{}; // When another program's commit was last met.
 

@@ -1,0 +1,50 @@
+#pragma once
+// Which streams have rows left to delete, and when and in what pieces that is done. The writer's
+// thread.
+//
+// While publishes come, a small piece goes with each of their commits: a commit of its own would
+// make the next publish wait for the disk twice. Large pieces are for quiet times.
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <set>
+
+namespace streamld::store::sqlite {
+
+/// So many rows, and no more behind so many bytes: SQLite reads every page that it frees.
+struct sweep_piece {
+    std::int64_t rows = 500;
+    std::int64_t bytes = std::int64_t{1} << 20;
+};
+
+class sweep_plan {
+public:
+    using moment = std::chrono::steady_clock::time_point;
+
+    std::set<std::int64_t> streams; // Their ids.
+
+    /// Not after a piece has failed, until one has succeeded alone: publishes would fail with it.
+    [[nodiscard]] bool goes_with_groups() const noexcept {
+        return !streams.empty() && !has_failed_;
+    }
+
+    /// More than the group brings, so that the sweep keeps up with any number of publishes.
+    [[nodiscard]] sweep_piece
+    piece_beside(std::size_t events, std::size_t bytes, moment now) const noexcept;
+
+    /// When a piece in a transaction of its own is due, if there are streams.
+    [[nodiscard]] moment next_alone() const noexcept;
+
+    void note_group(moment now) noexcept { last_group_ = now; }
+
+    void note_alone(int wal_pages, moment now) noexcept;
+    void note_failure(moment now) noexcept;
+
+private:
+    moment last_group_{};
+    moment not_before_{};
+    bool has_failed_ = false;
+};
+
+} // namespace streamld::store::sqlite

@@ -1,0 +1,89 @@
+// The journal: all streams in one order.
+
+#include "contract/life_verbs.hpp"
+
+BOOST_AUTO_TEST_SUITE(contract_journal)
+
+using namespace streamld::tests;
+using namespace streamld::tests::life;
+
+CONTRACT_CASE(empty_journal_has_an_epoch_that_stays) {
+    const auto page = journal_page(store);
+    store.reopen();
+
+    BOOST_TEST(page.entries.empty());
+    BOOST_TEST(page.epoch.size() == 16U);
+    BOOST_TEST(journal_page(store).epoch == page.epoch);
+}
+
+CONTRACT_CASE(events_and_ends_stand_in_the_order_of_their_commits) {
+    store.publish_many("b", 2);
+    store.publish("a", "1");
+    store.append(last_event("b", "3"));
+    store.close_stream("c");
+    store.close_stream("c");
+
+    for (const std::size_t page_size : {1U, 2U, 100U})
+        BOOST_TEST(journal_story(store, {0, "", page_size}) == "b1 b2 a1 b3 b:end c:end ");
+    BOOST_TEST(journal_page(store).entries.at(0).epoch == store.info("b")->bounds.epoch);
+}
+
+CONTRACT_CASE(reader_at_the_head_gets_only_what_follows) {
+    store.publish("a", "1");
+    const auto now = journal_page(store, {0, "", 0});
+    store.publish("a", "2");
+
+    BOOST_TEST(now.entries.empty());
+    BOOST_TEST(journal_story(store, {now.head, "", 9}) == "a2 ");
+}
+
+CONTRACT_CASE(prefix_is_compared_byte_for_byte) {
+    for (const char* name : {"o", "o_", "O_x", "o_\u00e9", "ox", "p"})
+        store.publish(name, "1");
+
+    BOOST_TEST(journal_story(store, {0, "o_", 1}) == "o_1 o_\u00e91 ");
+}
+
+CONTRACT_CASE(of_trimmed_events_the_entry_of_the_horizon_stays) {
+    for (int round = 0; round < 3; ++round) {
+        store.publish("a", "1");
+        store.publish("b", "1");
+    }
+
+    store.trim("a", 2);
+    store.trim("b", 3);
+
+    BOOST_TEST(journal_story(store) == "a2 a3 b3 ");
+}
+
+CONTRACT_CASE(of_a_deleted_stream_the_newest_deletion_stays) {
+    store.append(last_event("a", "1"));
+    delete_stream(store, "a");
+    BOOST_TEST(journal_story(store) == "a:deleted@1 ");
+    const auto before = journal_page(store).head;
+
+    store.publish("a", "2");
+    delete_stream(store, "a");
+    store.publish("a", "3");
+
+    BOOST_TEST(journal_story(store) == "a:deleted@2 a3 ");
+    BOOST_TEST(journal_page(store).entries.at(0).position > before);
+    BOOST_TEST(journal_page(store).entries.at(0).epoch.empty());
+}
+
+CONTRACT_CASE(transaction_is_entered_only_if_it_commits) {
+    bool gives_up = true;
+    auto work = [&](streamld::store::tx_handle& tx) -> boost::asio::awaitable<void> {
+        co_await tx.publish_tx("a", "1");
+        co_await tx.publish_tx("a", "2");
+        if (gives_up) throw std::logic_error("given up");
+    };
+
+    BOOST_CHECK_THROW(store.transact(work), std::logic_error);
+    gives_up = false;
+    store.transact(work);
+
+    BOOST_TEST(journal_story(store) == "a1 a2 ");
+}
+
+BOOST_AUTO_TEST_SUITE_END()

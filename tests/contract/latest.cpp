@@ -1,0 +1,91 @@
+// The newest event of each key, and the reads that fetch chosen events.
+
+#include "contract/life_verbs.hpp"
+
+BOOST_AUTO_TEST_SUITE(contract_latest)
+
+using namespace streamld::tests;
+using namespace streamld::tests::life;
+using streamld::store::offset_t;
+using streamld::store::read_request;
+
+using numbers = std::vector<offset_t>;
+
+static numbers latest(store_fixture& in, streamld::store::latest_request request) {
+    return in.loop.await(in.engine().find_latest(std::move(request), in_time())).offsets;
+}
+
+static read_request reading(const std::string& stream, numbers chosen = {}) {
+    read_request request;
+    request.stream = stream;
+    request.offsets = std::move(chosen);
+    return request;
+}
+
+CONTRACT_CASE(each_key_gives_its_newest_event_that_is_kept) {
+    for (const char* key : {"z", "y", "z", "x"})
+        store.publish_key("a", key, "1");
+    store.publish("a", "5");
+
+    BOOST_TEST(latest(store, {"a"}) == (numbers{2, 3, 4}));
+    BOOST_TEST(latest(store, {"a", 0, 2}) == (numbers{1, 2}));
+    store.trim("a", 2);
+    BOOST_TEST(latest(store, {"a"}) == (numbers{3, 4}));
+    delete_stream(store, "a");
+    BOOST_TEST(latest(store, {"a"}).empty());
+    store.publish_key("a", "y", "6");
+    BOOST_TEST(latest(store, {"a"}) == numbers{6});
+}
+
+CONTRACT_CASE(long_and_short_ranges_agree_with_a_count_by_hand) {
+    const auto key_of = [](offset_t offset) {
+        return "\u00e9" + std::to_string(offset * offset % (offset < 900 ? 311 : 97));
+    };
+    auto batch = one_event("b", "1");
+    for (offset_t offset = 2; offset <= 5000; ++offset)
+        batch.events.emplace_back("1", key_of(offset));
+    store.publish_key("a", key_of(2), "1");
+    store.append(batch);
+    store.publish_key("c", "other", "1");
+
+    for (const offset_t after : {1, 800, 4980}) {
+        for (const offset_t through : {850, 4500, 5000}) {
+            std::set<std::string> seen;
+            numbers expected;
+            for (offset_t offset = through; offset > after; --offset)
+                if (seen.insert(key_of(offset)).second) expected.insert(expected.begin(), offset);
+            BOOST_TEST(latest(store, {"b", after, through}) == expected);
+            expected.resize(std::min<std::size_t>(expected.size(), 7));
+            BOOST_TEST(latest(store, {"b", after, through, 7}) == expected);
+        }
+    }
+}
+
+CONTRACT_CASE(chosen_offsets_are_read_within_the_bounds_and_limits) {
+    store.publish_many("a", 9);
+    store.trim("a", 2);
+    auto request = reading("a", {1, 3, 5, 8, 12});
+
+    BOOST_TEST(store.read(request).offsets() == (numbers{3, 5, 8}));
+    request.events_max = 2;
+    BOOST_TEST(store.read(request).scanned == 5);
+    request.after = 3;
+    request.through = 7;
+    BOOST_TEST(store.read(request).offsets() == numbers{5});
+    BOOST_TEST(store.read(request).events.at(0).payload == "5");
+}
+
+CONTRACT_CASE(many_reads_keep_their_order_and_end_at_their_bytes) {
+    store.publish_many("a", 2);
+    store.publish_many("b", 3);
+    const std::vector requests{reading("b"), reading("none"), reading("a")};
+
+    const auto pages = store.loop.await(store.engine().read_many(requests, 1000, in_time()));
+
+    BOOST_TEST(pages.at(0).events.size() == 3U);
+    BOOST_TEST(!pages.at(1).bounds.exists);
+    BOOST_TEST(pages.at(2).events.size() == 2U);
+    BOOST_TEST(store.loop.await(store.engine().read_many(requests, 1, in_time())).size() == 1U);
+}
+
+BOOST_AUTO_TEST_SUITE_END()
