@@ -17,10 +17,19 @@
 // no JSON, or has line breaks. createdAtMs is absent where it is a whole second, as in all that
 // older programs have stored or exported; they leave it unread. So they do with the "closed":true
 // of a stream that has ended.
+//
+// An export is of version 2, which older programs refuse, only if it has one of these lines. The
+// first kind stands behind its stream's idempotency keys, the others behind all streams.
+//
+//   {"attribute":"type","value":"text/plain"}
+//   {"deletedStream":"job-7","head":12}
+//   {"ruleOfStream":"orders","count":1000,"guardConsumers":true}
+//   {"ruleOfPrefix":"logs.","age":86400}
 
 #include "store/carrier.hpp"
 #include "store/encoding.hpp"
 
+#include <array>
 #include <cstdint>
 #include <iosfwd>
 #include <string>
@@ -32,6 +41,21 @@ namespace streamld::store {
 struct export_totals {
     std::uint64_t streams = 0;
     std::uint64_t events = 0;
+    std::int64_t version = 1;
+};
+
+struct carried_attribute {
+    std::string name;
+    std::string value;
+};
+
+/// The limits of a rule by their names in a line.
+inline constexpr std::array exported_limits{
+    std::pair{"count", &retention_rule::count},
+    std::pair{"age", &retention_rule::age},
+    std::pair{"bytes", &retention_rule::bytes},
+    std::pair{"expireAfter", &retention_rule::expire_after},
+    std::pair{"expireAt", &retention_rule::expire_at},
 };
 
 class export_writer {
@@ -43,6 +67,9 @@ public:
     void add(const event_view& event);
     void add(const consumer_offset& consumer);
     void add(const idempotency_record& record);
+    void add(const carried_attribute& attribute);
+    void add(const deleted_stream& stream);
+    void add(const retention_rule& rule);
 
     /// Writes the last line.
     void finish();
@@ -68,8 +95,15 @@ struct verified_lines {
 /// store::error with the number of the line, or with what the file is instead.
 class export_reader {
 public:
-    using record = std::
-        variant<stream_info, carried_event, consumer_offset, idempotency_record, verified_lines>;
+    using record = std::variant<
+        stream_info,
+        carried_event,
+        consumer_offset,
+        idempotency_record,
+        carried_attribute,
+        deleted_stream,
+        retention_rule,
+        verified_lines>;
 
     /// Reads the first line. `from` outlives the reader.
     explicit export_reader(std::istream& from);

@@ -124,6 +124,16 @@ idempotency_record idempotency_of(const members& line) {
     return record;
 }
 
+retention_rule rule_of(const members& line) {
+    retention_rule rule;
+    rule.scope.is_prefix = line.has("ruleOfPrefix");
+    rule.scope.name = line.text(rule.scope.is_prefix ? "ruleOfPrefix" : "ruleOfStream");
+    for (const auto& [name, member] : exported_limits)
+        if (line.has(name)) rule.*member = line.number(name);
+    rule.guard_consumers = line.has("guardConsumers");
+    return rule;
+}
+
 } // namespace
 
 export_reader::export_reader(std::istream& from) : from_(from) {
@@ -132,7 +142,8 @@ export_reader::export_reader(std::istream& from) : from_(from) {
     const members first(*this, line_);
     if (!first.has("format") || first.text("format") != "streamld-export")
         refuse("is not the first line of an export of streamld");
-    if (first.number("version") != 1)
+    totals_.version = first.number("version");
+    if (totals_.version != 1 && totals_.version != 2)
         refuse("names a newer format of exports than this program knows; use a newer streamld");
     totals_.streams = static_cast<std::uint64_t>(first.number("streams"));
     totals_.events = static_cast<std::uint64_t>(first.number("events"));
@@ -155,6 +166,10 @@ export_reader::record export_reader::next() {
     if (line.has("stream")) return stream_of(line);
     if (line.has("idempotencyKey")) return idempotency_of(line);
     if (line.has("sha256")) return check_sum(line.text("sha256"), line.has("end"));
+    if (line.has("attribute")) return carried_attribute{line.text("attribute"), line.text("value")};
+    if (line.has("deletedStream"))
+        return deleted_stream{line.text("deletedStream"), line.number("head")};
+    if (line.has("ruleOfStream") || line.has("ruleOfPrefix")) return rule_of(line);
     consumer_offset consumer;
     consumer.consumer = line.text("consumer");
     consumer.offset = line.number("offset");

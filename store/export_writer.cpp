@@ -30,8 +30,9 @@ bool can_stand_in_line(const event_view& event) {
 } // namespace
 
 export_writer::export_writer(std::ostream& to, const export_totals& totals) : to_(to) {
-    line_ = "{\"format\":\"streamld-export\",\"version\":1,\"streams\":" +
-            std::to_string(totals.streams) + ",\"events\":" + std::to_string(totals.events) + "}";
+    line_ = "{\"format\":\"streamld-export\",\"version\":" + std::to_string(totals.version) +
+            ",\"streams\":" + std::to_string(totals.streams) +
+            ",\"events\":" + std::to_string(totals.events) + "}";
     write_line();
 }
 
@@ -78,6 +79,30 @@ void export_writer::add(const idempotency_record& record) {
             to_base64(record.fingerprint) + "\",\"first\":" + std::to_string(record.first) +
             ",\"last\":" + std::to_string(record.last) +
             ",\"createdAt\":" + std::to_string(record.created_at) + "}";
+    write_line();
+}
+
+void export_writer::add(const carried_attribute& attribute) {
+    line_ = "{\"attribute\":" + quoted_json(attribute.name) +
+            ",\"value\":" + quoted_json(attribute.value) + "}";
+    write_line();
+}
+
+void export_writer::add(const deleted_stream& stream) {
+    line_ = "{\"deletedStream\":" + quoted_json(stream.stream) +
+            ",\"head\":" + std::to_string(stream.head) + "}";
+    write_line();
+}
+
+void export_writer::add(const retention_rule& rule) {
+    line_ = rule.scope.is_prefix ? "{\"ruleOfPrefix\":" : "{\"ruleOfStream\":";
+    line_ += quoted_json(rule.scope.name);
+    for (const auto& [name, member] : exported_limits) {
+        const auto& limit = rule.*member;
+        if (limit) line_ += "," + quoted_json(name) + ":" + std::to_string(*limit);
+    }
+    if (rule.guard_consumers) line_ += ",\"guardConsumers\":true";
+    line_ += "}";
     write_line();
 }
 

@@ -19,9 +19,46 @@ void for_each_stream(carrier& from, const std::string& prefix, const Act& act) {
     }
 }
 
+/// The next name in byte order; none has a zero byte.
+std::string name_behind(const std::string& name) {
+    return name + '\x01';
+}
+
+const std::string& listed_name(const deleted_stream& stream) {
+    return stream.stream;
+}
+
+const std::string& listed_name(const retention_rule& rule) {
+    return rule.scope.name;
+}
+
+template <class List, class Act>
+void for_each_listed(const List& list, const std::string& prefix, const Act& act) {
+    for (auto part = list(prefix); !part.empty();
+         part = list(name_behind(listed_name(part.back())))) {
+        for (const auto& item : part) {
+            if (!listed_name(item).starts_with(prefix)) return;
+            act(item);
+        }
+    }
+}
+
+/// Calls `act` for what stands behind the streams: each deleted stream, then each rule.
+template <class Act>
+void for_each_other(carrier& from, const std::string& prefix, const Act& act) {
+    const auto deleted = [&](const std::string& first) { return from.deleted_streams(first); };
+    for_each_listed(deleted, prefix, act);
+    for (const bool of_prefixes : {false, true}) {
+        const auto rules = [&](const std::string& first) { return from.rules(of_prefixes, first); };
+        for_each_listed(rules, prefix, act);
+    }
+}
+
 export_totals count_all(carrier& from, const std::string& prefix) {
     export_totals totals;
-    for_each_stream(from, prefix, [&totals](const stream_info& stream) {
+    for_each_other(from, prefix, [&totals](const auto&) { totals.version = 2; });
+    for_each_stream(from, prefix, [&](const stream_info& stream) {
+        if (totals.version == 1 && !from.attributes(stream.stream, "").empty()) totals.version = 2;
         ++totals.streams;
         totals.events += static_cast<std::uint64_t>(stream.bounds.head - stream.bounds.horizon);
     });
@@ -31,7 +68,8 @@ export_totals count_all(carrier& from, const std::string& prefix) {
 class export_job {
 public:
     export_job(carrier& from, std::ostream& to, const export_totals& totals, const job_watch& watch)
-        : from_(from), writer_(to, totals), watch_(watch) {
+        : from_(from), writer_(to, totals), watch_(watch),
+          may_have_attributes_(totals.version > 1) {
         progress_.total = totals.events;
     }
 
@@ -40,7 +78,12 @@ public:
         add_events(stream);
         add_consumers(stream.stream);
         add_idempotency_keys(stream);
+        if (may_have_attributes_) add_attributes(stream.stream);
         ++report_.streams;
+    }
+
+    void add_others(const std::string& prefix) {
+        for_each_other(from_, prefix, [this](const auto& other) { writer_.add(other); });
     }
 
     move_report finish() {
@@ -95,6 +138,15 @@ private:
         }
     }
 
+    void add_attributes(const std::string& stream) {
+        auto part = from_.attributes(stream, "");
+        while (!part.empty()) {
+            for (const auto& [name, value] : part)
+                writer_.add(carried_attribute{name, value});
+            part = from_.attributes(stream, name_behind(part.rbegin()->first));
+        }
+    }
+
     /// Plain SQL leaves it empty, and not every engine compares the event instead.
     std::string fingerprint_of_event(const std::string& stream, offset_t offset) {
         const event_page page = from_.events(stream, offset - 1, offset);
@@ -112,6 +164,7 @@ private:
     carrier& from_;
     export_writer writer_;
     const job_watch& watch_;
+    const bool may_have_attributes_;
     move_report report_;
     job_progress progress_;
 };
@@ -122,6 +175,7 @@ move_report
 export_streams(carrier& from, std::ostream& to, const std::string& prefix, const job_watch& watch) {
     export_job job(from, to, count_all(from, prefix), watch);
     for_each_stream(from, prefix, [&job](const stream_info& stream) { job.add(stream); });
+    job.add_others(prefix);
     return job.finish();
 }
 

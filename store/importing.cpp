@@ -1,6 +1,7 @@
 #include "store/export_file.hpp"
 #include "store/json_text.hpp"
 #include "store/moving.hpp"
+#include "store/validation.hpp"
 
 #include <algorithm>
 
@@ -20,6 +21,16 @@ bool is_same(const event_view& there, const carried_event& event) {
     return there.offset == event.offset && there.payload == event.payload &&
            there.key == event.key && there.content_type == event.content_type &&
            there.is_snapshot == event.is_snapshot && there.created_at == event.created_at;
+}
+
+template <class Request>
+bool is_storable(const Request& request) {
+    try {
+        require_valid(request);
+        return true;
+    } catch (const error&) {
+        return false;
+    }
 }
 
 class import_job {
@@ -57,6 +68,10 @@ private:
             if (last_.bounds.is_closed && bounds.head > last_.bounds.head) refuse_another_end();
             there_.head = bounds.head;
             there_.horizon = bounds.horizon;
+        } else {
+            there_.head = to_.deleted_head(last_.stream);
+            there_.horizon = there_.head;
+            if (there_.head > last_.bounds.horizon) refuse_deleted();
         }
         ++report_.streams;
         begin_piece();
@@ -146,12 +161,43 @@ private:
         pieces_.back().idempotency_keys.push_back(std::move(record));
     }
 
+    void take(carried_attribute& attribute) {
+        amend_request request;
+        request.append.stream = last_.stream;
+        request.attributes.emplace(std::move(attribute.name), std::move(attribute.value));
+        if (pieces_.empty() || !is_storable(request))
+            reader_.refuse("has an attribute that cannot be there");
+        pieces_.back().attributes.merge(request.attributes);
+    }
+
+    void take(deleted_stream& gone) {
+        if (!is_valid_name(gone.stream) || gone.head > offset_max)
+            reader_.refuse("names a deleted stream that cannot be there");
+        // An import deletes nothing. A stream that begins behind that head was made again since.
+        const auto found = to_.find(gone.stream);
+        if (found && found->bounds.horizon < gone.head)
+            throw error(
+                errc::precondition,
+                "stream '" + gone.stream +
+                    "' is deleted in the export, but not in the store; delete it there, and import "
+                    "again"
+            );
+        deleted_.push_back(std::move(gone));
+    }
+
+    void take(retention_rule& rule) {
+        if (!is_storable(rule)) reader_.refuse("has a rule that cannot be stored");
+        rules_.push_back(std::move(rule));
+    }
+
     /// Only now is it known that the lines arrived as they were sent.
     void take(const verified_lines& lines) {
         if (lines.is_end) require_complete();
         end_piece();
         to_.write(pieces_);
         pieces_.clear();
+        if (!deleted_.empty()) to_.write_deleted(std::exchange(deleted_, {}));
+        if (!rules_.empty()) to_.write_rules(std::exchange(rules_, {}));
         progress_.done = report_.events;
         report(watch_, progress_);
         is_at_end_ = lines.is_end;
@@ -172,12 +218,20 @@ private:
         );
     }
 
+    [[noreturn]] void refuse_deleted() const {
+        throw error(
+            errc::precondition,
+            "stream '" + last_.stream +
+                "' was deleted in the store, and its numbers are not given a second time. Import "
+                "into another store"
+        );
+    }
+
     [[noreturn]] void refuse_others() const {
         throw error(
             errc::precondition,
             "the store has other events in stream '" + last_.stream +
-                "'; nothing of this stream was changed. Import into another store, or remove them "
-                "first"
+                "'; nothing of this stream was changed. Import into another store"
         );
     }
 
@@ -185,6 +239,8 @@ private:
     carrier& to_;
     const job_watch& watch_;
     std::vector<stream_piece> pieces_;
+    std::vector<deleted_stream> deleted_;
+    std::vector<retention_rule> rules_;
     stream_info last_; // The stream whose lines are being read, as the export has it.
     offset_t next_ = 1;
     stream_there there_;

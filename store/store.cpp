@@ -145,12 +145,13 @@ std::string_view reason_of(verdict judged) {
     case verdict::ahead:
         return "the cursor is beyond the head";
     case verdict::foreign:
-        return "the store was put back to an earlier state; subscribe anew";
+        return "the stream was deleted, or the store was put back to an earlier state; subscribe "
+               "anew";
     case verdict::trimmed:
     case verdict::resolvable:
         break;
     }
-    return "the events behind the cursor are trimmed";
+    return "the events behind the cursor are trimmed or deleted";
 }
 
 } // namespace
@@ -162,6 +163,25 @@ subscription::subscription(
 )
     : store_(&owner), stream_(std::move(stream)), cursor_(after), epoch_(std::move(epoch)) {}
 
+read_request subscription::next_request() const {
+    read_request request;
+    request.stream = stream_;
+    request.after = cursor_;
+    request.events_max = subscription_page;
+    if (latest_.empty()) return request;
+    const auto count = static_cast<std::ptrdiff_t>(std::min(latest_.size(), subscription_page));
+    request.offsets.assign(latest_.rbegin(), latest_.rbegin() + count);
+    request.through = request.offsets.back();
+    return request;
+}
+
+// The cursor stands right before the next event to give, so a trim of skipped ones does no harm.
+void subscription::move_behind(offset_t scanned) {
+    while (!latest_.empty() && latest_.back() <= scanned)
+        latest_.pop_back();
+    cursor_ = latest_.empty() ? std::max(scanned, latest_through_) : latest_.back() - 1;
+}
+
 awaitable<std::vector<stream_event>> subscription::next(std::chrono::milliseconds wait) {
     const auto until = std::chrono::steady_clock::now() + wait;
     const auto where = co_await boost::asio::this_coro::executor;
@@ -169,10 +189,7 @@ awaitable<std::vector<stream_event>> subscription::next(std::chrono::millisecond
         // In place before the look, so that a commit behind the look is not missed.
         const auto who = std::make_shared<event_store::impl::waiter>(where);
         const event_store::impl::place place(*store_->impl_, stream_, who);
-        read_request request;
-        request.stream = stream_;
-        request.after = cursor_;
-        request.events_max = subscription_page;
+        read_request request = next_request();
         const auto deadline = store_->impl_->deadline();
         const event_page page = co_await store_->raw().read(std::move(request), deadline);
         // Whoever never read anything yet may wait for a stream that does not exist.
@@ -184,7 +201,7 @@ awaitable<std::vector<stream_event>> subscription::next(std::chrono::millisecond
         const bool had_ended =
             std::exchange(has_ended_, page.bounds.is_closed && page.scanned == page.bounds.head);
         if (!page.events.empty()) {
-            cursor_ = page.scanned;
+            move_behind(page.scanned);
             co_return owned_events(page, stream_);
         }
         const auto now = std::chrono::steady_clock::now();
@@ -204,6 +221,14 @@ awaitable<offset_t> stream::publish(std::string payload) {
 awaitable<offset_t> stream::publish_with_key(std::optional<std::string> key, std::string payload) {
     append_request request;
     request.events.emplace_back(std::move(payload), std::move(key));
+    const append_outcome outcome = co_await append(std::move(request));
+    co_return outcome.first;
+}
+
+awaitable<offset_t> stream::delete_key(std::string key) {
+    append_request request;
+    request.events.emplace_back("null", std::move(key));
+    request.content_type = tombstone_content_type;
     const append_outcome outcome = co_await append(std::move(request));
     co_return outcome.first;
 }
@@ -243,7 +268,7 @@ awaitable<std::vector<stream_event>> stream::read_since(offset_t after, std::siz
         auto more = owned_events(page, name_);
         std::move(more.begin(), more.end(), std::back_inserter(events));
         after = page.scanned;
-        if (after >= page.bounds.head) break;
+        if (!page.bounds.exists || after >= page.bounds.head) break;
     }
     co_return events;
 }
@@ -260,7 +285,7 @@ awaitable<offset_t> stream::first_since(std::int64_t moment) {
     const auto deadline = store_->impl_->deadline();
     const found_moments found =
         co_await store_->raw().find_moments(name_, std::move(moments), deadline);
-    co_return found.offsets.empty() ? 1 : found.offsets.front();
+    co_return found.offsets.empty() ? found.bounds.head + 1 : found.offsets.front();
 }
 
 awaitable<save_outcome> stream::save_offset(std::string consumer, offset_t offset) {
@@ -286,6 +311,28 @@ awaitable<subscription> stream::subscribe(std::optional<offset_t> after) {
     position found =
         co_await store_->raw().locate(name_, std::move(start), std::string(), deadline);
     co_return subscription(*store_, name_, found.after, std::move(found.info.bounds.epoch));
+}
+
+awaitable<subscription> stream::subscribe_latest() {
+    latest_request request;
+    request.stream = name_;
+    request.offsets_max = static_cast<std::size_t>(offset_max);
+    const auto deadline = store_->impl_->deadline();
+    latest_offsets found = co_await store_->raw().find_latest(std::move(request), deadline);
+    subscription made(*store_, name_, 0, std::move(found.bounds.epoch));
+    made.latest_.assign(found.offsets.rbegin(), found.offsets.rend());
+    made.latest_through_ = found.bounds.head;
+    made.move_behind(0);
+    co_return made;
+}
+
+awaitable<stream_info> stream::remove(std::optional<offset_t> expected_head) {
+    delete_request request;
+    request.stream = name_;
+    request.expected_head = expected_head;
+    const auto deadline = store_->impl_->deadline();
+    stream_info last = co_await store_->raw().delete_stream(std::move(request), deadline);
+    co_return last;
 }
 
 awaitable<trim_outcome> stream::trim_to(offset_t horizon, std::optional<offset_t> expected_head) {
@@ -328,6 +375,23 @@ awaitable<std::vector<stream_info>>
 event_store::streams(std::string prefix, std::string after, std::size_t limit) {
     const auto deadline = impl_->deadline();
     auto found = co_await raw().streams(std::move(prefix), std::move(after), limit, deadline);
+    co_return found;
+}
+
+awaitable<void> event_store::set_rule(retention_rule rule) {
+    const auto deadline = impl_->deadline();
+    co_await raw().set_rule(std::move(rule), deadline);
+}
+
+awaitable<void> event_store::remove_rule(retention_scope scope) {
+    const auto deadline = impl_->deadline();
+    co_await raw().remove_rule(std::move(scope), deadline);
+}
+
+awaitable<std::vector<retention_rule>>
+event_store::rules(bool of_prefixes, std::string from, std::size_t limit) {
+    const auto deadline = impl_->deadline();
+    auto found = co_await raw().rules(of_prefixes, std::move(from), limit, deadline);
     co_return found;
 }
 

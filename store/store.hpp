@@ -26,8 +26,8 @@ class subscription {
 public:
     /// One or more events behind the cursor, in order, and moves the cursor behind them. Waits for
     /// the first one; an empty vector once `wait` has passed. errc::invalid_cursor where events
-    /// behind the cursor were trimmed, where the cursor is beyond the head, or where the store was
-    /// put back to an earlier state since: then subscribe anew.
+    /// behind the cursor were trimmed, where the cursor is beyond the head, where the stream was
+    /// deleted, or where the store was put back to an earlier state since: then subscribe anew.
     boost::asio::awaitable<std::vector<stream_event>> next(std::chrono::milliseconds wait);
 
     [[nodiscard]] offset_t cursor() const noexcept { return cursor_; }
@@ -36,15 +36,22 @@ public:
     /// Ask behind each next(), which returns as soon as this becomes true.
     [[nodiscard]] bool has_ended() const noexcept { return has_ended_; }
 
+    /// False while next() has more of the newest events that subscribe_latest() found.
+    [[nodiscard]] bool has_all_keys() const noexcept { return latest_.empty(); }
+
 private:
     friend class stream;
     subscription(event_store& owner, std::string stream, offset_t after, std::string epoch);
+    [[nodiscard]] read_request next_request() const;
+    void move_behind(offset_t scanned);
 
     event_store* store_;
     std::string stream_;
     offset_t cursor_;
     std::string epoch_; // Of the log that the cursor is of; empty until the stream is known.
     bool has_ended_ = false;
+    std::vector<offset_t> latest_; // Those that are still to come, the next one last.
+    offset_t latest_through_ = 0;
 };
 
 class stream {
@@ -57,6 +64,8 @@ public:
     boost::asio::awaitable<offset_t> publish(std::string payload);
     boost::asio::awaitable<offset_t>
     publish_with_key(std::optional<std::string> key, std::string payload);
+    /// Publishes a tombstone: an event with this key and tombstone_content_type.
+    boost::asio::awaitable<offset_t> delete_key(std::string key);
     /// Ends the stream for good, behind one more event or as it is, and returns its last event's
     /// offset. Every later publish fails with errc::stream_closed; close() may be repeated. Batches
     /// and conditions go through append() with `closes`, and a transaction of your own closes with
@@ -84,12 +93,20 @@ public:
     /// Begins at `after`, or at the head.
     boost::asio::awaitable<subscription> subscribe(std::optional<offset_t> after);
 
+    /// Gives the newest event of each key, tombstones too, in order; then every event that follows.
+    boost::asio::awaitable<subscription> subscribe_latest();
+
     /// Removes every event up to `horizon`. With `expected_head`: errc::precondition unless the
     /// stream's head is still this.
     boost::asio::awaitable<trim_outcome>
     trim_to(offset_t horizon, std::optional<offset_t> expected_head = {});
 
-    /// Nothing for a stream that was never created.
+    /// Deletes the stream with its consumers, idempotency keys and own rule, and returns it as it
+    /// was. Made again, it goes on behind that head. errc::unknown_stream; `expected_head` as
+    /// above.
+    boost::asio::awaitable<stream_info> remove(std::optional<offset_t> expected_head = {});
+
+    /// Nothing for a stream that was never created, or is deleted.
     boost::asio::awaitable<std::optional<stream_info>> info();
 
 private:
@@ -123,6 +140,14 @@ public:
     /// Those whose names begin with `prefix`, in byte order; `after` is exclusive.
     boost::asio::awaitable<std::vector<stream_info>>
     streams(std::string prefix, std::string after, std::size_t limit);
+
+    /// The store only keeps rules; a gateway that runs on it applies them. A rule replaces the one
+    /// of its scope.
+    boost::asio::awaitable<void> set_rule(retention_rule rule);
+    boost::asio::awaitable<void> remove_rule(retention_scope scope);
+    /// Those for prefixes or those for single streams, in byte order; `from` is inclusive.
+    boost::asio::awaitable<std::vector<retention_rule>>
+    rules(bool of_prefixes, std::string from, std::size_t limit);
 
     /// Rows of your own, events and saved offsets together or not at all. Commits when `work`
     /// returns. Rolls back when it throws, and throws the same again; and when operation_timeout

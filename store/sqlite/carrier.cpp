@@ -1,11 +1,14 @@
 #include "store/sqlite/carrier.hpp"
 
 #include "store/refusals.hpp"
+#include "store/sqlite/carrier_queries.hpp"
 #include "store/sqlite/database_file.hpp"
 #include "store/sqlite/end_mark.hpp"
+#include "store/sqlite/life_tables.hpp"
 #include "store/sqlite/outside.hpp"
 #include "store/sqlite/page_builder.hpp"
 #include "store/sqlite/queries.hpp"
+#include "store/sqlite/schema.hpp"
 
 #include <algorithm>
 #include <type_traits>
@@ -17,56 +20,6 @@ namespace {
 constexpr std::int64_t rows_a_list = 1000;
 constexpr std::int64_t events_a_page = 2000;
 constexpr std::size_t bytes_a_page = std::size_t{1} << 20;
-
-constexpr const char* carried_consumers = R"(
-SELECT name, saved
-FROM streamld_consumer
-WHERE stream = ?1 AND name > ?2
-ORDER BY name
-LIMIT ?3)";
-
-constexpr const char* carried_idempotency = R"(
-SELECT token, fingerprint, first, last, created_at
-FROM streamld_idempotency
-WHERE stream = ?1 AND token > ?2
-ORDER BY token
-LIMIT ?3)";
-
-// The trigger and the writer give the next number of `changed` in the same way.
-constexpr const char* raise_stream = R"(
-UPDATE streamld_stream
-SET epoch = ?2,
-    head = ?3,
-    horizon = max(horizon, ?4),
-    last_event_at = max(coalesce(last_event_at, 0), ?5),
-    changed = 1 + (SELECT max(changed) FROM streamld_stream)
-WHERE id = ?1)";
-
-// See end_mark.hpp.
-constexpr const char* close_stream = R"(
-UPDATE streamld_stream
-SET created_at = created_at + 0.5,
-    changed = 1 + (SELECT max(changed) FROM streamld_stream)
-WHERE id = ?1 AND typeof(created_at) = 'integer')";
-
-// What is_checked holds is said in check_mark.hpp.
-constexpr const char* carry_event = R"(
-INSERT INTO streamld_event (id, created_at, is_snapshot, is_checked, content_type, key, payload)
-VALUES (?1, ?2, ?3, CASE ?4 WHEN 0 THEN char(1024 + ?8) ELSE 1 + ?8 END, ?5, ?6, ?7))";
-
-constexpr const char* carry_consumer = R"(
-INSERT INTO streamld_consumer (stream, name, saved)
-VALUES (?1, ?2, ?3)
-ON CONFLICT (stream, name) DO UPDATE
-SET saved = max(saved, excluded.saved))";
-
-constexpr const char* carry_idempotency = R"(
-INSERT OR IGNORE INTO streamld_idempotency (stream, token, fingerprint, first, last, created_at)
-VALUES (?1, ?2, ?3, ?4, ?5, ?6))";
-
-constexpr const char* carry_stream = R"(
-INSERT INTO streamld_stream (name, epoch, created_at)
-VALUES (?1, ?2, ?3))";
 
 struct known_stream {
     std::int64_t id = 0;
@@ -89,7 +42,7 @@ class sqlite_carrier final : public carrier {
 public:
     sqlite_carrier(std::string path, std::unique_ptr<connection> db, bool is_snapshot)
         : path_(std::move(path)), db_(std::move(db)), find_(*db_, queries::find_stream),
-          list_(*db_, queries::list_streams), read_(*db_, queries::read_events) {
+          list_(*db_, queries::list_streams), read_(*db_, queries::read_events), lives_(*db_) {
         if (is_snapshot) snapshot_.emplace(*db_);
     }
 
@@ -131,7 +84,7 @@ public:
     std::vector<consumer_offset>
     consumers(const std::string& stream, const std::string& after) override {
         return explained([&] {
-            statement query(*db_, carried_consumers);
+            statement query(*db_, queries::carried_consumers);
             query.bind(1, id_of(stream)).bind_text(2, after).bind(3, rows_a_list);
             std::vector<consumer_offset> found;
             while (query.step()) {
@@ -146,7 +99,7 @@ public:
     std::vector<idempotency_record>
     idempotency_keys(const std::string& stream, const std::string& after) override {
         return explained([&] {
-            statement query(*db_, carried_idempotency);
+            statement query(*db_, queries::carried_idempotency);
             query.bind(1, id_of(stream)).bind_text(2, after).bind(3, rows_a_list);
             std::vector<idempotency_record> found;
             while (query.step()) {
@@ -161,12 +114,53 @@ public:
         });
     }
 
-    void write(std::span<const stream_piece> pieces) override {
+    std::vector<deleted_stream> deleted_streams(const std::string& from) override {
+        return explained([&] {
+            std::vector<deleted_stream> found;
+            if (!has_added_tables(*db_)) return found;
+            statement query(*db_, queries::carried_deletions);
+            query.bind_text(1, from).bind(2, rows_a_list);
+            while (query.step())
+                found.push_back({std::string(query.bytes(0)), query.integer(1)});
+            return found;
+        });
+    }
+
+    std::vector<retention_rule> rules(bool of_prefixes, const std::string& from) override {
+        return explained([&] { return lives_.rules(of_prefixes, from, rows_a_list); });
+    }
+
+    stream_attributes attributes(const std::string& stream, const std::string& from) override {
+        return explained([&] {
+            stream_attributes found;
+            if (!has_added_tables(*db_)) return found;
+            statement query(*db_, queries::carried_attributes);
+            query.bind(1, id_of(stream)).bind_text(2, from).bind(3, rows_a_list);
+            while (query.step())
+                found.emplace(query.bytes(0), query.bytes(1));
+            return found;
+        });
+    }
+
+    offset_t deleted_head(const std::string& stream) override {
+        return explained([&] { return known(stream) ? 0 : lives_.deletion_of(stream).head; });
+    }
+
+    void write(std::span<const stream_piece> pieces) override { write_all(pieces); }
+
+    void write_deleted(std::span<const deleted_stream> streams) override { write_all(streams); }
+
+    void write_rules(std::span<const retention_rule> rules) override { write_all(rules); }
+
+private:
+    template <class Item>
+    void write_all(std::span<const Item> items) {
         explained([&] {
             db_->execute("BEGIN IMMEDIATE");
             try {
-                for (const stream_piece& piece : pieces)
-                    write(piece);
+                if (!has_added_tables(*db_)) make_additions(*db_, path_);
+                for (const Item& item : items)
+                    write(item);
                 db_->execute("COMMIT");
             } catch (...) {
                 db_->roll_back();
@@ -175,7 +169,6 @@ public:
         });
     }
 
-private:
     template <class Act>
     std::invoke_result_t<const Act&> explained(const Act& act) {
         try {
@@ -195,7 +188,8 @@ private:
     }
 
     std::int64_t id_of(const std::string& stream) {
-        if (stream != last_name_) {
+        // Without a snapshot the id may have gone to another stream meanwhile.
+        if (stream != last_name_ || !snapshot_) {
             const auto found = known(stream);
             if (!found) throw unknown_stream();
             last_name_ = stream;
@@ -204,18 +198,46 @@ private:
         return last_id_;
     }
 
+    known_stream make(const stream_info& stream) {
+        statement insert(*db_, queries::carry_stream);
+        insert.bind_text(1, stream.stream).bind_text(2, stream.bounds.epoch);
+        insert.bind(3, stream.created_at).bind(4, stream_id_max).run();
+        auto made = known(stream.stream);
+        if (!made) throw too_many_streams();
+        return std::move(*made);
+    }
+
+    void write(const retention_rule& rule) { lives_.set_rule(rule.scope, rule); }
+
+    // It is made and deleted, so that all is done that a deletion does.
+    void write(const deleted_stream& gone) {
+        if (known(gone.stream)) return;
+        const auto earlier = lives_.deletion_of(gone.stream);
+        if (earlier.change > 0 && earlier.head >= gone.head) return;
+        stream_piece piece;
+        piece.stream.stream = gone.stream;
+        piece.stream.bounds.head = gone.head;
+        piece.stream.bounds.horizon = gone.head;
+        piece.expected_head = earlier.head;
+        write(piece);
+        const auto rule = lives_.rule_of(gone.stream);
+        lives_.delete_stream(gone.stream);
+        if (rule) write(*rule);
+    }
+
     void write(const stream_piece& piece) {
         const stream_info& stream = piece.stream;
         if (stream.bounds.head > stream_offset_max) throw no_numbers_left();
         auto there = known(stream.stream);
         if (!there) {
-            statement make(*db_, carry_stream);
-            make.bind_text(1, stream.stream).bind_text(2, stream.bounds.epoch);
-            make.bind(3, stream.created_at).run();
-            there = known(stream.stream);
+            there = make(stream);
+            // It was deleted while it was being imported.
+            if (there->info.bounds.head > stream.bounds.horizon)
+                throw somebody_else_publishes(stream.stream);
         }
         write_events(piece, *there);
-        if (stream.bounds.is_closed) statement(*db_, close_stream).bind(1, there->id).run();
+        if (stream.bounds.is_closed)
+            statement(*db_, queries::close_stream).bind(1, there->id).run();
         write_belongings(piece, there->id);
     }
 
@@ -227,11 +249,13 @@ private:
         if (is_growing && now.head != piece.expected_head)
             throw somebody_else_publishes(piece.stream.stream);
         if (is_growing && now.is_closed) throw stream_closed(now.head);
-        statement raise(*db_, raise_stream);
+        statement raise(*db_, queries::raise_stream);
         raise.bind(1, there.id).bind_text(2, wanted.epoch);
         raise.bind(3, std::max(now.head, wanted.head)).bind(4, wanted.horizon);
-        raise.bind(5, piece.stream.last_event_at.value_or(0)).run();
-        statement insert(*db_, carry_event);
+        auto last_event_at = piece.stream.last_event_at;
+        if (!last_event_at && !piece.events.empty()) last_event_at = piece.events.back().created_at;
+        raise.bind_or_null(5, last_event_at).run();
+        statement insert(*db_, queries::carry_event);
         for (const carried_event& event : piece.events)
             write_event(insert, packed_id(there.id, event.offset), event);
     }
@@ -259,10 +283,11 @@ private:
     }
 
     void write_belongings(const stream_piece& piece, std::int64_t id) {
-        statement consumer_row(*db_, carry_consumer);
+        lives_.set_attributes(id, piece.attributes);
+        statement consumer_row(*db_, queries::carry_consumer);
         for (const consumer_offset& consumer : piece.consumers)
             consumer_row.bind(1, id).bind_text(2, consumer.consumer).bind(3, consumer.offset).run();
-        statement key_row(*db_, carry_idempotency);
+        statement key_row(*db_, queries::carry_idempotency);
         for (const idempotency_record& record : piece.idempotency_keys) {
             key_row.bind(1, id).bind_text(2, record.key).bind_blob(3, record.fingerprint);
             key_row.bind(4, record.first).bind(5, record.last).bind(6, record.created_at).run();
@@ -273,6 +298,7 @@ private:
     std::unique_ptr<connection> db_;
     std::optional<held_snapshot> snapshot_;
     statement find_, list_, read_;
+    life_tables lives_;
     std::string last_name_; // No stream has an empty name.
     std::int64_t last_id_ = 0;
 };

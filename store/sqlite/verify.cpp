@@ -3,6 +3,8 @@
 #include "store/sqlite/migrations.hpp"
 #include "store/sqlite/outside.hpp"
 #include "store/sqlite/queries.hpp"
+#include "store/sqlite/schema.hpp"
+#include "store/sqlite/verify_queries.hpp"
 
 #include <sqlite3.h>
 
@@ -69,6 +71,7 @@ public:
         look("the list of streams", [this] { check_streams(); });
         look("the consumers", [this] { check_consumers(); });
         look("the idempotency keys", [this] { check_idempotency_keys(); });
+        look("the journal and the deleted streams", [this] { check_added_tables(); });
         return std::move(report_);
     }
 
@@ -113,7 +116,9 @@ private:
             const auto here = found.find(part);
             // Tables and indexes may be written in other words; what others run by them may not.
             const bool is_run = part.starts_with("trigger") || part.starts_with("view");
-            if (here == found.end()) {
+            if (here == found.end() && part.starts_with("table")) {
+                report_.add_fault("the " + part + " is missing");
+            } else if (here == found.end()) {
                 report_.add_fault("the " + part + " is missing; opening the store adds it");
             } else if (is_run && here->second != sql) {
                 report_.add_fault("the " + part + " is not as streamld makes it");
@@ -187,9 +192,52 @@ private:
         return query.step();
     }
 
+    /// A condition for SQL: this is not the id of a deleted stream whose rows are still to go.
+    std::string is_not_deleted(const std::string& id) {
+        if (!has_added_tables(db_)) return "TRUE";
+        return id + " NOT IN (SELECT id FROM streamld_spare_id WHERE is_swept = 0)";
+    }
+
     void refuse_strays(std::int64_t after, std::int64_t through) {
-        if (has_events(after, through))
+        if (!has_events(after, through)) return;
+        statement query(
+            db_,
+            "SELECT 1 FROM streamld_event WHERE id > ?1 AND id <= ?2 AND " +
+                is_not_deleted("id >> 40")
+        );
+        if (query.bind(1, after).bind(2, through).step())
             report_.add_fault("there are events that belong to no stream");
+    }
+
+    void check_added_tables() {
+        if (!has_added_tables(db_)) return;
+        check_journal();
+        blame(queries::streams_below_deletion, "it has numbers from before it was deleted");
+        blame(queries::streams_with_spare_id, "its id is that of a deleted stream");
+    }
+
+    void check_journal() {
+        std::map<std::int64_t, offset_t>
+            reached; // By the stream's id; -1 behind a hole or a repeat.
+        statement rows(db_, queries::journal_of_kept_events);
+        while (rows.step()) {
+            offset_t& last = reached.try_emplace(rows.integer(0), rows.integer(3)).first->second;
+            last = last == rows.integer(1) ? rows.integer(2) : -1;
+        }
+        statement streams(db_, queries::streams_with_events);
+        while (streams.step()) {
+            if (reached[streams.integer(1)] == streams.integer(2)) continue;
+            report_.add_fault(
+                "stream '" + std::string(streams.bytes(0)) +
+                "': the journal does not name each of its events once"
+            );
+        }
+    }
+
+    void blame(const char* streams, const char* fault) {
+        statement query(db_, streams);
+        while (query.step())
+            report_.add_fault("stream '" + std::string(query.bytes(0)) + "': " + fault);
     }
 
     void check_consumers() {
@@ -213,14 +261,17 @@ private:
         const std::int64_t wrong = db_.integer_of(
             "SELECT count(*) FROM streamld_idempotency AS t "
             "LEFT JOIN streamld_stream AS s ON s.id = t.stream "
-            "WHERE s.id IS NULL OR t.first < 1 OR t.last < t.first OR t.last > s.head "
-            "OR length(t.fingerprint) NOT IN (0, 32)"
+            "WHERE (s.id IS NULL OR t.first < 1 OR t.last < t.first OR t.last > s.head "
+            "OR length(t.fingerprint) NOT IN (0, 32)) AND " +
+            is_not_deleted("t.stream")
         );
         if (wrong > 0) report_.add_wrong_idempotency_keys(wrong);
     }
 
     std::uint64_t count_rows(const std::string& table) {
-        return static_cast<std::uint64_t>(db_.integer_of("SELECT count(*) FROM " + table));
+        return static_cast<std::uint64_t>(
+            db_.integer_of("SELECT count(*) FROM " + table + " WHERE " + is_not_deleted("stream"))
+        );
     }
 
     connection& db_;
