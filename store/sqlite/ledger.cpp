@@ -41,8 +41,8 @@ int ledger::on_wal(void* self, sqlite3* /*db*/, const char* /*name*/, int pages)
 
 bool ledger::begin() {
     if (!begin_transaction()) return false;
-    const auto version =
-        std::exchange(data_version_, -1); // After a fault the next one looks again.
+    // Until it is done, the next transaction looks again.
+    const auto version = std::exchange(data_version_, -1);
     const bool is_restored = past_.has_gone_back(sql_->past, past_.newest());
     const bool lacks_tables = !has_added_tables(*db_);
     if (lacks_tables) make_additions(*db_, path_);

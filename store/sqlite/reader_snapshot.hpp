@@ -5,9 +5,9 @@
 #include "store/sqlite/journal_table.hpp"
 #include "store/sqlite/latest_finder.hpp"
 #include "store/sqlite/life_tables.hpp"
-#include "store/sqlite/payload_sizes.hpp"
 #include "store/sqlite/queries.hpp"
 #include "store/sqlite/reader.hpp"
+#include "store/sqlite/sweep_queries.hpp"
 
 namespace streamld::store::sqlite {
 
@@ -20,7 +20,7 @@ struct reader::opened {
           newest_snapshot(*db, queries::newest_snapshot),
           newest_snapshot_of_key(*db, queries::newest_snapshot_of_key),
           find_consumer(*db, queries::find_consumer), list_consumers(*db, queries::list_consumers),
-          read_event(*db, queries::read_event), sizes(*db, payload_sizes_query()),
+          read_event(*db, queries::read_event), sizes(*db, queries::payload_sizes()),
           last_change(*db, queries::newest_change), lives(*db), journal(*db), latest(*db) {}
 
     std::unique_ptr<connection> db;

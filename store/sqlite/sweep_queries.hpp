@@ -34,18 +34,8 @@ SELECT NULL
 FROM streamld_spare_id
 WHERE is_swept = 0 AND id = ?1)";
 
-inline constexpr const char* payload_sizes = R"(
-SELECT id, octet_length(payload)
-FROM streamld_event
-WHERE id > ?1 AND id <= ?2
-ORDER BY id)";
-
-// The same for a SQLite before 3.43.
-inline constexpr const char* payload_sizes_by_reading = R"(
-SELECT id, length(CAST(payload AS BLOB))
-FROM streamld_event
-WHERE id > ?1 AND id <= ?2
-ORDER BY id)";
+// The ids of the events behind ?1 up to ?2, with their payloads' sizes.
+[[nodiscard]] const char* payload_sizes() noexcept;
 
 inline constexpr const char* delete_events = R"(
 DELETE FROM streamld_event

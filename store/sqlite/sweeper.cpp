@@ -1,8 +1,10 @@
 #include "store/sqlite/sweeper.hpp"
 
-#include "store/sqlite/payload_sizes.hpp"
 #include "store/sqlite/queries.hpp"
 #include "store/sqlite/schema.hpp"
+#include "store/sqlite/sweep_queries.hpp"
+
+#include <sqlite3.h>
 
 #include <algorithm>
 
@@ -18,7 +20,7 @@ constexpr std::int64_t journal_rows_an_event = 3;
 } // namespace
 
 sweeper::sweeper(connection& db, std::set<std::int64_t>& streams) noexcept
-    : db_(db), streams_(streams), journal_(db), sizes_(db, payload_sizes_query()),
+    : db_(db), streams_(streams), journal_(db), sizes_(db, queries::payload_sizes()),
       unswept_ids_(db, queries::unswept_ids), hidden_through_(db, queries::hidden_through),
       delete_events_(db, queries::delete_events),
       delete_idempotency_(db, queries::delete_idempotency),

@@ -217,8 +217,8 @@ private:
     }
 
     void check_journal() {
-        std::map<std::int64_t, offset_t>
-            reached; // By the stream's id; -1 behind a hole or a repeat.
+        // By the stream's id; -1 behind a hole or a repeat.
+        std::map<std::int64_t, offset_t> reached;
         statement rows(db_, queries::journal_of_kept_events);
         while (rows.step()) {
             offset_t& last = reached.try_emplace(rows.integer(0), rows.integer(3)).first->second;
