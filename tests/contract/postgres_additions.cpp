@@ -1,5 +1,6 @@
 // What newer versions add to the schema: who brings it there, and what it is good for.
 
+#include "contract/life_verbs.hpp"
 #include "store/maintenance.hpp"
 #include "store/open_store.hpp"
 #include "store/postgres/migrations.hpp"
@@ -11,6 +12,8 @@
 
 #include <algorithm>
 #include <sstream>
+
+namespace life = streamld::tests::life;
 
 using streamld::store::errc;
 using streamld::store::schema_part;
@@ -123,6 +126,80 @@ BOOST_AUTO_TEST_CASE(a_schema_without_them_keeps_whole_seconds_and_open_streams)
     BOOST_TEST(client.value("SELECT count(millisecond) FROM streamld.event") == "1");
 }
 
+BOOST_AUTO_TEST_CASE(a_running_gateway_with_its_old_rights_uses_them_once_they_are_there) {
+    store_fixture limited(with_first_schema());
+    limited.publish_key("a", "k", "1");
+    limited.publish("b", "1");
+    limited.publish("a", "2");
+    BOOST_TEST(life::rules(limited, true).empty());
+    BOOST_TEST(life::describe(limited, "a").info.bounds.head == 2);
+    BOOST_TEST(!limited.read_all("none").bounds.exists);
+    BOOST_TEST(fails_with(errc::foreign, [&] { life::delete_stream(limited, "b"); }));
+    BOOST_TEST(fails_with(errc::foreign, [&] { life::journal_page(limited); }));
+
+    client.run(schema_text("postgres", schema_part::additions));
+
+    BOOST_TEST(life::journal_story(limited) == "a1 a2 b1 ");
+    life::delete_stream(limited, "b");
+    life::amend(limited, life::noting(limited, "b", {{"n", "v"}}));
+    life::set_rule(limited, life::keeping(1, "b"));
+    limited.publish("b", "2");
+    client.run(schema_text("postgres", schema_part::additions));
+    BOOST_TEST(life::journal_story(limited) == "a1 a2 b:deleted@1 b2 ");
+    BOOST_TEST(life::describe(limited, "b", {"n"}).attributes.at("n") == "v");
+    BOOST_TEST(life::rules(limited, false).size() == 1U);
+}
+
+BOOST_AUTO_TEST_CASE(they_give_the_roles_what_the_script_of_roles_does_and_strangers_nothing) {
+    store.close();
+    client.run(std::string(streamld::store::postgres::roles()));
+    const std::string all_rights =
+        "SELECT string_agg(x, ' ' ORDER BY x) FROM ("
+        "SELECT concat(proname, ':', unnest(coalesce(proacl, acldefault('f', proowner)))) AS x "
+        "FROM pg_proc WHERE pronamespace = 'streamld'::regnamespace UNION ALL "
+        "SELECT concat(relname, ':', unnest(relacl)) "
+        "FROM pg_class WHERE relnamespace = 'streamld'::regnamespace) AS rights";
+    const std::string by_roles = client.value(all_rights);
+
+    client.run(schema_text("postgres", schema_part::additions));
+
+    BOOST_TEST(client.value(all_rights) == by_roles);
+    BOOST_TEST(by_roles.find(":=") == std::string::npos);
+    BOOST_TEST(by_roles.find("delete_stream:streamld_publisher") == std::string::npos);
+}
+
+BOOST_AUTO_TEST_CASE(sql_and_the_gateway_know_each_others_rules) {
+    client.run("SELECT streamld.set_retention(prefix => '', age => 9);"
+               "SELECT streamld.set_retention(prefix => '', count => 5)");
+    life::set_rule(store, life::keeping(7, "s"));
+
+    BOOST_TEST((life::rules(store, true) == std::vector{life::keeping(5, "", true)}));
+    BOOST_TEST(client.value("SELECT count FROM streamld.retention WHERE stream = 's'") == "7");
+    BOOST_TEST(client.value("SELECT streamld.remove_retention(prefix => 's')") == "f");
+    BOOST_TEST(client.value("SELECT streamld.remove_retention(stream => 's')") == "t");
+    for (const std::string wrong : {"count => 1", "'s', 'p'", "'..'", "''", "'s', bytes => -1"})
+        BOOST_TEST(
+            fault_of("SELECT streamld.set_retention(" + wrong + ")").starts_with("streamld: ")
+        );
+}
+
+BOOST_AUTO_TEST_CASE(sql_reads_the_newest_event_of_each_key) {
+    for (const char* key : {"trimmed", "b", "a", "b"})
+        store.publish_key("s", key, "1");
+    store.publish("s", "5");
+    store.trim("s", 1);
+    client.run(
+        "SELECT streamld.publish('s', 'null', 'a', 'application/vnd.streamld.tombstone+json')"
+    );
+
+    BOOST_TEST(
+        client.value(
+            "SELECT string_agg(concat_ws(' ', sequence, key, payload_text, deleted), ', ') "
+            "FROM streamld.latest('s')"
+        ) == "4 b 1 f, 6 a null t"
+    );
+}
+
 BOOST_AUTO_TEST_CASE(the_owner_can_add_them_by_script_again_and_again) {
     const std::string newest = newest_addition();
     forget_additions();
@@ -153,7 +230,11 @@ BOOST_AUTO_TEST_CASE(names_may_come_from_columns_with_a_collation) {
           "publish(name, '1'::jsonb, key => key)",
           "publish(key, '1'::bytea)",
           "publish_once(name, key, '1', key => key)",
-          "save_offset(key, name, 1)"})
+          "save_offset(key, name, 1)",
+          "set_retention(key, count => 1)",
+          "remove_retention(key)",
+          "latest(key)",
+          "delete_stream(key)"})
         BOOST_TEST(fault_of(std::string("SELECT streamld.") + call + " FROM shop") == "", call);
 }
 

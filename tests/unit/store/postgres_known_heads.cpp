@@ -43,6 +43,17 @@ BOOST_AUTO_TEST_CASE(end_is_news_though_the_head_is_known) {
     BOOST_TEST(!heads.add("s", 3, true));
 }
 
+BOOST_AUTO_TEST_CASE(each_life_of_a_name_has_its_end_and_its_deletion) {
+    known_heads heads;
+    heads.add("s", 3, true);
+
+    BOOST_TEST(heads.add_deletion("s", 3, 1));
+    BOOST_TEST(heads.add("s", 3, true));
+    heads.age();
+    BOOST_TEST(!heads.add_deletion("s", 3, 1));
+    BOOST_TEST(heads.add_deletion("s", 3, 2));
+}
+
 BOOST_AUTO_TEST_CASE(heads_are_kept_for_one_look_more) {
     known_heads heads;
     heads.add("old", 3);
