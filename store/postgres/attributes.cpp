@@ -62,7 +62,7 @@ awaitable<void> claim_stream(connection& db, const amend_request& request, deadl
     if (results.at(3).rows() > 0) fill_info(there, results.at(3), 0, 0);
     const bool is_ours = results.at(2).boolean(0, 0);
     if (is_ours && (is_new || there.bounds.epoch == request.expected_epoch)) co_return;
-    const auto refusal = std::make_exception_ptr(another_head(there.bounds.head));
+    const auto refusal = std::make_exception_ptr(another_epoch(there.bounds.head));
     co_await take_back(db, refusal, deadline);
 }
 

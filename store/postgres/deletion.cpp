@@ -34,8 +34,10 @@ delete_stream(connection& db, delete_request request, deadline_t deadline) {
     gone.id = rows.integer(0, 1);
     gone.info.stream = std::move(request.stream);
     fill_info(gone.info, rows, 0, 2);
-    if (verdict == 2) throw consumers_behind(gone.info.bounds.head);
-    if (verdict == 3) throw another_head(gone.info.bounds.head);
+    const offset_t head = gone.info.bounds.head;
+    if (verdict == 2) throw consumers_behind(head);
+    if (verdict == 3 && request.expected_head.value_or(head) != head) throw another_head(head);
+    if (verdict == 3) throw another_epoch(head);
     co_return gone;
 }
 

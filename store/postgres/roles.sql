@@ -53,6 +53,7 @@ GRANT EXECUTE ON FUNCTION
     streamld.gateway_append(
         text[], int[], int[], bigint[], text[], bytea[], int[], int[], text[], boolean[], text[], bytea[], int
     ),
+    streamld.require_triggers(),
     streamld.make_stream(text),
     streamld.lock_stream(text),
     streamld.gateway_create(text),

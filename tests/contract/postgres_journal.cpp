@@ -89,6 +89,27 @@ BOOST_AUTO_TEST_CASE(epoch_is_renewed_also_where_no_stream_is_left) {
     BOOST_TEST(life::journal_page(served).epoch != before);
 }
 
+BOOST_AUTO_TEST_CASE(dump_that_has_yet_to_bring_the_triggers_takes_new_epochs_and_no_events) {
+    served.publish("a", "1");
+    const std::string before = life::journal_page(served).epoch;
+    const std::string triggers =
+        client.value("SELECT string_agg(pg_get_triggerdef(oid), ';') FROM pg_trigger "
+                     "WHERE tgname IN ('queue_entries', 'renew_journal')");
+    client.run("DROP TRIGGER queue_entries ON streamld.stream_head");
+    client.run("DROP TRIGGER renew_journal ON streamld.stream_identity");
+
+    streamld::store::postgres::renew_epochs(url, std::chrono::minutes(1));
+    BOOST_CHECK_THROW(served.publish("a", "2"), streamld::store::error);
+    BOOST_CHECK_THROW(
+        client.run("SELECT streamld.publish('a', '2')"), streamld::tests::sql_failure
+    );
+    client.run(triggers);
+
+    BOOST_TEST(served.publish("a", "2") == 2);
+    BOOST_TEST(life::journal_page(served).epoch != before);
+    BOOST_TEST(life::journal_story(served) == "a1 a2 ");
+}
+
 BOOST_AUTO_TEST_CASE(verify_finds_a_lost_entry) {
     client.run("SELECT streamld.publish('a', '1') FROM generate_series(1, 3)");
     life::journal_page(served);

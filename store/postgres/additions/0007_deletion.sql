@@ -26,6 +26,23 @@ CREATE TABLE IF NOT EXISTS streamld.attribute (
 
 -- ---------------------------------------------------------------- holding and making, beside deletions
 
+-- A dump that is being loaded brings the triggers last, and what was published before would be missing in the journal. An
+-- older snapshot cannot tell, since it may be from before the triggers.
+CREATE OR REPLACE FUNCTION streamld.require_triggers()
+RETURNS void
+LANGUAGE plpgsql
+AS $$
+BEGIN
+    PERFORM 1
+    FROM pg_trigger
+    WHERE tgrelid = 'streamld.stream_head'::regclass AND tgname = 'queue_entries';
+    IF NOT FOUND AND current_setting('transaction_isolation') = 'read committed' THEN
+        RAISE EXCEPTION 'streamld: the schema lacks its triggers; a dump may still be loading'
+            USING ERRCODE = 'undefined_object';
+    END IF;
+END
+$$;
+
 -- Holds a stream to the end of the transaction; its id and head, or NULLs where there is none. The one that was waited
 -- for may be deleted by then, and another have its name. Tries are counted, since a damaged stream has no head to find.
 CREATE OR REPLACE FUNCTION streamld.lock_stream(p_stream text, OUT id bigint, OUT head bigint)
@@ -36,6 +53,7 @@ SET enable_bitmapscan = off
 AS $$
 #variable_conflict use_column
 BEGIN
+    PERFORM streamld.require_triggers();
     FOR try IN 1..1000 LOOP
         SELECT i.id, h.head
         INTO lock_stream.id, lock_stream.head
@@ -67,6 +85,7 @@ AS $$
 DECLARE
     id_made bigint;
 BEGIN
+    PERFORM streamld.require_triggers();
     PERFORM pg_advisory_xact_lock_shared(1400130628, hashtext(p_stream COLLATE "C") & 1023);
     FOR try IN 1..1000 LOOP
         INSERT INTO streamld.stream_identity (name)

@@ -43,6 +43,7 @@ DECLARE
     place int;
     known record;
 BEGIN
+    PERFORM streamld.require_triggers();
     IF is_closing THEN
         closing := ARRAY(SELECT coalesce(e.head < 0, false) FROM unnest(p_expected) AS e (head));
         p_expected := ARRAY(

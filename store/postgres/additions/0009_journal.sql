@@ -85,14 +85,10 @@ LANGUAGE plpgsql SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
 AS $$
 BEGIN
-    IF tg_table_name = 'stream_identity' THEN
-        IF (SELECT s.last_event_at FROM streamld.stream AS s WHERE s.id = new.id) IS NULL THEN
-            RETURN NULL;
-        END IF;
-    END IF;
     UPDATE streamld.meta
     SET value = left(replace(gen_random_uuid()::text, '-', ''), 16)
-    WHERE key = 'journal_epoch' AND xmin <> pg_current_xact_id()::xid;
+    WHERE key = 'journal_epoch' AND xmin <> pg_current_xact_id()::xid
+        AND (SELECT s.last_event_at FROM streamld.stream AS s WHERE s.id = new.id) IS NOT NULL;
     RETURN NULL;
 END
 $$;
@@ -222,7 +218,11 @@ BEGIN
     LIMIT p_entries;
 
     place := looked;
-    epoch := (SELECT value FROM streamld.meta WHERE key = 'journal_epoch');
+    -- A renewal counts by itself: it may find no stream, or come before a loading dump has brought the triggers.
+    SELECT left(encode(sha256(convert_to(concat(min(value COLLATE "C"), ' ', max(value COLLATE "C")), 'UTF8')), 'hex'), 16)
+    INTO epoch
+    FROM streamld.meta
+    WHERE key IN ('journal_epoch', 'epochs_renewed');
     through := newest;
     RETURN NEXT;
 END

@@ -19,7 +19,8 @@ BEGIN
     FOREACH part IN ARRAY ARRAY[
         'check_scope', 'set_retention', 'remove_retention', 'continue_numbers', 'gateway_delete', 'delete_stream',
         'queue_entries', 'queue_change', 'renew_journal', 'first_unplaced', 'gateway_place', 'gateway_journal',
-        'sweep_piece', 'gateway_sweep', 'gateway_latest', 'latest', 'gateway_read', 'gateway_carry_deletion'
+        'sweep_piece', 'gateway_sweep', 'gateway_latest', 'latest', 'gateway_read', 'gateway_carry_deletion',
+        'require_triggers'
     ] LOOP
         EXECUTE format('ALTER FUNCTION streamld.%I OWNER TO %s', part, keeper);
         EXECUTE format('REVOKE ALL ON FUNCTION streamld.%I FROM PUBLIC', part);
@@ -38,7 +39,7 @@ BEGIN
                 ('UPDATE', 'stream_head', 'INSERT, UPDATE ON streamld.attribute'),
                 ('UPDATE', 'stream_head', 'EXECUTE ON FUNCTION streamld.set_retention, streamld.remove_retention, '
                     'streamld.gateway_delete, streamld.delete_stream, streamld.gateway_place, streamld.gateway_journal, '
-                    'streamld.gateway_sweep, streamld.gateway_carry_deletion')
+                    'streamld.gateway_sweep, streamld.gateway_carry_deletion, streamld.require_triggers')
         ) AS r (who_may, on_table, rights)
         JOIN pg_class AS c ON c.oid = ('streamld.' || r.on_table)::regclass
         CROSS JOIN aclexplode(c.relacl) AS a
@@ -59,9 +60,6 @@ BEGIN
 
     CREATE TRIGGER renew_journal AFTER UPDATE OF epoch ON streamld.stream_identity
     FOR EACH ROW WHEN (new.epoch <> old.epoch) EXECUTE FUNCTION streamld.renew_journal();
-
-    CREATE TRIGGER renew_journal AFTER INSERT OR UPDATE ON streamld.meta
-    FOR EACH ROW WHEN (new.key = 'epochs_renewed') EXECUTE FUNCTION streamld.renew_journal();
 
     CREATE TRIGGER continue_numbers BEFORE INSERT ON streamld.stream_head
     FOR EACH ROW WHEN (new.head = 0) EXECUTE FUNCTION streamld.continue_numbers();
