@@ -2,6 +2,7 @@
 
 #include "contract/postgres_lives.hpp"
 #include "store/maintenance.hpp"
+#include "support/postgres_server.hpp" // By this CMake skips the suite where there is none.
 
 #include <future>
 #include <numeric>

@@ -3,6 +3,7 @@
 #include "contract/postgres_lives.hpp"
 #include "store/maintenance.hpp"
 #include "store/postgres/epochs.hpp"
+#include "support/postgres_server.hpp" // By this CMake skips the suite where there is none.
 
 namespace life = streamld::tests::life;
 
