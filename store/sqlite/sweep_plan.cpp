@@ -7,8 +7,10 @@ namespace streamld::store::sqlite {
 namespace {
 
 constexpr std::chrono::milliseconds quiet_after{20};
-// The pace beyond what the groups bring: for what other programs publish, and for a backlog.
-constexpr std::chrono::microseconds time_a_row{200};
+// Rows a millisecond beyond what the groups bring. It is one at first, which spreads a second's
+// trim over most of the next second. It rises by one with each second of a backlog, since other
+// programs may publish, too.
+constexpr std::int64_t pace_max = 20;
 constexpr std::int64_t bytes_a_row = 8192;
 // Rows go slowly while the log has so many pages, so that it can be copied and begin anew.
 constexpr int long_log = 4096;
@@ -19,11 +21,13 @@ constexpr std::chrono::seconds sweep_retry_pause{1};
 
 sweep_piece
 sweep_plan::piece_beside(std::size_t events, std::size_t bytes, moment now) const noexcept {
+    const std::int64_t behind = (now - backlog_since_.value_or(now)) / std::chrono::seconds{1};
+    const auto time = std::min<moment::duration>(now - last_group_, quiet_after);
     const std::int64_t more =
-        2 + std::min<moment::duration>(now - last_group_, quiet_after) / time_a_row;
+        1 + time * std::min(1 + behind, pace_max) / std::chrono::milliseconds{1};
     sweep_piece piece;
-    piece.rows = static_cast<std::int64_t>(events + events / 4) + more;
-    piece.bytes = static_cast<std::int64_t>(bytes + bytes / 4) + more * bytes_a_row;
+    piece.rows = static_cast<std::int64_t>(events) + more;
+    piece.bytes = static_cast<std::int64_t>(bytes) + more * bytes_a_row;
     return piece;
 }
 
@@ -31,8 +35,19 @@ sweep_plan::moment sweep_plan::next_alone() const noexcept {
     return has_failed_ ? not_before_ : std::max(not_before_, last_group_ + quiet_after);
 }
 
+void sweep_plan::note_backlog(moment now) noexcept {
+    if (!backlog_since_) backlog_since_ = now;
+    if (streams.empty()) backlog_since_.reset();
+}
+
+void sweep_plan::note_group(moment now) noexcept {
+    last_group_ = now;
+    note_backlog(now);
+}
+
 void sweep_plan::note_alone(int wal_pages, moment now) noexcept {
     has_failed_ = false;
+    note_backlog(now);
     if (wal_pages > long_log) not_before_ = now + long_log_pause;
 }
 

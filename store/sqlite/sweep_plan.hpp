@@ -8,6 +8,7 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <set>
 
 namespace streamld::store::sqlite {
@@ -36,12 +37,14 @@ public:
     /// When a piece in a transaction of its own is due, if there are streams.
     [[nodiscard]] moment next_alone() const noexcept;
 
-    void note_group(moment now) noexcept { last_group_ = now; }
-
+    void note_group(moment now) noexcept;
     void note_alone(int wal_pages, moment now) noexcept;
     void note_failure(moment now) noexcept;
 
 private:
+    void note_backlog(moment now) noexcept;
+
+    std::optional<moment> backlog_since_;
     moment last_group_{};
     moment not_before_{};
     bool has_failed_ = false;
