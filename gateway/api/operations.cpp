@@ -4,7 +4,9 @@
 #include "api/exchange/handlers.hpp"
 #include "api/exchange/problem.hpp"
 #include "api/exchange/watched_streams.hpp"
+#include "auth/policy.hpp"
 #include "base/json_string.hpp"
+#include "retention/rule_metrics.hpp"
 
 #include <ctime>
 
@@ -61,6 +63,9 @@ answer_t tell_readiness(exchange& request) {
 answer_t tell_metrics(exchange& request) {
     const auto chosen = co_await request.here.watched.figures();
     std::string text = request.here.metrics_text();
+    text += retention::rule_metrics(request.here.rules, [&request](std::string_view prefix) {
+        return request.rights.may(auth::right::subscribe, auth::any_name_with(prefix));
+    });
     if (chosen) text += exposition(visible_to(request.rights, *chosen), std::time(nullptr));
     co_return plain_text("text/plain; version=0.0.4; charset=utf-8", std::move(text));
 }

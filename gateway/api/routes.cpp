@@ -22,6 +22,9 @@ using names = std::string_view;
 constexpr names list_names[] = {"prefix", "after", "limit"};
 constexpr names subscription_names[] = {"stream", "after", "limit"};
 constexpr names publish_names[] = {"key", "snapshot", "close", "tombstone"};
+constexpr names delete_names[] = {"guard"};
+constexpr names rule_list_names[] = {"after", "limit"};
+constexpr names rule_names[] = {"prefix"};
 constexpr names trim_names[] = {"through", "dry-run", "guard"};
 constexpr names event_names[] = {
     "after",
@@ -82,11 +85,15 @@ constexpr route table[] = {
     {"GET", "/streams", right::subscribe, list_names, list_streams},
     {"GET", "/streams/{s}", right::subscribe, {}, get_stream},
     {"PUT", "/streams/{s}", right::publish, {}, create_stream, work},
+    {"DELETE", "/streams/{s}", right::admin, delete_names, delete_stream, work},
     {"GET", "/streams/{s}/events", right::subscribe, event_names, read_events, false, events_forms},
     {"POST", "/streams/{s}/events", right::publish, publish_names, publish_events, work},
     {"DELETE", "/streams/{s}/events", right::admin, trim_names, trim_events, work},
     {"GET", "/streams/{s}/events/{n}", right::subscribe, {}, get_event, false, event_forms},
     {"GET", "/streams/{s}/activity", right::subscribe, activity_names, tell_activity},
+    {"GET", "/streams/{s}/retention", right::subscribe, {}, get_rule},
+    {"PUT", "/streams/{s}/retention", right::admin, {}, set_rule, work},
+    {"DELETE", "/streams/{s}/retention", right::admin, {}, remove_rule, work},
     {"GET", "/streams/{s}/consumers", right::subscribe, {}, list_consumers},
     {"GET", "/streams/{s}/consumers/{c}", right::subscribe, {}, get_consumer},
     {"PUT", "/streams/{s}/consumers/{c}", right::subscribe, {}, save_consumer, work},
@@ -94,6 +101,9 @@ constexpr route table[] = {
     {"GET", "/events", right::subscribe, follow_names, follow_streams, work, follow_forms},
     {"GET", "/subscriptions", right::admin, subscription_names, list_subscriptions},
     {"GET", "/replication", right::by_handler, replication_names, answer_replication, work},
+    {"GET", "/retention", right::admin, rule_list_names, list_rules},
+    {"PUT", "/retention", right::admin, rule_names, set_rule, work},
+    {"DELETE", "/retention", right::admin, rule_names, remove_rule, work},
     {"POST", "/tickets", right::by_handler, {}, give_ticket, work},
     {"GET", "/doctor/echo", right::subscribe, {}, echo_request},
     {"GET", "/doctor/stream", right::subscribe, timed_names, send_timed_events, work},

@@ -50,7 +50,7 @@ public:
         open_addresses& addresses
     )
         : addresses_(addresses),
-          gateway_(settings, descriptors, [this] { return reloader_.figures(); }),
+          gateway_(loop_, settings, descriptors, [this] { return reloader_.figures(); }),
           reloader_(settings, std::move(read_again), gateway_.who(), [this](const config& changed) {
               return hand_out(changed);
           }) {

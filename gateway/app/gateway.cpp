@@ -3,6 +3,7 @@
 #include "app/connection_budget.hpp"
 #include "app/store_start.hpp"
 #include "base/log.hpp"
+#include "store/open_store.hpp"
 
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/post.hpp>
@@ -22,15 +23,27 @@ std::unique_ptr<net::tls_identity> read_identity(const net::tls_files& files) {
     return files.are_given() ? std::make_unique<net::tls_identity>(files) : nullptr;
 }
 
+/// SQLite commits all that waits at once. With Postgres each call takes one of the connections that
+/// readers need, also while it waits for a stream's lock.
+std::size_t calls_for_retention(const config& settings) {
+    constexpr std::size_t in_one_commit = 32;
+    if (!store::is_postgres_url(settings.store_url)) return in_one_commit;
+    return std::max<std::size_t>(1, settings.store.postgres.connections_max / 2);
+}
+
 } // namespace
 
 gateway::gateway(
-    const config& settings, std::size_t descriptors, std::function<reload_figures()> reloads
+    boost::asio::io_context& main_loop,
+    const config& settings,
+    std::size_t descriptors,
+    std::function<reload_figures()> reloads
 )
     : descriptors_(descriptors), reloads_(std::move(reloads)),
       identity_(read_identity(settings.tls)), who_(settings.credentials), fanout_(&log_trouble),
-      engine_(open_store(settings, fanout_)), tickets_(who_, engine_->secret()),
-      watched_(*engine_, settings.metrics_streams),
+      engine_(open_store(settings, listener_)),
+      keeper_(main_loop, *engine_, fanout_, rules_, calls_for_retention(settings)),
+      tickets_(who_, engine_->secret()), watched_(*engine_, settings.metrics_streams),
       links_{
           .engine = *engine_,
           .all_shards = fanout_,
@@ -51,6 +64,7 @@ gateway::gateway(
     for (std::size_t i = 0; i < settings.shards; ++i)
         shards_.push_back(std::make_unique<shard>(settings, links_));
     set_limits(settings);
+    rules_.configure(settings.retention);
 }
 
 // The engine outlives the shards and may have something to say until it has ended.
@@ -66,10 +80,12 @@ void gateway::listen(const open_addresses& at) {
 void gateway::start() {
     for (const auto& one : shards_)
         one->start();
+    keeper_.start();
 }
 
 bool gateway::take_settings(const config& changed) {
     set_limits(changed);
+    rules_.configure(changed.retention);
     const auto shared = std::make_shared<const config>(changed);
     for (const auto& one : shards_)
         boost::asio::post(one->loop(), [to = one.get(), shared] { to->take_settings(*shared); });
@@ -103,7 +119,9 @@ void gateway::set_limits(const config& now) {
 boost::asio::awaitable<void>
 gateway::end(open_addresses& addresses, std::chrono::milliseconds limit) {
     is_draining_ = true;
+    keeper_.stop();
     co_await drain(shards_, addresses, limit);
+    co_await keeper_.join();
     fanout_.close();
     co_await engine_->close();
 }

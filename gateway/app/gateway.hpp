@@ -15,6 +15,8 @@
 #include "metrics/exposition.hpp"
 #include "net/connection_gate.hpp"
 #include "net/tls_identity.hpp"
+#include "retention/change_listener.hpp"
+#include "retention/keeper.hpp"
 #include "retention/rule_book.hpp"
 #include "store/engine.hpp"
 
@@ -36,7 +38,10 @@ public:
     /// Opens the store, which may take long. `descriptors`: what connections may have. `reloads` is
     /// for /metrics, and asked on any thread.
     gateway(
-        const config& settings, std::size_t descriptors, std::function<reload_figures()> reloads
+        boost::asio::io_context& main_loop,
+        const config& settings,
+        std::size_t descriptors,
+        std::function<reload_figures()> reloads
     );
     ~gateway();
     gateway(const gateway&) = delete;
@@ -80,7 +85,9 @@ private:
     std::atomic<bool> is_draining_{false};
     retention::rule_book rules_;
     fanout fanout_;
+    retention::change_listener listener_{fanout_, rules_};
     const std::unique_ptr<store::engine> engine_;
+    retention::keeper keeper_;
     auth::tickets tickets_;
     api::watched_streams watched_;
     api::durable::append_lines appends_;

@@ -25,7 +25,7 @@ void log_opening(const std::string& url) {
 
 } // namespace
 
-std::unique_ptr<store::engine> open_store(const config& settings, fanout& observer) {
+std::unique_ptr<store::engine> open_store(const config& settings, store::store_observer& observer) {
     log_opening(settings.store_url);
     const start_extension patience{"opening the store"};
     return store::open_engine(settings.store_url, settings.store, &observer);

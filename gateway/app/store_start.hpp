@@ -2,7 +2,6 @@
 // Opens the gateway's store, and says in the log what is being waited for.
 
 #include "app/config.hpp"
-#include "hub/fanout.hpp"
 #include "store/engine.hpp"
 
 #include <boost/system/error_code.hpp>
@@ -14,7 +13,8 @@ namespace streamld::app {
 
 /// Blocks until it is open; the service manager is told that this may take long. Throws
 /// store::error.
-[[nodiscard]] std::unique_ptr<store::engine> open_store(const config& settings, fanout& observer);
+[[nodiscard]] std::unique_ptr<store::engine>
+open_store(const config& settings, store::store_observer& observer);
 
 /// What the store has to say while it is open.
 void log_trouble(boost::system::error_code code, std::string_view what);

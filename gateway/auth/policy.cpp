@@ -40,4 +40,9 @@ bool may_use_consumer(const grant& shown, std::string_view consumer) noexcept {
     return !shown.consumers || any_covers(*shown.consumers, consumer);
 }
 
+// Patterns are UTF-8, which has no such byte: only a `*` at their end can cover it.
+std::string any_name_with(std::string_view prefix) {
+    return std::string(prefix) + '\xff';
+}
+
 } // namespace streamld::auth

@@ -3,6 +3,7 @@
 
 #include "auth/grant.hpp"
 
+#include <string>
 #include <string_view>
 
 namespace streamld::auth {
@@ -19,5 +20,8 @@ enum class decision {
 
 /// May it read and move the offset that this consumer has saved, in a stream that it may follow?
 [[nodiscard]] bool may_use_consumer(const grant& shown, std::string_view consumer) noexcept;
+
+/// Stands for all names that begin so: a right to it is a right to each of them.
+[[nodiscard]] std::string any_name_with(std::string_view prefix);
 
 } // namespace streamld::auth

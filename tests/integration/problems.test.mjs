@@ -80,7 +80,7 @@ describe("problems", () => {
   test("a method that a path does not have is a 405 with what it has", async () => {
     for (const [method, path, allowed] of [
       ["POST", "/streams", "get"],
-      ["DELETE", at("m"), "put"],
+      ["POST", at("m"), "delete"],
       ["PATCH", at("m"), "put"],
       ["PUT", at("m", "/events"), "post"],
       ["DELETE", at("m", "/events/1"), "get"],

@@ -106,7 +106,10 @@ boost::asio::awaitable<void> read_body(exchange& request, std::size_t bytes_max)
 
 boost::asio::awaitable<store::stream_info> require_stream(exchange& request, std::string stream) {
     auto info = co_await request.here.engine.info(std::move(stream), request.deadline());
-    if (!info) throw problem(kind::unknown_stream, "nothing was ever published to this stream");
+    if (!info)
+        throw problem(
+            kind::unknown_stream, "nothing was ever published to this stream, or it was deleted"
+        );
     co_return std::move(*info);
 }
 

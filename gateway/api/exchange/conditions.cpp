@@ -80,10 +80,11 @@ bool is_same_tag(std::string_view given, std::string_view ours) {
 } // namespace
 
 std::string stream_tag(const store::stream_bounds& bounds) {
-    const bool is_renewed = store::is_renewed(bounds.epoch);
+    const bool needs_epoch =
+        store::is_renewed(bounds.epoch) || (bounds.head > 0 && bounds.head == bounds.horizon);
     auto tag = '"' + std::to_string(bounds.head);
-    if (bounds.horizon > 0 || is_renewed) tag += '-' + std::to_string(bounds.horizon);
-    if (is_renewed) tag += '-' + bounds.epoch;
+    if (bounds.horizon > 0 || needs_epoch) tag += '-' + std::to_string(bounds.horizon);
+    if (needs_epoch) tag += '-' + bounds.epoch;
     if (bounds.is_closed) tag += "-closed";
     return tag + '"';
 }
@@ -137,6 +138,13 @@ choose_expected_head(exchange& request, head_condition asked) {
     const auto is_named = std::find(asked.or_else.begin(), asked.or_else.end(), now);
     // Where none is the stream's, the store refuses it, unless it is a repeated publish.
     co_return is_named == asked.or_else.end() ? asked.head : std::optional{now};
+}
+
+bool is_guarding_consumers(const exchange& request) {
+    const auto* const guard = request.query.find("guard");
+    if (guard != nullptr && *guard != "consumers")
+        throw problem(kind::invalid_parameter, "`guard` takes the value consumers only");
+    return guard != nullptr;
 }
 
 void refuse_conditions(const net::request& head) {

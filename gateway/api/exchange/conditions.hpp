@@ -17,7 +17,8 @@ namespace streamld::api {
 struct exchange;
 
 /// `"41"`: the head. What else may change while the head stays follows it: `"41-30"` once events up
-/// to 30 were trimmed, `"41-0-<epoch>"` after a restore, `"41-closed"` once it has ended.
+/// to 30 were trimmed, `"41-0-<epoch>"` after a restore, `"41-closed"` once it has ended. Where no
+/// event is left it has the epoch, too: the stream may have been deleted and made again.
 [[nodiscard]] std::string stream_tag(const store::stream_bounds& bounds);
 
 /// Does If-None-Match name this tag (with its quotes)? Then a GET is answered with 304.
@@ -42,6 +43,10 @@ struct head_condition {
 /// What the store is to compare with the stream's head when it writes.
 boost::asio::awaitable<std::optional<store::offset_t>>
 choose_expected_head(exchange& request, head_condition asked);
+
+/// `guard=consumers`: nothing is to go that a consumer has not handled. Throws problem
+/// invalid-parameter.
+[[nodiscard]] bool is_guarding_consumers(const exchange& request);
 
 /// For writes that cannot keep a condition: better refused than ignored. Throws problem
 /// invalid-parameter.

@@ -68,8 +68,8 @@ constexpr problem_page pages[] = {
      "unknown-stream",
      404,
      "Unknown stream",
-     "No event was ever published to this stream and nobody created it. Subscribing to it would "
-     "wait.",
+     "No event was ever published to this stream and nobody created it, or it was deleted. "
+     "Subscribing to it would wait.",
      "When something was published to it"},
     {kind::unknown_event,
      "unknown-event",

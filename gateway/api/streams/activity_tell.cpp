@@ -81,7 +81,9 @@ answer_t tell_activity(exchange& request) {
     const auto found =
         co_await engine.find_moments(request.names[0], asked.borders(), request.deadline());
     if (!found.bounds.exists)
-        throw problem(kind::unknown_stream, "nothing was ever published to this stream");
+        throw problem(
+            kind::unknown_stream, "nothing was ever published to this stream, or it was deleted"
+        );
     auto answer = json_answer(200);
     json_object body(answer.body);
     body.text("stream", request.names[0]).text("epoch", found.bounds.epoch);

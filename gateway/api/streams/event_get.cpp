@@ -20,7 +20,9 @@ store::offset_t read_number(std::string_view segment) {
 void check_exists(store::offset_t number, const store::event_page& page) {
     const auto& bounds = page.bounds;
     if (!bounds.exists)
-        throw problem(kind::unknown_stream, "nothing was ever published to this stream");
+        throw problem(
+            kind::unknown_stream, "nothing was ever published to this stream, or it was deleted"
+        );
     if (number == 0 || number > bounds.head)
         throw problem(
             kind::unknown_event,

@@ -25,11 +25,7 @@ store::trim_request read_trim(const exchange& request) {
         );
     wanted.through = *number;
     wanted.dry_run = request.query.flag("dry-run");
-    if (const auto* guard = request.query.find("guard")) {
-        if (*guard != "consumers")
-            throw problem(kind::invalid_parameter, "`guard` takes the value consumers only");
-        wanted.guard_consumers = true;
-    }
+    wanted.guard_consumers = is_guarding_consumers(request);
     return wanted;
 }
 

@@ -4,6 +4,7 @@
 #include "api/exchange/conditions.hpp"
 #include "api/exchange/handlers.hpp"
 #include "base/percent_encoding.hpp"
+#include "retention/rule_book.hpp"
 #include "store/refusals.hpp"
 
 namespace streamld::api {
@@ -19,10 +20,13 @@ answer_t create_stream(exchange& request) {
         if (!known) throw store::another_head(0);
     }
     const auto made = co_await engine.create(request.names[0], request.deadline());
+    if (made.is_new) request.here.rules.note_change(made.info.stream);
     // Nothing has changed if the stream was there before, so it is not too late to refuse.
     const auto head = made.info.bounds.head;
-    if (expected.value_or(head) != head || (must_be_new && !made.is_new))
-        throw store::another_head(head);
+    // One that was made again is empty at the old head.
+    const bool fits =
+        expected.value_or(head) == head || (expected == 0 && !made.info.last_event_at);
+    if (!fits || (must_be_new && !made.is_new)) throw store::another_head(head);
 
     auto answer = stream_answer(request, made.is_new ? 201 : 200, made.info);
     if (made.is_new) answer.set("Location", "/streams/" + percent_encode(made.info.stream));

@@ -99,7 +99,9 @@ std::vector<command> daily_commands() {
           tail_command(),
           streams_command(),
           consumers_command(),
-          trim_command()})
+          trim_command(),
+          delete_command(),
+          retention_command()})
         rows.push_back(
             {std::string{each.name},
              std::string{each.arguments},

@@ -60,6 +60,8 @@ struct daily_command {
 [[nodiscard]] daily_command streams_command();
 [[nodiscard]] daily_command consumers_command();
 [[nodiscard]] daily_command trim_command();
+[[nodiscard]] daily_command delete_command();
+[[nodiscard]] daily_command retention_command();
 
 /// All of these, and `token`, as rows of the list of commands.
 [[nodiscard]] std::vector<command> daily_commands();

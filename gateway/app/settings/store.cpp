@@ -1,7 +1,10 @@
 // Where events are kept, and how the gateway works with that place.
 
+#include "app/rule_text.hpp"
 #include "app/settings/table.hpp"
 #include "store/open_store.hpp"
+
+#include <stdexcept>
 
 namespace streamld::app {
 
@@ -21,6 +24,19 @@ std::string read_listen_url(const std::string& text, std::string& to) {
     if (!store::is_postgres_url(text)) return "begins with postgres://";
     const std::string fault = store::fault_of_store_url(text);
     return fault.empty() ? fault : "names no server: " + fault;
+}
+
+std::string read_retention(const std::string& text, std::vector<store::retention_rule>& to) {
+    try {
+        auto rule = parse_rule(text);
+        for (const auto& earlier : to)
+            if (earlier.scope == rule.scope)
+                return "has two rules for " + scope_text(rule.scope) + "; join their limits with &";
+        to.push_back(std::move(rule));
+        return {};
+    } catch (const std::invalid_argument& fault) {
+        return std::string("is a rule such as orders.*?age=7d&count=1000: ") + fault.what();
+    }
 }
 
 setting with_password(setting row) {
@@ -63,6 +79,18 @@ setting_group store_settings() {
                 {1, 1000},
                 [](auto& all) -> auto& { return all.store.postgres.connections_max; }
             ),
+            reloadable(list_setting(
+                "retention",
+                "what is kept, such as orders.*?age=7d&count=1000; repeatable",
+                [](auto& all) -> auto& { return all.retention.rules; },
+                &read_retention,
+                &rule_text
+            )),
+            reloadable(on_off_setting(
+                "apply-retention",
+                "off: this gateway deletes nothing by any rule",
+                [](auto& all) -> auto& { return all.retention.is_applied; }
+            )),
         }};
 }
 

@@ -1,0 +1,98 @@
+#include "api/streams/rule_json.hpp"
+
+#include "api/exchange/json_members.hpp"
+#include "api/exchange/parameters.hpp"
+#include "api/exchange/problem.hpp"
+#include "base/json_string.hpp"
+#include "base/text_file.hpp"
+#include "store/json_text.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace streamld::api {
+
+namespace {
+
+using retention::rule_limit;
+using retention::rule_limits;
+using retention::unit;
+
+std::string_view scope_member(const store::retention_scope& scope) noexcept {
+    return scope.is_prefix ? "prefix" : "stream";
+}
+
+const char* meaning_of(unit counted_in) noexcept {
+    if (counted_in == unit::events) return "a whole number of events, such as 1000";
+    if (counted_in == unit::bytes) return "a whole number of bytes, such as 1048576";
+    if (counted_in == unit::seconds) return "a whole number of seconds, such as 86400 for a day";
+    return "a time in milliseconds since 1970, not in seconds, such as 1798761600000";
+}
+
+std::optional<std::int64_t> read_rule_limit(const rule_limit& limit, std::string_view raw) {
+    const auto number = parse_offset(raw);
+    if (!number || (limit.counted_in == unit::moment && *number < retention::expire_at_min))
+        throw problem(
+            kind::invalid_payload,
+            api::quoted(limit.member) + " is " + meaning_of(limit.counted_in) +
+                "; leave it out for no limit"
+        );
+    return number;
+}
+
+void read_rule_member(const json_member& member, store::retention_rule& to) {
+    const auto* const limit = std::ranges::find(rule_limits, member.name, &rule_limit::member);
+    if (limit != rule_limits.end()) {
+        if (member.raw != "null") to.*limit->value = read_rule_limit(*limit, member.raw);
+    } else if (member.name == "guardConsumers") {
+        if (member.raw != "true" && member.raw != "false")
+            throw problem(kind::invalid_payload, "`guardConsumers` is true or false");
+        to.guard_consumers = member.raw == "true";
+    } else if (member.name == "stream" || member.name == "prefix") {
+        if (member.name != scope_member(to.scope) || string_value(member.raw) != to.scope.name)
+            throw problem(
+                kind::invalid_payload,
+                api::quoted(member.name) + " is not what the address names; leave it out"
+            );
+    } else if (member.name != "source" && member.name != "removed") {
+        throw problem(
+            kind::invalid_payload,
+            "unknown member " + api::quoted(member.name) +
+                "; a rule has count, age, bytes, expireAfter, expireAt and guardConsumers"
+        );
+    }
+}
+
+} // namespace
+
+store::retention_rule read_rule(store::retention_scope scope, std::string_view body) {
+    body = without_byte_order_mark(body);
+    const auto check = store::check_json(body, store::json_depth_max);
+    if (!check || !check.is_object)
+        throw problem(kind::invalid_payload, "the body is a JSON object such as {\"count\":1000}");
+    const auto members = read_members(body);
+    if (!members) throw problem(kind::invalid_payload, "a member of the rule is given twice");
+    store::retention_rule rule;
+    rule.scope = std::move(scope);
+    for (const auto& member : *members)
+        read_rule_member(member, rule);
+    return rule;
+}
+
+void append_rule(
+    std::string& out, const retention::sourced_rule& which, const retention::rule_book& book
+) {
+    const auto& rule = which.rule;
+    json_object object(out);
+    object.text(scope_member(rule.scope), rule.scope.name);
+    for (const auto& limit : rule_limits)
+        if (const auto value = rule.*limit.value) object.number(limit.member, *value);
+    if (rule.guard_consumers) object.boolean("guardConsumers", true);
+
+    const auto removed = book.removed_by(which);
+    std::string sums;
+    json_object(sums).number("events", removed.events).number("streams", removed.streams).close();
+    object.text("source", retention::name_of(which.from)).raw("removed", sums).close();
+}
+
+} // namespace streamld::api

@@ -1,0 +1,50 @@
+#pragma once
+// Stands between the store and the fanout, and notes for the keeper which streams have changed.
+// One per process; called from the store's threads.
+
+#include "retention/rule_book.hpp"
+#include "store/engine.hpp"
+
+namespace streamld::retention {
+
+class change_listener final : public store::store_observer {
+public:
+    change_listener(store::store_observer& readers, rule_book& book) noexcept
+        : readers_(readers), book_(book) {}
+
+    void committed(std::span<const committed_append> appends) noexcept override {
+        readers_.committed(appends);
+        for (const auto& each : appends)
+            book_.note_change(each.stream);
+    }
+
+    [[nodiscard]] bool is_followed(std::string_view stream) noexcept override {
+        return readers_.is_followed(stream);
+    }
+
+    void grown(std::vector<grown_stream> streams) noexcept override {
+        for (const auto& each : streams)
+            book_.note_change(each.stream);
+        readers_.grown(std::move(streams));
+    }
+
+    void look_at_all() noexcept override {
+        readers_.look_at_all();
+        book_.note_unknown_changes();
+    }
+
+    void restored() noexcept override {
+        readers_.restored();
+        book_.note_unknown_changes();
+    }
+
+    void trouble(boost::system::error_code code, std::string_view what) noexcept override {
+        readers_.trouble(code, what);
+    }
+
+private:
+    store::store_observer& readers_;
+    rule_book& book_;
+};
+
+} // namespace streamld::retention

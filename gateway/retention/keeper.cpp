@@ -1,0 +1,104 @@
+#include "retention/keeper.hpp"
+
+#include "base/job_log.hpp"
+#include "base/log.hpp"
+#include "base/moment.hpp"
+#include "base/nothrow.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace streamld::retention {
+
+namespace {
+
+constexpr std::size_t labelled_rules_max = 100;
+constexpr int quiet_failures_max = 5; // The store tells of a short outage by itself.
+
+} // namespace
+
+keeper::keeper(
+    boost::asio::io_context& loop,
+    store::engine& engine,
+    fanout& readers,
+    rule_book& book,
+    std::size_t calls_max
+)
+    : engine_(engine), readers_(readers), book_(book), calls_max_(calls_max),
+      lookout_(engine, book, due_), round_end_(loop), turn_(loop),
+      rounds_(turn_, log::failed_jobs_of("retention")),
+      workers_(turn_, log::failed_jobs_of("retention")) {}
+
+void keeper::start() {
+    rounds_.spawn("rounds", run());
+}
+
+void keeper::stop() {
+    is_stopped_ = true;
+    round_end_.cancel();
+}
+
+boost::asio::awaitable<void> keeper::join() {
+    return rounds_.join();
+}
+
+boost::asio::awaitable<void> keeper::run() {
+    for (int failed_rounds = 0; !is_stopped_;) {
+        round_end_.expires_after(round_time);
+        try {
+            if (book_.configured()->is_applied) co_await make_round();
+            failed_rounds = 0;
+        } catch (const store::error& fault) {
+            count_failure(fault, ++failed_rounds);
+        } catch (const std::exception&) {
+            // Without further rounds the disk would fill.
+            ++failures_;
+            log::failed_jobs_of("retention")("round", std::current_exception());
+        }
+        report();
+        if (!is_stopped_) co_await round_end_.async_wait(nothrow);
+    }
+}
+
+boost::asio::awaitable<void> keeper::make_round() {
+    now_ = present_moment();
+    co_await lookout_.catch_up(now_);
+    // By turns, so that a new rule for many streams does not hold up the others.
+    while (has_work()) {
+        auto due = co_await lookout_.next_due();
+        co_await visit_all(std::move(due));
+        if (is_stopped_) co_return;
+        auto scanned = co_await lookout_.next_scanned();
+        co_await visit_all(std::move(scanned));
+        if (std::chrono::steady_clock::now() >= round_end_.expiry()) co_return;
+    }
+    if (is_stopped_ || !lookout_.has_rules()) co_return;
+    auto patrolled = co_await lookout_.next_patrolled();
+    // Those with events were told of.
+    std::erase_if(patrolled, [](const auto& each) { return each.last_event_at.has_value(); });
+    co_await visit_all(std::move(patrolled));
+}
+
+bool keeper::has_work() const noexcept {
+    return !is_stopped_ && (due_.next_at() <= now_ || lookout_.is_scanning());
+}
+
+void keeper::count_failure(const store::error& fault, int in_a_row) {
+    ++failures_;
+    const bool has_rules = lookout_.has_rules() || !book_.configured()->rules.empty();
+    if (has_rules && in_a_row > quiet_failures_max)
+        warning_.happened("retention", "a rule cannot be applied for now: " + fault.detail());
+}
+
+void keeper::report() {
+    const auto& rules = lookout_.rules();
+    book_.report({
+        .stream_rules = rules.size(false),
+        .prefix_rules = rules.size(true),
+        .first_prefix_rules = rules.list(true, labelled_rules_max),
+        .failures = failures_,
+        .delay_ms = std::max<std::int64_t>(0, now_ - due_.next_at()),
+    });
+}
+
+} // namespace streamld::retention

@@ -1,0 +1,107 @@
+#pragma once
+// Applies the rules, in a round each second. It reads a stream, decides, reads the rule again, and
+// only then removes: so a rule never takes an event that was published after it was changed. What
+// it does can be done twice, so the gateways of one store need not know of each other. One per
+// process, on the main thread's loop.
+
+#include "base/frequent_warning.hpp"
+#include "base/nursery.hpp"
+#include "base/turn.hpp"
+#include "retention/agenda.hpp"
+#include "retention/lookout.hpp"
+#include "retention/rule_book.hpp"
+#include "retention/survey.hpp"
+#include "store/engine.hpp"
+#include "store/errors.hpp"
+
+#include <boost/asio/awaitable.hpp>
+#include <boost/asio/io_context.hpp>
+#include <boost/asio/steady_timer.hpp>
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <span>
+#include <string>
+#include <vector>
+
+namespace streamld {
+class fanout;
+}
+
+namespace streamld::retention {
+
+class keeper {
+public:
+    /// `calls_max`: how many calls of the store it may have under way.
+    keeper(
+        boost::asio::io_context& loop,
+        store::engine& engine,
+        fanout& readers,
+        rule_book& book,
+        std::size_t calls_max
+    );
+
+    void start();
+    /// Nothing more is begun.
+    void stop();
+    /// After stop(): returns when the calls that were under way have.
+    boost::asio::awaitable<void> join();
+
+private:
+    /// Kept between two visits, but only where there is something to keep.
+    struct stream_notes {
+        survey known;
+        std::int64_t retry_at = 0;
+        int failures = 0; // In a row. While there are any, it is left alone until retry_at.
+    };
+
+    struct visit {
+        store::stream_info stream;
+        sourced_rule by;
+        stream_notes notes = {};
+        decision wanted = {};
+        bool has_failed = false;
+    };
+
+    using step = boost::asio::awaitable<void> (keeper::*)(visit&);
+
+    // keeper.cpp: the rounds.
+    boost::asio::awaitable<void> run();
+    boost::asio::awaitable<void> make_round();
+    [[nodiscard]] bool has_work() const noexcept;
+    void count_failure(const store::error& fault, int in_a_row);
+    void report();
+
+    // keeper_visits.cpp: what happens to a batch of streams.
+    boost::asio::awaitable<void> visit_all(std::vector<store::stream_info> streams);
+    [[nodiscard]] std::vector<visit> begin_visits(std::vector<store::stream_info> streams);
+    void end_visit(visit& one);
+    boost::asio::awaitable<void> for_each(std::span<visit> visits, step work);
+    boost::asio::awaitable<void> work_off(std::span<visit>& left, step work);
+    boost::asio::awaitable<void> judge(visit& one);
+    boost::asio::awaitable<void> carry_out(visit& one);
+    boost::asio::awaitable<void> trim(visit& one);
+    boost::asio::awaitable<void> expire(visit& one);
+
+    static constexpr std::chrono::seconds round_time{1};
+
+    store::engine& engine_;
+    fanout& readers_;
+    rule_book& book_;
+    const std::size_t calls_max_;
+    agenda due_;
+    lookout lookout_;
+    std::map<std::string, stream_notes> notes_;
+    std::int64_t now_ = 0; // When the round began, in milliseconds since 1970.
+    std::uint64_t failures_ = 0;
+    log::frequent_warning warning_;
+    bool is_stopped_ = false;
+    boost::asio::steady_timer round_end_;
+    turn turn_;
+    nursery rounds_;
+    nursery workers_;
+};
+
+} // namespace streamld::retention

@@ -1,0 +1,68 @@
+#include "retention/rule_metrics.hpp"
+
+#include "metrics/metric_writer.hpp"
+
+#include <vector>
+
+namespace streamld::retention {
+
+namespace {
+
+void write_sums(metric_writer& out, const keeper_figures& figures, removals removed) {
+    out.family("retention_rules", "gauge", "Rules that this gateway applies.");
+    out.sample(label("scope", "stream"), figures.stream_rules);
+    out.sample(label("scope", "prefix"), figures.prefix_rules);
+    out.counter(
+        "retention_removed_events_total",
+        "Events that this gateway has removed by a rule.",
+        static_cast<std::uint64_t>(removed.events)
+    );
+    out.counter(
+        "retention_removed_streams_total",
+        "Expired streams that this gateway has deleted.",
+        static_cast<std::uint64_t>(removed.streams)
+    );
+    out.counter(
+        "retention_failures_total",
+        "Times that the store failed while rules were read or applied; it is tried again.",
+        figures.failures
+    );
+    out.family("retention_delay_seconds", "gauge", "How long streams wait for their rule's turn.");
+    out.sample("", number_text(static_cast<double>(figures.delay_ms) / 1000));
+}
+
+} // namespace
+
+std::string rule_metrics(
+    const rule_book& book, const std::function<bool(std::string_view prefix)>& is_visible
+) {
+    metric_writer out;
+    keeper_figures figures = book.figures();
+    write_sums(out, figures, book.removed_by_all());
+
+    auto& rules = figures.first_prefix_rules;
+    std::erase_if(rules, [&](const auto& each) { return !is_visible(each.rule.scope.name); });
+    if (rules.empty()) return out.take();
+    const auto write_each = [&](std::int64_t removals::*what) {
+        for (const auto& each : rules)
+            out.sample(
+                label("rule", each.rule.scope.name + '*'),
+                std::to_string(book.removed_by(each).*what)
+            );
+    };
+    out.family(
+        "retention_rule_removed_events_total",
+        "counter",
+        "Events removed by each of the first 100 rules for prefixes."
+    );
+    write_each(&removals::events);
+    out.family(
+        "retention_rule_removed_streams_total",
+        "counter",
+        "Streams deleted by each of the first 100 rules for prefixes."
+    );
+    write_each(&removals::streams);
+    return out.take();
+}
+
+} // namespace streamld::retention
