@@ -15,12 +15,12 @@ const { eventStreamParser, readId, writeId } = await importSource("event_stream_
 const nextStart = (progress) => JSON.parse(JSON.stringify(state.nextStart(progress)));
 
 /** Accepted behind 10 of a log, with request 1. */
-const accepted = () => state.accept(state.ask(state.begin({ after: 10 })), { after: 10, epoch: "e1" });
+const accepted = () => state.accept(state.ask(state.begin({ after: 10 }), 1), { after: 10, epoch: "e1" });
 
 describe("how a subscription moves on", () => {
   it("asks as it was told until it stands somewhere, then for what is behind its cursor", () => {
     const begun = state.begin({ last: 5 });
-    const running = state.accept(state.ask(begun), { after: 95, epoch: "e1" });
+    const running = state.accept(state.ask(begun, 1), { after: 95, epoch: "e1" });
 
     assert.deepEqual(nextStart(begun), { last: 5 });
     assert.deepEqual(nextStart(state.stop(begun, "connecting")), { last: 5 }, "never accepted");
@@ -37,7 +37,7 @@ describe("how a subscription moves on", () => {
   });
 
   it("drops what an earlier request still brings", () => {
-    const askedAgain = state.ask(accepted());
+    const askedAgain = state.ask(accepted(), 2);
 
     assert.equal(state.judge(askedAgain, 11, false), "stale");
     assert.equal(state.advance(askedAgain, 11).cursor, 10);
@@ -51,7 +51,7 @@ describe("how a subscription moves on", () => {
     assert.equal(begun.state, "connecting");
     assert.equal(accepted().state, "catching-up");
     assert.equal(caughtUp.state, "live");
-    assert.equal(state.accept(state.ask(caughtUp), { after: 10 }).state, "live", "asked again while live");
+    assert.equal(state.accept(state.ask(caughtUp, 2), { after: 10 }).state, "live", "asked again while live");
     assert.equal(state.stall(caughtUp).state, "connecting");
     assert.equal(state.accept(state.stall(caughtUp), { after: 10 }).state, "catching-up");
   });
@@ -65,12 +65,12 @@ describe("how a subscription moves on", () => {
     assert.deepEqual(nextStart(state.goOn(met, "oldest", gap)), { after: 4, epoch: "e2" });
     assert.deepEqual(nextStart(state.goOn(met, "oldest", { epoch: "e2", head: 7 })), { after: 7, epoch: "e2" }, "none is left");
     assert.deepEqual(nextStart(state.goOn(met, { after: 3 }, gap)), { after: 3, epoch: "e2" });
-    assert.equal(state.accept(state.ask(recovering), { after: 2, epoch: "e2" }).state, "recovering");
-    assert.equal(state.accept(state.ask(recovering), { after: 2, epoch: "e2" }).cursor, 2, "back before 10");
+    assert.equal(state.accept(state.ask(recovering, 2), { after: 2, epoch: "e2" }).state, "recovering");
+    assert.equal(state.accept(state.ask(recovering, 2), { after: 2, epoch: "e2" }).cursor, 2, "back before 10");
   });
 
   it("takes part in a request for the same that is not answered", () => {
-    const asked = (start) => state.ask(state.begin(start));
+    const asked = (start) => state.ask(state.begin(start), 1);
 
     assert.equal(state.canAskAlong(state.begin({ last: 5 }), asked({ last: 5 })), true);
     assert.equal(state.canAskAlong(state.begin({}), state.begin({})), true);
@@ -87,7 +87,7 @@ describe("how a subscription moves on", () => {
     assert.equal(state.canJoin(at(19), at(20)), false);
     assert.equal(state.canJoin(at(20, "e2"), at(20)), false);
     assert.equal(state.canJoin(accepted(), at(10)), false, "not live yet");
-    assert.equal(state.canJoin(at(20), state.ask(at(20))), false, "nobody knows what that one gets");
+    assert.equal(state.canJoin(at(20), state.ask(at(20), 9)), false, "nobody knows what that one gets");
   });
 });
 
