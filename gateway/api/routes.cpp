@@ -70,8 +70,8 @@ using form = representation;
 // The first one is for clients that do not say what they accept.
 constexpr form events_forms[] = {form::json, form::jsonld, form::ndjson, form::event_stream};
 constexpr form event_forms[] = {form::json, form::jsonld};
-constexpr form match_forms[] = {form::event_stream, form::json, form::jsonld, form::ndjson};
-constexpr form follow_forms[] = {form::event_stream};
+constexpr form follow_forms[] = {form::event_stream, form::json, form::jsonld, form::ndjson};
+constexpr form named_forms[] = {form::event_stream};
 
 constexpr route table[] = {
     {"GET", "/", right::public_, {}, show_front_page},
@@ -223,9 +223,9 @@ route_match find_route(std::string_view method, std::string_view path) {
 std::span<const representation> offers_of(const route& row, std::string_view query) {
     if (row.answer != &follow_streams) return row.offers;
     if (find_in_query(query, "prefix")) return events_forms;
-    if (!find_in_query(query, "match")) return row.offers;
+    if (!find_in_query(query, "match")) return named_forms;
     const bool is_paged = find_in_query(query, "limit") || find_in_query(query, "wait");
-    return is_paged ? events_forms : match_forms;
+    return is_paged ? events_forms : follow_forms;
 }
 
 bool is_operation(std::string_view path) noexcept {

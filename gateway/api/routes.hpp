@@ -37,7 +37,7 @@ struct route_match {
 /// of connections.
 [[nodiscard]] bool is_operation(std::string_view path) noexcept;
 
-/// The row's forms, the default first. /events has more of them for a pattern: `match` is for
+/// The row's forms, the default first. /events has all of them only for a pattern: `match` is for
 /// following, as `stream` is, and `prefix` for paging. `query` is still encoded.
 [[nodiscard]] std::span<const representation> offers_of(const route& row, std::string_view query);
 

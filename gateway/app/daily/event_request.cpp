@@ -15,10 +15,18 @@ constexpr std::string_view choice_help =
     "  --last N           begin so that N events follow\n"
     "  --since TIME       begin at this time (2026-01-31T08:00, in UTC) or so long ago (15m)\n"
     "  --consumer NAME    begin behind what this consumer has saved\n"
+    "  --latest           begin with the newest event of each key\n"
     "  --limit N          end after N events\n"
     "  --key KEY          only events with this key\n";
 
 } // namespace
+
+void add_event_options(boost::program_options::options_description& to) {
+    for (const char* const option : {"after", "last", "since", "consumer", "limit", "key"})
+        to.add_options()(option, boost::program_options::value<std::string>());
+    to.add_options()("latest", boost::program_options::bool_switch());
+    add_format_options(to);
+}
 
 daily_command event_command(
     std::string_view name,
@@ -33,11 +41,7 @@ daily_command event_command(
     command.help.append(help).append(choice_help).append(format_help);
     command.words_min = command.words_max = 1;
     command.missing_word = "say which stream; streamld streams lists them";
-    command.add_options = [](boost::program_options::options_description& to) {
-        for (const char* const option : {"after", "last", "since", "consumer", "limit", "key"})
-            to.add_options()(option, boost::program_options::value<std::string>());
-        add_format_options(to);
-    };
+    command.add_options = &add_event_options;
     command.run = run;
     return command;
 }
@@ -47,8 +51,12 @@ remote::request request_events(const daily_words& words, bool is_first, query_pa
     if (is_first)
         for (const char* const beginning : {"after", "last", "since", "consumer"})
             others.emplace_back(beginning, words.text(beginning));
+    if (is_first && words.has("latest")) others.emplace_back("from", "latest");
+    const bool is_pattern = words.has("match");
+    if (is_pattern) others.emplace_back("match", words.words.front());
     remote::request asked;
-    asked.path = stream_path(words.words.front(), "/events") + query_of(others);
+    asked.path = is_pattern ? "/events" : stream_path(words.words.front(), "/events");
+    asked.path += query_of(others);
     return asked;
 }
 

@@ -8,6 +8,9 @@
 
 namespace streamld::app {
 
+/// Where to begin, how many, and how they are printed.
+void add_event_options(boost::program_options::options_description& to);
+
 /// A command that prints events of one stream. `help` ends with what --after means to it; the other
 /// options follow.
 [[nodiscard]] daily_command event_command(

@@ -66,6 +66,7 @@ std::string line_for_people(const envelope_members& event, bool has_colour) {
     if (has_colour) line += "\x1b[0m";
     if (!key.empty()) line += "  key=" + key;
     if (event.raw("isSnapshot") == "true") line += "  snapshot";
+    if (event.raw("deleted") == "true") return line + "  deleted";
     return line + "  " + for_people(payload_of(event), event.text("contentType"));
 }
 
@@ -100,6 +101,7 @@ event_format read_format(const daily_words& words) {
 event_line describe_event(std::string_view envelope, event_format format, bool has_colour) {
     const envelope_members event = members_of(envelope);
     event_line line;
+    line.stream = event.text("streamId");
     line.sequence = api::parse_offset(event.raw("sequence")).value_or(0);
     switch (format) {
     case event_format::text:

@@ -21,6 +21,7 @@ void add_format_options(boost::program_options::options_description& to);
 extern const std::string_view format_help;
 
 struct event_line {
+    std::string stream;
     std::int64_t sequence = 0;
     std::string text; // With its line break.
 };

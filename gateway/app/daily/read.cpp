@@ -28,11 +28,15 @@ constexpr std::string_view read_help =
 class range_reading {
 public:
     explicit range_reading(const daily_words& words)
-        : words_(words), format_(read_format(words)), has_all_keys_(words.text("key").empty()),
+        : words_(words), format_(read_format(words)),
+          has_all_keys_(words.text("key").empty() && !words.has("latest")),
           left_(words.number("limit")), gateway_(words.gateway()) {}
 
     void run() {
-        epoch_ = describe_stream().at("epoch").as_string();
+        const boost::json::object stream = describe_stream();
+        epoch_ = stream.at("epoch").as_string();
+        if (words_.has("latest") && words_.text("key").empty())
+            latest_through_ = std::to_string(stream.at("head").as_int64());
         while (!is_done_)
             read_on();
         out_.flush();
@@ -85,6 +89,7 @@ private:
             words_,
             is_first,
             {{"after", is_first ? "" : std::to_string(seen_)},
+             {"latestThrough", is_first ? "" : latest_through_},
              {"limit", left_ ? std::to_string(*left_) : ""},
              {"epoch", epoch_}}
         );
@@ -119,7 +124,8 @@ private:
     retry tries_{read_patience};
     bool is_done_ = false;
     std::string epoch_;
-    std::string line_; // One that has no end yet.
+    std::string latest_through_; // Of --latest, to go on after a broken connection.
+    std::string line_;           // One that has no end yet.
     std::int64_t seen_ = 0;
 };
 

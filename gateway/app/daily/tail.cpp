@@ -7,8 +7,10 @@
 #include "app/daily/retry.hpp"
 #include "app/remote/event_stream.hpp"
 #include "app/stop_signal.hpp"
+#include "store/epoch.hpp"
 
 #include <boost/json/parse.hpp>
+#include <boost/program_options/value_semantic.hpp>
 
 #include <iostream>
 #include <unistd.h>
@@ -32,7 +34,10 @@ constexpr std::string_view tail_help =
     "  streamld tail orders\n"
     "  streamld tail orders --last 10 --json\n"
     "  streamld tail orders --after 0 --format payload | head -n 3\n"
+    "  streamld tail --match 'orders.*'\n"
     "\n"
+    "  --match            STREAM is a pattern, with * for any characters; --after takes a "
+    "position\n"
     "  --after N          begin behind event N (default: with the next one that is published)\n";
 
 /// In `{"@type":"ReplicationFrame","cursor":41,"event":{...}}`; empty if it is none.
@@ -51,9 +56,9 @@ bool is_tail_over() {
 class following {
 public:
     explicit following(const daily_words& words)
-        : words_(words), stream_(words.words.front()), format_(read_format(words)),
-          left_(words.number("limit")), seen_(words.number("after").value_or(0)),
-          gateway_(words.gateway()) {
+        : words_(words), stream_(words.words.front()), is_pattern_(words.has("match")),
+          format_(read_format(words)), left_(words.number("limit")),
+          seen_(is_pattern_ ? 0 : words.number("after").value_or(0)), gateway_(words.gateway()) {
         if (left_ == 0) throw wrong_call("--limit wants a number from 1 on");
     }
 
@@ -61,7 +66,8 @@ public:
         while (left_ != 0 && !has_ended_ && !is_tail_over())
             follow_on();
         if (left_ != 0 && !has_ended_ && seen_ > 0 && ::isatty(STDERR_FILENO) == 1)
-            std::cerr << "\nstreamld: to go on later: --after " << seen_ << "\n";
+            std::cerr << "\nstreamld: to go on later: --after "
+                      << (is_pattern_ ? place_ : std::to_string(seen_)) << "\n";
     }
 
 private:
@@ -102,17 +108,30 @@ private:
     void take(const remote::stream_message& one) {
         if (left_ == 0) return; // The rest of what came with the last one.
         tries_.succeeded();
-        if (one.name == "gap") return pass_gap(one.data);
+        if (one.name == "gap" && !is_pattern_) return pass_gap(one.data);
+        if (one.name == "gap") tell_pattern_gap(one.data);
         if (one.name == "message") print(one.data);
-        has_ended_ |= one.name == "end";
+        has_ended_ |= one.name == "end" && !is_pattern_;
         place_ = one.id;
     }
 
     void print(std::string_view frame) {
         const event_line event = describe_event(event_in_frame(frame), format_, out_.has_colour());
+        if (is_pattern_ && format_ == event_format::text) out_.write(event.stream + "  ");
         out_.write(event.text);
         seen_ = event.sequence;
         if (left_) --*left_;
+    }
+
+    static void tell_pattern_gap(const std::string& signal) {
+        const boost::json::object gap = boost::json::parse(signal).as_object();
+        if (!gap.contains("stream"))
+            throw std::runtime_error("the store was put back to an earlier state; begin anew");
+        const std::string_view stream = gap.at("stream").as_string();
+        std::cerr << "streamld: " << stream
+                  << (gap.contains("deleted")
+                          ? " was deleted\n"
+                          : ": events were deleted before they were read here\n");
     }
 
     /// Says what is missing, and goes on behind it.
@@ -127,15 +146,22 @@ private:
                 stream_ + " has no event " + std::to_string(seen_) + " yet; its newest is " +
                 std::to_string(head)
             );
-        std::cerr << "streamld: " << text_of_gap(reason, next) << "\n";
-        place_ = std::to_string(next) + "." + std::string{gap.at("epoch").as_string()};
+        std::cerr << "streamld: " << text_of_gap(gap, next) << "\n";
+        place_ = std::to_string(next);
+        if (const auto* const epoch = gap.if_contains("epoch"))
+            place_ += "." + std::string{epoch->as_string()};
         seen_ = next;
         is_after_gap_ = true;
     }
 
-    [[nodiscard]] std::string text_of_gap(std::string_view reason, std::int64_t next) const {
+    [[nodiscard]] std::string text_of_gap(const boost::json::object& gap, std::int64_t next) const {
         const std::string from = std::to_string(next + 1);
-        if (reason == "epoch")
+        if (gap.contains("deleted")) return stream_ + " was deleted; waiting for event " + from;
+        const auto* const epoch = gap.if_contains("epoch");
+        if (gap.at("reason") == "epoch" && epoch != nullptr &&
+            !store::is_renewed(epoch->as_string()))
+            return stream_ + " was deleted and made again; going on with event " + from;
+        if (gap.at("reason") == "epoch")
             return "the store was put back to an earlier state, and numbers are given anew; going "
                    "on with event " +
                    from;
@@ -145,6 +171,7 @@ private:
 
     const daily_words& words_;
     std::string stream_;
+    bool is_pattern_;
     event_format format_;
     std::optional<std::int64_t> left_; // Of --limit.
     std::int64_t seen_;                // The last event's number.
@@ -165,7 +192,13 @@ int run_tail(const daily_words& words) {
 } // namespace
 
 daily_command tail_command() {
-    return event_command("tail", "print events as they are published", tail_help, &run_tail);
+    daily_command command =
+        event_command("tail", "print events as they are published", tail_help, &run_tail);
+    command.add_options = [](boost::program_options::options_description& to) {
+        add_event_options(to);
+        to.add_options()("match", boost::program_options::bool_switch());
+    };
+    return command;
 }
 
 } // namespace streamld::app
