@@ -1,0 +1,65 @@
+#include "hub/latest_reads.hpp"
+
+#include "store/open_store.hpp"
+#include "support/gateway/shard_loop.hpp"
+#include "support/temp_dir.hpp"
+
+#include <boost/test/unit_test.hpp>
+
+namespace store = streamld::store;
+using boost::asio::awaitable;
+
+namespace {
+
+struct keyed_log {
+    streamld::tests::temp_dir folder;
+    streamld::tests::shard_loop shard;
+    std::unique_ptr<store::engine> engine = store::open_engine(folder.file("keys.db"), {}, nullptr);
+    store::deadline_t deadline = std::chrono::steady_clock::now() + std::chrono::minutes{1};
+    std::vector<store::offset_t> got;
+
+    ~keyed_log() { shard.run(engine->close()); }
+
+    /// An event for each letter, which is its key; a dot has none.
+    awaitable<void> publish(std::string keys) {
+        store::append_request request;
+        request.stream = "s";
+        for (const char key : keys) {
+            store::new_event& event = request.events.emplace_back("1");
+            if (key != '.') event.key.emplace(1, key);
+        }
+        co_await engine->append(std::move(request), deadline);
+    }
+
+    awaitable<void> read_all(streamld::latest_reads& from, store::read_request request) {
+        got.clear();
+        while (request.after < request.through) {
+            auto reading = from.read(request, deadline);
+            const store::event_page page = co_await std::move(reading);
+            for (const store::event_view& event : page.events)
+                got.push_back(event.offset);
+            request.after = page.scanned;
+        }
+    }
+};
+
+} // namespace
+
+BOOST_FIXTURE_TEST_SUITE(hub_latest_reads, keyed_log)
+
+BOOST_AUTO_TEST_CASE(findings_and_pages_of_any_size_join_without_a_seam) {
+    shard.run(publish("abc.adeef..abc"));
+    const std::vector<store::offset_t> newest{2, 3, 5, 6, 8, 9};
+
+    for (std::size_t found_at_once = 1; found_at_once <= 7; ++found_at_once) {
+        streamld::latest_reads reads{*engine, found_at_once};
+        for (std::size_t size = 1; size <= 7; ++size) {
+            shard.run(read_all(reads, {.stream = "s", .through = 11, .events_max = size}));
+            BOOST_TEST(got == newest, boost::test_tools::per_element());
+            shard.run(read_all(reads, {.stream = "s", .through = 11, .bytes_max = size}));
+            BOOST_TEST(got == newest, boost::test_tools::per_element());
+        }
+    }
+}
+
+BOOST_AUTO_TEST_SUITE_END()
