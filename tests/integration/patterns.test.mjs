@@ -122,11 +122,9 @@ describe("patterns", () => {
 
       assert.equal((await socket.ask({ "@type": "Unsubscribe", match: "both" })).match, "both");
 
-      const { subscriptions } = (await call(gateway, "GET", "/subscriptions?stream=both")).json;
-      assert.deepEqual(
-        subscriptions.map((one) => one.match),
-        [undefined],
-      );
+      const listed = async () => (await call(gateway, "GET", "/subscriptions?stream=both")).json.subscriptions;
+      await until(async () => (await listed()).length === 1, "the end of one");
+      assert.equal((await listed())[0].match, undefined);
     });
   });
 

@@ -52,7 +52,7 @@ remote::request request_events(const daily_words& words, bool is_first, query_pa
         for (const char* const beginning : {"after", "last", "since", "consumer"})
             others.emplace_back(beginning, words.text(beginning));
     if (is_first && words.has("latest")) others.emplace_back("from", "latest");
-    const bool is_pattern = words.has("match");
+    const bool is_pattern = words.options.count("match") > 0 && words.has("match");
     if (is_pattern) others.emplace_back("match", words.words.front());
     remote::request asked;
     asked.path = is_pattern ? "/events" : stream_path(words.words.front(), "/events");
