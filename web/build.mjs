@@ -1,6 +1,6 @@
 // Builds what browsers get: the client package, then the dashboard, which is built on it. What the
 // gateway is to serve is gathered in dist/, where its own build takes it from: index.html, assets/,
-// client.js, worker.js and examples/, each with a compressed twin.
+// client.js, collection.js, worker.js and examples/, each with a compressed twin.
 
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
@@ -17,6 +17,7 @@ await buildDashboard();
 const pages = join(folder, "dashboard/dist/site");
 const site = new Map([
   ["client.js", readModule("index.js")],
+  ["collection.js", readModule("served/collection.js")],
   ["worker.js", readModule("worker.js")],
 ]);
 for (const file of filesIn(pages)) site.set(relative(pages, file), readFileSync(file));

@@ -109,6 +109,7 @@ constexpr route table[] = {
     {"GET", "/doctor/stream", right::subscribe, timed_names, send_timed_events, work},
     {"GET", "/problems/{slug}", right::public_, {}, explain_problem},
     {"GET", "/streamld/client.js", right::public_, {}, get_client},
+    {"GET", "/streamld/collection.js", right::public_, {}, get_collection},
     {"GET", "/streamld/worker.js", right::public_, {}, get_worker},
     {"GET", "/streamld/context.jsonld", right::public_, {}, get_context},
     {"GET", "/streamld/model/envelope.ttl", right::public_, {}, get_shapes},

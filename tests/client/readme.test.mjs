@@ -3,7 +3,7 @@
 
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
-import { cp, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
+import { cp, mkdtemp, readFile, rm, symlink, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
 import { after, before, describe, it } from "node:test";
@@ -34,7 +34,7 @@ describe("the README of the client", () => {
   });
   after(() => rm(folder, { recursive: true, force: true }));
 
-  it("has examples", () => assert.equal(examples.length, 3));
+  it("has examples", () => assert.equal(examples.length, 5));
 
   it("says how large the client is", async () => {
     const [, kilobytes] = /(\d+) KB compressed/.exec(readme);
@@ -54,6 +54,15 @@ describe("the README of the client", () => {
     const options = ["--noEmit", "--strict", "--module", "nodenext", "--target", "es2022", "--lib", "es2022,dom"];
 
     await assert.doesNotReject(run(process.execPath, [compiler, ...options, "typed.ts", "typed.cts", "all.ts", "all.cts"], { cwd: folder }));
+  });
+
+  it("has a collection whose types TanStack DB takes", async () => {
+    const [, code] = /```ts\n(.*?)```/s.exec(readme);
+    await symlink(fileURLToPath(new URL("../node_modules/@tanstack", import.meta.url)), join(folder, "node_modules/@tanstack"));
+    await writeFile(join(folder, "todos.ts"), `${code}todos.get(1)?.text.trim();\n// @ts-expect-error: no text\ntodos.insert({ id: 1 });\n`);
+    const options = ["--noEmit", "--strict", "--skipLibCheck", "--module", "nodenext", "--target", "es2022"];
+
+    await assert.doesNotReject(run(process.execPath, [join(web, "node_modules/typescript/bin/tsc"), ...options, "todos.ts"], { cwd: folder }));
   });
 
   /** The first example, on a stream of its own. */

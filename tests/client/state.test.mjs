@@ -8,7 +8,7 @@ const state = await importSource("subscription_state.ts");
 const { explain, unreachable } = await importSource("errors.ts");
 const { retryDelay } = await importSource("backoff.ts");
 const { renewalDelay } = await importSource("credentials.ts");
-const { shareOut } = await importSource("event_streams.ts");
+const { shareOut } = await importSource("event_stream_request.ts");
 const { eventStreamParser, readId, writeId } = await importSource("event_stream_parser.ts");
 
 /** As it is sent: what is undefined is not said. */

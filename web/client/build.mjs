@@ -1,6 +1,6 @@
-// dist/index.js: the client as one module. It must stay small, so its size is printed. store.js and react.js are entry
-// points of their own beside it. dist/worker.js is for pages that share a connection; it has all that it needs, and is
-// loaded once for all of them.
+// dist/index.js: the client as one module. It must stay small, so its size is printed. store.js, collection.js and
+// react.js are entry points of their own beside it. dist/worker.js is for pages that share a connection; it has all that
+// it needs, and is loaded once for all of them.
 
 import { readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
@@ -8,8 +8,8 @@ import { gzipSync } from "node:zlib";
 import { build } from "esbuild";
 
 const folder = fileURLToPath(new URL(".", import.meta.url));
-// The README says 10 KB. Each release of Node compresses a little differently, so there must be room.
-const sizeMax = 10_450;
+// The README says 11 KB. Each release of Node compresses a little differently, so there must be room.
+const sizeMax = 11_490;
 const settings = {
   absWorkingDir: folder,
   outdir: "dist",
@@ -22,6 +22,7 @@ const settings = {
 export async function buildClient() {
   await build({ ...settings, entryPoints: ["src/index.ts", "src/worker.ts"], format: "esm" });
   await buildExtras("esm", ".js");
+  await buildServedCollection();
   const size = gzipSync(readFileSync(`${folder}dist/index.js`), { level: 9 }).length;
   console.error(`@streamld/client: ${size} bytes gzipped, of ${sizeMax}`);
   if (size > sizeMax) throw new Error("the client package has become too large");
@@ -34,19 +35,31 @@ export async function buildForRequire() {
   await buildExtras("cjs", ".cjs");
 }
 
+/** The gateway serves the client as client.js, and no store.js. */
+async function buildServedCollection() {
+  const served = {
+    name: "served",
+    setup({ onResolve }) {
+      onResolve({ filter: /^\.\/index\.js$/ }, () => ({ path: "./client.js", external: true }));
+    },
+  };
+  const entryPoints = { "served/collection": "src/collection.ts" };
+  await build({ ...settings, entryPoints, format: "esm", plugins: [served] });
+}
+
 /** They load the client, and do not have it in them: a page has one, whichever of its entry points it uses. */
 async function buildExtras(format, extension) {
   const shared = {
     name: "shared",
     setup({ onResolve }) {
-      onResolve({ filter: /^\.\/(index|store)\.js$/ }, ({ path }) => ({
+      onResolve({ filter: /^\.\/(index|store|collection)\.js$/ }, ({ path }) => ({
         path: path.replace(".js", extension),
         external: true,
       }));
     },
   };
   const common = { ...settings, format, outExtension: { ".js": extension }, plugins: [shared] };
-  await build({ ...common, entryPoints: ["src/store.ts"] });
+  await build({ ...common, entryPoints: ["src/store.ts", "src/collection.ts"] });
   // Frameworks that render on servers ask for the mark.
   const banner = { js: '"use client";' };
   await build({ ...common, entryPoints: ["src/react.ts"], external: ["react"], banner });

@@ -13,7 +13,8 @@ run(process.execPath, compiler, "--build", "--force", "client");
 const { buildClient, buildForRequire } = await import("./build.mjs");
 await buildClient();
 await buildForRequire();
-for (const name of ["index", "store", "react", "client", "errors", "types"]) copyTypes(name);
+const entryPoints = ["index", "store", "collection", "react"];
+for (const name of [...entryPoints, "client", "errors", "tanstack", "types"]) copyTypes(name);
 
 // What is printed goes where errors go: the name of the package is npm's to print.
 function run(command, ...args) {

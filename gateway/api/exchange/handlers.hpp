@@ -32,6 +32,7 @@ answer_t show_front_page(exchange& request);   // GET    /
 answer_t get_asset(exchange& request);         // GET    /assets/{file}
 answer_t get_example(exchange& request);       // GET    /examples/{file}
 answer_t get_client(exchange& request);        // GET    /streamld/client.js
+answer_t get_collection(exchange& request);    // GET    /streamld/collection.js
 answer_t get_worker(exchange& request);        // GET    /streamld/worker.js
 answer_t explain_problem(exchange& request);   // GET    /problems/{slug}
 answer_t get_context(exchange& request);       // GET    /streamld/context.jsonld

@@ -1,4 +1,4 @@
-// GET /, /assets/{file}, /examples/{file}, /streamld/client.js and worker.js: what browsers load.
+// GET /, /assets/{file}, /examples/{file} and the modules in /streamld/: what browsers load.
 
 #include "api/site/site.hpp"
 
@@ -107,6 +107,10 @@ answer_t get_example(exchange& request) {
 
 answer_t get_client(exchange& request) {
     co_return module_answer("client.js", request);
+}
+
+answer_t get_collection(exchange& request) {
+    co_return module_answer("collection.js", request);
 }
 
 answer_t get_worker(exchange& request) {

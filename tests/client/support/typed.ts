@@ -1,7 +1,8 @@
 // What a strict compiler must take, and what it must refuse. It is compiled against the packed package, and not run.
 
 import { type Client, createClient, type StreamEvent, type Subscription } from "@streamld/client";
-import { useStream } from "@streamld/client/react";
+import { createStreamCollection } from "@streamld/client/collection";
+import { useCollection, useStream } from "@streamld/client/react";
 import { createStreamStore } from "@streamld/client/store";
 
 interface Order {
@@ -32,6 +33,17 @@ export async function typed(): Promise<void> {
   // @ts-expect-error: no such stream
   client.subscribe("order");
   useStream<Order>("orders", { client }).events[0]?.payload.id.toFixed();
+  useCollection<Order>("orders", { client }).rows.get("1")?.id.toFixed();
+  await createStreamCollection<Order>("orders", { client }).set("1", { id: 1 });
+  // @ts-expect-error: no such stream
+  await client.deleteKey("order", "1");
+  const logs = client.subscribeMatching<string>("log.*", { after: (await client.readMatching("log.*")).next });
+  for await (const { payload } of logs) payload.trim();
+  // @ts-expect-error: a pattern's position is no number
+  client.subscribeMatching("log.*", { after: 5 });
   const store = createStreamStore<Order>("orders", { client, gap: "recover" });
   store.subscribe(({ events, error }) => [events[0]?.payload.id.toFixed(), error?.message]);
 }
+
+/** Stand-ins that have only what the first clients had. */
+export const standIn = (old: Pick<Client, "subscribe" | "read" | "publish" | "saveOffset" | "status" | "onStatus" | "close">): Client => old;

@@ -1,26 +1,36 @@
-import { Addresses } from "./addresses.js";
 import { callOut } from "./callout.js";
-import { Connection, type Settings, type Way } from "./connection.js";
-import { Credentials } from "./credentials.js";
+import { Connection, type Settings } from "./connection.js";
 import { StreamldError } from "./errors.js";
 import { Http } from "./http.js";
-import { readEvents } from "./pages.js";
-import { type Carrier, Reader } from "./subscription.js";
+import { readEvents, readMatching } from "./pages.js";
+import { PatternReader } from "./pattern_reader.js";
+import type { Carrier, Reader } from "./reader.js";
+import { settingsOf } from "./settings.js";
+import { StreamReader } from "./stream_reader.js";
 import type {
   AnyStreams,
   Client,
   ClientOptions,
   ConnectionStatus,
+  DeleteOptions,
   OffsetSaved,
+  PatternOptions,
+  PatternPage,
+  PatternReadOptions,
+  PatternSubscription,
   Published,
   PublishOptions,
   ReadOptions,
+  Retention,
+  RetentionRule,
+  RetentionTarget,
   StreamClosed,
   StreamEvent,
   SubscribeOptions,
   Subscription,
 } from "./types.js";
-import type { SocketClass } from "./websocket_link.js";
+import { deleteStream, listRules, ruleUrl } from "./upkeep.js";
+
 import type { Answer } from "./wire.js";
 
 type Told<Type> = Extract<Answer, { readonly "@type": Type }>;
@@ -32,7 +42,7 @@ export function createClient<Streams extends object = AnyStreams>(
   return new StreamldClient(options) as Client as Required<Client<Streams>>;
 }
 
-class StreamldClient implements Client, Carrier {
+class StreamldClient implements Required<Client>, Carrier {
   readonly #settings: Settings;
   readonly #connections: Connection[] = [];
   readonly #main: Connection;
@@ -54,29 +64,21 @@ class StreamldClient implements Client, Carrier {
     stream: string,
     options: SubscribeOptions<Payload> = {},
   ): Subscription<Payload> {
-    this.#throwIfClosed();
-    const reader = new Reader(stream, options as SubscribeOptions, this);
-    const forget = () => this.#readers.delete(reader);
-    this.#readers.add(reader);
-    reader.over.then(forget, forget);
-    if (options.signal?.aborted) reader.close();
-    else this.enter(reader);
-    return reader as Subscription<Payload>;
+    const reader = new StreamReader(stream, options as SubscribeOptions, this);
+    return this.#begin(reader, options.signal) as Subscription<Payload>;
   }
 
-  async read(stream: string, options: ReadOptions = {}): Promise<StreamEvent[]> {
-    this.#throwIfClosed();
-    const { addresses, fetch, credentials } = this.#settings;
-    const http = new Http(addresses, fetch);
-    http.token = await credentials.current();
-    try {
-      return await readEvents(http, stream, options);
-    } catch (error) {
-      if ((error as StreamldError).code !== "unauthorized" || !credentials.canRenew) throw error;
-      credentials.forget();
-      http.token = await credentials.current();
-      return readEvents(http, stream, options);
-    }
+  subscribeMatching<Payload = unknown>(match: string, options: PatternOptions<Payload> = {}) {
+    const reader = new PatternReader(match, options as PatternOptions, this);
+    return this.#begin(reader, options.signal) as PatternSubscription<Payload>;
+  }
+
+  read(stream: string, options: ReadOptions = {}): Promise<StreamEvent[]> {
+    return this.#ask((http) => readEvents(http, stream, options));
+  }
+
+  readMatching<Payload = unknown>(match: string, options: PatternReadOptions = {}) {
+    return this.#ask((http) => readMatching(http, match, options)) as Promise<PatternPage<Payload>>;
   }
 
   async publish(
@@ -96,6 +98,35 @@ class StreamldClient implements Client, Carrier {
   ): Promise<StreamClosed> {
     const told = await this.#write(stream, undefined, { ...options, close: true });
     return { stream, head: told.head ?? told.sequence };
+  }
+
+  async deleteKey(stream: string, key: string, options?: PublishOptions): Promise<Published> {
+    const tombstone = { ...options, key, tombstone: true };
+    const { sequence, replayed = false } = await this.#write(stream, undefined, tombstone);
+    return { stream, sequence, replayed };
+  }
+
+  deleteStream(stream: string, options: DeleteOptions = {}): Promise<boolean> {
+    return this.#ask((http) => deleteStream(http, stream, options));
+  }
+
+  async setRetention(target: RetentionTarget, retention: Retention): Promise<void> {
+    const headers = { "Content-Type": "application/json" };
+    const put = { method: "PUT", headers, body: JSON.stringify(retention) };
+    await this.#ask((http) => http.ask(ruleUrl(http, target), undefined, put));
+  }
+
+  removeRetention(target: RetentionTarget): Promise<void> {
+    return this.#ask((http) => http.ask(ruleUrl(http, target), undefined, { method: "DELETE" }));
+  }
+
+  async getRetention(stream: string): Promise<RetentionRule | undefined> {
+    const rule = await this.#ask((http) => http.ask<RetentionRule>(ruleUrl(http, stream)));
+    return "source" in rule ? rule : undefined;
+  }
+
+  listRetention(): Promise<RetentionRule[]> {
+    return this.#ask(listRules);
   }
 
   async saveOffset(stream: string, consumer: string, offset: number): Promise<OffsetSaved> {
@@ -123,17 +154,43 @@ class StreamldClient implements Client, Carrier {
   }
 
   /**
-   * The gateway has one subscription to a stream on each connection. A second reader of the same begins on another one,
-   * and moves to the first when both are live.
+   * The gateway has one subscription to a stream or pattern on each connection. A second reader of the same begins on
+   * another one, and moves to the first when both are live.
    */
   enter(reader: Reader): void {
     if (this.#connections.some(({ traffic }) => traffic.include(reader))) return;
-    const free = this.#connections.find(({ traffic }) => traffic.hasRoomFor(reader.stream));
+    const free = this.#connections.find(({ traffic }) => traffic.hasRoomFor(reader.topic));
     (free ?? this.#connect()).traffic.attach(reader);
   }
 
   leave(reader: Reader): void {
     for (const { traffic } of this.#connections) traffic.detach(reader);
+  }
+
+  #begin<Kind extends Reader>(reader: Kind, signal: AbortSignal | undefined): Kind {
+    this.#throwIfClosed();
+    const forget = () => this.#readers.delete(reader);
+    this.#readers.add(reader);
+    reader.over.then(forget, forget);
+    if (signal?.aborted) reader.close();
+    else this.enter(reader);
+    return reader;
+  }
+
+  /** By plain requests; once more with a new token where the old one is refused. */
+  async #ask<Result>(work: (http: Http) => Promise<Result>): Promise<Result> {
+    this.#throwIfClosed();
+    const { addresses, fetch, credentials } = this.#settings;
+    const http = new Http(addresses, fetch);
+    http.token = await credentials.current();
+    try {
+      return await work(http);
+    } catch (error) {
+      if ((error as StreamldError).code !== "unauthorized" || !credentials.canRenew) throw error;
+      credentials.forget();
+      http.token = await credentials.current();
+      return work(http);
+    }
   }
 
   #write(stream: string, payload: string | undefined, options: PublishOptions) {
@@ -188,44 +245,4 @@ class StreamldClient implements Client, Carrier {
       globalThis.addEventListener?.(type, wake, { signal });
     globalThis.document?.addEventListener("visibilitychange", wake, { signal });
   }
-}
-
-function settingsOf(options: ClientOptions): Settings {
-  const base = baseOf(options.url);
-  const { retry = {}, ticket } = options;
-  const { minimum = 500, maximum = 30_000 } = retry;
-  const { transport, token } = options;
-  return {
-    addresses: new Addresses(base),
-    ways: waysOf(options, base),
-    // Streams end since `version` 2: an older tab's worker would not pass that on.
-    workerName: JSON.stringify({ transport, retry, hasToken: token !== undefined, version: 2 }),
-    Socket: socketOf(options),
-    fetch: options.fetch ?? globalThis.fetch?.bind(globalThis),
-    // One credential a request: the gateway takes no more.
-    credentials: new Credentials(ticket ? undefined : token),
-    ticket,
-    retry: { minimum, maximum },
-  };
-}
-
-/** In a page, a path is enough. */
-function baseOf(url: string | URL = "/"): string {
-  const base = `${url}`.startsWith("/") ? `${globalThis.location?.origin}${url}` : `${url}`;
-  if (!/^https?:/.test(base)) throw new TypeError("url must be the gateway's, with http or https");
-  return base.replace(/\/?$/, "/");
-}
-
-const socketOf = (options: ClientOptions) =>
-  (options.WebSocket ?? globalThis.WebSocket) as SocketClass | undefined;
-
-function waysOf(options: ClientOptions, base: string): Way[] {
-  const { transport = "auto", shared, ticket } = options;
-  const isOurs = new URL(base).origin === globalThis.location?.origin; // A browser runs no worker of another origin.
-  const canShare = shared && !ticket && isOurs && "SharedWorker" in globalThis && navigator.locks;
-  const ways: Way[] = canShare ? ["shared"] : [];
-  if (transport !== "sse" && socketOf(options)) ways.push("websocket");
-  if (transport !== "websocket") ways.push("sse");
-  if (ways.length === 0) throw new TypeError("no WebSocket here: pass the class of the package ws");
-  return ways;
 }

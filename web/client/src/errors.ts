@@ -2,7 +2,7 @@ import type { Gap } from "./types.js";
 
 /**
  * What went wrong, by `code`: a slug of the gateway (`forbidden`, `invalid-payload`, `payload-too-large`, ...),
- * `closed` (the client was closed), `gap` (a GapError), `unreachable` (by `read`, which is not tried again), or
+ * `closed` (the client was closed), `gap` (a GapError), `unreachable` (by pages, deletions and rules, which are not tried again), or
  * `http-413` and the like, where a proxy refused.
  */
 export class StreamldError extends Error {
@@ -23,7 +23,10 @@ export class GapError extends StreamldError {
   readonly gap: Gap;
 
   constructor(gap: Gap) {
-    super("gap", `${gap.stream} cannot go on after ${gap.after}: ${gap.reason}`);
+    super(
+      "gap",
+      `${gap.stream || gap.match} cannot go on${gap.match ? "" : ` after ${gap.after}`}: ${gap.reason}`,
+    );
     this.gap = gap;
   }
 }

@@ -1,3 +1,5 @@
+import { firstPart } from "./subscription_state.js";
+
 /** One block of an event stream, with the fields that streamld uses. */
 export interface Block {
   readonly event: string;
@@ -29,25 +31,30 @@ function toBlock(text: string): Block {
 export interface Place {
   readonly cursor: number;
   readonly epoch: string | undefined;
+  readonly latestThrough?: number | undefined;
 }
 
-/** What an id says: `41.<epoch>` for the one stream asked for, `a=41.<epoch>&b=7` for several. */
+/**
+ * What an id says: `41.<epoch>` for the one stream asked for, `a=41.<epoch>&b=7` for several. In the first part of
+ * `from=latest` the number is `41~900`.
+ */
 export function readId(id: string, streams: readonly string[]): Map<string, Place> {
   const [only] = streams;
   const isOne = streams.length === 1 && only !== undefined;
   const places = isOne ? [[only, id] as const] : [...new URLSearchParams(id)];
   return new Map(
     places.map(([stream, place]) => {
-      const [cursor, epoch] = place.split(".");
-      return [stream, { cursor: Number(cursor), epoch }];
+      const [numbers = "", epoch] = place.split(".");
+      const [cursor = 0, latestThrough] = numbers.split("~").map(Number);
+      return [stream, { cursor, epoch, ...firstPart(cursor, latestThrough) }];
     }),
   );
 }
 
 export function writeId(places: readonly (readonly [string, Place])[]): string {
-  const texts = places.map(([stream, { cursor, epoch }]) => [
-    stream,
-    epoch === undefined ? `${cursor}` : `${cursor}.${epoch}`,
-  ]);
-  return texts.length === 1 ? `${texts[0]?.[1]}` : `${new URLSearchParams(texts)}`;
+  const texts = places.map(([stream, { cursor, epoch, latestThrough = 0 }]) => {
+    const name = places.length === 1 ? "" : new URLSearchParams([[stream, ""]]);
+    return `${name}${cursor}${cursor < latestThrough ? `~${latestThrough}` : ""}${epoch ? `.${epoch}` : ""}`;
+  });
+  return texts.join("&");
 }

@@ -1,29 +1,21 @@
 import { reasonOf } from "./errors.js";
+import { type Block, eventStreamParser, type Place, readId } from "./event_stream_parser.js";
+import { type Followed, placeOf, positionOf, requestOf, shareOut } from "./event_stream_request.js";
+import { type Http, readRefusal } from "./http.js";
 import {
-  type Block,
-  eventStreamParser,
-  type Place,
-  readId,
-  writeId,
-} from "./event_stream_parser.js";
-import { type Http, queryOf, readRefusal } from "./http.js";
-import type { GapSignal, ServerMessage, StreamEnded, SubscriptionRequest } from "./wire.js";
+  type Frame,
+  type GapSignal,
+  type ServerMessage,
+  type StreamEnded,
+  type SubscriptionRequest,
+  topicOf,
+} from "./wire.js";
 
 export interface EventStreamsHost {
   readonly ticket: (() => string | Promise<string>) | undefined;
   onAlive(): void;
   onMessage(message: ServerMessage, size: number): void;
   onEnd(reason: string, retryAfter?: number): void;
-}
-
-/** One stream that is followed, from its request on. */
-export interface Followed {
-  readonly asked: SubscriptionRequest;
-  /** Where it stands, or is to begin if that is a number. */
-  place: Place | undefined;
-  isAccepted?: boolean;
-  /** Of the stream when this response began. Reaching it is being live; undefined once that was told. */
-  head?: number | undefined;
 }
 
 /** What the data of a position says besides its id. Only the first one of a response has heads. */
@@ -43,12 +35,10 @@ interface Feed {
 }
 
 const gatherEvery = 1000;
-/** Characters: proxies take 8 KB for the path of a request, and for a header. */
-const positionsMax = 4000;
 
 /**
  * Subscriptions over server-sent events. Those that stand somewhere share a response, since a browser opens but six
- * connections to a gateway that speaks HTTP/1.1. Any other has its own until it is told its position.
+ * connections to a gateway that speaks HTTP/1.1. Any other has its own until it is told its position, and a pattern for good.
  */
 export class EventStreams {
   readonly #http: Http;
@@ -64,18 +54,18 @@ export class EventStreams {
   }
 
   follow(asked: SubscriptionRequest): void {
-    this.leave(asked.stream);
-    this.#asked.set(asked.stream, { asked, place: placeOf(asked) });
+    this.leave(topicOf(asked));
+    this.#asked.set(topicOf(asked), { asked, place: placeOf(asked) });
     queueMicrotask(() => {
       this.#openAll(this.#asked.values());
       this.#asked.clear();
     });
   }
 
-  leave(stream: string): void {
-    this.#asked.delete(stream);
+  leave(topic: string): void {
+    this.#asked.delete(topic);
     for (const feed of this.#feeds) {
-      if (!feed.streams.delete(stream)) continue;
+      if (!feed.streams.delete(topic)) continue;
       if (feed.streams.size === 0) this.#stop(feed);
       else this.#gatherSoon();
     }
@@ -94,7 +84,7 @@ export class EventStreams {
   }
 
   async #open(group: readonly Followed[]): Promise<void> {
-    const streams = new Map(group.map((followed) => [followed.asked.stream, followed]));
+    const streams = new Map(group.map((followed) => [topicOf(followed.asked), followed]));
     const feed: Feed = { names: [...streams.keys()], streams, stop: new AbortController() };
     this.#feeds.add(feed);
     const { signal } = feed.stop;
@@ -140,19 +130,39 @@ export class EventStreams {
     if (this.#feeds.has(feed)) this.#host.onEnd("the event stream ended", feed.retryAfter);
   }
 
-  #take(feed: Feed, { event, id, data, retry }: Block): void {
+  #take(feed: Feed, block: Block): void {
+    const { event, id, data, retry } = block;
+    const [first] = feed.streams.values();
     if (retry !== undefined) feed.retryAfter = retry;
-    if (event === "gap") this.#meetGap(feed, JSON.parse(data) as GapSignal);
+    if (first?.asked.match !== undefined) this.#passMatched(feed, first, block);
+    else if (event === "gap") this.#meetGap(feed, JSON.parse(data) as GapSignal);
     else if (event === "end") this.#end(feed, JSON.parse(data) as StreamEnded);
     else if (event === "position") this.#move(feed, id, JSON.parse(data) as Heads);
     else if (data !== "") this.#pass(feed, data);
   }
 
+  /** The data are the messages of a WebSocket, but for those that answer the request. */
+  #passMatched(feed: Feed, followed: Followed, { event, id, data }: Block): void {
+    if (data === "") return;
+    const { match, ref } = followed.asked;
+    const told = { match, position: id, ...JSON.parse(data) };
+    const tell = (more?: object) => this.#host.onMessage({ ...told, ...more }, data.length);
+    feed.retryAfter = undefined;
+    if (event === "gap" && told.stream === undefined) {
+      this.#stop(feed);
+      tell({ ref });
+      return;
+    }
+    if (!followed.isAccepted) tell({ "@type": "Subscribed", ref });
+    followed.isAccepted = true;
+    tell(told.caughtUp && { "@type": "CaughtUp" });
+  }
+
   #pass(feed: Feed, data: string): void {
-    const frame = JSON.parse(data) as ServerMessage & { readonly "@type": "ReplicationFrame" };
+    const frame = JSON.parse(data) as Frame;
     const followed = feed.streams.get(frame.event.streamId);
     if (!followed) return;
-    followed.place = { cursor: frame.cursor, epoch: followed.place?.epoch };
+    followed.place = { epoch: undefined, ...followed.place, cursor: frame.cursor };
     this.#host.onMessage(frame, data.length);
     this.#tellIfLive(followed);
   }
@@ -170,18 +180,18 @@ export class EventStreams {
     }
   }
 
-  #accept(followed: Followed, { cursor: after, epoch }: Place, head: number): void {
-    const { stream, ref } = followed.asked;
+  #accept(followed: Followed, { cursor: after, ...log }: Place, head: number): void {
+    const { stream = "", ref } = followed.asked;
     followed.isAccepted = true;
     followed.head = head;
-    this.#host.onMessage({ "@type": "Subscribed", stream, after, ref, epoch }, 0);
+    this.#host.onMessage({ "@type": "Subscribed", stream, after, ref, ...log }, 0);
     if (this.#feeds.size > 1) this.#gatherSoon();
   }
 
   /** The response ends with it, so the other streams go on in another one. */
   #meetGap(feed: Feed, gap: GapSignal): void {
-    const followed = feed.streams.get(gap.stream);
-    feed.streams.delete(gap.stream);
+    const followed = feed.streams.get(topicOf(gap));
+    feed.streams.delete(topicOf(gap));
     this.#stop(feed);
     this.#openAll(feed.streams.values());
     if (followed) this.#host.onMessage({ ...gap, ref: followed.asked.ref }, 0);
@@ -206,7 +216,7 @@ export class EventStreams {
     this.#gathering ??= setTimeout(() => {
       this.#gathering = undefined;
       const settled = [...this.#feeds].filter(({ streams }) =>
-        [...streams.values()].every(({ isAccepted }) => isAccepted),
+        [...streams.values()].every(({ isAccepted, place }) => isAccepted && place),
       );
       for (const feed of settled) this.#stop(feed);
       this.#openAll(settled.flatMap(({ streams }) => [...streams.values()]));
@@ -217,56 +227,6 @@ export class EventStreams {
     const { asked, place, head } = followed;
     if (!place || head === undefined || place.cursor < head) return;
     followed.head = undefined;
-    this.#host.onMessage({ "@type": "CaughtUp", stream: asked.stream, cursor: place.cursor }, 0);
+    this.#host.onMessage({ "@type": "CaughtUp", stream: topicOf(asked), cursor: place.cursor }, 0);
   }
-}
-
-/** Who can share a response: those that stand somewhere, with the same key, as many as fit. */
-export function shareOut(streams: Iterable<Followed>): Followed[][] {
-  const groups: Followed[][] = [];
-  const open = new Map<string | undefined, { readonly group: Followed[]; length: number }>();
-  for (const followed of streams) {
-    const { stream, key } = followed.asked;
-    const length = `${queryOf({ stream })}`.length + 40;
-    const shared = followed.place && open.get(key);
-    if (shared && shared.length + length <= positionsMax) {
-      shared.group.push(followed);
-      shared.length += length;
-      continue;
-    }
-    const group = [followed];
-    groups.push(group);
-    if (followed.place) open.set(key, { group, length });
-  }
-  return groups;
-}
-
-/** Known where nothing but a number was asked for. */
-function placeOf({
-  after,
-  last,
-  since,
-  from,
-  consumer,
-  epoch,
-}: SubscriptionRequest): Place | undefined {
-  return after === undefined || last !== undefined || since || from || consumer !== undefined
-    ? undefined
-    : { cursor: after, epoch };
-}
-
-function requestOf(group: readonly Followed[], ticket: string | undefined): string {
-  const [first] = group;
-  const { "@type": _, stream, ref, ...start } = first?.asked ?? ({} as SubscriptionRequest);
-  const options = first?.place ? { key: start.key } : start;
-  const query = queryOf({ gap: "event", id: "epoch", ticket, ...options });
-  for (const { asked } of group) query.append("stream", asked.stream);
-  return `events?${query}`;
-}
-
-function positionOf(group: readonly Followed[]): Record<string, string> {
-  const places = group.flatMap(({ asked, place }) =>
-    place ? [[asked.stream, place] as const] : [],
-  );
-  return places.length === 0 ? {} : { "Last-Event-ID": writeId(places) };
 }

@@ -1,5 +1,6 @@
 import type { Addresses } from "./addresses.js";
-import type { Refusal } from "./wire.js";
+import { GapError, reasonOf, StreamldError } from "./errors.js";
+import { type Refusal, toGap } from "./wire.js";
 
 /** The gateway over plain requests, with the token that is good at the time. */
 export class Http {
@@ -19,6 +20,24 @@ export class Http {
       this.addresses.learn(response, url);
       return response;
     });
+  }
+
+  /** One try: the JSON of the answer, if it has a body. A refusal is thrown. */
+  async ask<Body = void>(
+    url: string,
+    signal = AbortSignal.timeout(30_000),
+    init: RequestInit = {},
+  ): Promise<Body> {
+    try {
+      const response = await this.send(url, { ...init, signal });
+      if (response.ok) return response.status === 204 ? (undefined as Body) : await response.json();
+      if (response.status === 409 && !init.method) throw new GapError(toGap(await response.json()));
+      const { type, detail } = await readRefusal(response, 0);
+      throw new StreamldError(type, detail);
+    } catch (error) {
+      if (signal.aborted || error instanceof StreamldError) throw error;
+      throw new StreamldError("unreachable", reasonOf(error));
+    }
   }
 }
 

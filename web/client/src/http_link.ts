@@ -3,7 +3,13 @@ import { reasonOf } from "./errors.js";
 import { EventStreams, type EventStreamsHost } from "./event_streams.js";
 import { Http, queryOf, readRefusal } from "./http.js";
 import type { Link, LinkEvents } from "./link.js";
-import type { ClientMessage, Publish, SaveOffset, ServerMessage } from "./wire.js";
+import {
+  type ClientMessage,
+  type Publish,
+  type SaveOffset,
+  type ServerMessage,
+  topicOf,
+} from "./wire.js";
 
 export interface HttpAccess {
   readonly addresses: Addresses;
@@ -39,7 +45,7 @@ export class HttpLink implements Link {
         this.#streams.follow(message);
         break;
       case "Unsubscribe":
-        this.#streams.leave(message.stream);
+        this.#streams.leave(topicOf(message));
         break;
       case "Authenticate":
         this.#http.token = message.token;
@@ -102,8 +108,8 @@ export class HttpLink implements Link {
     }
   }
 
-  #publish({ stream, key, isSnapshot, close, ...event }: Publish): Promise<Response> {
-    const query = queryOf({ key, snapshot: isSnapshot, close });
+  #publish({ stream, key, isSnapshot, close, tombstone, ...event }: Publish): Promise<Response> {
+    const query = queryOf({ key, snapshot: isSnapshot, close, tombstone });
     return this.#http.send(`${this.#http.addresses.find("events", { stream })}?${query}`, {
       method: "POST",
       headers: {

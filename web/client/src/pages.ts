@@ -1,7 +1,13 @@
-import { reasonOf, StreamldError } from "./errors.js";
-import { type Http, queryOf, readRefusal } from "./http.js";
-import type { ReadOptions, StreamEvent } from "./types.js";
-import { type Envelope, toStreamEvent } from "./wire.js";
+import { type Http, queryOf } from "./http.js";
+import type { PatternPage, PatternReadOptions, ReadOptions, StreamEvent } from "./types.js";
+import {
+  type Envelope,
+  type GapSignal,
+  type StreamEnded,
+  toEnd,
+  toGap,
+  toStreamEvent,
+} from "./wire.js";
 
 /** What the gateway gives at most. */
 const limitMax = 1000;
@@ -22,7 +28,11 @@ export async function readEvents(
   stream: string,
   { before, limit = 100, key, signal }: ReadOptions,
 ): Promise<StreamEvent[]> {
-  const ask = (query: object) => askFor(http, stream, { ...query, key }, signal);
+  const ask = (query: object) =>
+    http.ask<Page>(
+      `${http.addresses.find("events", { stream })}?${queryOf({ ...query, key })}`,
+      signal,
+    );
   if (before === undefined) return (await ask({ last: limit, limit })).events.map(toStreamEvent);
   for (let reach = limit; ; reach *= 10) {
     const begin = Math.max(0, before - 1 - reach);
@@ -38,20 +48,26 @@ export async function readEvents(
   }
 }
 
-async function askFor(
+interface MatchedPage {
+  readonly events: readonly Envelope[];
+  readonly signals: readonly (GapSignal | StreamEnded)[];
+  readonly next: string;
+  readonly caughtUp: boolean;
+}
+
+export async function readMatching(
   http: Http,
-  stream: string,
-  query: object,
-  signal = AbortSignal.timeout(30_000),
-): Promise<Page> {
-  const url = `${http.addresses.find("events", { stream })}?${queryOf(query)}`;
-  try {
-    const response = await http.send(url, { signal });
-    if (response.ok) return await response.json();
-    const { type, detail } = await readRefusal(response, 0);
-    throw new StreamldError(type, detail);
-  } catch (error) {
-    if (signal.aborted || error instanceof StreamldError) throw error;
-    throw new StreamldError("unreachable", reasonOf(error));
-  }
+  match: string,
+  { signal, ...query }: PatternReadOptions,
+): Promise<PatternPage> {
+  const url = `${http.addresses.base}events?${queryOf({ match, ...query })}`;
+  const headers = { Accept: "application/json" };
+  const { events, signals, next, caughtUp } = await http.ask<MatchedPage>(url, signal, { headers });
+  return {
+    gaps: signals.filter((told) => told["@type"] === "GapSignal").map((gap) => toGap(gap)),
+    ends: signals.filter((told) => told["@type"] === "StreamEnded").map(toEnd),
+    events: events.map(toStreamEvent),
+    next,
+    isCaughtUp: caughtUp,
+  };
 }

@@ -2,12 +2,19 @@
 
 import { useMemo, useSyncExternalStore } from "react";
 import {
+  type CollectionOptions,
+  type CollectionView,
+  createStreamCollection,
+  type StreamCollection,
+} from "./collection.js";
+import {
   createStreamStore,
   type StoreOptions,
   type StreamStore,
   type StreamView,
 } from "./store.js";
 
+export type { CollectionOptions, CollectionView } from "./collection.js";
 export type { StoreOptions, StreamView } from "./store.js";
 
 /** What to render, and what its buttons do. */
@@ -30,4 +37,19 @@ export function useStream<Payload = unknown>(
   );
   const view = useSyncExternalStore(store.subscribe, store.getSnapshot, store.getSnapshot);
   return { ...view, loadOlder: store.loadOlder, publish: store.publish };
+}
+
+export type CollectionHook<Row> = CollectionView<Row> &
+  Pick<StreamCollection<Row>, "set" | "remove">;
+
+/** The newest payload of each key of a stream, with this component's own changes on top until they have come back. */
+export function useCollection<Row = unknown>(
+  stream: string,
+  { client }: CollectionOptions = {},
+): CollectionHook<Row> {
+  const { subscribe, getSnapshot, set, remove } = useMemo(
+    () => createStreamCollection<Row>(stream, client && { client }),
+    [stream, client],
+  );
+  return { ...useSyncExternalStore(subscribe, getSnapshot, getSnapshot), set, remove };
 }

@@ -24,7 +24,12 @@ export function openSharedLink(script: string, name: string, events: LinkEvents)
     events.onMessage(JSON.parse(data), data.length);
   };
   navigator.locks.request(seat, hold);
-  const send: Link["send"] = (message) => port.postMessage(encode(message));
+  const send: Link["send"] = (message) => {
+    // The worker of an older gateway takes any Publish without a payload for a close. Another type it refuses.
+    if ("tombstone" in message)
+      port.postMessage(JSON.stringify({ ...message, "@type": "Tombstone" }));
+    else port.postMessage(encode(message));
+  };
   return {
     send,
     probe() {

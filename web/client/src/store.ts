@@ -2,6 +2,7 @@
 
 import { callOut } from "./callout.js";
 import { createClient } from "./index.js";
+import { lingering, noticeEvery } from "./pace.js";
 import type {
   Client,
   Published,
@@ -14,7 +15,7 @@ import type {
 
 /** What a store holds at a time. It never changes: there is another one where something is new. */
 export interface StreamView<Payload = unknown> {
-  /** Oldest first, without a hole: behind a gap the list begins anew. */
+  /** Oldest first, without a hole but those of `key` and `from: "latest"`: behind a gap the list begins anew. */
   readonly events: readonly StreamEvent<Payload>[];
   readonly state: SubscriptionState;
   /** What ended the subscription, or why older events did not come. */
@@ -31,7 +32,7 @@ type Starts = "after" | "last" | "since" | "from" | "consumer" | "key" | "epoch"
 export interface StoreOptions extends Pick<SubscribeOptions, Starts> {
   /** That of the page by default: it is of the page's origin, and shares a connection with all tabs. */
   readonly client?: Pick<Client, "subscribe" | "read" | "publish">;
-  readonly gap?: "oldest" | "recover" | "stop";
+  readonly gap?: "oldest" | "recover" | "latest" | "stop";
   /** The newest so many events are kept (1000), and as many more as `loadOlder` brought. */
   readonly max?: number;
 }
@@ -48,10 +49,10 @@ export interface StreamStore<Payload = unknown> {
   publish(payload: Payload, options?: PublishOptions): Promise<Published>;
 }
 
-let ofPage: Client | undefined;
+let ofPage: Required<Client> | undefined;
 
 /** The client of all stores that are not given one. */
-export function pageClient(): Client {
+export function pageClient(): Required<Client> {
   ofPage ??= createClient({ shared: true });
   return ofPage;
 }
@@ -62,11 +63,6 @@ export function createStreamStore<Payload = unknown>(
 ): StreamStore<Payload> {
   return new Store<Payload>(stream, options);
 }
-
-/** Milliseconds between two notices: a frame of most screens. */
-const noticeEvery = 16;
-/** How long a stream is kept that nobody listens to: a component may be back in a moment. */
-const lingering = 1000;
 
 const blank = { events: [], state: "connecting", error: undefined, hasOlder: false } as const;
 
@@ -188,7 +184,10 @@ class Store<Payload> implements StreamStore<Payload> {
     const before = this.#before(this.#view.events);
     try {
       const asked = { before, signal, ...(key !== undefined && { key }) };
-      const older = await this.#client.read(this.#stream, asked);
+      const older = await this.#client.read(this.#stream, asked).catch((error) => {
+        if (error?.code === "unknown-stream") return []; // It was deleted.
+        throw error;
+      });
       if (signal.aborted) return;
       this.#older = older as StreamEvent<Payload>[];
       this.#max += older.length;
@@ -221,7 +220,7 @@ class Store<Payload> implements StreamStore<Payload> {
       events,
       state: this.#subscription?.state ?? "closed",
       error: this.#error,
-      hasOlder: this.#before(events) > this.#begin,
+      hasOlder: this.#options.from !== "latest" && this.#before(events) > this.#begin,
       ...(this.#subscription?.hasEnded && { hasEnded: true }),
     };
   }

@@ -1,15 +1,17 @@
 // How a subscription moves on: pure functions from what was known and what happened to what is known now.
 
-import type { GapDecision, SubscribeOptions, SubscriptionState } from "./types.js";
+import type { GapDecision, SubscriptionState } from "./types.js";
 import type { GapSignal, Start, Subscribed } from "./wire.js";
 
 export interface Progress {
   readonly state: SubscriptionState;
-  /** Where it begins, as long as there is no cursor. */
+  /** Where it begins, as long as there is no cursor. A pattern never has one: its start moves on. */
   readonly start: Start;
   /** Every event up to here was received. */
   readonly cursor: number | undefined;
   readonly epoch: string | undefined;
+  /** Up to here only the newest event of each key comes. */
+  readonly latestThrough: number | undefined;
   /** The request under way; what answers another one is stale. */
   readonly ref: number | undefined;
   /** The request was accepted: frames count. Those before belong to an earlier one. */
@@ -18,11 +20,13 @@ export interface Progress {
   readonly refusals: number;
 }
 
-export function begin({ after, last, since, from, consumer, epoch }: SubscribeOptions): Progress {
+export function begin(asked: Omit<Start, "since"> & { readonly since?: string | Date }): Progress {
+  const { after, latestThrough, last, since, from, consumer, epoch } = asked;
   return {
     state: "connecting",
     start: {
       after,
+      latestThrough,
       last,
       since: since instanceof Date ? since.toISOString() : since,
       from,
@@ -31,18 +35,23 @@ export function begin({ after, last, since, from, consumer, epoch }: SubscribeOp
     },
     cursor: undefined,
     epoch,
+    latestThrough,
     ref: undefined,
     isAccepted: false,
     refusals: 0,
   };
 }
 
+/** What a cursor needs beside it while it is in the first part of `from: "latest"`. */
+export const firstPart = (cursor: number, latestThrough = 0) =>
+  cursor < latestThrough ? { latestThrough } : undefined;
+
 const ages = /^-?(\d+)([smhdw])$/;
 const secondsIn: Record<string, number> = { s: 1, m: 60, h: 3600, d: 86_400, w: 604_800 };
 
 /** What to ask the gateway for. It counts an age from now, and the program did `waited` milliseconds ago. */
-export function nextStart({ start, cursor, epoch }: Progress, waited = 0): Start {
-  if (cursor !== undefined) return { after: cursor, epoch };
+export function nextStart({ start, cursor, epoch, latestThrough }: Progress, waited = 0): Start {
+  if (cursor !== undefined) return { after: cursor, epoch, ...firstPart(cursor, latestThrough) };
   const [, count, unit = ""] = ages.exec(start.since ?? "") ?? [];
   const late = Math.round(waited / 1000);
   if (!unit || late < 1) return start;
@@ -53,13 +62,22 @@ export function ask(progress: Progress, ref: number): Progress {
   return { ...progress, ref, isAccepted: false };
 }
 
+/** From here on frames count. */
+export function admit(progress: Progress): Progress {
+  const state = progress.state === "connecting" ? "catching-up" : progress.state;
+  return { ...progress, state, isAccepted: true, refusals: 0 };
+}
+
 export function accept(
   progress: Progress,
-  { after, epoch = progress.epoch }: Subscribed,
+  { after, epoch = progress.epoch, latestThrough = progress.latestThrough }: Subscribed,
 ): Progress {
-  const state = progress.state === "connecting" ? "catching-up" : progress.state;
-  const cursor = progress.cursor ?? after;
-  return { ...progress, state, cursor, epoch, isAccepted: true, refusals: 0 };
+  return { ...admit(progress), cursor: progress.cursor ?? after, epoch, latestThrough };
+}
+
+/** Of a pattern: everything up to this position was received. */
+export function standAt(progress: Progress, after: string | 0): Progress {
+  return { ...progress, start: { after } };
 }
 
 /** Not now: the same may be asked again later. */
@@ -67,14 +85,14 @@ export function refuse(progress: Progress): Progress {
   return { ...progress, refusals: progress.refusals + 1 };
 }
 
-/** What an event is to this subscription. Only a filter by key leaves numbers out. */
+/** What an event is to this subscription. Only a filter by key and the first part leave numbers out. */
 export function judge(
-  { cursor, isAccepted }: Progress,
+  { cursor, isAccepted, latestThrough = 0 }: Progress,
   sequence: number,
   isFiltered: boolean,
 ): "next" | "stale" | "missing" {
   if (!isAccepted || cursor === undefined || sequence <= cursor) return "stale";
-  return isFiltered || sequence === cursor + 1 ? "next" : "missing";
+  return isFiltered || sequence <= Math.max(cursor, latestThrough) + 1 ? "next" : "missing";
 }
 
 /** Nothing up to `cursor` is still to come. */
@@ -84,7 +102,8 @@ export function advance(progress: Progress, cursor: number): Progress {
 }
 
 export function catchUp(progress: Progress, cursor: number): Progress {
-  return progress.isAccepted ? { ...advance(progress, cursor), state: "live" } : progress;
+  const head = Math.max(cursor, progress.latestThrough ?? 0);
+  return progress.isAccepted ? { ...advance(progress, head), state: "live" } : progress;
 }
 
 /** From now on means from when it was asked for: once that is sent, it is too late for another one. */
@@ -122,10 +141,11 @@ export function stop(progress: Progress, state: SubscriptionState): Progress {
 export function goOn(
   progress: Progress,
   decision: Exclude<GapDecision, "stop">,
-  { epoch, head, oldestAvailable = head + 1 }: GapSignal,
+  { epoch, head = 0, oldestAvailable = head + 1 }: GapSignal,
 ): Progress {
   let start: Start = { from: "snapshot" };
   if (decision === "oldest") start = { after: oldestAvailable - 1, epoch };
+  else if (decision === "latest") start = { from: "latest" };
   else if (decision !== "recover") start = { after: decision.after, epoch };
-  return { ...progress, start, cursor: undefined, epoch };
+  return { ...progress, start, cursor: undefined, epoch, latestThrough: undefined };
 }

@@ -3,17 +3,17 @@
 import { type Backoff, retryDelay } from "./backoff.js";
 import { type Deferred, deferred } from "./callout.js";
 import { StreamldError, willPass } from "./errors.js";
-import type { Reader } from "./subscription.js";
+import type { Reader } from "./reader.js";
 import {
   type Answer,
   type ClientMessage,
   type GapSignal,
-  type Movement,
+  type News,
   type Refusal,
   type Request,
   type ServerMessage,
   type StreamEnded,
-  toStreamEvent,
+  topicOf,
 } from "./wire.js";
 
 /** The way out, from when a link is ready until it is lost. */
@@ -40,7 +40,7 @@ interface Pending extends Deferred<Answer> {
 
 export class Traffic {
   readonly #carriage: Carriage;
-  /** By stream. Those who read the same share one subscription of the gateway's. */
+  /** By topic. Those who read the same share one subscription of the gateway's. */
   readonly #groups = new Map<string, Set<Reader>>();
   readonly #requests = new Map<number, Pending>();
   readonly #closes = new Map<string, Promise<void>>(); // The newest of each stream, until it is answered.
@@ -57,13 +57,13 @@ export class Traffic {
     return this.#groups.size === 0 && this.#requests.size === 0;
   }
 
-  hasRoomFor(stream: string): boolean {
-    return !this.#groups.has(stream) && this.#groups.size < streamsMax;
+  hasRoomFor(topic: string): boolean {
+    return !this.#groups.has(topic) && this.#groups.size < streamsMax;
   }
 
   /** Takes in who asks for what another one has just asked for, as the widgets of a page do. */
   include(reader: Reader): boolean {
-    const group = this.#groups.get(reader.stream);
+    const group = this.#groups.get(reader.topic);
     const [peer] = group ?? [];
     if (!peer || !reader.askAlong(peer)) return false;
     group?.add(reader);
@@ -76,14 +76,14 @@ export class Traffic {
       return;
     }
     const group = new Set([reader]);
-    this.#groups.set(reader.stream, group);
+    this.#groups.set(reader.topic, group);
     if (this.#send) this.#subscribe(group);
     this.#carriage.onLoad(false);
   }
 
   /** Takes over who stands where a subscription of this connection does; false where there is none. */
   adopt(reader: Reader): boolean {
-    const group = this.#groups.get(reader.stream);
+    const group = this.#groups.get(reader.topic);
     const [peer] = group ?? [];
     if (!peer || peer === reader || !reader.join(peer)) return false;
     group?.add(reader);
@@ -91,11 +91,11 @@ export class Traffic {
   }
 
   detach(reader: Reader): void {
-    const { stream } = reader;
-    const group = this.#groups.get(stream);
+    const { topic, subject } = reader;
+    const group = this.#groups.get(topic);
     if (!group?.delete(reader) || group.size > 0) return;
-    this.#groups.delete(stream);
-    this.#send?.({ "@type": "Unsubscribe", stream });
+    this.#groups.delete(topic);
+    this.#send?.({ "@type": "Unsubscribe", ...subject });
     this.#carriage.onLoad(this.isIdle);
   }
 
@@ -166,13 +166,19 @@ export class Traffic {
   take(message: ServerMessage, size: number): void {
     switch (message["@type"]) {
       case "ReplicationFrame":
-        this.#hand(message, size);
+        this.#hand("match" in message ? topicOf(message) : message.event.streamId, message, size);
+        break;
+      case "Subscribed":
+      case "Position":
+      case "CaughtUp":
+        this.#hand(topicOf(message), message, 0);
         break;
       case "GapSignal":
-        this.#meetGap(message);
-        break;
       case "StreamEnded":
-        for (const reader of this.#release(message)) reader.end();
+        this.#signal(message);
+        break;
+      case "Interrupted":
+        for (const reader of this.#group(topicOf(message))) reader.stall();
         break;
       case "Error":
         this.#refuse(message);
@@ -180,10 +186,6 @@ export class Traffic {
       case "Published":
       case "OffsetSaved":
         this.#requests.get(message.ref)?.resolve(message);
-        break;
-      default:
-        if ("stream" in message)
-          for (const reader of this.#group(message.stream)) this.#move(reader, message);
     }
   }
 
@@ -200,59 +202,40 @@ export class Traffic {
     largest?.reject(new StreamldError("payload-too-large", "the gateway takes less"));
   }
 
-  #hand({ event, cursor }: ServerMessage & { "@type": "ReplicationFrame" }, size: number): void {
-    const group = this.#group(event.streamId);
-    const told = toStreamEvent(event);
+  #hand(topic: string, news: News, size: number): void {
+    const group = this.#group(topic);
     for (const reader of group) {
-      if (!reader.take(told, size)) {
-        this.#carriage.onFault(`an event before ${cursor} of ${told.stream} did not come`);
+      if (!reader.take(news, size) && "cursor" in news) {
+        this.#carriage.onFault(`an event before ${news.cursor} of ${topic} did not come`);
         return;
       }
       if (reader.state === "live") this.#carriage.onLive(reader);
     }
     // A stream that came into being under its subscription: asked again, the gateway says which log it is.
-    const shared = this.#groups.get(told.stream);
-    if (shared && group[0]?.lacksEpoch) this.#subscribe(shared);
+    const shared = this.#groups.get(topic);
+    if (shared && group.some((reader) => reader.lacksEpoch)) this.#subscribe(shared);
   }
 
-  #move(reader: Reader, message: Movement): void {
-    switch (message["@type"]) {
-      case "Subscribed":
-        reader.accept(message);
-        break;
-      case "Position":
-        reader.advance(message.cursor);
-        break;
-      case "Interrupted":
-        reader.stall();
-        break;
-      case "CaughtUp":
-        reader.catchUp(message.cursor);
-        this.#carriage.onLive(reader);
+  /** With the `ref` of the gateway's subscription, that is over: those who had it are on their own. */
+  #signal(signal: GapSignal | StreamEnded): void {
+    const topic = topicOf(signal);
+    const readers = this.#group(topic).filter((reader) => reader.isAnswered(signal.ref));
+    if (readers.length === 0) {
+      this.#hand(topic, signal, 0);
+      return;
     }
-  }
-
-  /** The gateway's subscription is over: those who had it are on their own. */
-  #release({ stream, ref }: GapSignal | StreamEnded): readonly Reader[] {
-    const readers = this.#group(stream).filter((reader) => reader.isAnswered(ref));
-    if (readers.length > 0) {
-      this.#groups.delete(stream);
-      this.#carriage.onLoad(this.isIdle);
-    }
-    return readers;
-  }
-
-  #meetGap(signal: GapSignal): void {
-    const readers = this.#release(signal);
+    this.#groups.delete(topic);
+    this.#carriage.onLoad(this.isIdle);
     for (const reader of readers) {
+      if (signal["@type"] === "StreamEnded") reader.end();
       // The gateway judged the position of the slowest.
-      if (readers.some((other) => other.isBehind(reader))) reader.enterAgain();
+      else if (readers.some((other) => other.isBehind(reader))) reader.enterAgain();
       else reader.meetGap(signal);
     }
   }
 
-  #group(stream: string): readonly Reader[] {
-    return [...(this.#groups.get(stream) ?? [])];
+  #group(topic: string): readonly Reader[] {
+    return [...(this.#groups.get(topic) ?? [])];
   }
 
   #readers(): readonly Reader[] {
@@ -268,10 +251,10 @@ export class Traffic {
       if (!slowest || reader.isBehind(slowest)) slowest = reader;
     }
     if (!slowest) return;
-    const { stream, key, nextStart } = slowest;
+    const { subject, key, nextStart } = slowest;
     this.#send?.({
       "@type": "SubscriptionRequest",
-      stream,
+      ...subject,
       ...nextStart,
       key,
       ref,
@@ -297,7 +280,7 @@ export class Traffic {
   }
 
   #askAgain(reader: Reader, ref: number): void {
-    const group = this.#groups.get(reader.stream);
+    const group = this.#groups.get(reader.topic);
     if (group?.has(reader) && reader.isAnswered(ref)) this.#subscribe(group);
   }
 

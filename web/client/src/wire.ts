@@ -1,20 +1,31 @@
 // The messages of /replication, as gateway/PROTOCOL.md section 6 has them. Every transport speaks them to the connection.
 
-import type { ConnectionStatus, StreamEvent } from "./types.js";
+import type { ConnectionStatus, Gap, StreamClosed, StreamEvent } from "./types.js";
+
+/** What a subscription is to: a pattern if there is one, else a stream. */
+export interface Subject {
+  readonly stream?: string | undefined;
+  readonly match?: string | undefined;
+}
+
+/** One text for each subject. No stream's name has a control character. */
+export const topicOf = ({ stream = "", match }: Subject): string =>
+  match === undefined ? stream : `\0${match}`;
 
 /** What is undefined is not said. */
 export interface Start {
-  readonly after?: number | undefined;
+  /** A text is the position of a pattern. */
+  readonly after?: number | string | undefined;
+  readonly latestThrough?: number | undefined;
   readonly last?: number | undefined;
   readonly since?: string | undefined;
-  readonly from?: "snapshot" | undefined;
+  readonly from?: "snapshot" | "latest" | undefined;
   readonly consumer?: string | undefined;
   readonly epoch?: string | undefined;
 }
 
-export interface SubscriptionRequest extends Start {
+export interface SubscriptionRequest extends Start, Subject {
   readonly "@type": "SubscriptionRequest";
-  readonly stream: string;
   readonly key?: string | undefined;
   readonly ref: number;
 }
@@ -22,12 +33,13 @@ export interface SubscriptionRequest extends Start {
 export interface Publish {
   readonly "@type": "Publish";
   readonly stream: string;
-  /** As JSON text: a second try must be the same, whatever has become of the value. None: it only closes the stream. */
+  /** As JSON text: a second try must be the same, whatever has become of the value. None: a tombstone, or a close alone. */
   readonly payload?: string | undefined;
   readonly key?: string;
   readonly isSnapshot?: boolean;
   readonly contentType?: string;
   readonly close?: boolean;
+  readonly tombstone?: boolean;
   readonly idempotencyKey: string;
 }
 
@@ -42,7 +54,7 @@ export type Request = Publish | SaveOffset;
 
 export type ClientMessage =
   | SubscriptionRequest
-  | { readonly "@type": "Unsubscribe"; readonly stream: string; readonly ref?: number }
+  | (Subject & { readonly "@type": "Unsubscribe"; readonly ref?: number })
   | { readonly "@type": "Authenticate"; readonly token: string | undefined; readonly ref: number }
   | (Request & { readonly ref: number });
 
@@ -58,7 +70,14 @@ export interface Envelope {
   readonly createdAt: number;
   readonly createdAtMs?: number;
   readonly contentType?: string;
+  readonly deleted?: boolean;
   readonly payload: unknown;
+}
+
+export interface Frame {
+  readonly "@type": "ReplicationFrame";
+  readonly cursor: number;
+  readonly event: Envelope;
 }
 
 export interface Subscribed {
@@ -66,14 +85,19 @@ export interface Subscribed {
   readonly stream: string;
   readonly epoch?: string | undefined;
   readonly after: number;
+  readonly latestThrough?: number | undefined;
   readonly ref: number;
 }
 
 export interface GapSignal {
   readonly "@type": "GapSignal";
-  readonly stream: string;
+  /** Absent, and `head` too, where it is about all streams of a pattern. */
+  readonly stream?: string;
+  readonly match?: string;
+  readonly position?: string;
+  readonly deleted?: boolean;
   readonly oldestAvailable?: number;
-  readonly head: number;
+  readonly head?: number;
   readonly epoch?: string;
   readonly reason: "trimmed" | "ahead" | "epoch";
   readonly ref?: number;
@@ -115,19 +139,30 @@ export type Answer =
   | OffsetSaved
   | { readonly "@type": "Authenticated" | "Unsubscribed"; readonly ref: number };
 
-/** Where a subscription stands. */
-export type Movement =
+export type StreamNews =
+  | Frame
   | Subscribed
   /** Everything up to `cursor` was sent; `CaughtUp` says that this is the head. */
   | { readonly "@type": "CaughtUp" | "Position"; readonly stream: string; readonly cursor: number }
-  /** It goes on by itself, and says so with another `Subscribed`. Only the worker of several tabs says this. */
-  | { readonly "@type": "Interrupted"; readonly stream: string };
+  | GapSignal
+  | StreamEnded;
 
-export type ServerMessage =
-  | { readonly "@type": "ReplicationFrame"; readonly cursor: number; readonly event: Envelope }
-  | Movement
+/** A gap or an end without a `ref` is about one stream, and the subscription goes on. */
+export type PatternNews = { readonly match: string; readonly position: string } & (
+  | Frame
+  | { readonly "@type": "Subscribed"; readonly ref: number }
+  | { readonly "@type": "CaughtUp" | "Position" }
   | GapSignal
   | StreamEnded
+);
+
+/** What a subscription is told. */
+export type News = StreamNews | PatternNews;
+
+export type ServerMessage =
+  | News
+  /** It goes on by itself, and says so with another `Subscribed`. Only the worker of several tabs says this. */
+  | (Subject & { readonly "@type": "Interrupted" })
   | Refusal
   | Answer
   /** What the worker of several tabs tells besides: the state of its connection, and that it needs another token. */
@@ -137,6 +172,12 @@ export type ServerMessage =
 export function toStreamEvent({ "@type": _, streamId: stream, ...rest }: Envelope): StreamEvent {
   return { stream, createdAtMs: rest.createdAt * 1000, ...rest };
 }
+
+export function toGap({ "@type": _, ref, position, ...told }: GapSignal, after = 0): Gap {
+  return { stream: "", head: 0, ...told, after };
+}
+
+export const toEnd = ({ stream, cursor }: StreamEnded): StreamClosed => ({ stream, head: cursor });
 
 export function encode(message: ClientMessage): string {
   const { payload, ...rest } = message as Partial<Publish>;

@@ -4,11 +4,29 @@
 
 import { createClient } from "./client.js";
 import type { StreamldError } from "./errors.js";
-import type { Client, SubscribeOptions, Subscription } from "./types.js";
-import type { ClientMessage, Publish, ServerMessage, SubscriptionRequest } from "./wire.js";
+import type {
+  Client,
+  PatternOptions,
+  StreamEvent,
+  SubscribeOptions,
+  Subscription,
+} from "./types.js";
+import {
+  type ClientMessage,
+  type Frame,
+  type Publish,
+  type ServerMessage,
+  type SubscriptionRequest,
+  topicOf,
+} from "./wire.js";
 
 type Message =
   | ClientMessage
+  | (Omit<Publish, "@type"> & {
+      readonly "@type": "Tombstone";
+      readonly key: string;
+      readonly ref: number;
+    })
   | { readonly "@type": "Seat"; readonly seat: string }
   | { readonly "@type": "Wake" };
 
@@ -17,11 +35,17 @@ interface TabEvents {
   onGone(): void;
 }
 
+const frameOf = ({ stream: streamId, ...event }: StreamEvent): Frame => ({
+  "@type": "ReplicationFrame",
+  cursor: event.sequence,
+  event: { "@type": "EventEnvelope", streamId, ...event },
+});
+
 class Tab {
   readonly #port: MessagePort;
   readonly #client: Required<Client>;
   readonly #events: TabEvents;
-  readonly #subscriptions = new Map<string, Subscription>();
+  readonly #subscriptions = new Map<string, Pick<Subscription, "close">>();
 
   constructor(port: MessagePort, client: Required<Client>, events: TabEvents) {
     this.#port = port;
@@ -38,10 +62,12 @@ class Tab {
   #take(message: Message): void {
     switch (message["@type"]) {
       case "SubscriptionRequest":
-        this.#follow(message);
+        this.#end(topicOf(message));
+        if (message.match === undefined) this.#follow(message);
+        else this.#followMatching(message);
         break;
       case "Unsubscribe":
-        this.#end(message.stream);
+        this.#end(topicOf(message));
         if (message.ref !== undefined) this.tell({ "@type": "Unsubscribed", ref: message.ref });
         break;
       case "Authenticate":
@@ -56,6 +82,11 @@ class Tab {
       case "Publish":
         this.#answer(message.ref, "Published", this.#publish(message));
         break;
+      case "Tombstone": {
+        const { stream, key, idempotencyKey, ref } = message;
+        this.#answer(ref, "Published", this.#client.deleteKey(stream, key, { idempotencyKey }));
+        break;
+      }
       default: {
         const { stream, consumer, offset, ref } = message;
         this.#answer(ref, "OffsetSaved", this.#client.saveOffset(stream, consumer, offset));
@@ -86,23 +117,17 @@ class Tab {
     this.tell({ "@type": "Error", type: code, detail: message, ref });
   }
 
-  #follow({ "@type": _, stream, ref, ...options }: SubscriptionRequest): void {
-    this.#end(stream);
+  #follow({ "@type": _, stream = "", ref, ...options }: SubscriptionRequest): void {
     const subscription = this.#client.subscribe(stream, {
       ...(options as SubscribeOptions), // From JSON: what is undefined is not there.
       gap: "stop", // What to do about it the tab decides.
-      onEvent: ({ sequence, ...event }) =>
-        this.tell({
-          "@type": "ReplicationFrame",
-          cursor: sequence,
-          event: { "@type": "EventEnvelope", streamId: stream, sequence, ...event },
-        }),
+      onEvent: (event) => this.tell(frameOf(event)),
       onGap: (gap) => this.tell({ "@type": "GapSignal", ...gap, ref }),
       onState: (state) => {
-        const { position: after = 0, epoch } = subscription;
+        const { position: after = 0, epoch, latestThrough } = subscription;
         if (state === "connecting") this.tell({ "@type": "Interrupted", stream });
         if (state === "catching-up")
-          this.tell({ "@type": "Subscribed", stream, after, ref, epoch });
+          this.tell({ "@type": "Subscribed", stream, after, ref, epoch, latestThrough });
         if (state === "live") this.tell({ "@type": "CaughtUp", stream, cursor: after });
       },
     });
@@ -118,9 +143,31 @@ class Tab {
     );
   }
 
-  #end(stream: string): void {
-    this.#subscriptions.get(stream)?.close();
-    this.#subscriptions.delete(stream);
+  #followMatching({ "@type": _, match = "", ref, ...options }: SubscriptionRequest): void {
+    const here = () => ({ match, position: subscription.position ?? "" });
+    const subscription = this.#client.subscribeMatching(match, {
+      ...(options as PatternOptions),
+      onEvent: (event): void => this.tell({ ...frameOf(event), ...here() }),
+      onEnd: ({ stream, head }): void =>
+        this.tell({ "@type": "StreamEnded", stream, cursor: head, ...here() }),
+      onGap: (gap) => {
+        const isOfAll = gap.stream === "";
+        this.tell({ "@type": "GapSignal", ...gap, ...here(), ...(isOfAll && { ref }) });
+        if (isOfAll) subscription.close(); // What to do about it the tab decides.
+      },
+      onState: (state) => {
+        if (state === "connecting") this.tell({ "@type": "Interrupted", match });
+        if (state === "catching-up") this.tell({ "@type": "Subscribed", ref, ...here() });
+        if (state === "live") this.tell({ "@type": "CaughtUp", ...here() });
+      },
+    });
+    this.#subscriptions.set(topicOf({ match }), subscription);
+    subscription.closed.catch((error) => this.#refuse(ref, error));
+  }
+
+  #end(topic: string): void {
+    this.#subscriptions.get(topic)?.close();
+    this.#subscriptions.delete(topic);
   }
 
   #leave(): void {

@@ -1,31 +1,17 @@
 import { callOut, deferred, report } from "./callout.js";
-import { GapError } from "./errors.js";
 import {
-  accept,
-  advance,
   ask,
   askAlong,
-  begin,
   canAskAlong,
-  canJoin,
-  catchUp,
-  goOn,
   join,
-  judge,
   nextStart,
   type Progress,
   refuse,
   stall,
   stop,
 } from "./subscription_state.js";
-import type {
-  Gap,
-  StreamEvent,
-  SubscribeOptions,
-  Subscription,
-  SubscriptionState,
-} from "./types.js";
-import type { GapSignal, Start, Subscribed } from "./wire.js";
+import type { StreamEvent, SubscribeOptions, SubscriptionState } from "./types.js";
+import { type GapSignal, type News, type Start, type Subject, topicOf } from "./wire.js";
 
 /**
  * What waits to be iterated, at most: then the subscription is given up until three quarters of it are read. The log keeps
@@ -41,18 +27,27 @@ export interface Carrier {
   leave(reader: Reader): void;
 }
 
-/** One subscription: takes what a connection receives for it, and hands it out. */
-export class Reader implements Subscription {
-  readonly stream: string;
+type Options = Pick<SubscribeOptions, "key" | "signal" | "onEvent" | "onState">;
+
+/** An event, or what is to be told between two events. */
+type Entry<Position> = { readonly position: Position; readonly size: number } & (
+  | { readonly event: StreamEvent }
+  | { readonly tell: () => void }
+);
+
+/** One subscription, to a stream or to a pattern: takes what a connection receives for it, and hands it out. */
+export abstract class Reader<Position = unknown> {
+  readonly subject: Subject;
+  readonly topic: string;
+  position: Position | undefined;
   hasEnded = false;
-  readonly #options: SubscribeOptions;
+  protected progress: Progress;
+  readonly #options: Options;
   readonly #carrier: Carrier;
   readonly #over = deferred<void>();
   readonly #begunAt = Date.now();
-  #progress: Progress;
-  #position: number | undefined;
   #gap: GapSignal | undefined;
-  #queue: { readonly event: StreamEvent; readonly size: number }[] = [];
+  #queue: Entry<Position>[] = [];
   #queueSize = 0;
   #isFull = false;
   #isIterated = false;
@@ -61,21 +56,22 @@ export class Reader implements Subscription {
   #sleepers: (() => void)[] = [];
   readonly #abort = () => this.close();
 
-  constructor(stream: string, options: SubscribeOptions, carrier: Carrier) {
-    this.stream = stream;
+  constructor(subject: Subject, progress: Progress, options: Options, carrier: Carrier) {
+    this.subject = subject;
+    this.topic = topicOf(subject);
+    this.progress = progress;
     this.#options = options;
     this.#carrier = carrier;
-    this.#progress = begin(options);
-    this.#position = options.after;
     this.#over.promise.catch((error) => {
       // An unhandled rejection would end programs in Node that lived with the silence.
-      if (options.onEvent && !this.#isIterated && !this.#isWatched) report(stream, error);
+      if (options.onEvent && !this.#isIterated && !this.#isWatched)
+        report(subject.match ?? this.topic, error);
     });
     options.signal?.addEventListener("abort", this.#abort);
   }
 
   get state(): SubscriptionState {
-    return this.#progress.state;
+    return this.progress.state;
   }
 
   /** As `closed`, for those who do not care for errors. */
@@ -88,25 +84,12 @@ export class Reader implements Subscription {
     return this.over;
   }
 
-  get position(): number | undefined {
-    return this.#position;
-  }
-
-  get epoch(): string | undefined {
-    return this.#progress.epoch;
-  }
-
-  /** It has events, and does not know which log they are of. */
-  get lacksEpoch(): boolean {
-    return this.#progress.isAccepted && this.epoch === undefined;
-  }
-
   get key(): string | undefined {
     return this.#options.key;
   }
 
   get nextStart(): Start {
-    return nextStart(this.#progress, Date.now() - this.#begunAt);
+    return nextStart(this.progress, Date.now() - this.#begunAt);
   }
 
   close(): void {
@@ -121,14 +104,17 @@ export class Reader implements Subscription {
       for (;;) {
         const next = this.#queue.shift();
         if (next) {
-          this.#position = next.event.sequence;
+          this.position = next.position;
           this.#makeRoom(next.size);
-          yield next.event;
+          if ("event" in next) yield next.event;
+          else next.tell();
         } else if (this.state === "closed") {
           return await this.closed;
         } else {
+          // Asleep first: the gap may end the subscription at once.
+          const sleep = new Promise<void>((wake) => this.#sleepers.push(wake));
           if (this.#gap) void this.#settleGap(this.#gap);
-          await new Promise<void>((wake) => this.#sleepers.push(wake));
+          await sleep;
         }
       }
     } finally {
@@ -138,61 +124,43 @@ export class Reader implements Subscription {
 
   // ---- what the connection tells
 
+  /** It has events, and does not know which log they are of. */
+  abstract readonly lacksEpoch: boolean;
+
+  /** False: an event before this one did not come. */
+  abstract take(news: News, size: number): boolean;
+
   ask(ref: number): void {
-    this.#move(ask(this.#progress, ref));
+    this.move(ask(this.progress, ref));
   }
 
   isAnswered(ref: number | undefined): boolean {
-    return ref !== undefined && ref === this.#progress.ref;
-  }
-
-  accept(answer: Subscribed): void {
-    if (!this.isAnswered(answer.ref)) return;
-    this.#position ??= answer.after;
-    this.#move(accept(this.#progress, answer));
-  }
-
-  /** False: an event before this one did not come. */
-  take(event: StreamEvent, size: number): boolean {
-    const verdict = judge(this.#progress, event.sequence, this.key !== undefined);
-    if (verdict === "next") {
-      this.#progress = advance(this.#progress, event.sequence);
-      this.#handOut(event, size);
-    }
-    return verdict !== "missing";
-  }
-
-  advance(cursor: number): void {
-    this.#move(advance(this.#progress, cursor));
-  }
-
-  catchUp(cursor: number): void {
-    this.#move(catchUp(this.#progress, cursor));
+    return ref !== undefined && ref === this.progress.ref;
   }
 
   /** How often it was refused before. */
   refuse(): number {
-    const { refusals } = this.#progress;
-    this.#progress = refuse(this.#progress);
+    const { refusals } = this.progress;
+    this.progress = refuse(this.progress);
     return refusals;
   }
 
   /** Takes part in what `peer` asked for, if that is the same and not answered yet. */
   askAlong(peer: Reader): boolean {
     const [own, other] = [this, peer].map((one) => JSON.stringify([one.key, one.nextStart]));
-    if (own !== other || !canAskAlong(this.#progress, peer.#progress)) return false;
-    this.#progress = askAlong(this.#progress, peer.#progress);
+    if (own !== other || !canAskAlong(this.progress, peer.progress)) return false;
+    this.progress = askAlong(this.progress, peer.progress);
     return true;
   }
 
   isBehind(other: Reader): boolean {
-    return (this.#progress.cursor ?? 0) < (other.#progress.cursor ?? 0);
+    return (this.progress.cursor ?? 0) < (other.progress.cursor ?? 0);
   }
 
   /** From now on what `peer` receives is for this one, too; false if it would miss something. */
   join(peer: Reader): boolean {
-    if (this.key !== peer.key || !canJoin(this.#progress, peer.#progress)) return false;
-    this.#progress = join(this.#progress, peer.#progress);
+    if (this.key !== peer.key || !this.canJoin(peer.progress)) return false;
+    this.progress = join(this.progress, peer.progress);
     return true;
   }
 
@@ -202,17 +170,18 @@ export class Reader implements Subscription {
   }
 
   stall(): void {
-    this.#move(stall(this.#progress));
+    this.move(stall(this.progress));
   }
 
   interrupt(): void {
-    this.#move(stop(this.#progress, "connecting"));
+    this.move(stop(this.progress, "connecting"));
   }
 
   /** What was received before the gap is handed out first. */
   meetGap(signal: GapSignal): void {
     this.#gap = signal;
-    this.#move(stop(this.#progress, "recovering"));
+    this.#carrier.leave(this);
+    this.move(stop(this.progress, "recovering"));
     if (this.#queue.length === 0) void this.#settleGap(signal);
   }
 
@@ -228,20 +197,45 @@ export class Reader implements Subscription {
 
   // ---- inside
 
-  #handOut(event: StreamEvent, size: number): void {
+  protected abstract canJoin(peer: Progress): boolean;
+
+  /** Tells the program of a gap, and says where to go on. What it throws ends the subscription. */
+  protected abstract bridge(signal: GapSignal): Progress | Promise<Progress>;
+
+  protected handOut(event: StreamEvent, position: Position, size: number): void {
     const { onEvent } = this.#options;
     if (onEvent) {
-      this.#position = event.sequence;
+      this.position = position;
       callOut(onEvent, event);
       if (!this.#isIterated) return;
     }
-    this.#queue.push({ event, size });
-    this.#queueSize += size;
+    this.#enqueue({ event, position, size });
+  }
+
+  /** When the events before it are handed out. */
+  protected tellInTurn(position: Position, tell: () => void): void {
+    if (this.#queue.length > 0) this.#enqueue({ tell, position, size: 0 });
+    else {
+      this.position = position;
+      tell();
+    }
+  }
+
+  protected move(progress: Progress): void {
+    const before = this.state;
+    if (before === "closed") return;
+    this.progress = progress;
+    if (progress.state !== before) callOut(this.#options.onState, progress.state);
+  }
+
+  #enqueue(entry: Entry<Position>): void {
+    this.#queue.push(entry);
+    this.#queueSize += entry.size;
     this.#wake();
     if (this.#queue.length < eventsMax && this.#queueSize < sizeMax) return;
     this.#isFull = true;
     this.#carrier.leave(this);
-    this.#move(stop(this.#progress, "catching-up"));
+    this.move(stop(this.progress, "catching-up"));
   }
 
   #makeRoom(size: number): void {
@@ -254,16 +248,9 @@ export class Reader implements Subscription {
 
   async #settleGap(signal: GapSignal): Promise<void> {
     this.#gap = undefined;
-    const { "@type": _, ref: __, ...told } = signal;
-    const gap: Gap = { ...told, after: this.#progress.cursor ?? this.#progress.start.after ?? 0 };
-    callOut(this.#options.onGap, gap);
     try {
-      const { gap: policy = "oldest" } = this.#options;
-      const decision = typeof policy === "function" ? await policy(gap) : policy;
-      if (this.state === "closed") return;
-      if (decision === "stop") throw new GapError(gap);
-      this.#move(goOn(this.#progress, decision, signal));
-      this.#carrier.enter(this);
+      this.move(await this.bridge(signal));
+      if (this.state !== "closed") this.#carrier.enter(this);
     } catch (error) {
       this.#finish(error);
     }
@@ -273,16 +260,10 @@ export class Reader implements Subscription {
     if (this.state === "closed") return;
     this.#options.signal?.removeEventListener("abort", this.#abort);
     this.#carrier.leave(this);
-    this.#move(stop(this.#progress, "closed"));
+    this.move(stop(this.progress, "closed"));
     if (error === undefined) this.#over.resolve();
     else this.#over.reject(error);
     this.#wake();
-  }
-
-  #move(progress: Progress): void {
-    const before = this.#progress.state;
-    this.#progress = progress;
-    if (progress.state !== before) callOut(this.#options.onState, progress.state);
   }
 
   #wake(): void {

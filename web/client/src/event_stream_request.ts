@@ -1,0 +1,64 @@
+// Which subscriptions share an event stream, and how that is asked for.
+
+import { type Place, writeId } from "./event_stream_parser.js";
+import { queryOf } from "./http.js";
+import { type SubscriptionRequest, topicOf } from "./wire.js";
+
+/** One stream or pattern that is followed, from its request on. */
+export interface Followed {
+  readonly asked: SubscriptionRequest;
+  /** Where it stands, or is to begin if that is a number. A pattern has none. */
+  place: Place | undefined;
+  isAccepted?: boolean;
+  /** Of the stream when this response began. Reaching it is being live; undefined once that was told. */
+  head?: number | undefined;
+}
+
+/** Characters: proxies take 8 KB for the path of a request, and for a header. */
+const positionsMax = 4000;
+
+/** Who can share a response: those that stand somewhere, with the same key, as many as fit. */
+export function shareOut(streams: Iterable<Followed>): Followed[][] {
+  const groups: Followed[][] = [];
+  const open = new Map<string | undefined, { readonly group: Followed[]; length: number }>();
+  for (const followed of streams) {
+    const { stream, key } = followed.asked;
+    const length = `${queryOf({ stream })}`.length + 40;
+    const shared = followed.place && open.get(key);
+    if (shared && shared.length + length <= positionsMax) {
+      shared.group.push(followed);
+      shared.length += length;
+      continue;
+    }
+    const group = [followed];
+    groups.push(group);
+    if (followed.place) open.set(key, { group, length });
+  }
+  return groups;
+}
+
+/** Known where nothing but a number was asked for. */
+export function placeOf(asked: SubscriptionRequest): Place | undefined {
+  const { match, after, latestThrough, last, since, from, consumer, epoch } = asked;
+  const isOther = (match ?? last ?? since ?? from ?? consumer) !== undefined;
+  return after === undefined || isOther
+    ? undefined
+    : { cursor: after as number, epoch, latestThrough };
+}
+
+export function requestOf(group: readonly Followed[], ticket: string | undefined): string {
+  const [first] = group;
+  const { "@type": _, stream, ref, ...start } = first?.asked ?? ({} as SubscriptionRequest);
+  if (start.match !== undefined) return `events?${queryOf({ gap: "event", ticket, ...start })}`;
+  const options = first?.place ? { key: start.key } : start;
+  const query = queryOf({ gap: "event", id: "epoch", ticket, ...options });
+  for (const { asked } of group) query.append("stream", topicOf(asked));
+  return `events?${query}`;
+}
+
+export function positionOf(group: readonly Followed[]): Record<string, string> {
+  const places = group.flatMap(({ asked, place }) =>
+    place ? [[topicOf(asked), place] as const] : [],
+  );
+  return places.length === 0 ? {} : { "Last-Event-ID": writeId(places) };
+}

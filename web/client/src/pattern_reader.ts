@@ -1,0 +1,57 @@
+import { callOut } from "./callout.js";
+import { GapError } from "./errors.js";
+import { type Carrier, Reader } from "./reader.js";
+import { admit, begin, canJoin, type Progress, standAt } from "./subscription_state.js";
+import type { PatternOptions, PatternSubscription } from "./types.js";
+import { type GapSignal, type PatternNews, toEnd, toGap, toStreamEvent } from "./wire.js";
+
+/**
+ * A subscription to all streams that a pattern matches. Only the gateway can read its position, so it goes on from that of
+ * the last message, and keeps nothing for each stream.
+ */
+export class PatternReader extends Reader<string> implements PatternSubscription {
+  readonly match: string;
+  readonly lacksEpoch = false;
+  readonly #options: PatternOptions;
+
+  constructor(match: string, options: PatternOptions, carrier: Carrier) {
+    // Another start than `after` is passed on, for the gateway to refuse.
+    super({ match }, begin(options), options, carrier);
+    this.match = match;
+    this.#options = options;
+    this.position = options.after || undefined;
+  }
+
+  take(news: PatternNews, size: number): boolean {
+    const { "@type": type, position } = news;
+    const isOurs = type === "Subscribed" ? this.isAnswered(news.ref) : this.progress.isAccepted;
+    if (!isOurs) return true;
+    if (type === "GapSignal" && this.#options.gap === "stop") {
+      this.meetGap(news);
+      return true;
+    }
+    this.progress = standAt(this.progress, position);
+    if (type === "ReplicationFrame") this.handOut(toStreamEvent(news.event), position, size);
+    else this.tellInTurn(position, () => this.#tell(news));
+    if (this.progress.ref === undefined) return true; // It is full now, or closed.
+    if (type === "Subscribed") this.move(admit(this.progress));
+    if (type === "CaughtUp") this.move({ ...this.progress, state: "live" });
+    return true;
+  }
+
+  protected canJoin(peer: Progress): boolean {
+    return canJoin(this.progress, peer) && this.progress.start.after === peer.start.after;
+  }
+
+  protected bridge(signal: GapSignal): Progress {
+    const gap = toGap(signal);
+    callOut(this.#options.onGap, gap);
+    if (this.#options.gap === "stop") throw new GapError(gap);
+    return standAt(this.progress, 0);
+  }
+
+  #tell(news: PatternNews): void {
+    if (news["@type"] === "GapSignal") callOut(this.#options.onGap, toGap(news));
+    if (news["@type"] === "StreamEnded") callOut(this.#options.onEnd, toEnd(news));
+  }
+}

@@ -1,0 +1,108 @@
+import { callOut } from "./callout.js";
+import { GapError } from "./errors.js";
+import { type Carrier, Reader } from "./reader.js";
+import {
+  accept,
+  advance,
+  begin,
+  canJoin,
+  catchUp,
+  firstPart,
+  goOn,
+  judge,
+  type Progress,
+} from "./subscription_state.js";
+import type { SubscribeOptions, Subscription } from "./types.js";
+import {
+  type Frame,
+  type GapSignal,
+  type StreamNews,
+  type Subscribed,
+  toGap,
+  toStreamEvent,
+} from "./wire.js";
+
+/** A subscription to one stream. It checks each number, so that no event is missed or comes twice. */
+export class StreamReader extends Reader<number> implements Subscription {
+  readonly stream: string;
+  readonly #options: SubscribeOptions;
+  /** The stream came into being under the subscription. Until its epoch is known, nobody else can tell us that it is gone. */
+  #isUnsure = false;
+
+  constructor(stream: string, options: SubscribeOptions, carrier: Carrier) {
+    super({ stream }, begin(options), options, carrier);
+    this.stream = stream;
+    this.#options = options;
+    this.position = options.after;
+  }
+
+  get epoch(): string | undefined {
+    return this.progress.epoch;
+  }
+
+  get latestThrough(): number | undefined {
+    return firstPart(this.position ?? 0, this.progress.latestThrough)?.latestThrough;
+  }
+
+  get lacksEpoch(): boolean {
+    return this.progress.isAccepted && this.#isUnsure;
+  }
+
+  take(news: StreamNews, size: number): boolean {
+    switch (news["@type"]) {
+      case "ReplicationFrame":
+        return this.#takeEvent(news, size);
+      case "Subscribed":
+        if (this.isAnswered(news.ref)) this.#accept(news);
+        break;
+      case "Position":
+        this.move(advance(this.progress, news.cursor));
+        break;
+      case "CaughtUp":
+        this.move(catchUp(this.progress, news.cursor));
+        break;
+      case "GapSignal":
+        // It ends the request before the one that asks for the epoch.
+        if (this.#isUnsure && news.reason === "epoch") this.meetGap(news);
+    }
+    return true;
+  }
+
+  protected canJoin(peer: Progress): boolean {
+    return canJoin(this.progress, peer);
+  }
+
+  protected async bridge(signal: GapSignal): Promise<Progress> {
+    const { from, latestThrough, onGap } = this.#options;
+    const { gap: policy = from === "latest" || latestThrough ? "latest" : "oldest" } =
+      this.#options;
+    const gap = toGap(signal, this.progress.cursor ?? Number(this.progress.start.after ?? 0));
+    this.#isUnsure = false;
+    callOut(onGap, gap);
+    const decision = typeof policy === "function" ? await policy(gap) : policy;
+    if (decision === "stop") throw new GapError(gap);
+    if (decision === "latest") this.position = undefined; // With the next `latestThrough` it would skip keys.
+    return goOn(this.progress, decision, signal);
+  }
+
+  #accept(answer: Subscribed): void {
+    const { stream, after, epoch } = answer;
+    if (this.#isUnsure && epoch === undefined) {
+      this.meetGap({ "@type": "GapSignal", stream, reason: "epoch", head: after, deleted: true });
+      return;
+    }
+    this.#isUnsure = false;
+    this.position ??= after;
+    this.move(accept(this.progress, answer));
+  }
+
+  #takeEvent({ event }: Frame, size: number): boolean {
+    const verdict = judge(this.progress, event.sequence, this.key !== undefined);
+    if (verdict === "next") {
+      this.#isUnsure = this.epoch === undefined;
+      this.progress = advance(this.progress, event.sequence);
+      this.handOut(toStreamEvent(event), event.sequence, size);
+    }
+    return verdict !== "missing";
+  }
+}

@@ -1,0 +1,101 @@
+// A stream as a collection of TanStack DB, which keeps the optimistic rows itself. The types say only what is used of that
+// package, so that nobody needs it to compile this one.
+
+import { report } from "./callout.js";
+import { type Change, Mirror } from "./mirror.js";
+import { pageClient } from "./store.js";
+import type { CollectionClient } from "./types.js";
+
+export interface TanStackOptions<Row, Key> {
+  readonly stream: string;
+  /** As text it is the key of the row's events. A payload that does not give its event's key is left out, and logged. */
+  readonly getKey: (row: Row) => Key;
+  /** That of the page by default. */
+  readonly client?: CollectionClient;
+}
+
+interface Mutation<Row> {
+  readonly type: "insert" | "update" | "delete";
+  readonly key: unknown;
+  readonly modified: Row;
+}
+
+interface Sync<Row> {
+  begin(): void;
+  write(message: { type: Mutation<Row>["type"]; value: Row }): void;
+  commit(): unknown;
+  markReady(): void;
+  markError?(error: unknown): void;
+}
+
+type Persist<Row> = (asked: {
+  readonly transaction: { readonly mutations: readonly Mutation<Row>[] };
+}) => Promise<void>;
+
+export interface TanStackConfig<Row, Key> {
+  readonly getKey: (row: Row) => Key;
+  readonly sync: { readonly sync: (to: Sync<Row>) => () => void; readonly rowUpdateMode: "full" };
+  readonly onInsert: Persist<Row>;
+  readonly onUpdate: Persist<Row>;
+  readonly onDelete: Persist<Row>;
+}
+
+/** What `createCollection` of TanStack DB takes. Each changed row is an event: of several, some may be stored and some not. */
+export function streamCollectionOptions<Row extends object, Key extends string | number = string>(
+  options: TanStackOptions<Row, Key>,
+): TanStackConfig<Row, Key> {
+  const { stream, getKey } = options;
+  const client = () => options.client ?? pageClient();
+  let mirror: Mirror<Row> | undefined;
+
+  const sync = (to: Sync<Row>) => {
+    let isReady = false;
+    const opened = new Mirror<Row>(client(), stream, {
+      onChanges(changes) {
+        to.begin();
+        for (const change of changes) write(to, change, options);
+        to.commit();
+        if (!isReady) to.markReady();
+        isReady = true;
+      },
+      onError: (error) => (to.markError && !isReady ? to.markError(error) : report(stream, error)),
+    });
+    mirror = opened;
+    return () => opened.close();
+  };
+
+  const store = async ({ type, key, modified }: Mutation<Row>) => {
+    const { sequence } = await (type === "delete"
+      ? client().deleteKey(stream, `${key}`)
+      : client().publish(stream, modified, { key: `${key}` }));
+    await mirror?.reach(sequence);
+  };
+  const persist: Persist<Row> = async ({ transaction }) => {
+    await Promise.all(transaction.mutations.map(store));
+  };
+  const handlers = { onInsert: persist, onUpdate: persist, onDelete: persist };
+  return { getKey, sync: { sync, rowUpdateMode: "full" }, ...handlers };
+}
+
+function write<Row>(
+  to: Sync<Row>,
+  { key, before, after }: Change<Row>,
+  { stream, getKey }: TanStackOptions<Row, unknown>,
+): void {
+  const isRow = (payload: Row | undefined): payload is Row => {
+    try {
+      return payload !== undefined && `${getKey(payload)}` === key;
+    } catch {
+      return false; // Other programs may publish any shape.
+    }
+  };
+  if (isRow(after)) {
+    to.write({ type: isRow(before) ? "update" : "insert", value: after });
+    return;
+  }
+  if (isRow(before)) to.write({ type: "delete", value: before });
+  if (after !== undefined)
+    console.error(
+      `streamld: a row of "${stream}" is left out, since getKey does not give "${key}"`,
+    );
+}
