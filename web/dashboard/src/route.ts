@@ -15,6 +15,7 @@ export type Route =
     }
   | { readonly view: "consumers"; readonly stream: string }
   | { readonly view: "range"; readonly stream: string }
+  | { readonly view: "retention"; readonly stream: string }
   /** An empty stream: those of all. */
   | { readonly view: "readers"; readonly stream: string; readonly order: ReaderOrder }
   | { readonly view: "activity" };
@@ -31,7 +32,8 @@ export function parseRoute(hash: string): Route {
     return { view: "streams", search: options.get("search") ?? "", order };
   }
   if (part === "readers") return readersOf(stream, options);
-  if (part === "consumers" || part === "range") return { view: part, stream };
+  if (part === "consumers" || part === "range" || part === "retention")
+    return { view: part, stream };
   return eventsOf(stream, options);
 }
 
@@ -59,6 +61,7 @@ export function formatRoute(route: Route): string {
       return `#/streams/${encodeURIComponent(route.stream)}${query({ key: route.key, find: route.find, at: route.at })}`;
     case "consumers":
     case "range":
+    case "retention":
       return `#/streams/${encodeURIComponent(route.stream)}/${route.view}`;
     case "readers": {
       const place = route.stream ? `#/streams/${encodeURIComponent(route.stream)}` : "#";

@@ -30,11 +30,18 @@ export function eventLine(): RowView<TailRow> {
     setText(key, event?.key ?? "");
     key.title = event?.key ?? "";
     badge.hidden = !event?.isSnapshot;
-    type.hidden = event?.form !== "bytes";
-    setText(type, event?.contentType ?? "bytes");
+    type.hidden = kindOf(row) === "";
+    setText(type, kindOf(row));
     setText(preview, previewOf(row));
   };
   return { element: line, show };
+}
+
+/** What the preview does not tell. */
+function kindOf(row: TailRow): string {
+  if (row.kind === "mark") return "";
+  if (row.isTombstone) return "key deleted";
+  return row.form === "bytes" ? (row.contentType ?? "bytes") : "";
 }
 
 function previewOf(row: TailRow): string {

@@ -11,6 +11,8 @@ export interface EventRow extends Content {
   readonly isSnapshot: boolean;
   readonly key?: string;
   readonly contentType?: string;
+  /** It says that its key is gone, and has no payload. */
+  readonly isTombstone?: boolean;
 }
 
 /** What is said between events: that some are gone, that the log is another one. */
@@ -31,6 +33,7 @@ export function rowOf(event: Envelope): EventRow {
     createdAt,
     isSnapshot,
     ...contentOf(payload),
+    ...(event.deleted && { isTombstone: true, text: "" }),
     ...(key !== undefined && { key }),
     ...(contentType !== undefined && { contentType }),
   };

@@ -29,7 +29,8 @@ export function inspector(
   const bar = element("header", "pane__bar", {}, title, ...steps(step), closing);
   const actions = element("div", "inspector__actions", {}, takeButton(stream, event), again);
   const payload = payloadView(event, event.contentType);
-  const body = element("div", "pane__body", {}, facts(stream, event), actions, payload);
+  const body = element("div", "pane__body", {}, facts(stream, event));
+  if (!event.isTombstone) body.append(actions, payload);
   return element("div", "inspector", {}, bar, body);
 }
 
@@ -57,6 +58,10 @@ function facts(stream: string, event: EventRow): HTMLElement {
   if (key !== undefined) {
     const title = "Show this key's events alone";
     add("Key", element("a", "", { href: linkToStream(stream, { key }), title }, key));
+  }
+  if (event.isTombstone) {
+    add("Kind", "Tombstone: the key was deleted");
+    return list;
   }
   if (event.isSnapshot) add("Kind", "Snapshot");
   add("Type", contentType);

@@ -211,7 +211,7 @@ export class Tail {
 
   #meet(gap: Gap): { readonly after: number } {
     const oldest = gap.oldestAvailable ?? gap.head + 1;
-    if (gap.reason === "trimmed") {
+    if (gap.reason === "trimmed" && !gap.deleted) {
       this.window.setOldestAvailable(oldest);
       if (!this.window.isDense)
         this.window.mark(`Events up to ${count(oldest - 1)}: trimmed from the log`);
@@ -219,8 +219,9 @@ export class Tail {
       return { after: oldest - 1 };
     }
     const after = Math.max(oldest - 1, gap.head - firstEvents);
-    this.#replace(gap.head === 0 ? gone : replaced);
+    this.#replace(gap.deleted || gap.head === 0 ? gone : replaced);
     this.window.startAt(after + 1);
+    if (gap.deleted) this.#beginning = after + 1;
     this.#changed();
     return { after };
   }
@@ -228,4 +229,4 @@ export class Tail {
 
 const gone = "The events of this stream are gone: its log was deleted. What is new appears here.";
 const replaced =
-  "The log of this stream was replaced, as by restoring a backup. This is the new one.";
+  "The log of this stream was replaced, as by restoring a backup or by deleting it. This is the new one.";

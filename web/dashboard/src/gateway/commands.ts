@@ -1,5 +1,6 @@
 // What the dashboard changes at the gateway.
 
+import type { Retention } from "@streamld/client";
 import { ask, GatewayError, problemOf, streamPath } from "./rest.js";
 
 export interface PublishOptions {
@@ -41,6 +42,18 @@ export const trim = (stream: string, through: number, isTrial: boolean): Promise
     "DELETE",
     streamPath(stream, `/events?through=${through}${isTrial ? "&dry-run=true" : ""}`),
   );
+
+export const deleteStream = (stream: string, guardsConsumers: boolean): Promise<void> =>
+  order("DELETE", streamPath(stream, guardsConsumers ? "?guard=consumers" : ""));
+
+export const setRule = (stream: string, rule: Retention): Promise<unknown> =>
+  order("PUT", streamPath(stream, "/retention"), {
+    headers: { "Content-Type": "application/json" },
+    body: JSON.stringify(rule),
+  });
+
+export const removeRule = (stream: string): Promise<void> =>
+  order("DELETE", streamPath(stream, "/retention"));
 
 /**
  * Moves a consumer, forth or back. A saved offset never goes back, so for that the consumer is forgotten first; if it saves

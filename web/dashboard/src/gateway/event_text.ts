@@ -8,6 +8,7 @@ export interface Envelope {
   readonly isSnapshot: boolean;
   readonly key?: string;
   readonly contentType?: string;
+  readonly deleted?: boolean;
   readonly payload: string;
 }
 

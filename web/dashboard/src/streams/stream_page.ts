@@ -8,11 +8,14 @@ import { showEvents } from "../events/events_view.js";
 import { type StreamFacts, watchStream } from "../gateway/stream_info.js";
 import { showRange } from "../range/range_view.js";
 import { showReaders } from "../readers/readers_view.js";
+import { showRetention } from "../retention/retention_view.js";
 import { formatRoute, linkToStream, type Route } from "../route.js";
 import { pastActivity } from "./past_activity.js";
 import { retainedRange } from "./stream_line.js";
 
-export type StreamRoute = Route & { readonly view: "events" | "consumers" | "readers" | "range" };
+export type StreamRoute = Route & {
+  readonly view: "events" | "consumers" | "readers" | "range" | "retention";
+};
 
 export function showStream(
   outlet: HTMLElement,
@@ -34,6 +37,7 @@ export function showStream(
     link("consumers", "Consumers", formatRoute({ view: "consumers", stream })),
     link("readers", "Readers", formatRoute({ view: "readers", stream, order: "lag" })),
     link("range", "Range", formatRoute({ view: "range", stream })),
+    link("retention", "Retention", formatRoute({ view: "retention", stream })),
   );
   const title = element("h1", "stream__name", { title: stream }, stream);
   outlet.append(element("header", "stream", {}, title, figures, tabs));
@@ -41,6 +45,7 @@ export function showStream(
   if (route.view === "events") showEvents(outlet, route, app, facts, signal);
   else if (route.view === "consumers") showConsumers(outlet, stream, facts, signal);
   else if (route.view === "readers") showReaders(outlet, route, signal);
+  else if (route.view === "retention") showRetention(outlet, stream, facts, signal);
   else showRange(outlet, stream, facts, signal);
 }
 

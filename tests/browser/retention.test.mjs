@@ -1,0 +1,94 @@
+// Rules, tombstones and deleted streams in the dashboard.
+
+import assert from "node:assert/strict";
+import { createRequire } from "node:module";
+import { describe, it } from "node:test";
+import { connect } from "../client/support/client.mjs";
+import { sharedGateway } from "../integration/support/gateway.mjs";
+import { at, call, fill } from "../integration/support/http.mjs";
+import { until } from "../integration/support/wait.mjs";
+import { sharedBrowser } from "./support/browser.mjs";
+import { eventNumbers, linkTo } from "./support/dashboard.mjs";
+import { startPrefixProxy } from "./support/prefix_proxy.mjs";
+import { load } from "./support/sources.mjs";
+
+const { readAmount, writeAmount, pieces, sizes, times } = await load("retention/rule.ts");
+
+const press = (page, name) => page.getByRole("button", { name }).click();
+const says = (page, words) => page.getByText(words).waitFor();
+const shows = (page, ...numbers) => until(async () => `${await eventNumbers(page)}` === `${numbers}`, `events ${numbers}`);
+
+it("a rule's limits are read as they are written, and nothing is guessed", () => {
+  for (const units of [pieces, sizes, times])
+    for (const value of [0, 1, 90, 86_400, 2 ** 30, 2 ** 53 - 1]) assert.equal(readAmount(writeAmount(value, units), units), value);
+  assert.equal(readAmount(" 12H ", times), 43_200);
+  for (const text of ["7", "3 m", "1,5 h", "1.5 h", "-1 s", "h", "999999999999999 d"]) assert.equal(readAmount(text, times), undefined, text);
+});
+
+describe("the dashboard", () => {
+  const gateway = sharedGateway();
+  const open = sharedBrowser();
+
+  it("shows the rule that holds and what it removed, and sets and removes a stream's own", async (t) => {
+    const client = connect(t, gateway);
+    const inherited = { age: 604_800, expireAt: Date.UTC(2100, 6, 1, 12) };
+    await fill(gateway, "log.web", 10);
+    await client.setRetention({ prefix: "log." }, inherited);
+    const page = await open(t, linkTo(gateway, "log.web", "/retention"), { timezoneId: "Europe/Berlin" });
+    await says(page, "Keeps an event for 7 d.");
+
+    await page.getByLabel("Events at most").fill("few");
+    await press(page, "Check");
+    await says(page, "write it as 10,000");
+    await page.getByLabel("Events at most").fill("3");
+    await press(page, "Check");
+    await press(page, "Set this rule");
+    await says(page, "since this gateway started: 7 events.");
+    const { count, age, expireAt } = await client.getRetention("log.web");
+    assert.deepEqual({ count, age, expireAt }, { count: 3, ...inherited });
+
+    await press(page, "Remove rule");
+    await press(page, "Remove it?");
+    await says(page, "whose names begin with “log.”");
+  });
+
+  it("deletes a stream for who names it, and minds its consumers", async (t) => {
+    await fill(gateway, "old", 2);
+    await connect(t, gateway).saveOffset("old", "slow", 1);
+    const page = await open(t, linkTo(gateway, "old", "/retention"), { bypassCSP: true, viewport: { width: 320, height: 640 } });
+    await says(page, "None: events stay");
+    await page.addScriptTag({ path: createRequire(import.meta.url).resolve("axe-core/axe.min.js") });
+    assert.deepEqual((await page.evaluate(() => window.axe.run())).violations, []);
+    assert.equal(await page.evaluate(() => document.documentElement.scrollWidth), 320, "it fits a phone");
+    const attempt = async (name, words, status) => {
+      await page.getByLabel("Its name").fill(name);
+      await press(page, "Delete for good");
+      await says(page.locator(".outcome"), words);
+      assert.equal((await call(gateway, "GET", at("old"))).status, status);
+    };
+
+    await attempt("other", "not the name", 200);
+    await attempt("old", "consumer", 200);
+    await page.getByLabel("Only if no consumer").uncheck();
+    await attempt("old", "The stream is deleted.", 404);
+  });
+
+  for (const passesSockets of [true, false]) {
+    it(`shows a tombstone, a deletion and the next life, ${passesSockets ? "with" : "without"} a WebSocket`, async (t) => {
+      const [client, stream] = [connect(t, gateway), `shown-${passesSockets}`];
+      await client.publish(stream, 1, { key: "k" });
+      await client.deleteKey(stream, "k");
+      const page = await open(t, `${await startPrefixProxy(t, gateway, "/prefix", { passesSockets })}#/streams/${stream}`);
+      await page.getByText("key deleted").click();
+      await says(page, "Tombstone");
+      assert.equal(await page.getByText("Send again").count(), 0, "that would publish a row");
+
+      await client.deleteStream(stream);
+      await says(page, "its log was deleted");
+      await shows(page);
+      await client.publish(stream, 3);
+
+      await shows(page, 3);
+    });
+  }
+});

@@ -1,0 +1,66 @@
+// How long a stream and its events live: the rule that holds, what it has removed, and the forms that change it.
+
+import type { RetentionRule } from "@streamld/client";
+import { element, setText } from "../dom/element.js";
+import { plural } from "../dom/format.js";
+import type { Observable } from "../dom/observable.js";
+import { repeat } from "../dom/schedule.js";
+import { complaintOf, readJson, streamPath } from "../gateway/rest.js";
+import { refreshPause, type StreamFacts } from "../gateway/stream_info.js";
+import { deleteForm } from "./delete_form.js";
+import { ruleForm, ruleList } from "./rule_form.js";
+
+/** Without a `source` there is no rule. */
+type Answer = Partial<RetentionRule>;
+
+export function showRetention(
+  outlet: HTMLElement,
+  stream: string,
+  facts: Observable<StreamFacts | undefined>,
+  signal: AbortSignal,
+): void {
+  const [origin, limits, tally] = [element("p", "hint"), element("div"), element("p")];
+  let shown = "";
+  let looks = 0;
+
+  const show = ({ removed, ...rule }: Answer) => {
+    setText(origin, originOf(rule));
+    tally.hidden = !removed;
+    if (removed) setText(tally, tallyOf(removed));
+    if (shown === JSON.stringify(rule)) return;
+    shown = JSON.stringify(rule);
+    limits.hidden = !rule.source;
+    limits.replaceChildren(ruleList(rule));
+    form.show(rule, rule.source === "store" && rule.prefix === undefined);
+  };
+  const look = async () => {
+    const turn = ++looks; // An answer from before a change must not replace one from after it.
+    try {
+      const rule = await readJson<Answer>(streamPath(stream, "/retention"), signal);
+      if (turn === looks) show(rule);
+    } catch (error) {
+      if (complaintOf(error)) setText(origin, complaintOf(error));
+    }
+  };
+  const form = ruleForm(stream, look);
+  const deletion = deleteForm(stream, () => {
+    facts.set(undefined);
+    return look();
+  });
+
+  const title = "The rule that holds";
+  const current = element("section", "range__form range__form--wide", { "aria-label": title });
+  current.append(element("h2", "", {}, title), origin, limits, tally);
+  outlet.append(element("div", "range", {}, current, form.element, deletion));
+  void repeat(look, refreshPause, signal);
+}
+
+function originOf({ source, prefix }: Answer): string {
+  if (!source) return "None: events stay until somebody removes them.";
+  const where = source === "configuration" ? ", from the gateway's configuration" : "";
+  if (prefix === undefined) return `This stream's own${where}.`;
+  return `That of all streams${prefix && ` whose names begin with “${prefix}”`}${where}.`;
+}
+
+const tallyOf = ({ events, streams }: RetentionRule["removed"]): string =>
+  `Removed by it since this gateway started: ${plural(events, "event")}${streams > 0 ? ` and ${plural(streams, "stream")}` : ""}.`;
