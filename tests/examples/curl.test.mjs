@@ -14,11 +14,12 @@ import { follow } from "./support/follow.mjs";
 const document = await readFile(new URL("curl.md", import.meta.url), "utf8");
 const blocks = [...document.matchAll(/^```(\w+) ?(\w*)\n(.*?)^```$/gms)].map(([, language, mark, text]) => ({ language, mark, text }));
 
-/** What differs from run to run: the clock, the identity of the log, the jittered time to return. */
+/** What differs from run to run: the clock, the identity of the log, a pattern's position, the jittered time to return. */
 const settled = (output) =>
   output
     .replace(/"(createdAt|createdAtMs)":\d+/g, '"$1":0')
     .replace(/"epoch":"[0-9a-f]{16}"/g, '"epoch":""')
+    .replace(/"next":"[^"]+"/g, '"next":""')
     .replace(/^retry: \d+/gm, "retry: 0")
     .trim();
 

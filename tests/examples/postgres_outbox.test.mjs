@@ -3,7 +3,7 @@
 import { test } from "node:test";
 import { startGateway } from "../integration/support/gateway.mjs";
 import { python } from "../integration/support/tools.mjs";
-import { assertEachOrderCountsOnce, example } from "./support/outbox.mjs";
+import { assertEachOrderCountsOnce, assertStreamFollowsModel, example } from "./support/outbox.mjs";
 
 test("outbox_postgres.py: each order counts once", async (t) => {
   const gateway = await startGateway(t);
@@ -13,4 +13,8 @@ test("outbox_postgres.py: each order counts once", async (t) => {
 test("outbox_postgres.mjs: each order counts once", async (t) => {
   const gateway = await startGateway(t);
   await assertEachOrderCountsOnce(gateway, [process.execPath, example("outbox_postgres.mjs"), gateway.store]);
+});
+
+test("outbox_django.py: the stream has what the table has", async (t) => {
+  await assertStreamFollowsModel(await startGateway(t));
 });

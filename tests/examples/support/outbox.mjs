@@ -1,8 +1,9 @@
 // What holds for every outbox example, on each engine and in each language.
 
 import assert from "node:assert/strict";
-import { readAll } from "../../integration/support/http.mjs";
+import { call, readAll } from "../../integration/support/http.mjs";
 import { run } from "../../integration/support/process.mjs";
+import { python } from "../../integration/support/tools.mjs";
 
 /** `command`: the program and its arguments. Each run places one order of 20 and counts what has come. */
 export async function assertEachOrderCountsOnce(gateway, [program, ...args]) {
@@ -20,6 +21,20 @@ export async function assertEachOrderCountsOnce(gateway, [program, ...args]) {
   assert.deepEqual(
     events.map(({ payload }) => payload),
     Array(5).fill({ customer: "ada", total: 20 }),
+  );
+}
+
+/** outbox_django.py creates, changes, deletes and rolls back, and prints its table. */
+export async function assertStreamFollowsModel(gateway) {
+  const { code, stdout, stderr } = await run(python, [example("outbox_django.py"), gateway.store]);
+  assert.equal(code, 0, stderr);
+
+  const told = (await readAll(gateway, "orders")).map(({ key, deleted, payload }) => `${key}: ${deleted ? "deleted" : payload.total}`);
+  assert.deepEqual(told, ["1: 20", "1: 25", "2: 8", "2: deleted"]);
+  const { events } = (await call(gateway, "GET", "/streams/orders/events?from=latest")).json;
+  assert.deepEqual(
+    events.flatMap(({ deleted, payload }) => (deleted ? [] : [payload])),
+    JSON.parse(stdout),
   );
 }
 
