@@ -241,6 +241,7 @@ streamld_layer(streamld_gateway gateway/api/exchange)
 streamld_layer(streamld_gateway gateway/api/streams)
 streamld_layer(streamld_gateway gateway/api/live)
 streamld_layer(streamld_gateway gateway/api/site)
+streamld_layer(streamld_gateway gateway/api/durable)
 streamld_layer(streamld_gateway gateway/api)
 streamld_files(streamld_gateway document_files gateway/api/site/documents)
 # What web/build.mjs has made. Without npm there is nothing, and the table is empty.

@@ -1,5 +1,6 @@
 #include "api/admission.hpp"
 
+#include "api/durable/handlers.hpp"
 #include "api/exchange/answers.hpp"
 #include "api/exchange/client.hpp"
 #include "api/exchange/credential.hpp"
@@ -125,6 +126,18 @@ void check_room(exchange& request) {
     check_address(request);
 }
 
+/// Durable Streams lets clients add parameters of their own.
+parameters known_parameters(std::string_view query, const route& row) {
+    std::string known;
+    while (!query.empty()) {
+        const auto pair = query.substr(0, query.find('&'));
+        query.remove_prefix(std::min(pair.size() + 1, query.size()));
+        if (std::ranges::count(row.query_names, pair.substr(0, pair.find('='))) > 0)
+            known.append(pair) += '&';
+    }
+    return {known, row.query_names};
+}
+
 /// The first of that name; the others may be what is wrong with the head.
 std::optional<std::string_view> find_header(std::string_view head, std::string_view name) {
     while (!head.empty()) {
@@ -153,7 +166,11 @@ admission admit(exchange& request) {
     if (head.method == "OPTIONS" && verdict == auth::origin_verdict::listed &&
         request.header("Access-Control-Request-Method"))
         return {nullptr, preflight_answer(request)};
-    auto found = find_route(head.method, request.path());
+    const auto& mount = request.here.limits.durable_path;
+    const bool is_durable = is_below(request.path(), mount);
+    if (is_durable) durable::add_common_headers(request);
+    auto found = is_durable ? find_durable_route(head.method, request.path(), mount)
+                            : find_route(head.method, request.path());
     if (head.method == "OPTIONS") return {nullptr, options_answer(found.allow)};
     if (found.row == nullptr) throw unknown_method(head.method, found.allow);
     const auto& row = *found.row;
@@ -166,7 +183,8 @@ admission admit(exchange& request) {
     check_right(request, row);
     check_room(request);
     if (row.is_new_work) refuse_while_draining(request, "work");
-    request.query = parameters(request.raw_query(), row.query_names);
+    request.query = is_durable ? known_parameters(request.raw_query(), row)
+                               : parameters(request.raw_query(), row.query_names);
     if (const auto* consumer = request.query.find("consumer")) // Whose place is where it begins.
         request.rights.require_consumer(*consumer);
     return {&row, std::nullopt};

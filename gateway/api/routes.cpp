@@ -1,5 +1,6 @@
 #include "api/routes.hpp"
 
+#include "api/durable/handlers.hpp"
 #include "api/exchange/credential.hpp"
 #include "api/exchange/handlers.hpp"
 #include "api/exchange/parameters.hpp"
@@ -115,6 +116,15 @@ constexpr route table[] = {
     {"GET", "/streamld/model/envelope.ttl", right::public_, {}, get_shapes},
 };
 
+constexpr names durable_names[] = {"offset", "live", "cursor"};
+
+constexpr route durable_table[] = {
+    {"GET", "{durable}/{s}", right::subscribe, durable_names, durable::read_stream},
+    {"PUT", "{durable}/{s}", right::publish, {}, durable::put_stream, work},
+    {"POST", "{durable}/{s}", right::publish, {}, durable::post_append, work},
+    {"DELETE", "{durable}/{s}", right::admin, {}, durable::remove_stream, work},
+};
+
 /// A path's segments as they stand there: an encoded slash is never a separator.
 class segments {
 public:
@@ -227,6 +237,26 @@ std::span<const representation> offers_of(const route& row, std::string_view que
     if (!find_in_query(query, "match")) return named_forms;
     const bool is_paged = find_in_query(query, "limit") || find_in_query(query, "wait");
     return is_paged ? events_forms : follow_forms;
+}
+
+route_match
+find_durable_route(std::string_view method, std::string_view path, std::string_view mount) {
+    route_match found;
+    for (const auto& row : durable_table)
+        if (row.method == (method == "HEAD" ? "GET" : method)) found.row = &row;
+    if (found.row == nullptr) found.allow = "GET, HEAD, PUT, POST, DELETE, OPTIONS";
+    found.names.push_back(decoded_name("{s}", path.substr(mount.size() + 1)));
+    return found;
+}
+
+bool is_below(std::string_view path, std::string_view mount) noexcept {
+    return !mount.empty() && path.starts_with(mount) && path.substr(mount.size()).starts_with('/');
+}
+
+bool is_first_segment(std::string_view segment) noexcept {
+    return std::ranges::any_of(table, [segment](const route& row) {
+        return *segments(row.pattern).begin() == segment;
+    });
 }
 
 bool is_operation(std::string_view path) noexcept {

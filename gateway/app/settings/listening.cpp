@@ -1,10 +1,13 @@
 // Where clients find the gateway.
 
+#include "api/routes.hpp"
 #include "app/settings/table.hpp"
 #include "auth/origin.hpp"
+#include "base/ascii.hpp"
 
 #include <boost/algorithm/string/predicate.hpp>
 
+#include <algorithm>
 #include <charconv>
 #include <cstdio>
 #include <grp.h>
@@ -72,6 +75,22 @@ std::string read_public_url(const std::string& text, std::string& to) {
     return {};
 }
 
+std::string read_durable_path(const std::string& text, std::string& to) {
+    std::string_view path = text;
+    if (path.ends_with('/')) path.remove_suffix(1);
+    if (!text.empty()) {
+        const bool is_plain = std::ranges::all_of(path, [](char c) {
+            return is_letter_or_digit(c) || c == '/' || c == '-' || c == '_';
+        });
+        if (!is_plain || !path.starts_with('/') || text.find("//") != std::string::npos)
+            return "is a path such as /ds or /v1/stream";
+        if (api::is_first_segment(path.substr(1, path.find('/', 1) - 1)))
+            return "is a path that the gateway uses itself; take another, such as /ds";
+    }
+    to = path;
+    return {};
+}
+
 std::string read_proxy(const std::string& text, net::trusted_proxies& to) {
     if (to.add(text)) return {};
     return "is an address such as 10.0.0.1, a network such as 10.0.0.0/8, or unix";
@@ -124,6 +143,12 @@ setting_group listening_settings() {
                 "URL that clients use, such as https://events.example",
                 [](auto& all) -> auto& { return all.api.public_url; },
                 &read_public_url
+            ),
+            text_setting(
+                "durable-streams",
+                "path below which Durable Streams is spoken, such as /ds (default: none)",
+                [](auto& all) -> auto& { return all.api.durable_path; },
+                &read_durable_path
             ),
             reloadable(list_setting(
                 "trusted-proxy",

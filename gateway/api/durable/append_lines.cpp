@@ -1,0 +1,61 @@
+#include "api/durable/append_lines.hpp"
+
+#include "api/durable/waiting_append.hpp"
+
+#include <boost/asio/post.hpp>
+
+#include <utility>
+
+namespace streamld::api::durable {
+
+namespace {
+
+// Of one commit, unless its first append is larger by itself.
+constexpr std::size_t commit_events_max = 1024;
+constexpr std::size_t commit_bytes_max = std::size_t{1} << 20;
+
+} // namespace
+
+void wake(const waiting_ptr& one) {
+    boost::asio::post(one->home, [one] {
+        if (one->bell != nullptr) one->bell->notify();
+    });
+}
+
+bool append_lines::join(const std::string& stream, waiting_ptr one) {
+    const std::lock_guard lock(mutex_);
+    auto& line = lines_[stream];
+    line.push_back(std::move(one));
+    return line.size() == 1;
+}
+
+std::vector<waiting_ptr> append_lines::take(const std::string& stream) {
+    const std::lock_guard lock(mutex_);
+    auto& line = lines_.at(stream);
+    std::vector<waiting_ptr> taken;
+    std::size_t events = 0;
+    std::size_t bytes = 0;
+    for (const auto& one : line) {
+        events += one->order.append.events.size();
+        bytes += one->payload_bytes;
+        if (!taken.empty() && (events > commit_events_max || bytes > commit_bytes_max)) break;
+        taken.push_back(one);
+    }
+    line.erase(line.begin() + 1, line.begin() + std::ssize(taken));
+    return taken;
+}
+
+void append_lines::leave(const std::string& stream, const waiting_ptr& one) {
+    const std::lock_guard lock(mutex_);
+    const auto found = lines_.find(stream);
+    if (found == lines_.end()) return;
+    auto& line = found->second;
+    const bool was_first = line.front() == one;
+    std::erase(line, one);
+    if (line.empty())
+        lines_.erase(found);
+    else if (was_first)
+        wake(line.front());
+}
+
+} // namespace streamld::api::durable

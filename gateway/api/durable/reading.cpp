@@ -1,0 +1,32 @@
+#include "api/durable/reading.hpp"
+
+#include <utility>
+
+namespace streamld::api::durable {
+
+std::optional<std::chrono::milliseconds> read_start::stay_max() const {
+    if (!state.ttl) return std::nullopt;
+    return std::chrono::milliseconds(std::chrono::seconds(*state.ttl)) / 2;
+}
+
+problem lost_place(store::verdict why, const store::stream_bounds& bounds) {
+    if (!bounds.exists) return no_such_stream();
+    const std::string reason = why == store::verdict::trimmed
+                                   ? "what followed this offset was trimmed"
+                                   : "this offset is not of the stream as it is now";
+    return {kind::event_gone, reason + "; offset=-1 reads all that is kept"};
+}
+
+boost::asio::awaitable<opening> open_live(exchange& request, const read_start& start) {
+    store::start_point point;
+    point.kind = store::start_kind::after;
+    point.value = start.after;
+    const auto format = read_content(start.state.type).format();
+    opening found = co_await request.here.shard_hub.open(
+        request.names[0], point, start.state.bounds.epoch, std::string(), format
+    );
+    if (found.gap) throw lost_place(found.gap->reason, found.gap->bounds);
+    co_return found;
+}
+
+} // namespace streamld::api::durable

@@ -1,0 +1,62 @@
+// POST: appends to a stream, closes it, or both.
+
+#include "api/durable/appending.hpp"
+#include "api/durable/handlers.hpp"
+#include "api/exchange/headers.hpp"
+
+#include <chrono>
+#include <utility>
+
+namespace streamld::api::durable {
+
+namespace {
+
+/// Empty where there is no such header.
+std::string read_label(const net::request& head, std::string_view name) {
+    const auto text = single_header(head, name);
+    if (text && !store::is_valid_key(*text))
+        throw problem(kind::invalid_request, std::string(name) + " is 1 to 512 bytes of UTF-8");
+    return std::string(text.value_or(""));
+}
+
+void read_producer(const net::request& head, append_order& order) {
+    const auto id = read_label(head, "Producer-Id");
+    const auto epoch_text = single_header(head, "Producer-Epoch");
+    const auto seq_text = single_header(head, "Producer-Seq");
+    if (id.empty() && !epoch_text && !seq_text) return;
+    const auto epoch = parse_offset(epoch_text.value_or(""));
+    const auto seq = parse_offset(seq_text.value_or(""));
+    if (id.empty() || !epoch || !seq)
+        throw problem(
+            kind::invalid_request,
+            "Producer-Id goes with Producer-Epoch and Producer-Seq, numbers from 0 to 2^53-1"
+        );
+    order.producer = producer_attribute_prefix + id;
+    order.mark = {*epoch, *seq};
+}
+
+} // namespace
+
+answer_t post_append(exchange& request) {
+    append_order order;
+    order.seq = read_label(request.request(), "Stream-Seq");
+    read_producer(request.request(), order);
+    const auto named_type = read_content_type(request.request());
+    const auto type = named_type.value_or(content_type_of("application/octet-stream"));
+    order.append = co_await receive_append(request, type);
+    const bool has_events = !order.append.events.empty();
+    if (!has_events && !order.append.closes)
+        throw problem(kind::invalid_payload, "there is nothing to append");
+    if (has_events && !named_type)
+        throw problem(kind::invalid_request, "an append names its stream's Content-Type");
+
+    const auto began = std::chrono::steady_clock::now();
+    auto answer = co_await append_in_line(request, std::move(order));
+    if (answer.problem.empty())
+        request.here.shard_probes.publish_took(std::chrono::steady_clock::now() - began);
+    else
+        request.here.shard_probes.publish_refused();
+    co_return answer;
+}
+
+} // namespace streamld::api::durable

@@ -1,0 +1,133 @@
+// PUT: makes a stream, or finds that it is there as asked for.
+
+#include "api/durable/handlers.hpp"
+#include "api/durable/stream_state.hpp"
+#include "api/durable/wire.hpp"
+#include "api/exchange/headers.hpp"
+#include "base/moment.hpp"
+#include "retention/rule_book.hpp"
+#include "retention/rule_page.hpp"
+
+#include <utility>
+
+namespace streamld::api::durable {
+
+namespace {
+
+constexpr std::int64_t ttl_seconds_max = 9'999'999'999;
+
+struct stream_wish {
+    content_type type;
+    std::optional<std::int64_t> ttl;
+    std::optional<std::int64_t> expires_at;
+    bool is_closed = false;
+};
+
+void refuse_extensions(const exchange& request) {
+    for (const auto* name : {"Stream-Forked-From", "Stream-Fork-Offset", "Stream-Fork-Sub-Offset"})
+        if (request.header(name))
+            throw problem(
+                kind::invalid_request,
+                501,
+                "streams are not forked here; append what you need to a new one"
+            );
+    if (('/' + request.names[0]).find("/__ds/") != std::string::npos)
+        throw problem(kind::invalid_request, 501, "there are no subscriptions below __ds/ here");
+}
+
+std::int64_t read_ttl(std::string_view text) {
+    const auto seconds = parse_offset(text);
+    if (!seconds || *seconds > ttl_seconds_max)
+        throw problem(
+            kind::invalid_request, "Stream-TTL is a number of seconds, of up to 10 digits"
+        );
+    return *seconds;
+}
+
+std::int64_t read_expiry(std::string_view text) {
+    const auto moment = parse_moment(text, 0);
+    // Ages and bare numbers are moments, too, but not here.
+    if (!moment || text.find(':') == std::string_view::npos)
+        throw problem(
+            kind::invalid_request, "Stream-Expires-At is a time such as 2030-01-31T12:00:00Z"
+        );
+    return *moment;
+}
+
+stream_wish read_wish(const net::request& head) {
+    stream_wish wish;
+    wish.type = read_content_type(head).value_or(content_type_of("application/octet-stream"));
+    wish.is_closed = asks_to_close(head);
+    if (const auto text = single_header(head, "Stream-TTL")) wish.ttl = read_ttl(*text);
+    if (const auto text = single_header(head, "Stream-Expires-At"))
+        wish.expires_at = read_expiry(*text);
+    if (wish.ttl && wish.expires_at)
+        throw problem(kind::invalid_request, "give Stream-TTL or Stream-Expires-At, not both");
+    return wish;
+}
+
+net::response confirm(const stream_state& state, const stream_wish& wish) {
+    if (state.type.essence != wish.type.essence)
+        throw conflict("the stream exists, with the Content-Type " + state.type.essence);
+    if (state.ttl != wish.ttl || (!wish.ttl && state.rule.expire_at != wish.expires_at))
+        throw conflict("the stream exists, with another expiry");
+    if (state.bounds.is_closed != wish.is_closed)
+        throw conflict(wish.is_closed ? "the stream exists, and is open" : "the stream is closed");
+    auto answer = answer_at_head(200, state.bounds);
+    answer.set("Content-Type", state.type.text);
+    return answer;
+}
+
+/// A stream's own rule replaces all others, and a TTL must not lift the operator's limits.
+boost::asio::awaitable<store::retention_rule> find_holding_rule(exchange& request) {
+    const auto& stream = request.names[0];
+    auto& engine = request.here.engine;
+    const auto own = co_await retention::read_own_rule(engine, stream, request.deadline());
+    const auto common = co_await retention::read_prefix_rules(engine, request.deadline());
+    const auto configured = request.here.rules.configured();
+    retention::rule_table rules;
+    for (const auto* const page : {&own, &common}) {
+        rules.replace(retention::source::store, page->range, page->rules);
+        rules.replace(retention::source::configuration, page->range, configured->rules);
+    }
+    const auto holding = rules.rule_for(stream);
+    co_return holding ? holding->rule : store::retention_rule();
+}
+
+boost::asio::awaitable<net::response>
+make_stream(exchange& request, const stream_wish& wish, const store::append_request& first) {
+    store::amend_request making;
+    making.append = first;
+    making.attributes[type_attribute] = wish.type.text;
+    if (wish.ttl) making.attributes[ttl_attribute] = std::to_string(*wish.ttl);
+    if (wish.ttl || wish.expires_at) {
+        making.rule = co_await find_holding_rule(request);
+        making.rule->expire_at = wish.ttl ? expiry_after(*wish.ttl) : *wish.expires_at;
+    }
+    const auto made = co_await request.here.engine.amend(std::move(making), request.deadline());
+    request.here.shard_probes.published(first.events.size());
+    auto answer = answer_at_head(201, made.bounds);
+    answer.set("Content-Type", wish.type.text);
+    answer.set("Location", request.host_url().append(request.path()));
+    co_return answer;
+}
+
+} // namespace
+
+answer_t put_stream(exchange& request) {
+    refuse_extensions(request);
+    const auto wish = read_wish(request.request());
+    const auto first = co_await receive_append(request, wish.type);
+    for (const auto deadline = request.deadline();; require_time_left(deadline)) {
+        const auto state = co_await look_up(request);
+        if (state.bounds.exists) co_return confirm(state, wish);
+        try {
+            auto answer = co_await make_stream(request, wish, first);
+            co_return answer;
+        } catch (const store::error& fault) {
+            if (fault.which() != store::errc::precondition) throw;
+        }
+    }
+}
+
+} // namespace streamld::api::durable

@@ -1,0 +1,158 @@
+// GET and HEAD
+
+#include "api/durable/appending.hpp"
+#include "api/durable/handlers.hpp"
+#include "api/durable/reading.hpp"
+#include "api/durable/wire.hpp"
+#include "api/exchange/answers.hpp"
+#include "api/exchange/conditions.hpp"
+#include "base/utc_time.hpp"
+
+#include <utility>
+
+namespace streamld::api::durable {
+
+namespace {
+
+constexpr std::size_t part_events_max = 10'000;
+
+enum class read_mode { at_once, long_poll, event_stream };
+
+read_mode mode_of(const parameters& query) {
+    const auto* live = query.find("live");
+    if (live == nullptr) return read_mode::at_once;
+    if (*live != "long-poll" && *live != "sse")
+        throw problem(kind::invalid_parameter, "live is `long-poll` or `sse`");
+    if (query.find("offset") == nullptr)
+        throw problem(kind::invalid_parameter, "a live read needs an offset, such as -1 or now");
+    return *live == "sse" ? read_mode::event_stream : read_mode::long_poll;
+}
+
+std::string_view value_or(const std::string* given, std::string_view otherwise) {
+    return given != nullptr ? std::string_view(*given) : otherwise;
+}
+
+void require_place(
+    exchange& request, const stream_place& place, const store::stream_bounds& bounds
+) {
+    const auto verdict = store::judge(place.after, place.epoch, bounds);
+    if (verdict == store::verdict::resolvable) return;
+    request.here.shard_probes.gap_told(reason_of(gap_signal(request.names[0], verdict, bounds)));
+    throw lost_place(verdict, bounds);
+}
+
+store::offset_t
+resolve(exchange& request, std::string_view offset, const store::stream_bounds& bounds) {
+    if (offset == "-1") return bounds.horizon;
+    if (offset == "now") return bounds.head;
+    const auto place = parse_place(offset);
+    if (!place) throw problem(kind::invalid_cursor, "offset is -1, now, or a Stream-Next-Offset");
+    require_place(request, *place, bounds);
+    return place->after;
+}
+
+std::string time_with_milliseconds(std::int64_t moment) {
+    auto text = utc_time(moment / 1000);
+    return text.insert(text.size() - 1, '.' + std::to_string(1000 + moment % 1000).substr(1));
+}
+
+net::response metadata_of(const stream_state& state) {
+    auto answer = answer_at_head(200, state.bounds);
+    answer.set("Content-Type", state.type.text);
+    if (state.ttl)
+        answer.set("Stream-TTL", std::to_string(*state.ttl));
+    else if (state.rule.expire_at)
+        answer.set("Stream-Expires-At", time_with_milliseconds(*state.rule.expire_at));
+    return answer;
+}
+
+boost::asio::awaitable<read_part>
+read_stored(exchange& request, const read_start& start, bool is_from_oldest) {
+    read_part part{start.state.bounds, start.after, {}};
+    read_content content(start.state.type);
+    if (start.after < part.bounds.head) {
+        store::read_request wanted;
+        wanted.stream = request.names[0];
+        wanted.after = start.after;
+        wanted.events_max = part_events_max;
+        wanted.bytes_max = part_bytes_max;
+        const auto page = co_await request.here.engine.read(std::move(wanted), request.deadline());
+        const stream_place from{
+            is_from_oldest ? page.bounds.horizon : start.after, part.bounds.epoch};
+        require_place(request, from, page.bounds);
+        block_builder builder(request.names[0], page.bounds.epoch, content.format());
+        for (const auto& event : page.events)
+            builder.add(event);
+        const auto block = builder.finish({});
+        if (!block->empty()) content.add(block->bytes(0, block->size()));
+        part.bounds = page.bounds;
+        part.through = page.scanned;
+    }
+    part.body = content.take();
+    co_return part;
+}
+
+/// It names all that the headers tell, so that no 304 hides the end or what has come since.
+std::string tag_of(const read_start& start, const read_part& part) {
+    auto tag =
+        '"' + std::to_string(start.after) + '-' + offset_text(part.through, part.bounds.epoch);
+    if (part.through >= part.bounds.head) tag += part.bounds.is_closed ? "-closed" : "-head";
+    return tag + '"';
+}
+
+net::response part_answer(const exchange& request, const read_start& start, read_part part) {
+    const bool is_live = !start.cursor.empty();
+    net::response answer(is_live && part.through == start.after ? 204 : 200);
+    if (answer.status == 204 || value_or(request.query.find("offset"), "") == "now") {
+        answer.set("Cache-Control", "no-store");
+    } else {
+        const auto tag = tag_of(start, part);
+        answer.set("ETag", tag);
+        answer.set("Cache-Control", "no-cache");
+        if (is_known_to_client(request.request(), tag)) answer.status = 304;
+    }
+    answer.set("Content-Type", start.state.type.text);
+    tell_place(answer, part.bounds, part.through);
+    if (part.through >= part.bounds.head) answer.set("Stream-Up-To-Date", "true");
+    if (is_live) answer.set("Stream-Cursor", start.cursor);
+    if (answer.status == 200) answer.body = std::move(part.body);
+    answer.is_exact = true;
+    return answer;
+}
+
+/// In the line, many readers are one write. Where that fails they may read all the same.
+boost::asio::awaitable<void> renew_ttl(exchange& request) {
+    append_order nothing;
+    co_await append_in_line(request, std::move(nothing));
+}
+
+} // namespace
+
+answer_t read_stream(exchange& request) {
+    const auto mode = mode_of(request.query);
+    if (mode != read_mode::at_once) refuse_while_draining(request, "readers");
+    read_start start;
+    start.state = co_await look_up(request);
+    const auto& bounds = start.state.bounds;
+    if (!bounds.exists) throw no_such_stream();
+    if (request.is_head) co_return metadata_of(start.state);
+    const auto offset = value_or(request.query.find("offset"), "-1");
+    start.after = resolve(request, offset, bounds);
+    if (mode != read_mode::at_once)
+        start.cursor = next_cursor(value_or(request.query.find("cursor"), ""));
+    if (start.state.renewed_rule()) co_await renew_ttl(request);
+
+    if (mode == read_mode::event_stream) {
+        opening found = co_await open_live(request, start);
+        begin_event_stream(request, start, std::move(found));
+        co_return std::nullopt;
+    }
+    read_part part;
+    if (mode == read_mode::long_poll && start.after == bounds.head && !bounds.is_closed)
+        part = co_await wait_for_part(request, start);
+    else
+        part = co_await read_stored(request, start, offset == "-1");
+    co_return part_answer(request, start, std::move(part));
+}
+
+} // namespace streamld::api::durable
