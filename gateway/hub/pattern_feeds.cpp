@@ -200,6 +200,7 @@ boost::asio::awaitable<feed_page> pattern_feeds::read_page(feed_ptr feed, journa
     feed_page page;
     page.verdict = judge_position(from, slice.epoch, slice.head);
     page.scanned = slice.scanned;
+    page.reaches_head = slice.scanned >= journal_place{slice.head};
     page.block = block;
     co_return page;
 }

@@ -26,6 +26,7 @@ class shared_reads;
 struct feed_page {
     store::verdict verdict = store::verdict::resolvable;
     journal_place scanned;
+    bool reaches_head = false; // Of the journal as it was read for this page.
     feed_block_ptr block;
 };
 

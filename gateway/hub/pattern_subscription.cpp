@@ -80,7 +80,7 @@ step pattern_subscription::follow_feed() {
 }
 
 bool pattern_subscription::is_in_feed() const noexcept {
-    return feed_->begin && position_.place >= *feed_->begin &&
+    return may_join_feed_ && feed_->begin && position_.place >= *feed_->begin &&
            position_.epoch == hub_.feeds().position().epoch;
 }
 
@@ -159,6 +159,7 @@ ending pattern_subscription::why_over() const noexcept {
 }
 
 boost::asio::awaitable<void> pattern_subscription::take_page() {
+    may_join_feed_ = false;
     feed_page page;
     std::optional<store::errc> fault;
     try {
@@ -181,6 +182,7 @@ boost::asio::awaitable<void> pattern_subscription::take_page() {
         stopped_ = ending::gap;
     } else if (give(page.block)) {
         pass_to(page.scanned);
+        may_join_feed_ = page.reaches_head;
     }
 }
 

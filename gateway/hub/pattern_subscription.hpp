@@ -102,6 +102,9 @@ private:
     std::list<wakeup*>::iterator among_waiters_;
     outage outage_;
     std::optional<ending> stopped_;
+    // The journal leaves out what is gone, and tells of it in a later entry. The feed may have that
+    // entry from before the loss, without a signal: so a reader joins it only at the store's head.
+    bool may_join_feed_ = is_caught_up();
     bool was_caught_up_ = false;
     bool has_given_ = false;
     bool is_position_asked_ = false;

@@ -192,6 +192,25 @@ test("a reader that stalls while its feed moves on continues from the store", as
   );
 });
 
+test("a loss is told although the feed has the stream's later events from before it", async (t) => {
+  const gateway = await startGateway(t, { args: ["--shards", "1"] });
+  await publish(gateway, "w", 1);
+  const { position } = await patternReaders.pages(gateway, "w*", 0);
+  await publish(gateway, "w", 2);
+
+  await withWs(gateway, "?match=w*", async (other) => {
+    await fill(gateway, "w2", 600);
+    await fill(gateway, "w", 2);
+    await other.frames("w", 2);
+    await call(gateway, "DELETE", at("w", "/events?through=3"));
+
+    for (const [way, read] of Object.entries(patternReaders)) {
+      const told = (await read(gateway, "w*", position)).items.map(brief).filter((one) => one.startsWith("w:"));
+      assert.deepEqual(told, ["w:trimmed", "w:4"], way);
+    }
+  });
+});
+
 test("streams that the token may not read are left out without a word", async (t) => {
   const gateway = await startClosedGateway(t, { ours: { subscribe: ["t.ours*"] }, theirs: { subscribe: ["t.theirs*"] }, writer: { publish: ["*"] } });
   const { position } = await patternReaders.pages(gateway, "t.*", 0);
