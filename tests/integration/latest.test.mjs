@@ -62,7 +62,7 @@ describe("from=latest", () => {
     });
   }
 
-  for (const [i, query] of ["", "&id=epoch", "&stream=silent"].entries()) {
+  for (const [i, query] of ["", "&stream=silent"].entries()) {
     test(`an event stream resumes at each of its ids (from=latest${query})`, async () => {
       const path = `/events?stream=resumed${i}&from=latest${query}`;
       await sow(`resumed${i}`, small);
@@ -128,6 +128,16 @@ describe("from=latest", () => {
 
     assert.equal((await get("trimmed", "after=2&latestThrough=7&wait=30")).json.reason, "trimmed");
     assert.equal((await get("trimmed", "after=2&latestThrough=8&wait=30")).json.reason, "ahead");
+  });
+
+  test("a browser that had the whole table is told on its return that the stream is another one", async () => {
+    const path = at("remade", "/events?from=latest");
+    await sow("remade", ["a"]);
+    const { id } = await withSse(gateway, path, {}, (events) => events.message());
+    await call(gateway, "DELETE", at("remade"));
+    await sow("remade", ["b"]);
+
+    await withSse(gateway, path, { headers: { "last-event-id": id } }, (events) => assert.equal(events.status, 409));
   });
 
   test("a tombstone is its key's last event", async () => {

@@ -148,7 +148,9 @@ sse_options event_stream_start::options(bool is_multiple) const {
 event_stream_start read_event_stream_form(const parameters& query) {
     event_stream_start start;
     start.tells_gap_as_event = is_given(query, "gap", "event");
-    start.has_epoch_id = is_given(query, "id", "epoch");
+    // A table is wrong once its stream was deleted, even if its reader has missed no event.
+    const std::string* const from = query.find("from");
+    start.has_epoch_id = is_given(query, "id", "epoch") || (from != nullptr && *from == "latest");
     start.has_heartbeat_event = is_given(query, "heartbeat", "event");
     read_forms(query, start);
     return start;
