@@ -8,6 +8,9 @@
 
 namespace streamld::store {
 
+/// In 1973. A smaller expire_at is refused: it was meant as seconds, and would delete at once.
+inline constexpr std::int64_t expire_at_min = 100'000'000'000;
+
 /// Which streams a rule is for.
 struct retention_scope {
     std::string name;       // A stream's, or with is_prefix how names begin; then it may be empty.

@@ -37,6 +37,10 @@ void require_limits(const retention_rule& rule) {
     for (const auto& limit : {rule.count, rule.age, rule.bytes, rule.expire_after, rule.expire_at})
         if (limit && (*limit < 0 || *limit > offset_max))
             throw error(errc::invalid_payload, "a limit is a number from 0 to 2^53-1");
+    if (rule.expire_at && *rule.expire_at < expire_at_min)
+        throw error(
+            errc::invalid_payload, "the time of expiry lies before 1973; it is in milliseconds"
+        );
 }
 
 bool is_storable_text(std::string_view text) {
@@ -110,6 +114,8 @@ void require_valid(const retention_scope& scope) {
 
 void require_valid(const retention_rule& rule) {
     require_valid(rule.scope);
+    if (rule.scope.is_prefix && rule.scope.name.ends_with('*'))
+        throw error(errc::invalid_name, "a prefix is no pattern; leave out the *");
     require_limits(rule);
 }
 

@@ -130,7 +130,7 @@ std::int64_t parse_limit(const rule_limit& limit, std::string_view text) {
     if (limit.counted_in == retention::unit::moment) {
         // An age such as `15m` would lie in the past; counted from 1970 it is refused.
         const auto moment = parse_moment(text, 0);
-        if (moment >= retention::expire_at_min && moment <= store::offset_max) return *moment;
+        if (moment >= store::expire_at_min && moment <= store::offset_max) return *moment;
     } else {
         const auto digits = std::min(text.find_first_not_of("0123456789"), text.size());
         const auto number = api::parse_offset(text.substr(0, digits));

@@ -40,7 +40,4 @@ inline constexpr std::array<rule_limit, 5> rule_limits{{
     {"expireAt", "expire-at", unit::moment, &store::retention_rule::expire_at},
 }};
 
-/// In 1973. A smaller expire_at was meant as seconds, and would delete its stream at once.
-inline constexpr std::int64_t expire_at_min = 100'000'000'000;
-
 } // namespace streamld::retention

@@ -35,7 +35,7 @@ BOOST_DATA_TEST_CASE(all_of_them_reach_every_engine_also_when_imported_twice, en
         delete_stream(store, name);
     }
     amend(store, noting(store, "again", {}));
-    const retention_rule full{{"", true}, 0, 2, 3, 4, 5, true};
+    const retention_rule full{{"", true}, 0, 2, 3, 4, streamld::store::expire_at_min, true};
     set_rule(store, full);
     set_rule(store, keeping(1, "gone"));
     const std::string text = exported(*source.storage);

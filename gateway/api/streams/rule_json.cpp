@@ -31,7 +31,7 @@ const char* meaning_of(unit counted_in) noexcept {
 
 std::optional<std::int64_t> read_rule_limit(const rule_limit& limit, std::string_view raw) {
     const auto number = parse_offset(raw);
-    if (!number || (limit.counted_in == unit::moment && *number < retention::expire_at_min))
+    if (!number || (limit.counted_in == unit::moment && *number < store::expire_at_min))
         throw problem(
             kind::invalid_payload,
             api::quoted(limit.member) + " is " + meaning_of(limit.counted_in) +

@@ -64,6 +64,12 @@ BEGIN
     THEN
         RAISE EXCEPTION 'streamld: a limit must be a number from 0 to 2^53-1'
             USING ERRCODE = 'invalid_parameter_value';
+    ELSIF expire_at < 100000000000 THEN
+        RAISE EXCEPTION 'streamld: expire_at is in milliseconds since 1970, not in seconds'
+            USING ERRCODE = 'invalid_parameter_value';
+    ELSIF prefix COLLATE "C" LIKE '%*' THEN
+        RAISE EXCEPTION 'streamld: a prefix is no pattern; leave out the *'
+            USING ERRCODE = 'invalid_parameter_value';
     END IF;
     INSERT INTO streamld.retention_rule (is_prefix, name, count, age, bytes, expire_after, expire_at, guard_consumers)
     VALUES (

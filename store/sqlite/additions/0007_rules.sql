@@ -60,6 +60,10 @@ BEGIN
     WHERE typeof(given) IN ('text', 'blob')
         OR given <> CAST(given AS INTEGER)
         OR given NOT BETWEEN 0 AND 9007199254740991;
+    SELECT RAISE(ABORT, 'streamld: expire_at is in milliseconds since 1970, not in seconds')
+    WHERE NEW.expire_at < 100000000000;
+    SELECT RAISE(ABORT, 'streamld: a prefix is no pattern; leave out the *')
+    WHERE NEW.prefix GLOB '*[*]';
     SELECT RAISE(ABORT, 'streamld: guard_consumers must be 0, 1 or NULL')
     WHERE NEW.guard_consumers NOT IN (0, 1);
 
