@@ -1,12 +1,14 @@
 #pragma once
 // The store's rules, a page at a time. Any thread.
 
+#include "retention/rule_book.hpp"
 #include "retention/rule_table.hpp"
 #include "store/engine.hpp"
 
 #include <boost/asio/awaitable.hpp>
 
 #include <cstddef>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -30,5 +32,10 @@ read_prefix_rules(store::engine& engine, store::deadline_t deadline);
 /// The page of this stream's own rule, if it has one.
 boost::asio::awaitable<rule_page>
 read_own_rule(store::engine& engine, std::string stream, store::deadline_t deadline);
+
+/// The rule that holds for the stream now, of the store or of the configuration.
+boost::asio::awaitable<std::optional<sourced_rule>> read_holding_rule(
+    store::engine& engine, const rule_book& book, std::string stream, store::deadline_t deadline
+);
 
 } // namespace streamld::retention

@@ -79,20 +79,6 @@ net::response confirm(const stream_state& state, const stream_wish& wish) {
 }
 
 /// A stream's own rule replaces all others, and a TTL must not lift the operator's limits.
-boost::asio::awaitable<store::retention_rule> find_holding_rule(exchange& request) {
-    const auto& stream = request.names[0];
-    auto& engine = request.here.engine;
-    const auto own = co_await retention::read_own_rule(engine, stream, request.deadline());
-    const auto common = co_await retention::read_prefix_rules(engine, request.deadline());
-    const auto configured = request.here.rules.configured();
-    retention::rule_table rules;
-    for (const auto* const page : {&own, &common}) {
-        rules.replace(retention::source::store, page->range, page->rules);
-        rules.replace(retention::source::configuration, page->range, configured->rules);
-    }
-    const auto holding = rules.rule_for(stream);
-    co_return holding ? holding->rule : store::retention_rule();
-}
 
 boost::asio::awaitable<net::response>
 make_stream(exchange& request, const stream_wish& wish, const store::append_request& first) {
@@ -101,7 +87,10 @@ make_stream(exchange& request, const stream_wish& wish, const store::append_requ
     making.attributes[type_attribute] = wish.type.text;
     if (wish.ttl) making.attributes[ttl_attribute] = std::to_string(*wish.ttl);
     if (wish.ttl || wish.expires_at) {
-        making.rule = co_await find_holding_rule(request);
+        const auto holding = co_await retention::read_holding_rule(
+            request.here.engine, request.here.rules, request.names[0], request.deadline()
+        );
+        making.rule = holding ? holding->rule : store::retention_rule();
         making.rule->expire_at = wish.ttl ? expiry_after(*wish.ttl) : *wish.expires_at;
     }
     const auto made = co_await request.here.engine.amend(std::move(making), request.deadline());
