@@ -231,7 +231,8 @@ private:
         throw error(
             errc::precondition,
             "the store has other events in stream '" + last_.stream +
-                "'; nothing of this stream was changed. Import into another store"
+                "'; nothing of this stream was changed. Import into another store; or, if the "
+                "stream was deleted and made again since an earlier import, delete it here, too"
         );
     }
 

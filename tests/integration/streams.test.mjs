@@ -134,7 +134,7 @@ describe("streams", () => {
   test("OPTIONS is a 204 that says what is allowed", async () => {
     const allowed = {
       "/streams": ["get", "head", "options"],
-      [at("any")]: ["get", "head", "put", "options"],
+      [at("any")]: ["get", "head", "put", "delete", "options"],
       [at("any", "/events")]: ["get", "head", "post", "delete", "options"],
       [at("any", "/events/1")]: ["get", "head", "options"],
       [at("any", "/consumers")]: ["get", "head", "options"],

@@ -79,7 +79,10 @@ std::optional<std::string> find_in_query(std::string_view query, std::string_vie
         if (percent_decode(take_part(pair, '='), true) != name) continue;
         auto value = percent_decode(pair, true);
         if (found || !value)
-            throw problem(kind::invalid_parameter, '`' + std::string(name) + "` is one credential");
+            throw problem(
+                kind::invalid_parameter,
+                '`' + std::string(name) + "` is given twice, or is not percent-encoded properly"
+            );
         found = std::move(value);
     }
     return found;

@@ -38,7 +38,9 @@ answer_t answer_ndjson(exchange& request, std::string stream) {
         asked.stream, asked.start, asked.key, request.deadline()
     );
     if (!place.info.bounds.exists)
-        throw problem(kind::unknown_stream, "nothing was ever published to this stream");
+        throw problem(
+            kind::unknown_stream, "nothing was ever published to this stream, or it was deleted"
+        );
     if (auto refusal = refuse_foreign_epoch(request, asked, place.info.bounds, false))
         co_return std::move(*refusal);
     if (request.is_head) co_return ndjson_head();

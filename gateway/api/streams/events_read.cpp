@@ -74,7 +74,8 @@ void require(const store::stream_bounds& bounds) {
     if (!bounds.exists)
         throw problem(
             kind::unknown_stream,
-            "nothing was ever published to this stream; a subscription would wait"
+            "nothing was ever published to this stream, or it was deleted; a subscription would "
+            "wait"
         );
 }
 

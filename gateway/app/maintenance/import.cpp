@@ -22,7 +22,8 @@ constexpr std::string_view import_help =
     "  STORE   sqlite:PATH or postgres://USER@HOST/DB, as for serve; also --store STORE\n"
     "\n"
     "To move a store without missing an event: export and import while it is in use, stop its\n"
-    "publishers, then do both once more, which takes only as long as reading.\n"
+    "publishers, then do both once more, which takes only as long as reading. An import\n"
+    "removes no stream and no rule: in between remove none, and run with --apply-retention off.\n"
     "\n"
     "example:\n"
     "  streamld import postgres://streamld@127.0.0.1/streamld < streams.ndjson\n";
