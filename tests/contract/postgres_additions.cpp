@@ -177,7 +177,14 @@ BOOST_AUTO_TEST_CASE(sql_and_the_gateway_know_each_others_rules) {
     BOOST_TEST(client.value("SELECT count FROM streamld.retention WHERE stream = 's'") == "7");
     BOOST_TEST(client.value("SELECT streamld.remove_retention(prefix => 's')") == "f");
     BOOST_TEST(client.value("SELECT streamld.remove_retention(stream => 's')") == "t");
-    for (const std::string wrong : {"count => 1", "'s', 'p'", "'..'", "''", "'s', bytes => -1"})
+    for (const std::string wrong :
+         {"count => 1",
+          "'s', 'p'",
+          "'..'",
+          "''",
+          "'s', bytes => -1",
+          "'s', expire_at => 1900000000",
+          "prefix => 'a.*'"})
         BOOST_TEST(
             fault_of("SELECT streamld.set_retention(" + wrong + ")").starts_with("streamld: ")
         );

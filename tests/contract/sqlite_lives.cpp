@@ -137,10 +137,14 @@ BOOST_AUTO_TEST_CASE(sql_sets_changes_and_removes_rules) {
 BOOST_AUTO_TEST_CASE(sql_refuses_wrong_rules) {
     const std::string insert =
         "INSERT OR IGNORE INTO streamld_retention (stream, prefix, age) VALUES ";
-    for (const char* scope : {"NULL, NULL", "'a', 'a'", "'', NULL", "NULL, char(7)"})
+    for (const char* scope : {"NULL, NULL", "'a', 'a'", "'', NULL", "NULL, char(7)", "NULL, 'a.*'"})
         BOOST_CHECK_THROW(client.run(insert + "(" + scope + ", 1)"), sql_failure);
     for (const char* age : {"-1", "1.5", "'1d'", "1 << 53"})
         BOOST_CHECK_THROW(client.run(insert + "('a', NULL, " + age + ")"), sql_failure);
+    BOOST_CHECK_THROW(
+        client.run("INSERT INTO streamld_retention (stream, expire_at) VALUES ('a', 1900000000)"),
+        sql_failure
+    );
 }
 
 BOOST_AUTO_TEST_CASE(view_has_the_newest_event_of_each_key) {

@@ -78,8 +78,6 @@ net::response confirm(const stream_state& state, const stream_wish& wish) {
     return answer;
 }
 
-/// A stream's own rule replaces all others, and a TTL must not lift the operator's limits.
-
 boost::asio::awaitable<net::response>
 make_stream(exchange& request, const stream_wish& wish, const store::append_request& first) {
     store::amend_request making;
@@ -87,6 +85,7 @@ make_stream(exchange& request, const stream_wish& wish, const store::append_requ
     making.attributes[type_attribute] = wish.type.text;
     if (wish.ttl) making.attributes[ttl_attribute] = std::to_string(*wish.ttl);
     if (wish.ttl || wish.expires_at) {
+        // A stream's own rule replaces all others, and a TTL must not lift the operator's limits.
         const auto holding = co_await retention::read_holding_rule(
             request.here.engine, request.here.rules, request.names[0], request.deadline()
         );
