@@ -47,6 +47,7 @@ describe("rights over HTTP", () => {
   before(async () => {
     for (const n of [1, 2, 3]) await publish(gateway, "orders.a", { n }, asKeeper);
     await publish(gateway, "secret.plan", { text: classified }, asKeeper);
+    await call(gateway, "PUT", at("orders.a", "/consumers/behind"), { ...asKeeper, body: '{"offset":0}' });
   });
 
   describe("the route table", () => {
@@ -61,6 +62,11 @@ describe("rights over HTTP", () => {
       ["GET", "/streams/orders.a/consumers/c", "subscribe", 200],
       ["PUT", "/streams/orders.a/consumers/c", "subscribe", 200, '{"offset":1}'],
       ["DELETE", "/streams/orders.a/consumers/c", "admin", 204],
+      ["GET", "/streams/orders.a/retention", "subscribe", 200],
+      ["PUT", "/streams/orders.a/retention", "admin", 200, '{"count":1000}'],
+      ["DELETE", "/streams/orders.a/retention", "admin", 204],
+      // Who may do it gets as far as the guard, and the stream stays for the others.
+      ["DELETE", "/streams/orders.a?guard=consumers", "admin", 409],
     ];
 
     for (const [method, path, right, status, body] of rows) {
