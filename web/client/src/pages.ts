@@ -1,4 +1,5 @@
 import { type Http, queryOf } from "./http.js";
+import type { EventPage } from "./records.js";
 import type { PatternPage, PatternReadOptions, ReadOptions, StreamEvent } from "./types.js";
 import {
   type Envelope,
@@ -12,11 +13,8 @@ import {
 /** What the gateway gives at most. */
 const limitMax = 1000;
 
-interface Page {
+interface Page extends Pick<EventPage, "next" | "head" | "oldestAvailable"> {
   readonly events: readonly Envelope[];
-  readonly next: number;
-  readonly head: number;
-  readonly oldestAvailable?: number;
 }
 
 /**

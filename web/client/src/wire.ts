@@ -1,6 +1,12 @@
 // The messages of /replication, as gateway/PROTOCOL.md section 6 has them. Every transport speaks them to the connection.
 
+import type * as records from "./records.js";
 import type { ConnectionStatus, Gap, StreamClosed, StreamEvent } from "./types.js";
+
+/** This client's refs are numbers. */
+type Numbered<T> = { [K in keyof T]: K extends "ref" ? number : T[K] };
+
+type Unsaid<T, K extends keyof T> = { readonly [M in K]?: T[M] | undefined };
 
 /** What a subscription is to: a pattern if there is one, else a stream. */
 export interface Subject {
@@ -13,16 +19,10 @@ export const topicOf = ({ stream = "", match }: Subject): string =>
   match === undefined ? stream : `\0${match}`;
 
 /** What is undefined is not said. */
-export interface Start {
-  /** A text is the position of a pattern. */
-  readonly after?: number | string | undefined;
-  readonly latestThrough?: number | undefined;
-  readonly last?: number | undefined;
-  readonly since?: string | undefined;
-  readonly from?: "snapshot" | "latest" | undefined;
-  readonly consumer?: string | undefined;
-  readonly epoch?: string | undefined;
-}
+export type Start = Unsaid<
+  records.SubscriptionRequest,
+  "after" | "latestThrough" | "last" | "since" | "from" | "consumer" | "epoch"
+>;
 
 export interface SubscriptionRequest extends Start, Subject {
   readonly "@type": "SubscriptionRequest";
@@ -30,25 +30,14 @@ export interface SubscriptionRequest extends Start, Subject {
   readonly ref: number;
 }
 
-export interface Publish {
-  readonly "@type": "Publish";
+export type Publish = Omit<records.Publish, "stream" | "payload" | "ref"> & {
   readonly stream: string;
   /** As JSON text: a second try must be the same, whatever has become of the value. None: a tombstone, or a close alone. */
   readonly payload?: string | undefined;
-  readonly key?: string;
-  readonly isSnapshot?: boolean;
-  readonly contentType?: string;
-  readonly close?: boolean;
-  readonly tombstone?: boolean;
   readonly idempotencyKey: string;
-}
+};
 
-export interface SaveOffset {
-  readonly "@type": "SaveOffset";
-  readonly stream: string;
-  readonly consumer: string;
-  readonly offset: number;
-}
+export type SaveOffset = Omit<records.SaveOffset, "stream" | "ref"> & { readonly stream: string };
 
 export type Request = Publish | SaveOffset;
 
@@ -61,78 +50,31 @@ export type ClientMessage =
 /** It is answered also where there is no such subscription. A page is not told of a WebSocket's own pings. */
 export const probe: ClientMessage = { "@type": "Unsubscribe", stream: "-", ref: 0 };
 
-export interface Envelope {
-  readonly "@type": "EventEnvelope";
-  readonly streamId: string;
-  readonly sequence: number;
-  readonly isSnapshot: boolean;
-  readonly key?: string;
-  readonly createdAt: number;
-  readonly createdAtMs?: number;
-  readonly contentType?: string;
-  readonly deleted?: boolean;
-  readonly payload: unknown;
-}
+export type Envelope = Omit<records.EventEnvelope, "createdAtMs"> &
+  Partial<Pick<records.EventEnvelope, "createdAtMs">>;
 
-export interface Frame {
-  readonly "@type": "ReplicationFrame";
-  readonly cursor: number;
+export type Frame = Pick<records.ReplicationFrame, "@type" | "cursor"> & {
   readonly event: Envelope;
-}
+};
 
-export interface Subscribed {
-  readonly "@type": "Subscribed";
-  readonly stream: string;
-  readonly epoch?: string | undefined;
-  readonly after: number;
-  readonly latestThrough?: number | undefined;
-  readonly ref: number;
-}
+export type Subscribed = Required<
+  Pick<Numbered<records.Subscribed>, "@type" | "stream" | "after" | "ref">
+> &
+  Unsaid<records.Subscribed, "epoch" | "latestThrough">;
 
-export interface GapSignal {
-  readonly "@type": "GapSignal";
-  /** Absent, and `head` too, where it is about all streams of a pattern. */
-  readonly stream?: string;
-  readonly match?: string;
-  readonly position?: string;
-  readonly deleted?: boolean;
-  readonly oldestAvailable?: number;
-  readonly head?: number;
-  readonly epoch?: string;
-  readonly reason: "trimmed" | "ahead" | "epoch";
-  readonly ref?: number;
-}
+export type GapSignal = Numbered<records.GapSignal>;
 
 /** Behind the last event of a stream that was closed. */
-export interface StreamEnded {
-  readonly "@type": "StreamEnded";
-  readonly stream: string;
-  readonly cursor: number;
-  readonly ref?: number;
-}
+export type StreamEnded = Omit<Numbered<records.StreamEnded>, "match" | "position" | "event">;
 
-export interface Refusal {
-  readonly "@type": "Error";
-  readonly type: string;
-  readonly detail: string;
-  readonly ref?: number;
-}
+export type Refusal = Numbered<records.Error>;
 
-export interface Published {
-  readonly "@type": "Published";
-  readonly sequence: number;
+export type Published = Omit<Numbered<records.Published>, "stream" | "closed"> & {
   /** Where nothing but the end was asked for. */
   readonly head?: number;
-  readonly replayed?: boolean;
-  readonly ref: number;
-}
+};
 
-export interface OffsetSaved {
-  readonly "@type": "OffsetSaved";
-  readonly offset: number;
-  readonly advanced: boolean;
-  readonly ref: number;
-}
+export type OffsetSaved = Omit<Numbered<records.OffsetSaved>, "stream" | "consumer">;
 
 export type Answer =
   | Published

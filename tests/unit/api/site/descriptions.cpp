@@ -1,4 +1,4 @@
-// /openapi.json and /asyncapi.json are written by hand. Here they are held against what the gateway
+// /openapi.json and /asyncapi.json are partly handwritten. They are held against what the gateway
 // knows: a route, parameter, message or problem that one of them lacks, or has too much, is a
 // failure.
 
