@@ -123,6 +123,23 @@ BOOST_AUTO_TEST_CASE(publishers_of_every_kind_get_each_number_once_beside_deleti
     BOOST_TEST(streamld::store::verify(url, {}).faults().empty());
 }
 
+BOOST_AUTO_TEST_CASE(next_life_has_a_higher_id_although_its_maker_drew_one_early) {
+    plain_postgres own{url};
+    const std::string next_id = "ALTER SEQUENCE streamld.stream_identity_id_seq RESTART ";
+    own.run(next_id + "100");
+    own.run("SELECT streamld.publish('a', '1')");
+
+    own.run("SELECT streamld.delete_stream('a')");
+    own.run(next_id + "99");
+    BOOST_TEST(served.publish("a", "2") == 2);
+    own.run("SELECT streamld.delete_stream('a')");
+    own.run(next_id + "98");
+    BOOST_TEST(own.value("SELECT streamld.publish('a', '3')") == "3");
+
+    BOOST_TEST(own.value("SELECT id FROM streamld.stream WHERE name = 'a'") == "102");
+    BOOST_TEST(streamld::store::verify(url, {}).faults().empty());
+}
+
 BOOST_AUTO_TEST_CASE(poll_finds_a_deletion_though_the_stream_was_made_again) {
     life::listening_engine listener(url);
     client.run("SET streamld.notify = 'off'");

@@ -145,6 +145,14 @@ BEGIN
             WHERE name = name_made;
         END IF;
     END IF;
+    -- Its id was drawn before that wait, in which a whole life of the name may have passed. Gateways tell the lives of a
+    -- name apart by their rising ids.
+    WHILE new.stream_id <= (SELECT stream_id FROM streamld.deleted_stream WHERE name = name_made) LOOP
+        UPDATE streamld.stream_identity
+        SET id = DEFAULT
+        WHERE name = name_made
+        RETURNING id INTO new.stream_id;
+    END LOOP;
     new.head := coalesce((SELECT head FROM streamld.deleted_stream WHERE name = name_made), 0);
     new.horizon := new.head;
     RETURN new;
