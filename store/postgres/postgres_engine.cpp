@@ -73,6 +73,8 @@ public:
           upkeep_(loop_, background_, additions_),
           lane_(loop_, callers_, [this] { renew_pools(); }), reader_(lane_, additions_),
           journal_(loop_, lane_, callers_, additions_), measuring_(loop_.executor()) {
+        for (pool* one : {&waiters_, &callers_, &background_})
+            one->share_news_with(writers_);
         loop_.post([this] { start(); });
     }
 

@@ -169,14 +169,19 @@ std::unique_ptr<connection> pool::take_idle() noexcept {
 asio::awaitable<std::unique_ptr<connection>> pool::open(deadline_t deadline) {
     const auto began = clock::now();
     if (is_closed_) throw error(errc::closed);
-    if (last_fault_ && began < refuse_until_) throw postgres_fault(*last_fault_);
+    if (last_fault_ && began < refuse_until_) {
+        const bool is_back = *connected_at_ > failed_at_ && !last_fault_->is_full_server();
+        if (!is_back) throw postgres_fault(*last_fault_);
+    }
     std::unique_ptr<connection> opened;
     try {
         opened = co_await connection::open(loop_, where_, deadline);
     } catch (const postgres_fault& fault) {
+        failed_at_ = std::max(failed_at_, began);
         if (clock::now() < deadline || deadline - began >= fair_patience) note_failure(fault);
         throw;
     }
+    *connected_at_ = clock::now();
     last_fault_.reset();
     pause_ = {};
     co_return opened;

@@ -59,6 +59,9 @@ public:
     /// Throws postgres_fault, error(errc::busy) where none came free in time, error(errc::closed).
     boost::asio::awaitable<lease> acquire(deadline_t deadline);
 
+    /// Of the same database and loop: once either has connected, the other tries again at once.
+    void share_news_with(const pool& other) noexcept { connected_at_ = other.connected_at_; }
+
     /// Closes the idle ones and, on their return, those on loan: the server has changed its role.
     void renew() noexcept;
 
@@ -109,6 +112,8 @@ private:
     std::uint64_t generation_ = 0;                     // Rises with renew().
     bool is_closed_ = false;
     deadline_t refuse_until_{};
+    deadline_t failed_at_{}; // When the last try that failed began.
+    std::shared_ptr<deadline_t> connected_at_ = std::make_shared<deadline_t>();
     std::chrono::milliseconds pause_{0};
     std::optional<postgres_fault> last_fault_; // Of connecting; empty once that has worked.
 };
