@@ -60,6 +60,19 @@ boost::asio::awaitable<void> engine::remove_rule(retention_scope, deadline_t) {
     throw error(errc::unavailable, "this engine cannot keep rules");
 }
 
+boost::asio::awaitable<std::optional<schema_rules>>
+engine::schemas(std::optional<std::int64_t>, deadline_t) {
+    throw error(errc::unavailable, "this engine cannot keep schemas");
+}
+
+boost::asio::awaitable<void> engine::set_schema(schema_rule, deadline_t) {
+    throw error(errc::unavailable, "this engine cannot keep schemas");
+}
+
+boost::asio::awaitable<void> engine::remove_schema(retention_scope, deadline_t) {
+    throw error(errc::unavailable, "this engine cannot keep schemas");
+}
+
 boost::asio::awaitable<described_stream>
 engine::describe(std::string, std::vector<std::string>, deadline_t) {
     throw error(errc::unavailable, "this engine cannot keep attributes");

@@ -8,6 +8,7 @@
 #include "store/event.hpp"
 #include "store/journal.hpp"
 #include "store/retention.hpp"
+#include "store/schema_rule.hpp"
 
 #include <boost/asio/awaitable.hpp>
 
@@ -357,7 +358,7 @@ public:
     virtual boost::asio::awaitable<std::vector<event_page>>
     read_many(std::vector<read_request> requests, std::size_t bytes_max, deadline_t deadline);
 
-    // An engine that leaves out one of the following nine answers it with errc::unavailable.
+    // An engine that leaves out one of the following twelve answers it with errc::unavailable.
 
     /// The cost grows with the number of the stream's keys, not with that of its events.
     virtual boost::asio::awaitable<latest_offsets>
@@ -386,6 +387,14 @@ public:
     virtual boost::asio::awaitable<void> set_rule(retention_rule rule, deadline_t deadline);
     /// Also if there is none.
     virtual boost::asio::awaitable<void> remove_rule(retention_scope scope, deadline_t deadline);
+
+    /// All of them; nothing, and at little cost, while their version is still `known_version`.
+    virtual boost::asio::awaitable<std::optional<schema_rules>>
+    schemas(std::optional<std::int64_t> known_version, deadline_t deadline);
+    /// Replaces the schema of that scope. The stream need not exist.
+    virtual boost::asio::awaitable<void> set_schema(schema_rule rule, deadline_t deadline);
+    /// Also if there is none.
+    virtual boost::asio::awaitable<void> remove_schema(retention_scope scope, deadline_t deadline);
 
     /// The stream with those of the named attributes that it has, of one snapshot.
     virtual boost::asio::awaitable<described_stream>

@@ -16,6 +16,7 @@ set(public_headers
     open_store.hpp
     options.hpp
     retention.hpp
+    schema_rule.hpp
     schema_state.hpp
     store.hpp
     verify_report.hpp
