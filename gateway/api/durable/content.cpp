@@ -5,9 +5,9 @@
 #include "api/exchange/client.hpp"
 #include "api/exchange/headers.hpp"
 #include "api/exchange/json_fault.hpp"
-#include "api/exchange/json_members.hpp"
 #include "api/exchange/problem.hpp"
 #include "base/ascii.hpp"
+#include "hub/json_members.hpp"
 #include "store/json_text.hpp"
 #include "store/validation.hpp"
 

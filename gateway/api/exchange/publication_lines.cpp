@@ -1,11 +1,11 @@
 // NDJSON bodies, line by line.
 
 #include "api/exchange/json_fault.hpp"
-#include "api/exchange/json_members.hpp"
 #include "api/exchange/problem.hpp"
 #include "api/exchange/publication.hpp"
 #include "base/ascii.hpp"
 #include "base/text_file.hpp"
+#include "hub/json_members.hpp"
 #include "store/json_text.hpp"
 
 #include <algorithm>

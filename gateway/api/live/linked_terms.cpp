@@ -1,6 +1,6 @@
 #include "api/live/linked_terms.hpp"
 
-#include "api/exchange/json_members.hpp"
+#include "hub/json_members.hpp"
 
 #include <utility>
 

@@ -3,9 +3,9 @@
 // PROTOCOL.md section 6; the ref is read first, so that every answer can carry it. Views point into
 // the message's text.
 
-#include "api/exchange/json_members.hpp"
 #include "api/exchange/subscribe_request.hpp"
 #include "api/live/linked_terms.hpp"
+#include "hub/json_members.hpp"
 #include "store/engine.hpp"
 
 #include <optional>

@@ -1,10 +1,10 @@
 #include "api/streams/rule_json.hpp"
 
-#include "api/exchange/json_members.hpp"
 #include "api/exchange/parameters.hpp"
 #include "api/exchange/problem.hpp"
 #include "base/json_string.hpp"
 #include "base/text_file.hpp"
+#include "hub/json_members.hpp"
 #include "store/json_text.hpp"
 
 #include <algorithm>

@@ -1,9 +1,9 @@
 #include "app/daily/event_text.hpp"
 
-#include "api/exchange/json_members.hpp"
 #include "api/exchange/parameters.hpp"
 #include "base/ascii.hpp"
 #include "base/utc_time.hpp"
+#include "hub/json_members.hpp"
 #include "store/encoding.hpp"
 #include "store/event.hpp"
 #include "store/json_text.hpp"
@@ -21,22 +21,22 @@ constexpr int envelope_depth_max = 80; // A payload's 64, and what is around it.
 constexpr std::string_view type_member = R"("@type":"EventEnvelope",)"; // Only on event streams.
 
 struct envelope_members {
-    std::vector<api::json_member> all;
+    std::vector<json_member> all;
 
     [[nodiscard]] std::string_view raw(std::string_view name) const {
-        const auto found = std::ranges::find(all, name, &api::json_member::name);
+        const auto found = std::ranges::find(all, name, &json_member::name);
         return found == all.end() ? std::string_view{} : found->raw;
     }
 
     [[nodiscard]] std::string text(std::string_view name) const {
-        return api::string_value(raw(name)).value_or(std::string{});
+        return string_value(raw(name)).value_or(std::string{});
     }
 };
 
 envelope_members members_of(std::string_view envelope) {
     const auto check = store::check_json(envelope, envelope_depth_max);
     if (!check || !check.is_object) throw std::runtime_error("an event arrived damaged");
-    auto read = api::read_members(envelope);
+    auto read = read_members(envelope);
     if (!read) throw std::runtime_error("an event arrived damaged");
     return {std::move(*read)};
 }

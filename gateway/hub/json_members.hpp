@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-namespace streamld::api {
+namespace streamld {
 
 struct json_member {
     std::string name;     // Decoded.
@@ -30,4 +30,4 @@ struct json_member {
 /// surrogate.
 [[nodiscard]] std::optional<std::string> string_value(std::string_view raw);
 
-} // namespace streamld::api
+} // namespace streamld

@@ -1,11 +1,11 @@
-#include "api/exchange/json_members.hpp"
+#include "hub/json_members.hpp"
 
 #include <boost/json/parse.hpp>
 
 #include <algorithm>
 #include <iterator>
 
-namespace streamld::api {
+namespace streamld {
 
 namespace {
 
@@ -103,4 +103,4 @@ std::vector<std::string_view> read_elements(std::string_view text) {
     return elements;
 }
 
-} // namespace streamld::api
+} // namespace streamld

@@ -1,11 +1,11 @@
-#include "api/exchange/json_members.hpp"
+#include "hub/json_members.hpp"
 
 #include <boost/test/unit_test.hpp>
 
-using streamld::api::read_members;
-using streamld::api::string_value;
+using streamld::read_members;
+using streamld::string_value;
 
-BOOST_AUTO_TEST_SUITE(api_exchange_json_members)
+BOOST_AUTO_TEST_SUITE(hub_json_members)
 
 BOOST_AUTO_TEST_CASE(values_keep_their_spelling) {
     const auto members =
@@ -46,14 +46,14 @@ BOOST_AUTO_TEST_CASE(strings_are_decoded_once) {
 }
 
 BOOST_AUTO_TEST_CASE(elements_keep_their_text) {
-    const auto elements = streamld::api::read_elements(R"([ 1.0 ,{"a":[1,"]"]},"x\"]", [] ])");
+    const auto elements = streamld::read_elements(R"([ 1.0 ,{"a":[1,"]"]},"x\"]", [] ])");
 
     BOOST_REQUIRE_EQUAL(elements.size(), 4U);
     BOOST_TEST(elements[0] == "1.0");
     BOOST_TEST(elements[1] == R"({"a":[1,"]"]})");
     BOOST_TEST(elements[2] == R"("x\"]")");
     BOOST_TEST(elements[3] == "[]");
-    BOOST_TEST(streamld::api::read_elements("[ ]").empty());
+    BOOST_TEST(streamld::read_elements("[ ]").empty());
 }
 
 BOOST_AUTO_TEST_SUITE_END()
