@@ -1,5 +1,6 @@
 #include "store/fingerprint.hpp"
 
+#include "store/attributed.hpp"
 #include "store/encoding.hpp"
 
 #include <array>
@@ -35,14 +36,20 @@ private:
 
 std::string fingerprint_of(const append_request& request) {
     digest sum;
-    sum.add(request.content_type);
+    // Attributes do not count: a sender may give each attempt a new time or trace.
+    const auto content_of = [&request](const new_event& event) {
+        return as_published(request.content_type, event.payload);
+    };
+    sum.add(
+        request.events.empty() ? request.content_type : content_of(request.events[0]).content_type
+    );
     sum.add_number(request.is_batch ? 1 : 0);
     sum.add_number(request.events.size());
     for (const auto& event : request.events) {
         sum.add_number(event.key ? 1 : 0);
         sum.add(event.key.value_or(std::string()));
         sum.add_number(event.is_snapshot ? 1 : 0);
-        sum.add(event.payload);
+        sum.add(content_of(event).payload);
     }
     // Publishes that close nothing keep the fingerprints that stores have of them.
     if (request.closes) sum.add_number(1);

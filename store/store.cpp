@@ -1,5 +1,6 @@
 #include "store/store.hpp"
 
+#include "store/attributed.hpp"
 #include "store/nothrow.hpp"
 #include "store/validation.hpp"
 
@@ -126,7 +127,8 @@ namespace {
 std::vector<stream_event> owned_events(const event_page& page, const std::string& stream) {
     std::vector<stream_event> events;
     events.reserve(page.events.size());
-    for (const auto& view : page.events) {
+    for (const auto& stored : page.events) {
+        const event_view view = as_published(stored);
         stream_event& event = events.emplace_back();
         event.offset = view.offset;
         event.stream = stream;

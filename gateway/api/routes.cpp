@@ -22,7 +22,8 @@ using names = std::string_view;
 
 constexpr names list_names[] = {"prefix", "after", "limit"};
 constexpr names subscription_names[] = {"stream", "after", "limit"};
-constexpr names publish_names[] = {"key", "snapshot", "close", "tombstone"};
+constexpr names publish_names[] = {"key", "snapshot", "close", "tombstone", "cloudevents"};
+constexpr names one_event_names[] = {"format"};
 constexpr names delete_names[] = {"guard"};
 constexpr names rule_list_names[] = {"after", "limit"};
 constexpr names rule_names[] = {"prefix"};
@@ -69,9 +70,11 @@ constexpr bool work = true;
 using form = representation;
 
 // The first one is for clients that do not say what they accept.
-constexpr form events_forms[] = {form::json, form::jsonld, form::ndjson, form::event_stream};
-constexpr form event_forms[] = {form::json, form::jsonld};
-constexpr form follow_forms[] = {form::event_stream, form::json, form::jsonld, form::ndjson};
+constexpr form events_forms[] = {
+    form::json, form::jsonld, form::ndjson, form::event_stream, form::cloud_batch};
+constexpr form event_forms[] = {form::json, form::jsonld, form::cloud_event, form::cloud_batch};
+constexpr form follow_forms[] = {
+    form::event_stream, form::json, form::jsonld, form::ndjson, form::cloud_batch};
 constexpr form named_forms[] = {form::event_stream};
 
 constexpr route table[] = {
@@ -90,7 +93,13 @@ constexpr route table[] = {
     {"GET", "/streams/{s}/events", right::subscribe, event_names, read_events, false, events_forms},
     {"POST", "/streams/{s}/events", right::publish, publish_names, publish_events, work},
     {"DELETE", "/streams/{s}/events", right::admin, trim_names, trim_events, work},
-    {"GET", "/streams/{s}/events/{n}", right::subscribe, {}, get_event, false, event_forms},
+    {"GET",
+     "/streams/{s}/events/{n}",
+     right::subscribe,
+     one_event_names,
+     get_event,
+     false,
+     event_forms},
     {"GET", "/streams/{s}/activity", right::subscribe, activity_names, tell_activity},
     {"GET", "/streams/{s}/retention", right::subscribe, {}, get_rule},
     {"PUT", "/streams/{s}/retention", right::admin, {}, set_rule, work},

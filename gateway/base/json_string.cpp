@@ -27,6 +27,17 @@ void append_json_string(std::string& out, std::string_view text) {
     out += '"';
 }
 
+void append_on_one_line(std::string& out, std::string_view json) {
+    const std::size_t begin = out.size();
+    out += json;
+    // find(), not find_first_of(), which asks for each character singly: a third of a replay's
+    // time.
+    for (const char line_break : {'\n', '\r'})
+        for (std::size_t at = out.find(line_break, begin); at != std::string::npos;
+             at = out.find(line_break, at + 1))
+            out[at] = ' ';
+}
+
 void append_integer(std::string& out, std::int64_t value) {
     std::array<char, 24> digits{};
     const auto [end, fault] = std::to_chars(digits.data(), digits.data() + digits.size(), value);
@@ -61,6 +72,12 @@ json_object& json_object::boolean(std::string_view name, bool value) {
 json_object& json_object::raw(std::string_view name, std::string_view json) {
     begin(name);
     out_ += json;
+    return *this;
+}
+
+json_object& json_object::on_one_line(std::string_view name, std::string_view json) {
+    begin(name);
+    append_on_one_line(out_, json);
     return *this;
 }
 

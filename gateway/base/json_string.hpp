@@ -11,6 +11,10 @@ namespace streamld {
 /// is kept.
 void append_json_string(std::string& out, std::string_view text);
 
+/// Raw line breaks can only stand between tokens of valid JSON; as spaces they keep a frame on one
+/// line.
+void append_on_one_line(std::string& out, std::string_view json);
+
 void append_integer(std::string& out, std::int64_t value);
 
 /// `{"a":1,...}` one member at a time, in the order of the calls. close() ends the object.
@@ -22,6 +26,7 @@ public:
     json_object& number(std::string_view name, std::int64_t value);
     json_object& boolean(std::string_view name, bool value);
     json_object& raw(std::string_view name, std::string_view json); // `json` as it stands.
+    json_object& on_one_line(std::string_view name, std::string_view json);
 
     void close() { out_ += '}'; }
 

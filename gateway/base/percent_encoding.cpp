@@ -55,4 +55,10 @@ std::string form_encode(std::string_view text) {
     return encoded;
 }
 
+std::string header_encode(std::string_view text) {
+    constexpr std::string_view plain = " !#$&'()*+,-./:;<=>?@[\\]^_`{|}~";
+    const bool has_outer_space = trimmed(text) != text;
+    return encode_but(plain.substr(has_outer_space ? 1 : 0), text);
+}
+
 } // namespace streamld

@@ -16,4 +16,7 @@ namespace streamld {
 /// application/x-www-form-urlencoded: a space is a plus.
 [[nodiscard]] std::string form_encode(std::string_view text);
 
+/// For the value of a header: only `"`, `%` and what cannot stand there are encoded.
+[[nodiscard]] std::string header_encode(std::string_view text);
+
 } // namespace streamld

@@ -72,8 +72,9 @@ private:
 /// them apart, so it ends before a gap in a stream of which it has something already.
 class pattern_page_sink final : public pattern_sink {
 public:
-    pattern_page_sink(std::size_t limit, std::size_t bytes_max) noexcept
-        : limit_(limit), bytes_max_(bytes_max) {}
+    /// `is_one_list`: the signals stand among the events.
+    pattern_page_sink(std::size_t limit, std::size_t bytes_max, bool is_one_list) noexcept
+        : limit_(limit), bytes_max_(bytes_max), is_one_list_(is_one_list) {}
 
     [[nodiscard]] bool wants_more() const noexcept override { return !is_full_; }
 
@@ -99,6 +100,7 @@ private:
     list events_;
     list signals_;
     std::set<std::string> streams_;
+    bool is_one_list_;
     bool is_full_ = false;
     std::optional<store::verdict> gap_;
 };

@@ -138,8 +138,11 @@ void sse_response::frames(std::size_t index, const frame_slice& slice) {
         one.cursor = slice.block->sequence(i);
         id.clear();
         append_id(id, options_.has_epoch_id);
+        const std::string_view frame = slice.block->bytes(i, i + 1);
+        const std::size_t last = options_.is_cloud_event ? last_message_at(frame) : 0;
+        if (last > 0) out_.push(net::piece{slice.block, frame.substr(0, last)});
         push(id);
-        out_.push(net::piece{slice.block, slice.block->bytes(i, i + 1)});
+        out_.push(net::piece{slice.block, frame.substr(last)});
     }
 }
 

@@ -33,6 +33,7 @@ struct sse_options {
     bool tells_gap = true;            // As an event, and an end, too. Else the response is cut.
     bool has_heartbeat_event = false; // Silence is broken by an event, not by a comment.
     bool tells_heads = false;         // With the first position.
+    bool is_cloud_event = false;      // A frame may be several messages.
     std::chrono::milliseconds heartbeat{15'000};
 };
 

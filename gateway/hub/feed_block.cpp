@@ -2,6 +2,7 @@
 
 #include "base/json_string.hpp"
 #include "base/websocket_frame.hpp"
+#include "hub/cloud_events.hpp"
 #include "hub/gap.hpp"
 
 namespace streamld {
@@ -58,8 +59,14 @@ void feed_block::add_events(
     for (const store::event_view& event : piece.page.events) {
         at.place = place_behind(entry, event.offset);
         const std::string position = position_text(at);
-        if (feed.format.how == framing::sse_bare) bytes_.append("id: ").append(position) += '\n';
+        const std::size_t begin = bytes_.size();
+        const bool has_id = feed.format.how == framing::sse_bare;
+        if (has_id && !feed.format.is_cloud_event) bytes_.append("id: ").append(position) += '\n';
         builder.encode(bytes_, event, feed_members(feed, position));
+        if (has_id && feed.format.is_cloud_event) {
+            const std::size_t last = last_message_at(std::string_view{bytes_}.substr(begin));
+            bytes_.insert(begin + last, "id: " + position + '\n');
+        }
         items_.push_back(
             {at.place, item_kind::event, entry.stream, std::string{event.key}, bytes_.size()}
         );
@@ -76,9 +83,11 @@ void feed_block::add_signal(
     const std::string position = position_text(at);
     std::string json = signal_json(kind, piece, feed.format.is_jsonld && how != framing::item);
     json.insert(json.size() - 1, feed_members(feed, position));
+    const std::string name = kind == item_kind::ended ? "end" : "gap";
     if (how == framing::sse_bare) {
-        bytes_ += kind == item_kind::ended ? "event: end\n" : "event: gap\n";
-        bytes_ += "id: " + position + "\ndata: " + json + "\n\n";
+        bytes_ += "event: " + name + "\nid: " + position + "\ndata: " + json + "\n\n";
+    } else if (feed.format.is_cloud_event) {
+        bytes_ += cloud_signal(piece.entry.stream, name, position, json);
     } else {
         if (how == framing::websocket) append_text_frame_header(bytes_, json.size());
         bytes_ += json;

@@ -4,7 +4,9 @@
 #include "base/deflate.hpp"
 #include "base/json_string.hpp"
 #include "base/websocket_frame.hpp"
+#include "hub/cloud_events.hpp"
 #include "hub/linked_data.hpp"
+#include "store/attributed.hpp"
 #include "store/json_text.hpp"
 
 namespace streamld {
@@ -15,19 +17,6 @@ std::string context_url;
 
 // Less is hardly made shorter, and each reader would have to inflate it.
 constexpr std::size_t deflated_bytes_least = 256;
-
-/// Raw line breaks can only stand between tokens of valid JSON; as spaces they keep a frame on one
-/// line.
-void append_on_one_line(std::string& out, std::string_view json) {
-    const std::size_t begin = out.size();
-    out += json;
-    // find(), not find_first_of(), which asks for each character singly: a third of a replay's
-    // time.
-    for (const char line_break : {'\n', '\r'})
-        for (std::size_t at = out.find(line_break, begin); at != std::string::npos;
-             at = out.find(line_break, at + 1))
-            out[at] = ' ';
-}
 
 std::string_view type_of(const store::event_view& event) {
     return event.content_type.empty() ? store::default_content_type : event.content_type;
@@ -74,6 +63,11 @@ void append_event_id(
     if (!epoch.empty()) out.append(".").append(epoch);
 }
 
+std::size_t last_message_at(std::string_view frame) noexcept {
+    const std::size_t end_before = frame.rfind("\n\ndata: ");
+    return end_before == std::string_view::npos ? 0 : end_before + 2;
+}
+
 void set_jsonld_context_url(std::string url) {
     context_url = std::move(url);
 }
@@ -96,6 +90,7 @@ block_builder::block_builder(std::string_view stream, std::string_view epoch, wi
     : format_(format), block_(std::make_unique<frame_block>()) {
     block_->epoch_ = epoch;
     append_json_string(stream_json_, stream);
+    if (format.is_cloud_event) stream_ = stream;
 }
 
 std::size_t block_builder::bytes() const noexcept {
@@ -107,18 +102,13 @@ std::size_t block_builder::size() const noexcept {
 }
 
 void block_builder::encode(
-    std::string& out, const store::event_view& event, std::string_view members
+    std::string& out, const store::event_view& stored, std::string_view members
 ) {
+    if (format_.is_cloud_event) return append_cloud_frame(out, stored);
+    const store::event_view event = store::as_published(stored);
     switch (format_.how) {
     case framing::sse:
-        out += "id: ";
-        append_event_id(
-            out,
-            event.offset,
-            latest_through_,
-            format_.has_epoch_id ? std::string_view{block_->epoch_} : std::string_view{}
-        );
-        out += '\n';
+        append_id(out, event.offset);
         [[fallthrough]];
     case framing::sse_bare:
         append_data(out, event, members);
@@ -154,6 +144,30 @@ void block_builder::add(const store::event_view& event) {
     entry.key_bytes = static_cast<std::uint16_t>(event.key.size());
     block_->keys_ += event.key;
     block_->entries_.push_back(entry);
+}
+
+void block_builder::append_id(std::string& out, offset_t sequence) const {
+    out += "id: ";
+    append_event_id(
+        out, sequence, latest_through_, format_.has_epoch_id ? epoch() : std::string_view{}
+    );
+    out += '\n';
+}
+
+void block_builder::append_cloud_frame(std::string& out, const store::event_view& stored) const {
+    const event_origin origin{stream_, epoch()};
+    if (format_.how == framing::item) return append_cloud_events(out, origin, stored, ",");
+    if (format_.how == framing::line) {
+        append_cloud_events(out, origin, stored, "\n");
+        out += '\n';
+        return;
+    }
+    std::string frame = "data: ";
+    append_cloud_events(frame, origin, stored, "\n\ndata: ");
+    const std::size_t last = last_message_at(frame);
+    out.append(frame, 0, last);
+    if (format_.how == framing::sse) append_id(out, stored.offset);
+    out.append(frame, last).append("\n\n");
 }
 
 /// The data lines of an event stream.

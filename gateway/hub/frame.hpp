@@ -37,6 +37,7 @@ struct wire_format {
     bool has_epoch_id = false;     // SSE ids of the form `41.<epoch>`.
     bool is_deflated = false;      // WebSocket messages compressed (RFC 7692) where that pays.
     bool is_payload_alone = false; // Event streams and NDJSON: without the envelope.
+    bool is_cloud_event = false;   // Not over WebSocket. A frame may hold several CloudEvents.
 
     friend constexpr auto operator<=>(const wire_format&, const wire_format&) = default;
 };
@@ -117,7 +118,7 @@ public:
 
     void add(const store::event_view& event);
     /// The same bytes, elsewhere. `members`: more for the ReplicationFrame, each behind a comma.
-    void encode(std::string& out, const store::event_view& event, std::string_view members);
+    void encode(std::string& out, const store::event_view& stored, std::string_view members);
 
     [[nodiscard]] const std::string& epoch() const noexcept { return block_->epoch(); }
 
@@ -126,6 +127,8 @@ public:
     [[nodiscard]] block_ptr finish(std::chrono::steady_clock::time_point noticed_at);
 
 private:
+    void append_id(std::string& out, offset_t sequence) const;
+    void append_cloud_frame(std::string& out, const store::event_view& stored) const;
     void append_message(std::string& out, std::string_view text) const;
     void append_data(std::string& out, const store::event_view& event, std::string_view members);
     void append_frame(std::string& out, const store::event_view& event, std::string_view members);
@@ -135,6 +138,7 @@ private:
     wire_format format_;
     offset_t latest_through_ = 0;
     std::string stream_json_; // The name as a JSON string, escaped once.
+    std::string stream_;      // For CloudEvents only.
     std::unique_ptr<frame_block> block_;
     std::string scratch_; // One WebSocket message, whose length goes first.
 };
@@ -144,6 +148,10 @@ private:
 void append_event_id(
     std::string& out, offset_t cursor, offset_t latest_through, std::string_view epoch
 );
+
+/// Where the last message of an event stream's frame begins. The id belongs to that one, so that a
+/// reader who was cut off before it gets the frame again.
+[[nodiscard]] std::size_t last_message_at(std::string_view frame) noexcept;
 
 /// The absolute URL of the JSON-LD context, for formats with is_jsonld. Set once before any loop
 /// runs.

@@ -5,6 +5,7 @@ include(GNUInstallDirs)
 
 # What a program may include, and what these include themselves. Everything else in store/ may change.
 set(public_headers
+    attributed.hpp
     cursor_verdict.hpp
     engine.hpp
     errors.hpp

@@ -1,6 +1,7 @@
 #include "api/durable/stream_state.hpp"
 
 #include "base/moment.hpp"
+#include "store/attributed.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -44,7 +45,8 @@ boost::asio::awaitable<content_type> find_native_type(exchange& request) {
     oldest.stream = request.names[0];
     oldest.events_max = 1;
     const auto page = co_await request.here.engine.read(std::move(oldest), request.deadline());
-    const auto type = page.events.empty() ? std::string_view() : page.events.front().content_type;
+    const auto type = page.events.empty() ? std::string_view()
+                                          : store::as_published(page.events.front()).content_type;
     const bool is_json = type.empty() || store::is_json_type(type);
     co_return content_type_of(is_json ? store::default_content_type : type);
 }

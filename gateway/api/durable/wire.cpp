@@ -1,6 +1,7 @@
 #include "api/durable/wire.hpp"
 
 #include "api/durable/handlers.hpp"
+#include "api/exchange/answers.hpp"
 #include "api/exchange/parameters.hpp"
 #include "base/ascii.hpp"
 #include "base/moment.hpp"
@@ -57,17 +58,13 @@ net::response answer_at_head(int status, const store::stream_bounds& bounds) {
 }
 
 void add_common_headers(exchange& request) {
-    auto& headers = request.common_headers;
-    for (auto& [name, value] : headers)
-        if (name == "Access-Control-Expose-Headers")
-            value += ", Stream-Next-Offset, Stream-Up-To-Date, Stream-Closed, Stream-Cursor, "
-                     "Stream-TTL, Stream-Expires-At, Stream-SSE-Data-Encoding, Producer-Epoch, "
-                     "Producer-Seq, Producer-Expected-Seq, Producer-Received-Seq";
-    // Publishers choose the bytes and their type: no browser may run them as a page of the
-    // gateway's origin, nor embed them in another site's.
-    headers.emplace_back("X-Content-Type-Options", "nosniff");
-    headers.emplace_back("Content-Security-Policy", "sandbox; default-src 'none'");
-    headers.emplace_back("Cross-Origin-Resource-Policy", "same-origin");
+    expose_headers(
+        request,
+        "Stream-Next-Offset, Stream-Up-To-Date, Stream-Closed, Stream-Cursor, "
+        "Stream-TTL, Stream-Expires-At, Stream-SSE-Data-Encoding, Producer-Epoch, "
+        "Producer-Seq, Producer-Expected-Seq, Producer-Received-Seq"
+    );
+    keep_from_running(request);
 }
 
 } // namespace streamld::api::durable

@@ -113,4 +113,23 @@ boost::asio::awaitable<store::stream_info> require_stream(exchange& request, std
     co_return std::move(*info);
 }
 
+void expose_headers(exchange& request, std::string_view names) {
+    for (auto& [name, value] : request.common_headers)
+        if (name == "Access-Control-Expose-Headers") value.append(", ").append(names);
+}
+
+void set_exposed(
+    exchange& request, net::response& answer, std::string_view name, std::string_view value
+) {
+    answer.set(name, value);
+    expose_headers(request, name);
+}
+
+void keep_from_running(exchange& request) {
+    auto& headers = request.common_headers;
+    headers.emplace_back("X-Content-Type-Options", "nosniff");
+    headers.emplace_back("Content-Security-Policy", "sandbox; default-src 'none'");
+    headers.emplace_back("Cross-Origin-Resource-Policy", "same-origin");
+}
+
 } // namespace streamld::api

@@ -42,4 +42,14 @@ boost::asio::awaitable<void> read_body(exchange& request, std::size_t bytes_max)
 /// The stream, or problem unknown-stream.
 boost::asio::awaitable<store::stream_info> require_stream(exchange& request, std::string stream);
 
+/// Lets pages of other origins read these headers of the answer, too. `names`: joined by commas.
+void expose_headers(exchange& request, std::string_view names);
+void set_exposed(
+    exchange& request, net::response& answer, std::string_view name, std::string_view value
+);
+
+/// Where publishers choose an answer's bytes and their type: no browser may run them as a page of
+/// the gateway's origin, nor embed them in another site's.
+void keep_from_running(exchange& request);
+
 } // namespace streamld::api

@@ -1,6 +1,7 @@
 #include "api/exchange/negotiation.hpp"
 
 #include "base/ascii.hpp"
+#include "hub/cloud_event_rules.hpp"
 
 #include <algorithm>
 #include <cstddef>
@@ -21,22 +22,12 @@ std::string_view media_type_of(representation offer) noexcept {
         return "application/x-ndjson";
     case representation::event_stream:
         return "text/event-stream";
+    case representation::cloud_event:
+        return cloud_event_type;
+    case representation::cloud_batch:
+        return cloud_batch_type;
     }
     return {};
-}
-
-/// A token, or a quoted string without its quotes and back slashes. Empty optional if it is
-/// neither.
-std::optional<std::string> parameter_value(std::string_view text) {
-    if (!text.starts_with('"'))
-        return is_token(text) ? std::optional{std::string(text)} : std::nullopt;
-    std::string value;
-    for (std::size_t i = 1; i < text.size(); ++i) {
-        if (text[i] == '"') return i + 1 == text.size() ? std::optional{value} : std::nullopt;
-        if (text[i] == '\\' && ++i == text.size()) return std::nullopt;
-        value += text[i];
-    }
-    return std::nullopt;
 }
 
 /// Thousandths; RFC 9110 section 12.4.2. Empty if malformed.
@@ -162,6 +153,18 @@ std::optional<media_type> parse_media_type(std::string_view text) {
         parsed.parameters.emplace_back(name, std::move(*value));
     }
     return parsed;
+}
+
+std::optional<std::string> parameter_value(std::string_view text) {
+    if (!text.starts_with('"'))
+        return is_token(text) ? std::optional{std::string(text)} : std::nullopt;
+    std::string value;
+    for (std::size_t i = 1; i < text.size(); ++i) {
+        if (text[i] == '"') return i + 1 == text.size() ? std::optional{value} : std::nullopt;
+        if (text[i] == '\\' && ++i == text.size()) return std::nullopt;
+        value += text[i];
+    }
+    return std::nullopt;
 }
 
 } // namespace streamld::api

@@ -10,7 +10,7 @@
 
 namespace streamld::api {
 
-enum class representation { json, jsonld, ndjson, event_stream };
+enum class representation { json, jsonld, ndjson, event_stream, cloud_event, cloud_batch };
 
 /// The offer that `accept` prefers: by weight, then by how exactly it is named, then by where it
 /// stands in the header, then by the order of the offers. An absent or empty header takes the
@@ -36,5 +36,9 @@ struct media_type {
 
 /// Empty if it is not a media type (RFC 9110 section 8.3.1).
 [[nodiscard]] std::optional<media_type> parse_media_type(std::string_view text);
+
+/// A token, or a quoted string without its quotes and back slashes. Empty optional if it is
+/// neither.
+[[nodiscard]] std::optional<std::string> parameter_value(std::string_view text);
 
 } // namespace streamld::api

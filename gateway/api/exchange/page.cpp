@@ -4,6 +4,7 @@
 #include "api/exchange/problem.hpp"
 #include "base/json_string.hpp"
 #include "base/percent_encoding.hpp"
+#include "hub/cloud_event_rules.hpp"
 #include "hub/frame.hpp"
 
 #include <algorithm>
@@ -26,8 +27,26 @@ std::string next_link(const exchange& request, const page_facts& facts, store::o
     for (const std::string_view name : {"key", "format"})
         if (const auto* value = request.query.find(name))
             link += '&' + std::string(name) + '=' + percent_encode(*value);
-    link += "&epoch=" + facts.bounds.epoch;
+    link += lasting_wait(request.query, facts.format);
+    if (!facts.bounds.epoch.empty()) link += "&epoch=" + facts.bounds.epoch;
     return link + ">; rel=\"next\"";
+}
+
+/// A list has no place for what a page says about itself, so headers do.
+net::response cloud_batch_response(
+    exchange& request, const page_facts& facts, std::string_view items, store::offset_t next
+) {
+    net::response answer;
+    answer.body.append("[").append(items).append("]");
+    set_exposed(request, answer, "StreamLD-Next", std::to_string(next));
+    if (facts.bounds.exists) set_exposed(request, answer, "StreamLD-Epoch", facts.bounds.epoch);
+    const bool has_more = next < facts.bounds.head;
+    if (facts.bounds.is_closed && !has_more)
+        set_exposed(request, answer, "StreamLD-Closed", "true");
+    else if (has_more || request.query.find("wait") != nullptr)
+        answer.set("Link", next_link(request, facts, next));
+    add_page_headers(answer, facts.format);
+    return answer;
 }
 
 } // namespace
@@ -45,14 +64,20 @@ std::chrono::seconds read_wait(const parameters& query) {
     return std::chrono::seconds{*seconds};
 }
 
-net::response
-page_response(const exchange& request, const page_facts& facts, std::string_view items) {
+std::string lasting_wait(const parameters& query, wire_format format) {
+    const std::string* const wait = query.find("wait");
+    return format.is_cloud_event && wait != nullptr ? "&wait=" + *wait : "";
+}
+
+net::response page_response(exchange& request, const page_facts& facts, std::string_view items) {
     const bool is_full = facts.count > 0 && facts.count >= facts.limit;
     const auto next = is_full ? facts.last : std::max(facts.after, facts.scanned);
+    if (facts.format.is_cloud_event) return cloud_batch_response(request, facts, items, next);
     net::response answer;
     answer.body.reserve(items.size() + 512);
     json_object body(answer.body);
-    if (facts.is_jsonld) body.text("@context", jsonld_context_url()).text("@type", "EventPage");
+    if (facts.format.is_jsonld)
+        body.text("@context", jsonld_context_url()).text("@type", "EventPage");
     body.text("stream", facts.stream);
     if (facts.bounds.exists) body.text("epoch", facts.bounds.epoch);
     std::string events;
@@ -69,13 +94,19 @@ page_response(const exchange& request, const page_facts& facts, std::string_view
     body.close();
 
     if (next < facts.bounds.head) answer.set("Link", next_link(request, facts, next));
-    add_page_headers(answer, facts.is_jsonld);
+    add_page_headers(answer, facts.format);
     return answer;
 }
 
-void add_page_headers(net::response& answer, bool is_jsonld) {
-    answer.set("Content-Type", is_jsonld ? "application/ld+json" : "application/json");
-    if (!is_jsonld) answer.set("Link", context_link);
+void add_page_headers(net::response& answer, wire_format format) {
+    if (format.is_cloud_event) {
+        answer.set("Content-Type", cloud_batch_type);
+    } else if (format.is_jsonld) {
+        answer.set("Content-Type", "application/ld+json");
+    } else {
+        answer.set("Content-Type", "application/json");
+        answer.set("Link", context_link);
+    }
     answer.set("Vary", "Accept");
     answer.set("Cache-Control", "no-cache");
 }

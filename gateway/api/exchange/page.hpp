@@ -26,7 +26,7 @@ struct page_facts {
     std::size_t limit = 100;
     store::offset_t scanned = 0;        // max(after, head) if the page is not full.
     store::offset_t latest_through = 0; // Up to here it has only the newest event of each key.
-    bool is_jsonld = false;
+    wire_format format;
 
     /// The page is of the moment when `head` was the newest event.
     void set_head(store::offset_t head) noexcept {
@@ -43,12 +43,15 @@ struct page_facts {
 /// `wait=` of a long-poll. Throws problem invalid-parameter.
 [[nodiscard]] std::chrono::seconds read_wait(const parameters& query);
 
-/// Content-Type, the Link to the context, Vary and Cache-Control.
-void add_page_headers(net::response& answer, bool is_jsonld);
+/// `&wait=S` for the link of a long-poll of CloudEvents, whose reader goes on by links. Else empty.
+[[nodiscard]] std::string lasting_wait(const parameters& query, wire_format format);
 
-/// `items`: the EventEnvelopes joined by commas (format `item`). With those headers, and the Link
+/// Content-Type, the Link to the context, Vary and Cache-Control.
+void add_page_headers(net::response& answer, wire_format format);
+
+/// `items`: the events joined by commas (format `item`). With those headers, and the Link
 /// to the next page.
 [[nodiscard]] net::response
-page_response(const exchange& request, const page_facts& facts, std::string_view items);
+page_response(exchange& request, const page_facts& facts, std::string_view items);
 
 } // namespace streamld::api

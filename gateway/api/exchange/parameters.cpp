@@ -33,7 +33,7 @@ std::string format_of(std::string_view text) {
     constexpr std::string_view family = "application/";
     auto format = decode_or_refuse(text, "value", false);
     if (format.starts_with(family)) format.erase(0, family.size());
-    return format;
+    return format == "cloudevents+json" ? "cloudevents" : format;
 }
 
 std::string unknown_name(std::string_view name, std::span<const std::string_view> known) {

@@ -7,6 +7,7 @@
 #include "base/ascii.hpp"
 #include "base/percent_encoding.hpp"
 #include "base/text_file.hpp"
+#include "hub/cloud_event_rules.hpp"
 #include "store/json_text.hpp"
 
 #include <algorithm>
@@ -118,21 +119,6 @@ std::string open_form(std::string body, const settings& limits) {
     return body;
 }
 
-/// Its content type says that it is JSON, or nothing.
-void check_payload(std::string_view json, const publication& wanted) {
-    const auto check = store::check_json(json, store::json_depth_max);
-    if (check) return;
-    const auto fault = describe_fault(json, check);
-    if (wanted.body != body_kind::form)
-        throw problem(kind::invalid_payload, "the payload is not valid JSON: " + fault);
-    throw problem(
-        kind::unsupported_media_type,
-        "a form is taken when its body is JSON, or the field `payload` with JSON alone, and this "
-        "one is not: " +
-            fault + "; with curl send --json '{...}', or name the type with -H 'Content-Type: ...'"
-    );
-}
-
 /// Of a stream, without an event.
 void check_close(const publication& wanted) {
     if (wanted.key || wanted.is_snapshot)
@@ -171,6 +157,9 @@ read_publication(const net::request& head, const parameters& query, std::string 
     wanted.key = read_key(single_header(head, "StreamLD-Key"), query.find("key"));
     wanted.is_snapshot = query.flag("snapshot");
     wanted.request.closes = query.flag("close");
+    wanted.wants_cloud_events = query.flag("cloudevents");
+    if (wanted.wants_cloud_events && wanted.request.content_type == cloud_batch_type)
+        wanted.request.is_batch = true;
     if (query.flag("tombstone")) wanted.body = body_kind::tombstone;
     wanted.request.stream = std::move(stream);
     wanted.request.idempotency_key = read_idempotency_key(single_header(head, "Idempotency-Key"));
@@ -230,6 +219,20 @@ std::string read_idempotency_key(std::optional<std::string_view> text) {
             kind::invalid_parameter, "Idempotency-Key is 1 to 512 visible ASCII characters"
         );
     return std::string(*text);
+}
+
+void check_payload(std::string_view json, const publication& wanted) {
+    const auto check = store::check_json(json, store::json_depth_max);
+    if (check) return;
+    const auto fault = describe_fault(json, check);
+    if (wanted.body != body_kind::form)
+        throw problem(kind::invalid_payload, "the payload is not valid JSON: " + fault);
+    throw problem(
+        kind::unsupported_media_type,
+        "a form is taken when its body is JSON, or the field `payload` with JSON alone, and this "
+        "one is not: " +
+            fault + "; with curl send --json '{...}', or name the type with -H 'Content-Type: ...'"
+    );
 }
 
 } // namespace streamld::api

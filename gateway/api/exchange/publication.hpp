@@ -29,6 +29,7 @@ struct publication {
     body_kind body = body_kind::one_event;
     std::optional<std::string> key; // Of each event that has none of its own; so is the next.
     bool is_snapshot = false;
+    bool wants_cloud_events = false; // ?cloudevents=true
     head_condition condition;
     store::append_request request; // Without events until add_events().
 };
@@ -56,5 +57,8 @@ void add_tombstone(
 read_lines(std::string_view body, const publication& wanted, const settings& limits);
 
 [[nodiscard]] std::string read_idempotency_key(std::optional<std::string_view> text);
+
+/// Of a body whose content type says that it is JSON, or nothing.
+void check_payload(std::string_view json, const publication& wanted);
 
 } // namespace streamld::api

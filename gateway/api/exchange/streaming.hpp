@@ -18,14 +18,14 @@ namespace streamld::api {
 answer_t answer_event_stream(exchange& request, std::vector<std::string> streams, bool is_multiple);
 
 /// A page that waits (`wait=`).
-answer_t answer_long_poll(exchange& request, std::string stream, bool is_jsonld);
+answer_t answer_long_poll(exchange& request, std::string stream, wire_format format);
 
 /// Every EventEnvelope of a range, one a line, with constant memory.
 answer_t answer_ndjson(exchange& request, std::string stream);
 
 /// The same for `GET /events` with `match` or `prefix`; the page also where it does not wait.
 answer_t answer_pattern_event_stream(exchange& request);
-answer_t answer_pattern_page(exchange& request, bool is_jsonld);
+answer_t answer_pattern_page(exchange& request, wire_format format);
 answer_t answer_pattern_ndjson(exchange& request);
 
 /// GET /replication.

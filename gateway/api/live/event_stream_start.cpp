@@ -29,8 +29,9 @@ void read_forms(const parameters& query, event_stream_start& start) {
     if (format != nullptr) {
         start.is_jsonld = *format == "ld+json";
         start.is_payload_alone = *format == "payload";
-        if (!start.is_jsonld && !start.is_payload_alone)
-            throw problem(kind::invalid_parameter, "format is ld+json or payload");
+        start.is_cloud_event = *format == "cloudevents";
+        if (!start.is_jsonld && !start.is_cloud_event && !start.is_payload_alone)
+            throw problem(kind::invalid_parameter, "format is ld+json, payload or cloudevents");
     }
     if (start.is_payload_alone) start.position = position_form::id;
     const std::string* const position = query.find("position");
@@ -128,6 +129,7 @@ wire_format event_stream_start::format(bool is_multiple) const {
     how.how = is_multiple ? framing::sse_bare : framing::sse;
     how.is_jsonld = is_jsonld;
     how.is_payload_alone = is_payload_alone;
+    how.is_cloud_event = is_cloud_event;
     how.has_epoch_id = has_epoch_id && !is_multiple;
     return how;
 }
@@ -138,6 +140,7 @@ sse_options event_stream_start::options(bool is_multiple) const {
     how.has_epoch_id = has_epoch_id;
     how.is_filtered = !requests.front().key.empty();
     how.is_jsonld = is_jsonld;
+    how.is_cloud_event = is_cloud_event;
     how.position = position;
     how.tells_gap = tells_gap_as_event || position == position_form::event;
     how.has_heartbeat_event = has_heartbeat_event;

@@ -36,6 +36,7 @@ struct event_stream_start {
     bool has_epoch_id = false;                     // ?id=epoch
     bool is_jsonld = false;                        // ?format=ld+json
     bool is_payload_alone = false;                 // ?format=payload
+    bool is_cloud_event = false;                   // ?format=cloudevents
     bool has_heartbeat_event = false;              // ?heartbeat=event
     position_form position = position_form::event; // ?position=
 

@@ -67,16 +67,13 @@ look_for_end(hub& shard_hub, std::string stream, store::stream_bounds known) {
 
 } // namespace
 
-answer_t answer_long_poll(exchange& request, std::string stream, bool is_jsonld) {
+answer_t answer_long_poll(exchange& request, std::string stream, wire_format format) {
     const std::chrono::seconds wait = read_wait(request.query);
     const subscribe_request asked =
         read_subscribe_request(std::move(stream), request.query, store::start_kind::live);
     const std::size_t limit = page_limit(request.query);
-    wire_format format;
-    format.how = framing::item;
-    format.is_jsonld = is_jsonld;
     opening found = co_await open_subscription(request.here.shard_hub, asked, format);
-    if (found.gap) co_return gap_answer(*found.gap, is_jsonld);
+    if (found.gap) co_return gap_answer(*found.gap, format.is_jsonld);
     const beginning start{found};
     const live_client who = live_client_of(request, transport::longpoll);
     longpoll_sink page{limit, page_bytes_max};
@@ -100,7 +97,7 @@ answer_t answer_long_poll(exchange& request, std::string stream, bool is_jsonld)
     request.rights.require_current();
     if (why == ending::store_failed)
         throw problem(kind::store_unavailable, "the log cannot be read now; try again");
-    if (page.told_gap()) co_return gap_answer(*page.told_gap(), is_jsonld);
+    if (page.told_gap()) co_return gap_answer(*page.told_gap(), format.is_jsonld);
     store::stream_bounds bounds = reader.bounds();
     const bool is_at_head = page.count() > 0 && page.last() >= bounds.head;
     if (!bounds.exists) {
@@ -112,7 +109,7 @@ answer_t answer_long_poll(exchange& request, std::string stream, bool is_jsonld)
     if (start.is_at_end) co_await request.here.shard_hub.pause(pause_at_end);
     page_facts facts = facts_of(page, std::move(bounds), asked, start);
     facts.limit = limit;
-    facts.is_jsonld = is_jsonld;
+    facts.format = format;
     co_return page_response(request, facts, page.items());
 }
 

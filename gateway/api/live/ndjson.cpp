@@ -48,6 +48,7 @@ answer_t answer_ndjson(exchange& request, std::string stream) {
     format.how = framing::line;
     const std::string* const form = request.query.find("format");
     format.is_payload_alone = form != nullptr && *form == "payload";
+    format.is_cloud_event = form != nullptr && *form == "cloudevents";
     opening found = request.here.shard_hub.open_at(
         asked.stream, place.after, std::move(place.info.bounds), format
     );

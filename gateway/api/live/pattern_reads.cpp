@@ -20,29 +20,34 @@ namespace streamld::api {
 namespace {
 
 /// The same read, from there on.
-std::string link_behind(const parameters& query, const journal_position& next) {
+std::string link_behind(const parameters& query, const journal_position& next, wire_format format) {
     std::string link = "</events?after=" + position_text(next);
     for (const std::string name : {"match", "prefix", "limit", "key", "format"})
         if (const auto* value = query.find(name)) link += '&' + name + '=' + percent_encode(*value);
-    return link + ">; rel=\"next\"";
+    return link + lasting_wait(query, format) + ">; rel=\"next\"";
 }
 
 net::response pattern_page_response(
-    const parameters& query,
+    exchange& request,
     const pattern_subscription& reader,
     const pattern_page_sink& page,
-    bool is_jsonld
+    wire_format format
 ) {
     net::response answer;
-    json_object body(answer.body);
-    if (is_jsonld) body.text("@context", jsonld_context_url());
-    body.text("@type", "PatternPage").text("match", reader.pattern());
-    body.raw("events", page.events()).raw("signals", page.signals());
-    body.text("next", position_text(reader.position()))
-        .boolean("caughtUp", reader.is_caught_up())
-        .close();
-    if (!reader.is_caught_up()) answer.set("Link", link_behind(query, reader.position()));
-    add_page_headers(answer, is_jsonld);
+    const std::string next = position_text(reader.position());
+    if (format.is_cloud_event) {
+        answer.body = page.events();
+        set_exposed(request, answer, "StreamLD-Next", next);
+    } else {
+        json_object body(answer.body);
+        if (format.is_jsonld) body.text("@context", jsonld_context_url());
+        body.text("@type", "PatternPage").text("match", reader.pattern());
+        body.raw("events", page.events()).raw("signals", page.signals());
+        body.text("next", next).boolean("caughtUp", reader.is_caught_up()).close();
+    }
+    if (!reader.is_caught_up() || !lasting_wait(request.query, format).empty())
+        answer.set("Link", link_behind(request.query, reader.position(), format));
+    add_page_headers(answer, format);
     return answer;
 }
 
@@ -59,17 +64,16 @@ run_listed(exchange& request, const live_client& who, pattern_subscription& read
 
 } // namespace
 
-answer_t answer_pattern_page(exchange& request, bool is_jsonld) {
+answer_t answer_pattern_page(exchange& request, wire_format format) {
     const bool waits = request.query.find("wait") != nullptr;
     const auto until =
         watchdog::clock::now() + (waits ? read_wait(request.query) : std::chrono::seconds{});
     subscribe_request asked = read_pattern_subscription(request.query);
     if (!waits && !asked.pattern->after) asked.pattern->after.emplace();
-    pattern_page_sink page{page_limit(request.query), page_bytes_max};
-    const wire_format format{framing::item, is_jsonld};
+    pattern_page_sink page{page_limit(request.query), page_bytes_max, format.is_cloud_event};
     pattern_opening found = co_await open_pattern(request.here.shard_hub, asked, format);
     if (found.verdict != store::verdict::resolvable)
-        co_return gap_answer(*asked.pattern, found.verdict, is_jsonld);
+        co_return gap_answer(*asked.pattern, found.verdict, format.is_jsonld);
 
     const live_client who = live_client_of(request, transport::longpoll);
     const auto extent = waits ? pattern_extent::first_items : pattern_extent::to_the_head;
@@ -89,8 +93,8 @@ answer_t answer_pattern_page(exchange& request, bool is_jsonld) {
     request.rights.require_current();
     if (why == ending::store_failed)
         throw problem(kind::store_unavailable, "the log cannot be read now; try again");
-    if (page.told_gap()) co_return gap_answer(*asked.pattern, *page.told_gap(), is_jsonld);
-    co_return pattern_page_response(request.query, reader, page, is_jsonld);
+    if (page.told_gap()) co_return gap_answer(*asked.pattern, *page.told_gap(), format.is_jsonld);
+    co_return pattern_page_response(request, reader, page, format);
 }
 
 answer_t answer_pattern_ndjson(exchange& request) {
@@ -102,7 +106,7 @@ answer_t answer_pattern_ndjson(exchange& request) {
         co_return gap_answer(*asked.pattern, found.verdict, false);
 
     net::response head = ndjson_head();
-    head.set("Link", link_behind(request.query, {found.from.epoch, found.head}));
+    head.set("Link", link_behind(request.query, {found.from.epoch, found.head}, format));
     if (request.is_head) co_return head;
     request.dress(head);
     const live_client who = live_client_of(request, transport::ndjson);

@@ -3,7 +3,10 @@
 #include "api/exchange/answers.hpp"
 #include "api/exchange/handlers.hpp"
 #include "api/exchange/problem.hpp"
+#include "api/streams/cloud_binding.hpp"
 #include "base/json_string.hpp"
+#include "hub/cloud_event_rules.hpp"
+#include "hub/cloud_events.hpp"
 #include "hub/frame.hpp"
 
 namespace streamld::api {
@@ -35,12 +38,62 @@ void check_exists(store::offset_t number, const store::event_page& page) {
         );
 }
 
+enum class event_form { json, jsonld, structured, binary, batch };
+
+event_form read_event_form(const exchange& request) {
+    if (const auto* format = request.query.find("format")) {
+        if (*format == "cloudevents") return event_form::structured;
+        if (*format == "cloudevents-binary") return event_form::binary;
+        throw problem(kind::invalid_parameter, "`format` is cloudevents or cloudevents-binary");
+    }
+    if (!request.accepted)
+        throw problem(
+            kind::not_acceptable,
+            "an event is application/json, application/ld+json or application/cloudevents+json"
+        );
+    if (request.accepted == representation::cloud_event) return event_form::structured;
+    if (request.accepted == representation::cloud_batch) return event_form::batch;
+    return request.accepted == representation::jsonld ? event_form::jsonld : event_form::json;
+}
+
+net::response
+envelope_answer(std::string_view stream, const store::event_view& event, bool is_jsonld) {
+    net::response answer;
+    answer.set("Content-Type", is_jsonld ? "application/ld+json" : "application/json");
+    answer.body = envelope_json(stream, event, is_jsonld);
+    if (is_jsonld) {
+        std::string context = "\"@context\":";
+        append_json_string(context, jsonld_context_url());
+        answer.body.insert(1, context + ',');
+    } else {
+        answer.set("Link", context_link);
+    }
+    return answer;
+}
+
+net::response event_answer(exchange& request, const store::event_page& page, event_form form) {
+    const event_origin origin{request.names[0], page.bounds.epoch};
+    const auto& event = page.events.front();
+    if (form == event_form::json || form == event_form::jsonld)
+        return envelope_answer(origin.stream, event, form == event_form::jsonld);
+    net::response answer;
+    if (form == event_form::batch) {
+        answer.set("Content-Type", cloud_batch_type);
+        answer.body += '[';
+        append_cloud_events(answer.body, origin, event, ",");
+        answer.body += ']';
+        return answer;
+    }
+    answer.set("Content-Type", cloud_event_type);
+    append_cloud_event(answer.body, origin, event);
+    if (form == event_form::structured) return answer;
+    return binary_mode_answer(request, answer.body).value_or(answer);
+}
+
 } // namespace
 
 answer_t get_event(exchange& request) {
-    if (!request.accepted)
-        throw problem(kind::not_acceptable, "an event is application/json or application/ld+json");
-    const bool is_jsonld = request.accepted == representation::jsonld;
+    const auto form = read_event_form(request);
     const auto number = read_number(request.names[1]);
     store::read_request wanted;
     wanted.stream = request.names[0];
@@ -50,18 +103,9 @@ answer_t get_event(exchange& request) {
     const auto page = co_await request.here.engine.read(std::move(wanted), request.deadline());
     check_exists(number, page);
 
-    net::response answer;
-    answer.set("Content-Type", is_jsonld ? "application/ld+json" : "application/json");
+    auto answer = event_answer(request, page, form);
     answer.set("Vary", "Accept");
     answer.set("Cache-Control", "no-cache");
-    answer.body = envelope_json(request.names[0], page.events.front(), is_jsonld);
-    if (is_jsonld) {
-        std::string context = "\"@context\":";
-        append_json_string(context, jsonld_context_url());
-        answer.body.insert(1, context + ',');
-    } else {
-        answer.set("Link", context_link);
-    }
     co_return answer;
 }
 

@@ -6,6 +6,7 @@
 #include "api/exchange/handlers.hpp"
 #include "api/exchange/publication.hpp"
 #include "api/exchange/webhook.hpp"
+#include "api/streams/cloud_binding.hpp"
 #include "base/json_string.hpp"
 #include "base/percent_encoding.hpp"
 
@@ -59,7 +60,10 @@ answer_t publish_events(exchange& request) {
     meter_publish(request);
     if (!has_arrived) co_await read_body(request, bytes_max);
     if (request.webhook) require_signature(request, request.connection->body());
-    add_events(wanted, std::move(request.connection->body()), limits);
+    if (wanted.wants_cloud_events || request.header("ce-specversion"))
+        add_cloud_events(wanted, request.request(), std::move(request.connection->body()), limits);
+    else
+        add_events(wanted, std::move(request.connection->body()), limits);
     wanted.request.expected_head = wanted.condition.head;
     if (!wanted.condition.is_settled())
         wanted.request.expected_head =

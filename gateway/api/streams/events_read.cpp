@@ -44,19 +44,22 @@ void check_names(const parameters& query, representation wanted) {
         refuse_names(query, only_pages, "is for pages (Accept: application/json)");
 }
 
-/// `format=ld+json` is another way to ask for it, as on event streams.
-bool is_jsonld_page(const parameters& query, representation wanted) {
-    const auto* format = query.find("format");
-    if (format == nullptr) return wanted == representation::jsonld;
-    if (*format != "ld+json")
-        throw problem(kind::invalid_parameter, "`format` takes the value ld+json only");
-    return true;
-}
-
-std::string join_items(const store::event_page& page, const std::string& stream, bool is_jsonld) {
+/// `format=` is another way to ask for one, as on event streams.
+wire_format page_format(const parameters& query, representation wanted) {
+    const auto* name = query.find("format");
+    if (name != nullptr && *name != "ld+json" && *name != "cloudevents")
+        throw problem(kind::invalid_parameter, "`format` of a page is ld+json or cloudevents");
+    if (name != nullptr)
+        wanted = *name == "ld+json" ? representation::jsonld : representation::cloud_batch;
     wire_format format;
     format.how = framing::item;
-    format.is_jsonld = is_jsonld;
+    format.is_jsonld = wanted == representation::jsonld;
+    format.is_cloud_event = wanted == representation::cloud_batch;
+    return format;
+}
+
+std::string
+join_items(const store::event_page& page, const std::string& stream, wire_format format) {
     block_builder builder(stream, page.bounds.epoch, format);
     for (const auto& event : page.events)
         builder.add(event);
@@ -103,12 +106,17 @@ boost::asio::awaitable<read_range> find_range(exchange& request, const subscribe
     co_return range;
 }
 
-answer_t read_page(exchange& request, bool is_jsonld) {
+net::response refuse_trimmed(const exchange& request, const store::stream_bounds& bounds) {
+    request.here.shard_probes.gap_told(gap_reason::trimmed);
+    return gap_answer(gap_signal{request.names[0], store::verdict::trimmed, bounds}, false);
+}
+
+answer_t read_page(exchange& request, wire_format format) {
     const auto asked =
         read_subscribe_request(request.names[0], request.query, store::start_kind::oldest);
     page_facts facts;
     facts.limit = page_limit(request.query);
-    facts.is_jsonld = is_jsonld;
+    facts.format = format;
     facts.stream = asked.stream;
     const auto range = co_await find_range(request, asked);
     store::read_request wanted;
@@ -126,14 +134,17 @@ answer_t read_page(exchange& request, bool is_jsonld) {
     const auto page = co_await std::move(reading);
     require(page.bounds);
     facts.after = range.after.value_or(page.bounds.horizon);
-    if (auto refusal = refuse_foreign_epoch(request, asked, page.bounds, is_jsonld))
+    if (auto refusal = refuse_foreign_epoch(request, asked, page.bounds, format.is_jsonld))
         co_return std::move(*refusal);
+    // A batch has no `oldestAvailable` by which its reader could tell.
+    if (format.is_cloud_event && !is_latest && facts.after > 0 && facts.after < page.bounds.horizon)
+        co_return refuse_trimmed(request, page.bounds);
     facts.bounds = page.bounds;
     facts.set_head(range.through);
     facts.count = page.events.size();
     facts.last = page.events.empty() ? 0 : page.events.back().offset;
     facts.scanned = page.scanned;
-    auto answer = page_response(request, facts, join_items(page, asked.stream, is_jsonld));
+    auto answer = page_response(request, facts, join_items(page, asked.stream, format));
     add_addresses(request, answer);
     co_return answer;
 }
@@ -143,8 +154,8 @@ representation require_form(const exchange& request) {
     if (!request.accepted)
         throw problem(
             kind::not_acceptable,
-            "events are application/json, application/ld+json, application/x-ndjson or "
-            "text/event-stream"
+            "events are application/json, application/ld+json, application/x-ndjson, "
+            "application/cloudevents-batch+json or text/event-stream"
         );
     check_names(request.query, *request.accepted);
     return *request.accepted;
@@ -154,7 +165,7 @@ answer_t read_by_pattern(exchange& request) {
     const representation wanted = require_form(request);
     if (wanted == representation::event_stream) return answer_pattern_event_stream(request);
     if (wanted != representation::ndjson)
-        return answer_pattern_page(request, is_jsonld_page(request.query, wanted));
+        return answer_pattern_page(request, page_format(request.query, wanted));
     refuse_names(
         request.query, never_in_pattern_ranges, "is not for a range of several streams; read pages"
     );
@@ -165,12 +176,12 @@ answer_t read_by_pattern(exchange& request) {
 
 answer_t read_events(exchange& request) {
     const representation wanted = require_form(request);
-    const bool is_page = wanted == representation::json || wanted == representation::jsonld;
-    const bool is_jsonld = is_page && is_jsonld_page(request.query, wanted);
-    if (is_page && request.query.find("wait") == nullptr) return read_page(request, is_jsonld);
+    const bool is_page = wanted != representation::ndjson && wanted != representation::event_stream;
+    const auto format = is_page ? page_format(request.query, wanted) : wire_format{};
+    if (is_page && request.query.find("wait") == nullptr) return read_page(request, format);
     // The others stay for a while.
     refuse_while_draining(request, "readers");
-    if (is_page) return answer_long_poll(request, request.names[0], is_jsonld);
+    if (is_page) return answer_long_poll(request, request.names[0], format);
     if (wanted == representation::ndjson) return answer_ndjson(request, request.names[0]);
     std::vector<std::string> streams(1, request.names[0]);
     return answer_event_stream(request, std::move(streams), false);

@@ -146,6 +146,10 @@ std::string_view media_type_of(api::representation form) {
         return "application/x-ndjson";
     case api::representation::event_stream:
         return "text/event-stream";
+    case api::representation::cloud_event:
+        return "application/cloudevents+json";
+    case api::representation::cloud_batch:
+        return "application/cloudevents-batch+json";
     }
     return {};
 }

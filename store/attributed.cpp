@@ -1,0 +1,61 @@
+#include "store/attributed.hpp"
+
+#include "store/json_text.hpp"
+
+namespace streamld::store {
+
+namespace {
+
+constexpr std::string_view before_type = R"({"streamldtype":")";
+constexpr std::string_view before_attributes = R"(",)";
+// Neither of these can stand in a JSON string.
+constexpr std::string_view before_json = R"(,"data":)";
+constexpr std::string_view before_bytes = "}\n";
+
+/// Takes what stands before `mark`, and the mark. Empty where there is none.
+std::string_view take_before(std::string_view& rest, std::string_view mark) noexcept {
+    const auto at = rest.find(mark);
+    if (at == std::string_view::npos) return {};
+    const auto taken = rest.substr(0, at);
+    rest.remove_prefix(at + mark.size());
+    return taken;
+}
+
+} // namespace
+
+void attach_attributes(append_request& request, std::string_view attributes) {
+    std::string& payload = request.events.front().payload;
+    // Inside the object it is one level deeper.
+    const bool is_json =
+        is_json_type(request.content_type) && check_json(payload, json_depth_max - 1);
+    std::string head(before_type);
+    head.append(request.content_type).append(before_attributes).append(attributes);
+    payload.insert(0, head.append(is_json ? before_json : before_bytes));
+    request.content_type = attributed_type;
+    if (!is_json) return;
+    payload += '}';
+    request.content_type += "+json";
+}
+
+published_content as_published(std::string_view content_type, std::string_view payload) noexcept {
+    const published_content stored{content_type, payload};
+    if (!content_type.starts_with(attributed_type) || !payload.starts_with(before_type))
+        return stored;
+    const bool is_json = is_json_type(content_type);
+    payload.remove_prefix(before_type.size());
+    if (is_json && payload.ends_with('}')) payload.remove_suffix(1);
+    const auto type = take_before(payload, before_attributes);
+    const auto attributes = take_before(payload, is_json ? before_json : before_bytes);
+    if (!is_valid_key(type) || attributes.empty() || payload.empty()) return stored;
+    return {type, payload, attributes};
+}
+
+event_view as_published(event_view stored) noexcept {
+    const auto content = as_published(stored.content_type, stored.payload);
+    stored.content_type = content.content_type;
+    stored.payload = content.payload;
+    stored.is_checked &= content.attributes.empty();
+    return stored;
+}
+
+} // namespace streamld::store
