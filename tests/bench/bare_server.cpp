@@ -8,11 +8,7 @@
 
 #include <csignal>
 #include <cstdio>
-#include <netinet/in.h>
-#include <netinet/tcp.h>
 #include <stdexcept>
-#include <sys/socket.h>
-#include <unordered_map>
 
 namespace streamld::bench {
 
@@ -50,7 +46,6 @@ constexpr std::string_view websocket_head =
     "Sec-WebSocket-Accept: s3pPLMBiTxaQ9kYGzzhZRbK+xOo=\r\n\r\n";
 constexpr std::string_view sse_head =
     "HTTP/1.1 200 OK\r\nContent-Type: text/event-stream\r\nConnection: close\r\n\r\n";
-constexpr std::string_view created = "HTTP/1.1 201 Created\r\nContent-Length: 2\r\n\r\n{}";
 
 class bare_server {
 public:
@@ -64,7 +59,7 @@ public:
             for (const auto& ready : poller_.wait(-1)) {
                 const auto fd = static_cast<int>(ready.data.u64);
                 if (fd == listener_.get())
-                    accept_all();
+                    accept_all(listener_, poller_, connections_);
                 else
                     serve(fd, ready.events);
             }
@@ -74,25 +69,6 @@ public:
     }
 
 private:
-    struct connection {
-        descriptor socket;
-        std::string received;
-    };
-
-    void accept_all() {
-        for (;;) {
-            descriptor socket(
-                accept4(listener_.get(), nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC)
-            );
-            if (!socket) return;
-            const int fd = socket.get();
-            const int on = 1;
-            setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
-            poller_.add(fd, EPOLLIN, static_cast<std::uint64_t>(fd));
-            connections_[fd].socket = std::move(socket);
-        }
-    }
-
     void serve(int fd, std::uint32_t events) {
         try {
             if ((events & EPOLLOUT) != 0) {
@@ -110,22 +86,20 @@ private:
     void receive(int fd) {
         auto& received = connections_[fd].received;
         received.append(receive_some(fd, buffer_));
-        while (answer_one(fd, received)) {
+        while (const auto request = first_request(received)) {
+            answer(fd, *request);
+            received.erase(0, request->size());
         }
     }
 
-    bool answer_one(int fd, std::string& received) {
-        const auto head = received.find("\r\n\r\n");
-        if (head == std::string::npos) return false;
-        auto size = head + 4;
-        if (received.starts_with("POST ")) {
-            const auto length = received.find("Content-Length: ");
-            const auto body = std::stoull(received.substr(length + 16, 20));
-            if (received.size() < size + body) return false;
-            send_some(fd, created);
-            broadcast(received.substr(size, body), stream_of(received));
-            size += body;
-        } else if (received.find("Upgrade: websocket") < head) {
+    void answer(int fd, const http_request& request) {
+        if (request.head.starts_with("POST ")) {
+            send_some(fd, http_created);
+            if (request.stream == stream_) broadcast(request.body);
+            return;
+        }
+        stream_ = request.stream;
+        if (request.head.find("Upgrade: websocket") != std::string_view::npos) {
             send_some(fd, websocket_head);
             websockets_.add(fd);
             has_websockets_ = true;
@@ -134,18 +108,10 @@ private:
             sse_.add(fd);
             has_sse_ = true;
         }
-        received.erase(0, size);
-        return true;
     }
 
-    // POST /streams/NAME/events
-    static std::string stream_of(const std::string& request) {
-        constexpr auto begin = std::string_view("POST /streams/").size();
-        return request.substr(begin, request.find('/', begin) - begin);
-    }
-
-    void broadcast(std::string_view payload, const std::string& stream) {
-        const auto text = replication_frame(stream, ++head_, payload);
+    void broadcast(std::string_view payload) {
+        const auto text = replication_frame(stream_, ++head_, payload);
         if (has_websockets_) websockets_.send(to_websocket(text));
         if (has_sse_) sse_.send(to_sse(head_, text));
     }
@@ -157,7 +123,8 @@ private:
     bool has_websockets_ = false;
     bool has_sse_ = false;
     std::uint64_t head_ = 0;
-    std::unordered_map<int, connection> connections_;
+    std::string stream_;
+    http_connections connections_;
     std::array<char, 1 << 16> buffer_{};
 };
 

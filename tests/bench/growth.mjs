@@ -6,7 +6,7 @@ import { mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { here, outputs, runLoad } from "./machine.mjs";
-import { streamld } from "./servers.mjs";
+import { streamld, withServer } from "./servers.mjs";
 
 const run = promisify(execFile);
 const say = (text) => process.stderr.write(`${text}\n`);
@@ -27,28 +27,19 @@ const point = (x, report) => ({
   memory: report.server_pss_bytes / 2 ** 20,
 });
 
-async function withServer(use) {
-  const server = await streamld().start();
-  try {
-    return await use(server);
-  } finally {
-    await server.stop();
-  }
-}
-
 /** Each size on a server of its own. */
 async function fresh(sizes, optionsFor) {
   const points = [];
   for (const size of sizes) {
     say(`  ${size}`);
-    points.push(point(size, await withServer((server) => fanout(server, optionsFor(size)))));
+    points.push(point(size, await withServer(streamld(), (server) => fanout(server, optionsFor(size)))));
   }
   return points;
 }
 
 /** One server whose store grows: `grow(server, from, to)` brings it from one size to the next. */
 const growing = (sizes, grow, optionsFor) =>
-  withServer(async (server) => {
+  withServer(streamld(), async (server) => {
     const points = [];
     let size = 0;
     for (const next of sizes) {

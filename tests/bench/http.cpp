@@ -4,6 +4,8 @@
 
 #include <algorithm>
 #include <cstdlib>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <poll.h>
 #include <stdexcept>
 #include <vector>
@@ -20,6 +22,12 @@ void expect_status(std::string_view head, std::string_view first, std::string_vi
     if (!status.ends_with(first) && !status.ends_with(second) &&
         !(first == "2" && status.size() > 9 && status[9] == '2'))
         throw std::runtime_error("refused: " + std::string(head.substr(0, 400)));
+}
+
+// From /streams/NAME/events or /replication?stream=NAME.
+std::string_view stream_of(std::string_view head) {
+    const auto rest = head.substr(head.find_first_of("/=", head.find("stream")) + 1);
+    return rest.substr(0, rest.find_first_of("/& "));
 }
 
 // Header names come in the spelling of the server.
@@ -80,6 +88,26 @@ double metric_of(const address& server, const std::string& name) {
     const auto found = text.find("\n" + name + " ");
     if (found == std::string::npos) return -1;
     return std::strtod(text.c_str() + found + name.size() + 2, nullptr);
+}
+
+std::optional<http_request> first_request(std::string_view received) {
+    const auto end = received.find(end_of_head);
+    if (end == std::string_view::npos) return std::nullopt;
+    const auto head = received.substr(0, end + end_of_head.size());
+    const auto length = content_length(head);
+    if (received.size() - head.size() < length) return std::nullopt;
+    return http_request{head, stream_of(head), received.substr(head.size(), length)};
+}
+
+void accept_all(const descriptor& listener, const poller& waiting, http_connections& connections) {
+    for (;;) {
+        const int fd = accept4(listener.get(), nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC);
+        if (fd < 0) return;
+        connections[fd].socket = descriptor(fd);
+        const int on = 1;
+        setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
+        waiting.add(fd, EPOLLIN, static_cast<std::uint64_t>(fd));
+    }
 }
 
 } // namespace streamld::bench

@@ -3,8 +3,10 @@
 
 #include "bench/socket.hpp"
 
+#include <optional>
 #include <string>
 #include <string_view>
+#include <unordered_map>
 
 namespace streamld::bench {
 
@@ -22,5 +24,30 @@ std::string http_get(const address& server, const std::string& path);
 
 // A counter of the server's /metrics, or -1 if it has none of that name.
 double metric_of(const address& server, const std::string& name);
+
+// ---------------------------------------------------------------- for the bare servers
+
+constexpr std::string_view http_created = "HTTP/1.1 201 Created\r\nContent-Length: 2\r\n\r\n{}";
+
+struct http_request {
+    std::string_view head;
+    std::string_view stream;
+    std::string_view body;
+
+    std::size_t size() const { return head.size() + body.size(); }
+};
+
+// Nothing while it is not complete.
+std::optional<http_request> first_request(std::string_view received);
+
+struct http_connection {
+    descriptor socket;
+    std::string received;
+};
+
+using http_connections = std::unordered_map<int, http_connection>;
+
+// Each is kept and watched under the number of its socket.
+void accept_all(const descriptor& listener, const poller& waiting, http_connections& connections);
 
 } // namespace streamld::bench

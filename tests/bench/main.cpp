@@ -21,15 +21,27 @@ constexpr std::array commands{
         "fanout",
         streamld::bench::run_fanout,
         "--readers N --in-flight K --warmup S [--after N] [--epoll]"},
-    command{"publish", streamld::bench::run_publish, "--connections N --batch LINES --warmup S"},
+    command{
+        "publish",
+        streamld::bench::run_publish,
+        "--connections N --streams N --batch LINES --warmup S"},
     command{"fill", streamld::bench::run_fill, "--events N [--batch LINES] [--depth N]"},
     command{
         "sow", streamld::bench::run_sow, "--store FILE --first N --count N: streams by plain SQL"},
     command{"replay", streamld::bench::run_replay, "--events N, of a stream that was filled"},
+    command{
+        "replay-crowd",
+        streamld::bench::run_replay_crowd,
+        "--events N --readers N --check-every N [--save FILE]"},
+    command{
+        "paced",
+        streamld::bench::run_paced,
+        "--readers N --rate N --warmup S [--other-rate N] [--url POSTGRES]"},
     command{"wake", streamld::bench::run_wake, "--store FILE --count N --idle S"},
     command{"idle", streamld::bench::run_idle, "--readers N"},
     command{"storm", streamld::bench::run_storm, "--readers N --behind N --wave N"},
     command{"bare", streamld::bench::run_bare_server, "--port N --sending each|together|uring"},
+    command{"append", streamld::bench::run_append_server, "--port N --file NEW_FILE"},
     command{"sqlite-commit", streamld::bench::run_sqlite_commit, "--dir FOLDER --rows N"},
     command{"sqlite-scan", streamld::bench::run_sqlite_scan, "--store FILE --stream NAME"},
     command{"inotify", streamld::bench::run_inotify, "--dir FOLDER --count N --watcher-cpu N"},

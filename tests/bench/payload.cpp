@@ -28,6 +28,14 @@ std::uint64_t read_hex(std::string_view text) {
 
 } // namespace
 
+void advance_to(std::uint32_t& position, stamp event) {
+    if (event.number != position + 1)
+        throw std::runtime_error(
+            "event " + std::to_string(event.number) + " came after " + std::to_string(position)
+        );
+    ++position;
+}
+
 payload::payload(std::size_t bytes) {
     if (bytes < payload_bytes_min) throw std::runtime_error("a payload has at least 48 bytes");
     text_ = R"({"pad":")";

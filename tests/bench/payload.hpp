@@ -18,6 +18,9 @@ struct stamp {
     std::int64_t sent_ns = 0;
 };
 
+// Moves a reader on to this event. Throws unless it is the next one.
+void advance_to(std::uint32_t& position, stamp event);
+
 class payload {
 public:
     explicit payload(std::size_t bytes);

@@ -3,35 +3,17 @@
 #include "bench/clock.hpp"
 #include "bench/histogram.hpp"
 #include "bench/payload.hpp"
+#include "bench/postgres_connection.hpp"
 #include "bench/process_probe.hpp"
 #include "bench/report.hpp"
 #include "bench/workloads.hpp"
 
-#include <libpq-fe.h>
-
 #include <array>
-#include <memory>
 #include <stdexcept>
 
 namespace streamld::bench {
 
 namespace {
-
-struct closer {
-    void operator()(PGconn* connection) const { PQfinish(connection); }
-
-    void operator()(PGresult* answer) const { PQclear(answer); }
-};
-
-using connection = std::unique_ptr<PGconn, closer>;
-using answer = std::unique_ptr<PGresult, closer>;
-
-void execute(PGconn* on, const std::string& sql) {
-    const answer got(PQexec(on, sql.c_str()));
-    const auto status = PQresultStatus(got.get());
-    if (status != PGRES_COMMAND_OK && status != PGRES_TUPLES_OK)
-        throw std::runtime_error(PQerrorMessage(on));
-}
 
 void send_group(PGconn* on, std::int64_t rows, const std::string& text) {
     const std::array<const char*, 1> values{text.c_str()};
@@ -44,7 +26,7 @@ void send_group(PGconn* on, std::int64_t rows, const std::string& text) {
 
 void await_group(PGconn* on) {
     for (;;) {
-        const answer got(PQgetResult(on));
+        const postgres_answer got(PQgetResult(on));
         if (!got) continue; // Between the answers of two queries.
         const auto status = PQresultStatus(got.get());
         if (status == PGRES_PIPELINE_SYNC) return;
@@ -61,7 +43,7 @@ void run_postgres_pipeline(options& given) {
     pin_to_core(static_cast<int>(given.number("cpu", -1)));
     given.check_all_known();
 
-    const connection opened(PQconnectdb(url.c_str()));
+    const postgres_connection opened(PQconnectdb(url.c_str()));
     auto* on = opened.get();
     execute(on, "DROP TABLE IF EXISTS bench_event");
     execute(

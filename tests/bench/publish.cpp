@@ -12,6 +12,7 @@
 #include <algorithm>
 #include <limits>
 #include <stdexcept>
+#include <unistd.h>
 
 namespace streamld::bench {
 
@@ -21,10 +22,17 @@ constexpr auto no_limit = std::numeric_limits<std::uint64_t>::max();
 
 class publish_work {
 public:
-    publish_work(const setting& told, std::size_t connections, std::size_t batch, std::size_t depth)
+    publish_work(
+        const setting& told,
+        std::size_t connections,
+        std::size_t streams,
+        std::size_t batch,
+        std::size_t depth
+    )
         : batch_(batch), depth_(depth), payload_(told.payload_bytes), sent_ns_(connections) {
         for (std::size_t at = 0; at < connections; ++at) {
-            publishers_.emplace_back(told.server, told.spoken, publisher_place{told.stream, at});
+            const auto stream = told.stream + (streams > 1 ? std::to_string(at % streams) : "");
+            publishers_.emplace_back(told.server, told.spoken, publisher_place{stream, at});
             poller_.add(publishers_.back().fd(), EPOLLIN, at);
         }
     }
@@ -102,13 +110,15 @@ private:
 void run_publish(options& given) {
     auto told = read_setting(given);
     const auto connections = static_cast<std::size_t>(given.number("connections", 64));
+    const auto streams = static_cast<std::size_t>(given.number("streams", 1));
     const auto batch = static_cast<std::size_t>(given.number("batch", 1));
     const auto warmup = given.seconds("warmup", 1);
     given.check_all_known();
 
-    publish_work work(told, connections, batch, 1);
+    publish_work work(told, connections, streams, batch, 1);
     work.run(warmup, no_limit);
     work.forget();
+    const auto own_cpu = cpu_ns({getpid()});
     const auto server_cpu = cpu_ns(told.pids);
     const auto began = now_ns();
     work.run(told.seconds, no_limit);
@@ -123,6 +133,8 @@ void run_publish(options& given) {
         .number("events", events)
         .number("events_per_second", events / elapsed)
         .number("server_us_per_event", server_ns / 1e3 / events)
+        .number("server_cores", server_ns / 1e9 / elapsed)
+        .number("load_cores", static_cast<double>(cpu_ns({getpid()}) - own_cpu) / 1e9 / elapsed)
         .durations("latency", work.latency())
         .print();
 }
@@ -136,7 +148,7 @@ void run_fill(options& given) {
     given.check_all_known();
 
     const auto began = now_ns();
-    publish_work work(told, 1, batch, depth);
+    publish_work work(told, 1, 1, batch, depth);
     work.run(600, events);
     report("fill")
         .number("events", static_cast<double>(work.answered()))

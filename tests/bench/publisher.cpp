@@ -16,7 +16,7 @@ void await(int fd, short events) {
 }
 
 std::size_t receive_into(std::string& received, int fd) {
-    static std::array<char, 1 << 16> buffer;
+    thread_local std::array<char, 1 << 16> buffer;
     const auto bytes = receive_some(fd, buffer);
     received.append(bytes);
     return bytes.size();
@@ -74,6 +74,13 @@ std::size_t publisher::receive_answers() {
     if (answers > unanswered_) throw std::runtime_error("an answer that nobody asked for");
     unanswered_ -= answers;
     return answers;
+}
+
+void publisher::await_answers() {
+    while (unanswered_ > 0) {
+        await(fd(), POLLIN);
+        receive_answers();
+    }
 }
 
 } // namespace streamld::bench

@@ -20,6 +20,8 @@ public:
     void publish(std::string_view payload);
     // Reads what has arrived and returns how many publishes it answers.
     std::size_t receive_answers();
+    // Waits until every publish is answered.
+    void await_answers();
 
     std::size_t unanswered() const { return unanswered_; }
 

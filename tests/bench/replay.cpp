@@ -49,20 +49,12 @@ private:
         const auto taken = split(source_.how, bytes, messages_);
         for (const auto& one : messages_) {
             const auto event = stamps_.find(one.body);
-            if (event) count(*event);
+            if (event) advance_to(seen_, *event);
             if (!source_.next_page) continue;
             const auto request = source_.next_page(one.body);
             if (!request.empty()) send_some(socket_.get(), request);
         }
         return taken;
-    }
-
-    void count(stamp event) {
-        if (event.number != seen_ + 1)
-            throw std::runtime_error(
-                "event " + std::to_string(event.number) + " after " + std::to_string(seen_)
-            );
-        ++seen_;
     }
 
     std::uint32_t events_;

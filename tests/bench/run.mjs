@@ -1,31 +1,49 @@
-// Measures streamld beside its peers and beside what the machine allows; prints one table. See README.md.
+// Measures streamld beside its peers and beside what the machine allows; prints tables. See README.md.
 //
-//   node tests/bench/run.mjs [--rounds N] [--quick] [--cores one|all] [work...]
+//   node tests/bench/run.mjs [--rounds N] [--seconds N] [--against BINARY] [--only REGEX] [--quick] [--cores one|all] [work...]
 //   node tests/bench/run.mjs [--quick] growth [readers|payload|streams|log...]
 
-import { mkdir, writeFile } from "node:fs/promises";
+import { access, constants, mkdir, writeFile } from "node:fs/promises";
 import { cpus, loadavg, release } from "node:os";
-import { join } from "node:path";
+import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
+import { judge } from "./goals.mjs";
 import { measureGrowth } from "./growth.mjs";
 import { outputs, processorTime, settleDisk, stolenSince, useAllCores } from "./machine.mjs";
-import { percent, summarise, toMarkdown, toOverview } from "./table.mjs";
-import { works } from "./works.mjs";
+import { baseline, ours, summarise } from "./rounds.mjs";
+import { percent, toBaseline, toGoals, toMarkdown, toOverview } from "./table.mjs";
+import { works } from "./works/all.mjs";
 
 const { values: given, positionals: names } = parseArgs({
   allowPositionals: true,
   options: {
     rounds: { type: "string" },
+    seconds: { type: "string" },
+    against: { type: "string" },
+    only: { type: "string" },
     quick: { type: "boolean", default: false },
     cores: { type: "string", default: "one" },
     list: { type: "boolean", default: false },
   },
 });
 
-const scale = given.quick
-  ? { seconds: 1, events: 200_000, readers: 2000, commits: 100 }
-  : { seconds: 4, events: 1_000_000, readers: 10_000, commits: 500 };
-const rounds = Number(given.rounds ?? (given.quick ? 2 : 5));
+function positive(name, otherwise) {
+  const value = Number(given[name] ?? otherwise);
+  if (!(value > 0)) throw new Error(`--${name} takes a number above 0`);
+  return value;
+}
+
+const rounds = Math.ceil(positive("rounds", given.quick ? 1 : 5));
+const seconds = positive("seconds", given.quick ? 1 : 4);
+const scale = { seconds, events: Math.ceil(seconds * 150) * 1000, commits: Math.ceil(seconds * 60), readers: given.quick ? 2000 : 10_000 };
+
+const gateways = [{ name: ours }];
+if (given.against) {
+  await access(given.against, constants.X_OK);
+  gateways.push({ name: baseline, binary: resolve(given.against) });
+}
+const only = new RegExp(given.only ?? "", "i");
+const contendersOf = (work) => work.contenders(gateways).filter(({ label }) => only.test(label));
 
 const stolenMax = 0.05; // Of the processors' time, by other guests of the machine's host.
 const triesMax = 3;
@@ -37,7 +55,14 @@ function chosen() {
   const matches = (work, name) => (isNamed(name) ? work.name === name : work.name.startsWith(name));
   const found = works.filter((work) => names.length === 0 || names.some((name) => matches(work, name)));
   if (found.length === 0) throw new Error(`no such work; there are: ${works.map((work) => work.name).join(" ")}`);
-  return found;
+  const contested = found.filter((work) => contendersOf(work).length > 0);
+  if (contested.length === 0) throw new Error("--only matches no contender; --list names them");
+  return contested;
+}
+
+async function entriesOf({ label, run }) {
+  const entries = await run(scale);
+  return entries.map((entry) => ({ ...entry, program: label, label: entry.variant ? `${label}, ${entry.variant}` : label }));
 }
 
 /** A run that the host disturbed is made again; the calmest counts. */
@@ -56,19 +81,21 @@ async function calmest(run) {
 /** A B C, B C A, ...: what disturbs the machine for a while disturbs all of them, and nobody always follows the same one. */
 async function measure(work, results, failures) {
   const broken = new Set();
-  const { contenders } = work;
   for (let round = 1; round <= rounds; round += 1) {
+    const isForAll = round % 3 === 1 || given.only !== undefined;
+    const contenders = contendersOf(work).filter(({ isOccasional }) => isForAll || !isOccasional);
+    if (contenders.length === 0) continue;
     say(`${work.name}: round ${round} of ${rounds}`);
     const made = new Map();
     for (let turn = 0; turn < contenders.length; turn += 1) {
       const contender = contenders[(round - 1 + turn) % contenders.length];
-      if (broken.has(contender)) continue;
+      if (broken.has(contender.label)) continue;
       try {
-        made.set(contender, await calmest(() => contender(scale)));
+        made.set(contender, await calmest(() => entriesOf(contender)));
       } catch (error) {
         // The others' figures are still worth having.
-        broken.add(contender);
-        failures.push(`${work.name}: ${error.message.split("\n")[0]}`);
+        broken.add(contender.label);
+        failures.push(`${work.name}, ${contender.label}: ${error.message.split("\n")[0]}`);
         say(`  ${error.message}`);
       }
     }
@@ -79,7 +106,10 @@ async function measure(work, results, failures) {
 }
 
 if (given.list) {
-  for (const work of works) console.log(`${work.name.padEnd(24)} ${work.title}`);
+  for (const work of works) {
+    const labels = contendersOf(work).map(({ label }) => label);
+    console.log(`${work.name.padEnd(24)} ${work.title}\n${"".padEnd(26)} ${labels.join("; ")}`);
+  }
   process.exit(0);
 }
 if (given.cores === "all") useAllCores();
@@ -91,19 +121,22 @@ if (names[0] === "growth") {
 
 const failures = [];
 const rows = [];
+const goals = [];
 const reports = {};
 const machine = `${cpus().length} x ${cpus()[0].model}, Linux ${release()}`;
 const conditions = `${machine}; ${given.cores === "all" ? "all cores shared" : "server on one core, load on another"}`;
 const loadBefore = loadavg()[0].toFixed(2);
+const note = `${conditions}; rounds: ${rounds} of ${seconds} s; load average before: ${loadBefore}`;
+const tables = () => [toMarkdown(rows, failures, stolenMax), toBaseline(rows), toGoals(goals)].filter(Boolean).join("\n\n");
 for (const work of chosen()) {
   reports[work.name] = [];
   await measure(work, reports[work.name], failures);
   rows.push(...summarise(work, reports[work.name]));
-  const note = `${conditions}; rounds: ${rounds}; load average before: ${loadBefore}`;
-  const markdown = `${note}\n\n${toOverview(rows)}\n\n${toMarkdown(rows, failures, stolenMax)}\n`;
+  goals.push(...judge(work, reports[work.name]));
+  const markdown = `${note}\n\n${toOverview(rows)}\n\n${tables()}\n`;
   await writeFile(join(outputs, "result.md"), markdown);
-  const all = { conditions, rounds, loadBefore, failures, rows, reports };
+  const all = { conditions, rounds, seconds, gateways, loadBefore, failures, rows, goals, reports };
   await writeFile(join(outputs, "result.json"), JSON.stringify(all, null, 2));
 }
-console.log(`${conditions}; rounds: ${rounds}\n\n${toMarkdown(rows, failures, stolenMax)}`);
+console.log(`${note}\n\n${tables()}`);
 process.exitCode = failures.length > 0 ? 1 : 0;

@@ -1,5 +1,5 @@
 // The programs that are compared: each is started on a loopback port and in a folder of its own, pinned like all others,
-// and ended by its own process id.
+// and ended by its own process id. One that does not speak HTTP names its `protocol`.
 
 import { spawn } from "node:child_process";
 import { existsSync, readFileSync, rmSync } from "node:fs";
@@ -48,20 +48,20 @@ function familyOf(pid) {
   return [pid, ...children.map(Number)];
 }
 
-async function start(name, command, isFree = false) {
+async function start(name, command, { isFree = false, signal = "SIGTERM" } = {}) {
   await mkdir(outputs, { recursive: true });
   const dir = await mkdtemp(join(outputs, `${name}-`));
   const port = await freePort();
   const asked = await command(dir, port);
   const words = isFree ? asked : pinned(asked);
   const log = [];
-  const surroundings = { ...env, PATH: `${env.PATH}:/usr/sbin`, LC_ALL: "C" };
+  const surroundings = { ...env, PATH: `${env.PATH}:/usr/sbin`, LC_ALL: "C", DO_NOT_TRACK: "1" };
   const child = spawn(words[0], words.slice(1), { stdio: ["ignore", "ignore", "pipe"], env: surroundings });
   child.stderr.on("data", (bytes) => log.length < 50 && log.push(String(bytes)));
   running.set(child, dir);
   const ended = new Promise((resolve) => child.once("close", resolve));
   const stop = async () => {
-    child.kill("SIGTERM");
+    child.kill(signal);
     const timer = setTimeout(() => child.kill("SIGKILL"), 15_000);
     await ended;
     clearTimeout(timer);
@@ -78,14 +78,23 @@ async function start(name, command, isFree = false) {
   return { name, dir, port, pidsNow, stop };
 }
 
-/** options: store, a URL; isFree, to have all cores and a shard on each. */
+export async function withServer(server, use) {
+  const started = await server.start();
+  try {
+    return await use(started);
+  } finally {
+    await started.stop();
+  }
+}
+
+/** options: name and binary, for another build; store, a URL; isFree, to have all cores and a shard on each. */
 export const streamld = (options = {}) => ({
-  name: "streamld",
+  name: options.name ?? "streamld",
   start: () =>
     start(
       "streamld",
       (dir, port) => [
-        env.STREAMLD_BIN ?? "build/release/streamld",
+        options.binary ?? env.STREAMLD_BIN ?? "build/release/streamld",
         "serve",
         "--listen",
         `127.0.0.1:${port}`,
@@ -93,11 +102,10 @@ export const streamld = (options = {}) => ({
         options.store ?? `sqlite:${join(dir, "events.db")}`,
         "--log-level",
         "warning",
-        "--drain",
-        "1s",
+
         ...(isPinned() && !options.isFree ? ["--shards", "1"] : []),
       ],
-      options.isFree,
+      { isFree: options.isFree, signal: "SIGKILL" }, // Nobody needs its drain or its store.
     ),
 });
 
@@ -106,6 +114,16 @@ export const bare = (sending) => ({
   start: () => start("bare", (_, port) => [load, "bare", "--port", String(port), "--sending", sending]),
 });
 
+export const bareAppend = {
+  name: "bare append",
+  start: () => start("append", (dir, port) => [load, "append", "--port", String(port), "--file", join(dir, "log")]),
+};
+
+export const bun = {
+  name: "Bun",
+  start: () => start("bun", (_, port) => [join(here, "peers/node_modules/.bin/bun"), join(here, "peers/bun_server.mjs"), String(port)]),
+};
+
 export const node = {
   name: "Node",
   start: () => start("node", (_, port) => [process.execPath, join(here, "peers/node_server.mjs"), String(port)]),
@@ -113,9 +131,9 @@ export const node = {
 
 const nginxModules = ["/usr/share/nginx/modules", "/usr/lib/nginx/modules"];
 
-/** Publishes and subscriptions under the paths of streamld. One worker: the servers have one core. */
-const nginxSettings = (dir, port, modules) => `
-${modules}
+/** One worker: the servers have one core. */
+const nginxSettings = (dir, port, { main, http, locations }) => `
+${main}
 daemon off;
 pid ${dir}/pid;
 error_log ${dir}/error.log error;
@@ -132,9 +150,28 @@ http {
   client_body_buffer_size 1m;
   client_max_body_size 16m;
   keepalive_requests 100000000;
-  nchan_shared_memory_size 1024m;
+  ${http}
   server {
     listen 127.0.0.1:${port} backlog=4096;
+    ${locations}
+  }
+}`;
+
+const nginx = (name, settings) => ({
+  name,
+  start: async () => {
+    const server = await start("nginx", async (dir, port) => {
+      await writeFile(join(dir, "nginx.conf"), nginxSettings(dir, port, settings(dir)));
+      return ["nginx", "-p", dir, "-e", join(dir, "error.log"), "-c", join(dir, "nginx.conf")];
+    });
+    // It listens before it has a worker.
+    while (!server.pidsNow().includes(",")) await sleep(10);
+    return server;
+  },
+});
+
+/** Publishes and subscriptions under the paths of streamld. */
+const nchanLocations = `
     location ~ ^/streams/([a-z0-9]+)/events$ {
       nchan_channel_id $1;
       nchan_pubsub http eventsource;
@@ -143,31 +180,25 @@ http {
     location = /replication {
       nchan_channel_id $arg_stream;
       nchan_subscriber websocket;
-    }
-  }
-}`;
+    }`;
 
-async function nchanCommand(dir, port) {
+export const nchan = nginx("nchan", () => {
   const folder = nginxModules.find((each) => existsSync(join(each, "ngx_nchan_module.so")));
   if (!folder) throw new Error("nginx has no nchan (libnginx-mod-nchan)");
-  const settings = nginxSettings(dir, port, `load_module ${folder}/ngx_nchan_module.so;`);
-  await writeFile(join(dir, "nginx.conf"), settings);
-  return ["nginx", "-p", dir, "-e", join(dir, "error.log"), "-c", join(dir, "nginx.conf")];
-}
+  return { main: `load_module ${folder}/ngx_nchan_module.so;`, http: "nchan_shared_memory_size 1024m;", locations: nchanLocations };
+});
 
-export const nchan = {
-  name: "nchan",
-  start: async () => {
-    const server = await start("nchan", nchanCommand);
-    // It listens before it has a worker.
-    while (!server.pidsNow().includes(",")) await sleep(10);
-    return server;
-  },
-};
+/** Answers for the stream NAME with the file NAME.answer of its folder, which only we may enter. */
+export const sendfile = nginx("nginx sendfile", (dir) => ({
+  main: process.getuid() === 0 ? "user root;" : "",
+  http: "sendfile on; tcp_nopush on; open_file_cache max=8;",
+  locations: `location ~ ^/streams/([a-z]+)/events$ { alias ${dir}/$1.answer; }`,
+}));
 
 // Protected mode takes only 127.0.0.1 itself for local, and the load comes from its neighbours too.
-const redisStart = (name, ...durability) => ({
+const redisStart = (name, protocol, ...durability) => ({
   name,
+  protocol,
   start: () =>
     start("redis", (dir, port) => [
       "redis-server",
@@ -191,17 +222,18 @@ const redisStart = (name, ...durability) => ({
     ]),
 });
 
-export const redis = redisStart("redis");
-export const redisAlways = redisStart("redis, appendfsync always", "--appendonly", "yes", "--appendfsync", "always");
-export const redisNoFsync = redisStart("redis, appendfsync no", "--appendonly", "yes", "--appendfsync", "no");
+export const redis = redisStart("redis", "redis");
+export const redisAlways = redisStart("redis, appendfsync always", "redis-stream", "--appendonly", "yes", "--appendfsync", "always");
 
 export const nats = {
   name: "nats",
+  protocol: "nats",
   start: () => start("nats", (_, port) => ["nats-server", "-a", "127.0.0.1", "-p", String(port)]),
 };
 
 export const jetstream = {
   name: "JetStream, no fsync",
+  protocol: "jetstream",
   start: async () => {
     const server = await start("jetstream", async (dir, port) => {
       const settings = `host: 127.0.0.1\nport: ${port}\njetstream { store_dir: "${dir}" }\n`;
@@ -215,6 +247,7 @@ export const jetstream = {
 
 export const mosquitto = {
   name: "mosquitto",
+  protocol: "mqtt",
   start: () =>
     start("mosquitto", async (dir, port) => {
       const settings = `listener ${port} 127.0.0.1\nallow_anonymous true\nset_tcp_nodelay true\nuser root\nlog_dest none\n`;

@@ -9,7 +9,6 @@
 #include "bench/setting.hpp"
 #include "bench/workloads.hpp"
 
-#include <poll.h>
 #include <stdexcept>
 
 namespace streamld::bench {
@@ -31,11 +30,7 @@ public:
     void publish(std::uint32_t events) {
         for (; events > 0; --events) {
             publisher_.publish(payload_.stamped({++head_, now_ns()}));
-            while (publisher_.unanswered() > 0) {
-                pollfd answer{publisher_.fd(), POLLIN, 0};
-                poll(&answer, 1, 10'000);
-                publisher_.receive_answers();
-            }
+            publisher_.await_answers();
         }
     }
 
@@ -62,12 +57,7 @@ public:
 private:
     void on_arrival(const reader_pool::arrival& arrival) {
         auto& position = positions_[arrival.reader];
-        if (arrival.event.number != position + 1)
-            throw std::runtime_error(
-                "event " + std::to_string(arrival.event.number) + " came after " +
-                std::to_string(position)
-            );
-        ++position;
+        advance_to(position, arrival.event);
         if (position == head_) ++caught_up_;
     }
 

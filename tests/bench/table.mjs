@@ -1,12 +1,6 @@
-// From the rounds' figures to one table of Markdown.
+// From the rounds' figures to tables of Markdown.
 
-function spread(values) {
-  const sorted = values.filter((value) => Number.isFinite(value)).sort((a, b) => a - b);
-  if (sorted.length === 0) return null;
-  const middle = sorted.length / 2;
-  const median = (sorted[Math.ceil(middle) - 1] + sorted[Math.floor(middle)]) / 2;
-  return { median, min: sorted[0], max: sorted.at(-1) };
-}
+import { baseline, ours } from "./rounds.mjs";
 
 function number(value) {
   if (Math.abs(value) >= 1000) return Math.round(value).toLocaleString("en-US");
@@ -18,42 +12,6 @@ export const percent = (share) => `${Math.round(share * 100)} %`;
 const ratio = (value) => (value < 0.1 ? value.toPrecision(1) : value.toFixed(2));
 
 const range = (values, digits = number) => (values === null ? "" : `${digits(values.median)} (${digits(values.min)}..${digits(values.max)})`);
-
-/**
- * `rounds` is a list of rounds, each a list of entries. Ratios are taken within a round, where both saw the same machine,
- * and are above 1 when the program does better than the limit.
- */
-export function summarise(work, rounds) {
-  const labels = [...new Set(rounds.flat().map((entry) => entry.label))];
-  const entryOf = (round, label) => round.find((entry) => entry.label === label);
-  return labels.map((label) => {
-    const mine = rounds.map((round) => entryOf(round, label));
-    const compared = (member) =>
-      spread(
-        rounds.map((round) => {
-          const own = entryOf(round, label)?.[member];
-          const limit = entryOf(round, work.limit)?.[member];
-          return work.isBetterLow || member === "cpu" ? limit / own : own / limit;
-        }),
-      );
-    const of = (member) => spread(mine.map((entry) => entry?.[member]));
-    return {
-      work: work.name,
-      title: work.title,
-      unit: work.unit,
-      label,
-      isLimit: label === work.limit,
-      figure: of("figure"),
-      ratio: compared("figure"),
-      cpu: of("cpu"),
-      cpuRatio: work.isBetterLow ? null : compared("cpu"),
-      p50: of("p50"),
-      p99: of("p99"),
-      stolen: of("stolen"),
-      note: mine.findLast((entry) => entry)?.note,
-    };
-  });
-}
 
 const head = [
   "| work | program | figure | ratio to the limit | server CPU each, us | by CPU | p50, us | p99, us |",
@@ -96,13 +54,35 @@ function inShort({ label, figure, p99, note }) {
 /** One line for each work, as README.md has them. */
 export function toOverview(rows) {
   const lines = [...new Set(rows.map(({ work }) => work))].map((work) => {
-    const programs = rows.filter((row) => row.work === work);
-    const ours = programs.filter(({ label }) => label.startsWith("streamld"));
+    const { title, unit } = rows.find((row) => row.work === work);
+    const programs = rows.filter((row) => row.work === work && row.program !== baseline);
+    const own = programs.filter(({ program }) => program === ours);
     const limits = programs.filter(({ isLimit }) => isLimit);
-    const others = programs.filter((row) => !ours.includes(row) && !limits.includes(row));
+    const others = programs.filter((row) => !own.includes(row) && !limits.includes(row));
     const list = (some) => some.map(inShort).join("; ");
-    const byCpu = ours[0]?.cpuRatio ? ratio(ours[0].cpuRatio.median) : "";
-    return `| ${programs[0].title}, ${programs[0].unit} | ${[list(ours), list(limits), byCpu, list(others)].join(" | ")} |`;
+    const byCpu = own[0]?.cpuRatio ? ratio(own[0].cpuRatio.median) : "";
+    return `| ${title}, ${unit} | ${[list(own), list(limits), byCpu, list(others)].join(" | ")} |`;
   });
   return ["| work | streamld | limit | by CPU | others |", "|---|---|---|---|---|", ...lines].join("\n");
+}
+
+/** Empty without lines. */
+const table = (titles, lines) =>
+  lines.length === 0 ? "" : [titles, titles.map(() => "---"), ...lines].map((cells) => `| ${cells.join(" | ")} |`).join("\n");
+
+export function toGoals(verdicts) {
+  const words = { true: "met", false: "**not met**", null: "not measured" };
+  return table(
+    ["work", "goal", "measured", "verdict"],
+    verdicts.map(({ work, goal, measured, isMet }) => [work, goal, range(measured), words[isMet]]),
+  );
+}
+
+export function toBaseline(rows) {
+  const byRound = (ratios) => (ratios ? `${ratio(ratios.median)} (${ratios.each.map(ratio).join(", ")})` : "");
+  const compared = rows.filter((row) => row.program === ours && row.baselineRatio);
+  return table(
+    ["work", "program", "ratio to the baseline (each round)", "by CPU"],
+    compared.map((row) => [row.work, row.label, byRound(row.baselineRatio), byRound(row.baselineCpuRatio)]),
+  );
 }

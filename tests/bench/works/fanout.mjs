@@ -1,0 +1,41 @@
+// One stream to many readers, as fast as it goes.
+
+import { noWorse } from "../goals.mjs";
+import { runLoad } from "../machine.mjs";
+import { bare, bun, mosquitto, nats, nchan, node, redis, streamld } from "../servers.mjs";
+import { about, occasional, on, percentiles } from "./contender.mjs";
+
+const loop = bare("uring");
+
+function fanout({ protocol, readers, inFlight, rival, others = [], goals }) {
+  const contender = (server) =>
+    on(server, async (started, { seconds }) => {
+      const given = { protocol: server.protocol ?? protocol, readers, "in-flight": inFlight, seconds, warmup: 0.4 };
+      const report = await runLoad("fanout", { ...about(started), ...given });
+      return [{ figure: report.deliveries_per_second, cpu: report.server_us_per_delivery, ...percentiles(report, "latency"), report }];
+    });
+  return {
+    name: `fanout-${protocol}-${readers}${inFlight > 1 ? `-${inFlight}` : ""}`,
+    title: `fan-out, ${protocol}, ${readers} readers, ${inFlight > 1 ? `${inFlight} events` : "one event"} in flight`,
+    unit: "deliveries/s",
+    limit: loop.name,
+    goals,
+    contenders: (gateways) => [
+      ...[...gateways.map(streamld), loop, rival].map(contender),
+      ...[bare(inFlight > 1 ? "together" : "each"), ...others].map(contender).map(occasional),
+    ],
+  };
+}
+
+const websocket = { protocol: "websocket", readers: 1000, inFlight: 1, rival: bun, others: [nchan, node, nats, mosquitto] };
+const sse = { protocol: "sse", readers: 1000, inFlight: 1, rival: nchan };
+const byCpu = (atLeast, server) => ({ member: "cpu", atLeast, of: server.name });
+const kept = [noWorse, { ...noWorse, member: "cpu" }];
+
+export const fanoutWorks = [
+  fanout({ ...websocket, goals: [byCpu(0.95, loop), { atLeast: 1, of: bun.name }, ...kept] }),
+  fanout({ ...websocket, readers: 10_000 }),
+  fanout({ ...websocket, inFlight: 16, others: [nchan, redis], goals: [byCpu(1.5, bun), byCpu(1.2, loop), ...kept] }),
+  fanout({ ...sse, others: [node], goals: [byCpu(2.3, nchan), ...kept] }),
+  fanout({ ...sse, inFlight: 16, goals: [byCpu(4.7, nchan), ...kept] }),
+];

@@ -1,0 +1,66 @@
+// Publishes that are answered when they are stored, as fast as it goes.
+
+import { noWorse } from "../goals.mjs";
+import { runLimit, runLoad } from "../machine.mjs";
+import { withPostgres } from "../postgres.mjs";
+import { bareAppend, jetstream, nchan, redisAlways, streamld } from "../servers.mjs";
+import { about, inFolder, occasional, on, onPostgres, percentiles } from "./contender.mjs";
+
+const entries = (report, wait) => [{ figure: report.events_per_second, cpu: report.server_us_per_event, ...percentiles(report, wait), report }];
+
+const publishing =
+  (shape) =>
+  async (started, { seconds }) =>
+    entries(await runLoad("publish", { ...about(started), stream: "bench", seconds, ...shape }), "latency");
+
+// A file that grows makes each flush dearer. SQLite's log stops growing during this warm-up; those of the peers never do.
+const ours = (gateways, shape) => gateways.map((gateway) => on(streamld(gateway), publishing({ warmup: 2, ...shape })));
+const peer = (server, shape) => on(server, publishing({ protocol: server.protocol ?? "websocket", warmup: 0.4, ...shape }));
+
+const sqliteCommit = (rows) =>
+  inFolder(`SQLite, ${rows} a commit`, async (dir, { seconds }) => entries(await runLimit("sqlite-commit", { dir, rows, seconds }), "commit"));
+
+function publish(shape, goals) {
+  const { connections, streams } = shape;
+  const others = streams ? [] : [sqliteCommit(connections), peer(jetstream, shape), peer(nchan, shape)];
+  return {
+    name: `publish-${connections}`,
+    title: `durable publish, ${connections} connection${connections > 1 ? "s" : ""}${streams ? ` over ${streams} streams` : ""}`,
+    unit: "events/s",
+    limit: bareAppend.name,
+    goals,
+    contenders: (gateways) => [...ours(gateways, shape), peer(bareAppend, shape), peer(redisAlways, shape), ...others.map(occasional)],
+  };
+}
+
+const batch = {
+  name: "publish-batch",
+  title: "batch publish, NDJSON of 1,000 a request, one connection",
+  unit: "events/s",
+  limit: sqliteCommit(512).label,
+  contenders: (gateways) => [...ours(gateways, { connections: 1, batch: 1000, warmup: 0.5 }), sqliteCommit(512)],
+};
+
+const pipeline = {
+  label: "libpq pipeline, 64 a commit",
+  run: ({ seconds }) => withPostgres(async (url) => entries(await runLoad("postgres-pipeline", { url, rows: 64, seconds }), "commit")),
+};
+
+const postgres = {
+  name: "publish-postgres",
+  title: "publish on Postgres, 64 connections",
+  unit: "events/s",
+  limit: pipeline.label,
+  goals: [{ atLeast: 0.5, of: pipeline.label }],
+  contenders: (gateways) => [...gateways.map((gateway) => onPostgres(gateway, publishing({ connections: 64, warmup: 0.4 }))), pipeline],
+};
+
+const nearTheLimit = { atLeast: 0.7, of: bareAppend.name };
+
+export const publishWorks = [
+  publish({ connections: 64 }, [nearTheLimit, { atLeast: 1.5, of: redisAlways.name }, noWorse]),
+  publish({ connections: 1 }, [{ atLeast: 1.2, of: redisAlways.name }, noWorse]),
+  publish({ connections: 1000, streams: 100 }, [nearTheLimit]),
+  batch,
+  postgres,
+];
