@@ -1,6 +1,45 @@
 #include "store/carrier.hpp"
 
+#include "store/json_text.hpp"
+#include "store/validation.hpp"
+
 namespace streamld::store {
+
+carried_event carry(const event_view& event) {
+    return {
+        .offset = event.offset,
+        .created_at = event.created_at,
+        .is_snapshot = event.is_snapshot,
+        .is_checked = event.is_checked,
+        .millisecond = event.millisecond,
+        .content_type = std::string(event.content_type),
+        .key = std::string(event.key),
+        .payload = std::string(event.payload),
+    };
+}
+
+bool is_same(const carried_event& one, const carried_event& other) noexcept {
+    return one.offset == other.offset && one.payload == other.payload && one.key == other.key &&
+           one.content_type == other.content_type && one.is_snapshot == other.is_snapshot &&
+           one.created_at == other.created_at;
+}
+
+bool can_be_stored(const carried_event& event) {
+    // Its milliseconds, too, are a number that JSON carries.
+    return event.created_at <= offset_max / 1000 && !event.payload.empty() &&
+           event.payload.size() <= payload_bytes_max &&
+           (event.key.empty() || is_valid_key(event.key)) && !event.content_type.empty() &&
+           event.content_type.size() <= 255 && is_plain_utf8(event.content_type);
+}
+
+bool is_as_promised(const carried_event& event) {
+    return !is_json_type(event.content_type) || check_json(event.payload, json_depth_max);
+}
+
+bool is_epoch(std::string_view text) noexcept {
+    return text.size() == 16 &&
+           text.find_first_not_of("0123456789abcdef") == std::string_view::npos;
+}
 
 std::vector<deleted_stream> carrier::deleted_streams(const std::string&) {
     return {};

@@ -32,6 +32,23 @@ struct carried_event {
     std::string payload;
 };
 
+[[nodiscard]] carried_event carry(const event_view& event);
+
+/// But for the millisecond, which older stores do not keep.
+[[nodiscard]] bool is_same(const carried_event& one, const carried_event& other) noexcept;
+
+[[nodiscard]] bool can_be_stored(const carried_event& event);
+
+/// What plain SQL published may not be what its type promises. It is kept as it was, and looked at
+/// again when it is delivered.
+[[nodiscard]] bool is_as_promised(const carried_event& event);
+
+/// Marks a stream that a mirror has written, and may therefore delete. It is not exported.
+inline constexpr char mirrored_attribute[] = "streamld.mirrored";
+
+/// 16 lower-case hex digits.
+[[nodiscard]] bool is_epoch(std::string_view text) noexcept;
+
 /// What is left of a stream that was deleted and not made again.
 struct deleted_stream {
     std::string stream;
@@ -90,8 +107,9 @@ public:
 };
 
 enum class carrier_use {
-    reading, // All that is read is of one moment.
-    writing, // Creates and migrates the store where needed.
+    reading,       // All that is read is of one moment.
+    writing,       // Creates and migrates the store where needed.
+    beside_engine, // Writes to a store that an engine of this process has open.
 };
 
 } // namespace streamld::store

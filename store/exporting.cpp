@@ -54,11 +54,19 @@ void for_each_other(carrier& from, const std::string& prefix, const Act& act) {
     }
 }
 
+stream_attributes
+exported_attributes(carrier& from, const std::string& stream, const std::string& first) {
+    auto part = from.attributes(stream, first);
+    part.erase(mirrored_attribute);
+    return part;
+}
+
 export_totals count_all(carrier& from, const std::string& prefix) {
     export_totals totals;
     for_each_other(from, prefix, [&totals](const auto&) { totals.version = 2; });
     for_each_stream(from, prefix, [&](const stream_info& stream) {
-        if (totals.version == 1 && !from.attributes(stream.stream, "").empty()) totals.version = 2;
+        if (totals.version == 1 && !exported_attributes(from, stream.stream, "").empty())
+            totals.version = 2;
         ++totals.streams;
         totals.events += static_cast<std::uint64_t>(stream.bounds.head - stream.bounds.horizon);
     });
@@ -139,11 +147,11 @@ private:
     }
 
     void add_attributes(const std::string& stream) {
-        auto part = from_.attributes(stream, "");
+        auto part = exported_attributes(from_, stream, "");
         while (!part.empty()) {
             for (const auto& [name, value] : part)
                 writer_.add(carried_attribute{name, value});
-            part = from_.attributes(stream, name_behind(part.rbegin()->first));
+            part = exported_attributes(from_, stream, name_behind(part.rbegin()->first));
         }
     }
 

@@ -1,5 +1,4 @@
 #include "store/export_file.hpp"
-#include "store/json_text.hpp"
 #include "store/moving.hpp"
 #include "store/validation.hpp"
 
@@ -16,12 +15,6 @@ struct stream_there {
     event_page page; // Events to compare with, and how many of them were.
     std::size_t compared = 0;
 };
-
-bool is_same(const event_view& there, const carried_event& event) {
-    return there.offset == event.offset && there.payload == event.payload &&
-           there.key == event.key && there.content_type == event.content_type &&
-           there.is_snapshot == event.is_snapshot && there.created_at == event.created_at;
-}
 
 template <class Request>
 bool is_storable(const Request& request) {
@@ -83,8 +76,7 @@ private:
             reader_.refuse("names a stream that cannot be there");
         if (bounds.horizon < 0 || bounds.horizon > bounds.head || bounds.head > offset_max)
             reader_.refuse("has numbers that do not fit together");
-        if (bounds.epoch.size() != 16 ||
-            bounds.epoch.find_first_not_of("0123456789abcdef") != std::string::npos)
+        if (!is_epoch(bounds.epoch))
             reader_.refuse("has an epoch that is not 16 hexadecimal digits");
     }
 
@@ -108,7 +100,8 @@ private:
     void take(carried_event& event) {
         if (pieces_.empty() || event.offset != next_ || event.offset > last_.bounds.head)
             reader_.refuse("has the wrong number for an event here");
-        check(event);
+        if (!can_be_stored(event)) reader_.refuse("has an event that cannot be stored");
+        event.is_checked = is_as_promised(event);
         ++next_;
         ++report_.events;
         if (event.offset <= there_.head) {
@@ -121,27 +114,13 @@ private:
         pieces_.back().events.push_back(std::move(event));
     }
 
-    void check(carried_event& event) const {
-        // What plain SQL published may not be what its type promises. It is kept as it was, and
-        // looked at again when it is delivered.
-        event.is_checked = !is_json_type(event.content_type) ||
-                           static_cast<bool>(check_json(event.payload, json_depth_max));
-        // Its milliseconds, too, are a number that JSON carries.
-        const bool is_valid = event.created_at <= offset_max / 1000 && !event.payload.empty() &&
-                              event.payload.size() <= payload_bytes_max &&
-                              (event.key.empty() || is_valid_key(event.key)) &&
-                              !event.content_type.empty() && event.content_type.size() <= 255 &&
-                              is_plain_utf8(event.content_type);
-        if (!is_valid) reader_.refuse("has an event that cannot be stored");
-    }
-
     void compare(const carried_event& event) {
         if (there_.compared == there_.page.events.size()) {
             there_.page = to_.events(last_.stream, event.offset - 1, there_.head);
             there_.compared = 0;
         }
         const bool is_there = there_.compared < there_.page.events.size() &&
-                              is_same(there_.page.events[there_.compared], event);
+                              is_same(carry(there_.page.events[there_.compared]), event);
         if (!is_there) refuse_others();
         ++there_.compared;
     }

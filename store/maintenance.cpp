@@ -29,12 +29,6 @@ void require_store_url(const std::string& url) {
     if (!fault.empty()) throw error(errc::foreign, fault);
 }
 
-std::unique_ptr<carrier> open_carrier(const std::string& url, carrier_use use) {
-    require_store_url(url);
-    if (is_postgres_url(url)) return postgres::open_carrier(url, use);
-    return sqlite::open_carrier(sqlite_path(url), use);
-}
-
 /// For a command that people run: its tool asks for the password.
 std::string url_to_type(const std::string& url) {
     std::string text = printable_store_url(url);
@@ -120,6 +114,12 @@ std::int64_t renew_epochs(const std::string& url) {
     require_store_url(url);
     if (is_postgres_url(url)) return postgres::renew_epochs(url, postgres_options().start_patience);
     return sqlite::renew_epochs_of(sqlite_path(url));
+}
+
+std::unique_ptr<carrier> open_carrier(const std::string& url, carrier_use use) {
+    require_store_url(url);
+    if (is_postgres_url(url)) return postgres::open_carrier(url, use);
+    return sqlite::open_carrier(sqlite_path(url), use);
 }
 
 move_report export_store(const std::string& url, std::ostream& to, const export_options& options) {

@@ -13,6 +13,7 @@
 #include <chrono>
 #include <cstdint>
 #include <iosfwd>
+#include <memory>
 #include <string>
 
 namespace streamld::store {
@@ -79,6 +80,11 @@ export_store(const std::string& url, std::ostream& to, const export_options& opt
 /// of a newer export adds what is new. errc::precondition where a stream has other events there.
 /// Running gateways deliver the events like all others. The watch hears of events.
 move_report import_store(std::istream& from, const std::string& url, const job_watch& watch = {});
+
+enum class carrier_use;
+
+/// For exports, imports and mirrors; the header of a carrier is not installed.
+[[nodiscard]] std::unique_ptr<carrier> open_carrier(const std::string& url, carrier_use use);
 
 struct migrate_report {
     schema_state before;

@@ -75,7 +75,11 @@ WHERE stream_id = $1)";
 
 constexpr const char* close_stream = "SELECT streamld.close($1)";
 
-constexpr const char* notify_gateways = "SELECT streamld.notify_gateways($1, $2)";
+// As streamld.notify_gateways(), which the role of a gateway may not call.
+constexpr std::size_t named_hints_max = 64;
+constexpr const char* notify_gateways = R"(
+SELECT pg_notify('streamld', $1)
+WHERE current_setting('streamld.notify', true) IS DISTINCT FROM 'off')";
 
 constexpr const char* carry_consumers = R"(
 INSERT INTO streamld.consumer AS c (stream_id, name, saved)
@@ -221,7 +225,7 @@ public:
         db_.begin("ISOLATION LEVEL READ COMMITTED");
         try {
             for (const stream_piece& piece : pieces)
-                write(piece);
+                write(piece, pieces.size() > named_hints_max);
         } catch (...) {
             if (!db_.raw().is_broken() && db_.raw().is_in_transaction()) db_.ask(query("ROLLBACK"));
             throw;
@@ -271,7 +275,7 @@ private:
         db_.ask(query(queries::commit));
     }
 
-    void write(const stream_piece& piece) {
+    void write(const stream_piece& piece, bool is_among_many) {
         const stream_info& stream = piece.stream;
         std::vector<query> begin;
         begin.emplace_back(queries::create_stream).text(stream.stream);
@@ -303,7 +307,10 @@ private:
                 raise.null(type_oid::int8);
             }
             changes.push_back(std::move(raise));
-            changes.emplace_back(notify_gateways).text(stream.stream).integer(stream.bounds.head);
+            changes.emplace_back(notify_gateways)
+                .text(
+                    is_among_many ? "*" : std::to_string(stream.bounds.head) + ' ' + stream.stream
+                );
         }
         if (stream.bounds.is_closed && !there.bounds.is_closed) {
             if (db_.ask(query(queries::can_close)).integer(0, 0) == 0) throw cannot_close();

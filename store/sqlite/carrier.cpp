@@ -178,6 +178,11 @@ private:
         }
     }
 
+    /// Once, since a mirror writes often and little.
+    statement& prepared(const char* query) {
+        return writes_.try_emplace(query, *db_, query).first->second;
+    }
+
     std::optional<known_stream> known(const std::string& stream) {
         find_.bind_text(1, stream);
         const row_scope scope(find_);
@@ -199,7 +204,7 @@ private:
     }
 
     known_stream make(const stream_info& stream) {
-        statement insert(*db_, queries::carry_stream);
+        statement& insert = prepared(queries::carry_stream);
         insert.bind_text(1, stream.stream).bind_text(2, stream.bounds.epoch);
         insert.bind(3, stream.created_at).bind(4, stream_id_max).run();
         auto made = known(stream.stream);
@@ -249,13 +254,13 @@ private:
         if (is_growing && now.head != piece.expected_head)
             throw somebody_else_publishes(piece.stream.stream);
         if (is_growing && now.is_closed) throw stream_closed(now.head);
-        statement raise(*db_, queries::raise_stream);
+        statement& raise = prepared(queries::raise_stream);
         raise.bind(1, there.id).bind_text(2, wanted.epoch);
         raise.bind(3, std::max(now.head, wanted.head)).bind(4, wanted.horizon);
         auto last_event_at = piece.stream.last_event_at;
         if (!last_event_at && !piece.events.empty()) last_event_at = piece.events.back().created_at;
         raise.bind_or_null(5, last_event_at).run();
-        statement insert(*db_, queries::carry_event);
+        statement& insert = prepared(queries::carry_event);
         for (const carried_event& event : piece.events)
             write_event(insert, packed_id(there.id, event.offset), event);
     }
@@ -284,10 +289,10 @@ private:
 
     void write_belongings(const stream_piece& piece, std::int64_t id) {
         lives_.set_attributes(id, piece.attributes);
-        statement consumer_row(*db_, queries::carry_consumer);
+        statement& consumer_row = prepared(queries::carry_consumer);
         for (const consumer_offset& consumer : piece.consumers)
             consumer_row.bind(1, id).bind_text(2, consumer.consumer).bind(3, consumer.offset).run();
-        statement key_row(*db_, queries::carry_idempotency);
+        statement& key_row = prepared(queries::carry_idempotency);
         for (const idempotency_record& record : piece.idempotency_keys) {
             key_row.bind(1, id).bind_text(2, record.key).bind_blob(3, record.fingerprint);
             key_row.bind(4, record.first).bind(5, record.last).bind(6, record.created_at).run();
@@ -298,6 +303,7 @@ private:
     std::unique_ptr<connection> db_;
     std::optional<held_snapshot> snapshot_;
     statement find_, list_, read_;
+    std::map<const char*, statement> writes_;
     life_tables lives_;
     std::string last_name_; // No stream has an empty name.
     std::int64_t last_id_ = 0;
@@ -311,7 +317,7 @@ std::unique_ptr<carrier> open_carrier(const std::string& path, carrier_use use) 
     const open_options options;
     auto db = open_connection(prepare_database(path, options), false);
     // Where no gateway runs, nobody else would copy the -wal back.
-    db->execute("PRAGMA wal_autocheckpoint = 4000");
+    if (use == carrier_use::writing) db->execute("PRAGMA wal_autocheckpoint = 4000");
     return std::make_unique<sqlite_carrier>(path, std::move(db), false);
 }
 
