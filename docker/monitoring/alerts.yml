@@ -139,3 +139,19 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} loses lines of its log"
           description: Whatever reads its standard error hangs or is too slow.
+
+      - alert: StreamldMirrorDoesNotCopy
+        expr: streamld_mirror_connected == 0
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} gets nothing from its upstream"
+          description: Its readers hear of no new events. Its log has the cause.
+
+      - alert: StreamldMirrorRefusesStreams
+        expr: streamld_mirror_refused_streams > 0
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} has streams that contradict its upstream"
+          description: They are not copied any more. The log names each, and what mends it.

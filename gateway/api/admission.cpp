@@ -181,6 +181,7 @@ admission admit(exchange& request) {
     if (!row.offers.empty())
         request.accepted = negotiate(accept_of(head), offers_of(row, request.raw_query()));
     check_right(request, row);
+    if (row.needed == auth::right::publish) refuse_mirrored(request.here, request.names.front());
     check_room(request);
     if (row.is_new_work) refuse_while_draining(request, "work");
     request.query = is_durable ? known_parameters(request.raw_query(), row)

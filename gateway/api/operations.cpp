@@ -6,6 +6,7 @@
 #include "api/exchange/watched_streams.hpp"
 #include "auth/policy.hpp"
 #include "base/json_string.hpp"
+#include "mirror/status.hpp"
 #include "retention/rule_metrics.hpp"
 
 #include <ctime>
@@ -66,6 +67,7 @@ answer_t tell_metrics(exchange& request) {
     text += retention::rule_metrics(request.here.rules, [&request](std::string_view prefix) {
         return request.rights.may(auth::right::subscribe, auth::any_name_with(prefix));
     });
+    if (request.here.mirroring != nullptr) text += request.here.mirroring->metrics();
     if (chosen) text += exposition(visible_to(request.rights, *chosen), std::time(nullptr));
     co_return plain_text("text/plain; version=0.0.4; charset=utf-8", std::move(text));
 }

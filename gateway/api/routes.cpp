@@ -114,6 +114,7 @@ constexpr route table[] = {
     {"GET", "/retention", right::admin, rule_list_names, list_rules},
     {"PUT", "/retention", right::admin, rule_names, set_rule, work},
     {"DELETE", "/retention", right::admin, rule_names, remove_rule, work},
+    {"POST", "/streamld/mirror", right::subscribe, {}, answer_mirror, work},
     {"POST", "/tickets", right::by_handler, {}, give_ticket, work},
     {"GET", "/doctor/echo", right::subscribe, {}, echo_request},
     {"GET", "/doctor/stream", right::subscribe, timed_names, send_timed_events, work},

@@ -32,6 +32,7 @@ int refuse_call(std::string_view command, const std::string& fault);
 // Those that have a file of their own here.
 
 [[nodiscard]] command serve_command();
+[[nodiscard]] command mirror_command();
 [[nodiscard]] command check_command();
 [[nodiscard]] command health_command();
 [[nodiscard]] command sql_command();

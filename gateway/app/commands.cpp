@@ -38,7 +38,8 @@ std::vector<command> commands_of_stores() {
 
 const std::vector<command_group>& all_commands() {
     static const std::vector<command_group> all{
-        {"run a gateway", {serve_command(), check_command(), health_command(), doctor_command()}},
+        {"run a gateway",
+         {serve_command(), mirror_command(), check_command(), health_command(), doctor_command()}},
         {"work with a running gateway", daily_commands()},
         {"look after a store", commands_of_stores()},
         {"other", {version_command()}}};

@@ -1,6 +1,7 @@
 #include "app/config.hpp"
 
 #include "app/processors.hpp"
+#include "app/remote/target.hpp"
 #include "app/settings/sources.hpp"
 #include "app/settings/table.hpp"
 #include "net/inherited_sockets.hpp"
@@ -10,6 +11,7 @@
 #include <boost/program_options/value_semantic.hpp>
 
 #include <algorithm>
+#include <fstream>
 #include <sstream>
 #include <stdexcept>
 
@@ -111,6 +113,23 @@ void check_access(const given_values& given, config_result& result) {
         );
 }
 
+void check_mirror(const given_values& given, config_result& result) {
+    const mirror::settings& settings = result.value.mirror;
+    for (const std::string name : {"mirror-stream", "mirror-token-file", "mirror-ca"})
+        if (settings.upstream.empty() && given.contains(name))
+            result.faults.push_back(place_of(given, name) + " is of use with --mirror only");
+    if (!settings.ca_file.empty() && !std::ifstream(settings.ca_file))
+        result.faults.push_back(place_of(given, "mirror-ca") + " names a file that cannot be read");
+    try {
+        if (!settings.token_file.empty())
+            static_cast<void>(
+                remote::token_in(settings.token_file, place_of(given, "mirror-token-file"))
+            );
+    } catch (const std::invalid_argument& fault) {
+        result.faults.emplace_back(fault.what());
+    }
+}
+
 /// Whoever writes a .socket unit says there where to listen.
 void take_inherited_sockets(config_result& result) {
     try {
@@ -130,6 +149,8 @@ config_result interpret(const source_result& given) {
     read_rows(given.values, result);
     take_audience_from_url(given.values, result.value);
     take_inherited_sockets(result);
+    auto& mirrored = result.value.hub.mirrored.patterns;
+    if (!result.value.mirror.upstream.empty() && mirrored.empty()) mirrored.emplace_back("*");
     result.value.api.is_loopback =
         std::ranges::all_of(result.value.listen, &net::listen_address::is_local);
     return result;
@@ -163,6 +184,7 @@ config_result read_config(std::span<const char* const> arguments) {
     const source_result given = read_sources(arguments);
     config_result result = interpret(given);
     check_access(given.values, result);
+    check_mirror(given.values, result);
     return result;
 }
 

@@ -6,6 +6,7 @@
 #include "auth/credentials.hpp"
 #include "base/log.hpp"
 #include "hub/hub_limits.hpp"
+#include "mirror/settings.hpp"
 #include "net/connection_limits.hpp"
 #include "net/listen_address.hpp"
 #include "net/socket_file.hpp"
@@ -39,6 +40,7 @@ struct config {
     std::vector<std::string> metrics_streams;   // --metrics-stream; patterns.
     api::settings api;
     hub_limits hub;
+    mirror::settings mirror;
     retention::settings retention;
     net::connection_limits connections;
     store::open_options store;

@@ -1,6 +1,7 @@
 #include "app/gateway.hpp"
 
 #include "app/connection_budget.hpp"
+#include "app/mirror/mirror_thread.hpp"
 #include "app/store_start.hpp"
 #include "base/log.hpp"
 #include "store/open_store.hpp"
@@ -31,6 +32,15 @@ std::size_t calls_for_retention(const config& settings) {
     return std::max<std::size_t>(1, settings.store.postgres.connections_max / 2);
 }
 
+std::unique_ptr<mirror_thread>
+make_mirror(const config& settings, store::engine& log, fanout& readers) {
+    if (settings.mirror.upstream.empty()) return nullptr;
+    return std::make_unique<mirror_thread>(
+        settings,
+        mirror::store_links{log, readers, settings.store_url, calls_for_retention(settings)}
+    );
+}
+
 } // namespace
 
 gateway::gateway(
@@ -43,7 +53,8 @@ gateway::gateway(
       identity_(read_identity(settings.tls)), who_(settings.credentials), fanout_(&log_trouble),
       engine_(open_store(settings, listener_)),
       keeper_(main_loop, *engine_, fanout_, rules_, calls_for_retention(settings)),
-      tickets_(who_, engine_->secret()), watched_(*engine_, settings.metrics_streams),
+      mirror_(make_mirror(settings, *engine_, fanout_)), tickets_(who_, engine_->secret()),
+      watched_(*engine_, settings.metrics_streams),
       links_{
           .engine = *engine_,
           .all_shards = fanout_,
@@ -60,6 +71,7 @@ gateway::gateway(
           .subscriptions_of = [this](std::string of) { return count_readers(std::move(of)); },
           .list_readers = [this](auto asked) { return list_readers(std::move(asked)); },
           .reader_numbers = reader_numbers_,
+          .mirroring = mirror_ ? &mirror_->status() : nullptr,
       } {
     for (std::size_t i = 0; i < settings.shards; ++i)
         shards_.push_back(std::make_unique<shard>(settings, links_));
@@ -81,6 +93,7 @@ void gateway::start() {
     for (const auto& one : shards_)
         one->start();
     keeper_.start();
+    if (mirror_) mirror_->start();
 }
 
 bool gateway::take_settings(const config& changed) {
@@ -120,8 +133,10 @@ boost::asio::awaitable<void>
 gateway::end(open_addresses& addresses, std::chrono::milliseconds limit) {
     is_draining_ = true;
     keeper_.stop();
+    if (mirror_) mirror_->stop();
     co_await drain(shards_, addresses, limit);
     co_await keeper_.join();
+    if (mirror_) co_await mirror_->join();
     fanout_.close();
     co_await engine_->close();
 }

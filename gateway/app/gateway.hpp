@@ -33,6 +33,8 @@
 
 namespace streamld::app {
 
+class mirror_thread;
+
 class gateway {
 public:
     /// Opens the store, which may take long. `descriptors`: what connections may have. `reloads` is
@@ -88,6 +90,7 @@ private:
     retention::change_listener listener_{fanout_, rules_};
     const std::unique_ptr<store::engine> engine_;
     retention::keeper keeper_;
+    const std::unique_ptr<mirror_thread> mirror_; // Null: it is none.
     auth::tickets tickets_;
     api::watched_streams watched_;
     api::durable::append_lines appends_;

@@ -50,6 +50,7 @@ shard::shard(const config& settings, const shard_links& links)
           .metrics_text = links.metrics_text,
           .subscriptions_of = links.subscriptions_of,
           .list_readers = links.list_readers,
+          .mirroring = links.mirroring,
       },
       plain_context_{turn_, watchdog_, probes_, sender_, connection_limits_},
       port_context_{turn_, watchdog_, probes_, sender_, connection_limits_, links.identity},

@@ -53,6 +53,7 @@ struct shard_links {
     std::function<boost::asio::awaitable<std::vector<api::listed_reader>>(api::reader_query)>
         list_readers;
     std::atomic<std::uint64_t>& reader_numbers;
+    const mirror::status* mirroring = nullptr;
 };
 
 class shard {

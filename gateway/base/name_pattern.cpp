@@ -1,5 +1,7 @@
 #include "base/name_pattern.hpp"
 
+#include <algorithm>
+
 namespace streamld {
 
 bool covers(std::string_view pattern, std::string_view name) noexcept {
@@ -24,6 +26,10 @@ bool covers(std::string_view pattern, std::string_view name) noexcept {
         }
     }
     return pattern.find_first_not_of('*', at) == none;
+}
+
+bool any_covers(std::span<const std::string> patterns, std::string_view name) noexcept {
+    return std::ranges::any_of(patterns, [name](const auto& one) { return covers(one, name); });
 }
 
 } // namespace streamld

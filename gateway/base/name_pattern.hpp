@@ -2,6 +2,7 @@
 // Sets of names, written with `*` for any run of characters, also an empty one. Values; any thread.
 
 #include <compare>
+#include <span>
 #include <string>
 #include <string_view>
 
@@ -9,6 +10,8 @@ namespace streamld {
 
 /// Does `pattern` cover the whole of `name`?
 [[nodiscard]] bool covers(std::string_view pattern, std::string_view name) noexcept;
+[[nodiscard]] bool
+any_covers(std::span<const std::string> patterns, std::string_view name) noexcept;
 
 struct name_pattern {
     std::string text;

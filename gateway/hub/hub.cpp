@@ -154,6 +154,7 @@ boost::asio::awaitable<opening> hub::open(
         found.bounds = std::move(place.info.bounds);
         found.after = place.after;
     }
+    if (found.after > found.bounds.head) co_await wait_for_copy(found, found.after);
     judge(found, epoch);
     co_return found;
 }
@@ -167,8 +168,23 @@ boost::asio::awaitable<opening> hub::open_latest(
     const bool is_new = through == store::offset_max;
     found.after = is_new ? found.bounds.horizon : after;
     found.latest_through = is_new ? found.bounds.head : through;
+    if (found.latest_through > found.bounds.head) co_await wait_for_copy(found, through);
     judge(found, epoch);
     co_return found;
+}
+
+/// A reader that comes from upstream, or from another mirror, may know a number that is on its way.
+boost::asio::awaitable<void> hub::wait_for_copy(opening& found, offset_t number) {
+    using namespace std::chrono_literals;
+    if (!limits_.mirrored.has(found.tail->stream())) co_return;
+    const auto until = std::chrono::steady_clock::now() + limits_.mirrored.ahead_wait;
+    for (auto time = 5ms; found.bounds.head < number && !found.bounds.is_closed;
+         time = std::min(2 * time, 250ms)) {
+        if (std::chrono::steady_clock::now() >= until) break;
+        if (is_draining_) throw store::error(store::errc::closed); // It may ask another gateway.
+        co_await pause(time);
+        found.bounds = co_await reads_.bounds(found.tail->stream());
+    }
 }
 
 /// Its bounds were just read.

@@ -152,6 +152,7 @@ private:
 
     [[nodiscard]] std::ranges::subrange<tail_map::const_iterator> tails_of(const std::string& stream
     ) const;
+    boost::asio::awaitable<void> wait_for_copy(opening& found, offset_t number);
     void judge(opening& found, const std::string& epoch);
     void detach(stream_tail& tail) noexcept;
     [[nodiscard]] bool is_same_log(const stream_tail& tail, const std::string& epoch);

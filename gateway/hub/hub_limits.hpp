@@ -1,6 +1,8 @@
 #pragma once
 // What one shard's readers may cost.
 
+#include "hub/mirrored_streams.hpp"
+
 #include <chrono>
 #include <cstddef>
 
@@ -14,6 +16,7 @@ struct hub_limits {
     // Subscriptions outlast a store that is away for this long.
     std::chrono::milliseconds outage_patience{60'000};
     std::size_t reads_max = 64; // Reads under way; more wait their turn.
+    mirrored_streams mirrored = {};
 
     /// All feeds of patterns together, beside the tails.
     [[nodiscard]] std::size_t feed_bytes_max() const noexcept { return tail_bytes_max / 2; }

@@ -72,7 +72,13 @@ pattern_feeds::open(feed_key key, std::optional<journal_position> after) {
 
 // ---------------------------------------------------------------- the follower
 
+void pattern_feeds::notify_watches() noexcept {
+    for (wakeup* const one : watches_)
+        one->notify();
+}
+
 void pattern_feeds::look() {
+    notify_watches();
     if (feeds_.empty()) return;
     if (!next_round_) next_round_ = std::make_shared<head_reading>();
     if (!std::exchange(is_following_, true)) jobs_.spawn("follow the journal", follow());
@@ -206,6 +212,7 @@ boost::asio::awaitable<feed_page> pattern_feeds::read_page(feed_ptr feed, journa
 }
 
 void pattern_feeds::notify_all() noexcept {
+    notify_watches();
     for (const auto& [key, feed] : feeds_)
         feed->notify_all();
 }

@@ -75,6 +75,7 @@ public:
     boost::asio::awaitable<void> close();
 
 private:
+    friend class journal_watch;
     using head_reading = shared_reading<journal_position>;
 
     struct kept_block {
@@ -87,6 +88,7 @@ private:
     boost::asio::awaitable<void> follow();
     boost::asio::awaitable<journal_position> follow_once();
     void place_new_feeds();
+    void notify_watches() noexcept;
     void begin_anew(const journal_position& head);
     template <class Visit>
     void visit_feeds_of(std::string_view stream, Visit call) const;
@@ -104,6 +106,7 @@ private:
     std::vector<std::weak_ptr<pattern_feed>> new_feeds_; // They have no `begin`.
     std::deque<kept_block> kept_;                        // Of all feeds, the oldest first.
     std::size_t kept_bytes_ = 0;
+    std::list<wakeup*> watches_;
     journal_position position_;
     // The follower's next round, if one is wanted. It has not begun, so it finds all that is there.
     std::shared_ptr<head_reading> next_round_;

@@ -3,9 +3,11 @@
 
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import { startGateway } from "./support/gateway.mjs";
+import { runToEnd, startGateway } from "./support/gateway.mjs";
 import { assertProblem, at, call, publish } from "./support/http.mjs";
+import { level, startMirror } from "./support/mirrors.mjs";
 import { PostgresServer, SqlSession, withSql } from "./support/postgres.mjs";
+import { deleteStream } from "./support/retention.mjs";
 import { until } from "./support/wait.mjs";
 
 /** A server, its administrator, and a gateway whose role owns the database and no more. */
@@ -81,4 +83,19 @@ describe("a role that may not see what others do", () => {
     assert.doesNotMatch(line, /since/);
     assert.equal((await answer).status, 201);
   });
+});
+
+test("the role streamld_gateway is enough for a mirror, whose readers need no notifications", async (t) => {
+  const server = await PostgresServer.create(t, { fsync: false });
+  const schema = await runToEnd(["sql", "--engine", "postgres", "--roles"]);
+  await withSql(server.url(), (owner) => owner.run(`${schema.stdout}; CREATE ROLE app LOGIN IN ROLE streamld_gateway`));
+  const origin = await startGateway(t, { engine: "sqlite" });
+  const edge = await startMirror(t, origin, ["--postgres-notify", "off", "--poll-interval", "60s"], { store: server.url("postgres", "app") });
+
+  const answer = call(edge, "GET", at("s", "/events?after=0&wait=50"), { fresh: true });
+  await publish(origin, "s", 1, { query: "?close=true" });
+  assert.equal((await answer).json.events.length, 1);
+  await deleteStream(origin, "s");
+  await level(edge, origin);
+  await edge.stop();
 });

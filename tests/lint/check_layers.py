@@ -5,7 +5,7 @@ import re
 
 from sources import ROOT, cpp_files, finish
 
-API = {"delivery", "retention", "hub", "auth", "net", "metrics", "base", "store"}
+API = {"delivery", "mirror", "retention", "hub", "auth", "net", "metrics", "base", "store"}
 ROOMS = {"api/exchange", "api/streams", "api/live", "api/site", "api/durable"}
 
 # folder: what it may include besides itself, each folder for itself and not for those in it
@@ -20,6 +20,7 @@ LAYERS = {
     "gateway/hub": {"metrics", "base", "store"},
     "gateway/auth": {"base", "store"},
     "gateway/retention": {"hub", "metrics", "base", "store"},
+    "gateway/mirror": {"hub", "metrics", "base", "store"},
     "gateway/delivery": {"hub", "net", "metrics", "base", "store"},
     "gateway/api/exchange": API,
     "gateway/api/streams": API | {"api/exchange"},

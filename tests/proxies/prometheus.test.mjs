@@ -39,6 +39,8 @@ const cases = {
   StreamldSettingsHaveAFault: { streamld_config_last_reload_successful: ["1x40", "0x40"] },
   StreamldCertificateExpires: { streamld_tls_certificate_expiry_timestamp_seconds: ["2000000x40", "1000000x40"] },
   StreamldStoreLogGrows: { streamld_store_log_bytes: ["60000000x40", "70000000x40"] },
+  StreamldMirrorDoesNotCopy: { streamld_mirror_connected: ["1x40", "0x40"] },
+  StreamldMirrorRefusesStreams: { streamld_mirror_refused_streams: ["0x40", "1x40"] },
   StreamldLogIsStuck: { streamld_log_lines_lost_total: ["9x40", "0+1x40"] },
 };
 
@@ -103,7 +105,7 @@ test("a Prometheus that asks gateways can answer every query", { skip: needsComm
   await fill(gateway, "orders", 3);
   await call(gateway, "PUT", at("orders", "/consumers/billing"), { body: '{"offset":1}' });
   const { certificate, key } = await makeCertificate(gateway.dir);
-  const secure = await startGateway(t, { args: ["--tls-certificate", certificate, "--tls-key", key] });
+  const secure = await startGateway(t, { args: ["--tls-certificate", certificate, "--tls-key", key, "--mirror", gateway.base] });
   const other = `
   - job_name: secure
     scheme: https

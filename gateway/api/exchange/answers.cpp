@@ -77,6 +77,14 @@ net::response not_modified(const std::string& tag) {
     return answer;
 }
 
+void refuse_mirrored(const services& here, std::string_view stream) {
+    if (here.mirroring == nullptr || !here.shard_hub.limits().mirrored.has(stream)) return;
+    throw problem(
+        kind::forbidden,
+        quoted(stream) + " is read-only here, since this gateway mirrors it; publish at its origin"
+    );
+}
+
 void refuse_while_draining(const exchange& request, std::string_view what) {
     if (request.here.is_draining)
         throw problem(

@@ -34,6 +34,10 @@
 #include <utility>
 #include <vector>
 
+namespace streamld::mirror {
+class status;
+}
+
 namespace streamld::retention {
 class rule_book;
 }
@@ -77,6 +81,7 @@ struct services {
     std::function<boost::asio::awaitable<std::size_t>(std::string)> subscriptions_of;
     // Who reads, over all shards.
     std::function<boost::asio::awaitable<std::vector<listed_reader>>(reader_query)> list_readers;
+    const mirror::status* mirroring = nullptr; // Null: this gateway is no mirror.
 };
 
 /// A path's variable segments, percent-decoded once: {s}, then {c} or {n}.

@@ -121,7 +121,8 @@ constexpr problem_page pages[] = {
      403,
      "Forbidden",
      "The token does not grant this, or the request comes from an origin (--allow-origin) or for a "
-     "host (--public-url) that this server was not told to serve.",
+     "host (--public-url) that this server was not told to serve. A mirror also refuses to publish "
+     "to the streams that it copies.",
      not_as_it_is},
     {kind::too_many_requests,
      "too-many-requests",

@@ -28,6 +28,9 @@ answer_t answer_pattern_event_stream(exchange& request);
 answer_t answer_pattern_page(exchange& request, wire_format format);
 answer_t answer_pattern_ndjson(exchange& request);
 
+/// POST /streamld/mirror.
+answer_t answer_mirror(exchange& request);
+
 /// GET /replication.
 answer_t answer_replication(exchange& request);
 

@@ -1,5 +1,6 @@
 #include "api/live/websocket_session.hpp"
 
+#include "api/exchange/answers.hpp"
 #include "api/exchange/client.hpp"
 #include "api/exchange/problem.hpp"
 #include "api/live/websocket_answers.hpp"
@@ -265,6 +266,7 @@ boost::asio::awaitable<void> websocket_session::begin_publish(const websocket_me
     store::append_request request =
         message.to_append_request(*names_, here_.limits.payload_bytes_max);
     rights_.require(auth::right::publish, request.stream);
+    refuse_mirrored(here_, request.stream);
     meter_publish(here_, rights_, client_);
     std::string ref_json{message.ref_json()};
     while (publishes_under_way_ >= here_.limits.publishes_per_connection_max) {

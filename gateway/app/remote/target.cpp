@@ -2,6 +2,7 @@
 
 #include "app/config.hpp"
 #include "app/greeting.hpp"
+#include "base/text_file.hpp"
 
 #include <boost/program_options/value_semantic.hpp>
 
@@ -29,17 +30,6 @@ target target_of_socket(std::string_view path) {
     found.url = "http://localhost"; // A gateway without tokens serves this host only.
     found.socket = path;
     return found;
-}
-
-/// The first word, so that a line of the gateway's own file of tokens will do.
-std::string first_word_of(const std::string& path) {
-    std::ifstream file{path};
-    std::string word;
-    if (!file.is_open())
-        throw std::invalid_argument("the file that --token-file names cannot be read");
-    if (!(file >> word))
-        throw std::invalid_argument("the file that --token-file names holds no token");
-    return word;
 }
 
 /// Whatever stands in it becomes a header.
@@ -80,6 +70,20 @@ void add_target_options(boost::program_options::options_description& to) {
         to.add_options()(name, boost::program_options::value<std::string>());
 }
 
+std::string token_in(const std::string& path, const std::string& option) {
+    const std::string subject = "the file that " + option + " names ";
+    std::ifstream file{path};
+    std::string word;
+    if (!file.is_open()) throw std::invalid_argument(subject + "cannot be read");
+    file >> word;
+    if (word.starts_with("\xFF\xFE") || word.starts_with("\xFE\xFF"))
+        throw std::invalid_argument(subject + "is UTF-16; save it as UTF-8");
+    const std::string_view token = without_byte_order_mark(word);
+    if (token.empty()) throw std::invalid_argument(subject + "holds no token");
+    check_token(token);
+    return std::string{token};
+}
+
 target target_at(std::string_view url) {
     if (url.starts_with(unix_mark)) return target_of_socket(url.substr(unix_mark.size()));
     const bool has_scheme = url.find("://") != std::string_view::npos;
@@ -108,7 +112,7 @@ target read_target(const boost::program_options::variables_map& options) {
     found.ca_file = text_option(options, "ca");
     if (!found.ca_file.empty()) found.is_anyone_trusted = false;
     const std::string file = text_option(options, "token-file");
-    found.token = file.empty() ? variable("STREAMLD_TOKEN") : first_word_of(file);
+    found.token = file.empty() ? variable("STREAMLD_TOKEN") : token_in(file, "--token-file");
     check_token(found.token);
     return found;
 }

@@ -32,6 +32,10 @@ extern const std::string_view target_help;
 /// std::invalid_argument, whose text never holds a token.
 [[nodiscard]] target read_target(const boost::program_options::variables_map& options);
 
+/// The first word of the file that this option names, so that a line of the gateway's own file of
+/// tokens will do. Throws std::invalid_argument.
+[[nodiscard]] std::string token_in(const std::string& path, const std::string& option);
+
 /// `http://host:8080/path`, `https://...`, `host:8080` or `unix:/run/streamld.sock`. Throws
 /// std::invalid_argument.
 [[nodiscard]] target target_at(std::string_view url);

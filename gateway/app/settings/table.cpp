@@ -22,6 +22,7 @@ const std::vector<setting_group>& all_settings() {
         listening_settings(),
         access_settings(),
         store_settings(),
+        mirror_settings(),
         limit_settings(),
         running_settings(),
         log_settings()};

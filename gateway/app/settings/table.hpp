@@ -22,6 +22,7 @@ namespace streamld::app {
 [[nodiscard]] setting_group listening_settings();
 [[nodiscard]] setting_group access_settings();
 [[nodiscard]] setting_group store_settings();
+[[nodiscard]] setting_group mirror_settings();
 [[nodiscard]] setting_group limit_settings();
 [[nodiscard]] setting_group running_settings();
 [[nodiscard]] setting_group log_settings();

@@ -29,7 +29,7 @@ export class Gateway {
   #database = null;
 
   /**
-   * options: args; dir, kept if given; engine, "sqlite" or "postgres"; store, an existing one, by path or URL; shell, commands of bash that come before the program in the same
+   * options: command; args; dir, kept if given; engine, "sqlite" or "postgres"; store, an existing one, by path or URL; shell, commands of bash that come before the program in the same
    * process; before, a command that bash itself is run by. Both find the folder in STREAMLD_DIR.
    */
   constructor(options = {}) {
@@ -62,7 +62,7 @@ export class Gateway {
     this.stdout = "";
     this.stderr = "";
     this.#wasKilled = false;
-    const args = ["serve", ...this.#settings(given)];
+    const args = [this.#options.command ?? "serve", ...this.#settings(given)];
     const { shell, before: wrapper = [] } = this.#options;
     const command = [program, ...args];
     if (shell) command.unshift(...wrapper, "bash", "-c", `${shell} exec "$0" "$@"`);

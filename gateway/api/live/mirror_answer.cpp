@@ -1,0 +1,67 @@
+// POST /streamld/mirror: what a mirror of this gateway asks (MIRRORS.md). It waits as a long-poll
+// does.
+
+#include "api/exchange/answers.hpp"
+#include "api/exchange/problem.hpp"
+#include "api/exchange/streaming.hpp"
+#include "hub/journal_watch.hpp"
+#include "mirror/answering.hpp"
+#include "mirror/status.hpp"
+
+#include <list>
+
+namespace streamld::api {
+
+namespace {
+
+constexpr std::size_t question_bytes_max = std::size_t{1} << 20;
+
+boost::asio::awaitable<mirror::answer> wait_for_news(exchange& request, mirror::question asked) {
+    services& here = request.here;
+    const auto until = watchdog::clock::now() + asked.wait;
+    const auto is_over = [&] {
+        return watchdog::clock::now() >= until || here.is_draining || request.rights.over();
+    };
+    wakeup news(here.shard_turn);
+    std::list<journal_watch> watches;
+    for (const std::string& pattern : asked.patterns)
+        watches.emplace_back(here.shard_hub.feeds(), name_pattern::of(pattern).prefix, news);
+    const watchdog::member alarm{here.shard_watchdog, [&](watchdog::clock::time_point) {
+                                     if (is_over()) news.notify();
+                                 }};
+    const auto may_read = [&](std::string_view stream) {
+        return request.rights.may(auth::right::subscribe, stream);
+    };
+    for (;;) {
+        const mirror::source from{here.engine, may_read, request.deadline()};
+        mirror::found_answer found = co_await mirror::find_answer(from, asked);
+        const bool has_news = !found.given.streams.empty() || found.given.is_position_lost;
+        if (has_news || asked.list || is_over()) co_return std::move(found.given);
+        asked.position = found.given.position;
+        if (found.is_at_head) co_await news.wait();
+    }
+}
+
+} // namespace
+
+answer_t answer_mirror(exchange& request) {
+    co_await read_body(request, question_bytes_max);
+    auto asked = mirror::parse_question(request.connection->body());
+    if (!asked)
+        throw problem(
+            kind::invalid_payload,
+            "this path is for `streamld mirror`; clients read /events?match=PATTERN"
+        );
+    mirror::answer given = co_await wait_for_news(request, std::move(*asked));
+    request.rights.require_current();
+    if (request.here.mirroring != nullptr) given.hops = request.here.mirroring->hops();
+
+    net::response answer;
+    answer.set("Content-Type", mirror::answer_type);
+    answer.set("Cache-Control", "no-store");
+    answer.body = mirror::encode(given);
+    answer.is_exact = true;
+    co_return answer;
+}
+
+} // namespace streamld::api

@@ -1,0 +1,110 @@
+#include "app/mirror/mirror_thread.hpp"
+
+#include "app/mirror/upstream.hpp"
+#include "base/log.hpp"
+#include "base/nothrow.hpp"
+
+#include <boost/asio/steady_timer.hpp>
+#include <boost/asio/this_coro.hpp>
+
+#include <condition_variable>
+#include <random>
+
+namespace streamld::app {
+
+namespace {
+
+using namespace std::chrono_literals;
+
+/// Another gateway of this store, or a rule, has changed a copy meanwhile.
+bool is_lost_race(const store::error& fault) {
+    return fault.which() == store::errc::precondition ||
+           fault.which() == store::errc::unknown_stream;
+}
+
+/// Up to about 3 s, and by chance, so that many mirrors do not return at the same moment.
+void pause_after(int failures, const std::stop_token& stop) {
+    const int longest = 50 << std::min(failures, 6);
+    std::random_device chance;
+    const std::chrono::milliseconds time(std::uniform_int_distribution(longest / 2, longest)(chance)
+    );
+    std::mutex mutex;
+    std::unique_lock lock(mutex);
+    std::condition_variable_any().wait_for(lock, stop, time, [] { return false; });
+}
+
+} // namespace
+
+mirror_thread::mirror_thread(const config& settings, mirror::store_links links)
+    : settings_(settings.mirror), status_(settings.hub.mirrored.patterns), here_(std::move(links)),
+      copier_(here_, status_, settings.hub.mirrored.patterns, settings_.survey),
+      upstream_(std::in_place, upstream_of(settings_)) {}
+
+void mirror_thread::start() {
+    thread_ = std::jthread([this](const std::stop_token& stop) { run(stop); });
+}
+
+// The main thread must hear a second signal meanwhile, so it does not block.
+boost::asio::awaitable<void> mirror_thread::join() {
+    const auto loop = co_await boost::asio::this_coro::executor;
+    while (!has_ended_) {
+        boost::asio::steady_timer timer(loop, 10ms);
+        co_await timer.async_wait(nothrow);
+    }
+    thread_.join();
+}
+
+void mirror_thread::run(const std::stop_token& stop) {
+    while (!stop.stop_requested()) {
+        try {
+            copy_once(stop);
+        } catch (const store::error& fault) {
+            if (is_lost_race(fault)) {
+                pause_after(0, stop);
+                continue;
+            }
+            here_.disconnect();
+            recover("this gateway's store: " + fault.detail(), stop);
+        } catch (const std::exception& fault) {
+            recover(fault.what(), stop);
+        }
+    }
+    here_.disconnect();
+    has_ended_ = true;
+}
+
+void mirror_thread::copy_once(const std::stop_token& stop) {
+    if (!upstream_) upstream_.emplace(upstream_of(settings_));
+    const mirror::question& asked = copier_.next_question();
+    mirror::answer given = ask_upstream(*upstream_, asked, settings_.timeout, [&stop] {
+        return stop.stop_requested();
+    });
+    if (!status_.follow(given.hops))
+        throw std::runtime_error("this gateway mirrors itself, directly or through others; let "
+                                 "--mirror lead to where the streams are published");
+    const std::uint64_t copied = status_.events;
+    copier_.take(std::move(given));
+    // Behind, and no step further: that shows no working store, and must not become a busy loop.
+    if (status_.events == copied && status_.lag > 0) return pause_after(0, stop);
+    failures_ = 0;
+    told_cause_.clear();
+    if (!status_.is_connected.exchange(true))
+        log::write(log::level::info, "mirror", "connected", {{"upstream", settings_.upstream}});
+}
+
+void mirror_thread::recover(const std::string& cause, const std::stop_token& stop) {
+    if (stop.stop_requested()) return;
+    status_.is_connected = false;
+    ++status_.failures;
+    const auto now = std::chrono::steady_clock::now();
+    const std::string kind = cause.substr(0, cause.find('(')); // libcurl's words have times.
+    if (std::exchange(told_cause_, kind) != kind || now - told_at_ >= 1min) {
+        told_at_ = now;
+        log::write(log::level::warning, "mirror", "not copying, and trying again: " + cause);
+    }
+    upstream_.reset();
+    copier_.begin_anew();
+    pause_after(++failures_, stop);
+}
+
+} // namespace streamld::app

@@ -1,0 +1,150 @@
+#include "mirror/answering.hpp"
+
+#include "base/name_pattern.hpp"
+#include "hub/journal_slice.hpp"
+
+#include <algorithm>
+
+namespace streamld::mirror {
+
+namespace {
+
+using boost::asio::awaitable;
+
+// Once for news and once for cursors, so that neither can starve the other.
+constexpr std::size_t events_a_reading = 4000;
+constexpr std::size_t bytes_a_reading = std::size_t{2} << 20;
+
+class answer_builder {
+public:
+    answer_builder(const source& from, const question& asked) : from_(from), asked_(asked) {}
+
+    /// The journal comes first: what changes behind that reading is in the next answer.
+    awaitable<found_answer> build() {
+        const cursor_map changed = co_await read_changes();
+        cursor_map named = asked_.cursors;
+        std::erase_if(named, [this](const auto& one) { return !is_wanted(one.first); });
+        co_await add_events(changed);
+        co_await add_events(named);
+        co_await add_states();
+        if (asked_.list) co_await add_list();
+        for (const auto& [stream, after] : asked_.cursors)
+            given_.streams.try_emplace(stream);
+        found_answer found{std::move(given_), is_at_head_};
+        co_return found;
+    }
+
+private:
+    [[nodiscard]] bool is_wanted(const std::string& stream) const {
+        return any_covers(asked_.patterns, stream) && store::is_valid_name(stream) &&
+               from_.may_read(stream);
+    }
+
+    /// For each stream with news, the number behind which they begin.
+    awaitable<cursor_map> read_changes() {
+        const auto position = parse_position(asked_.position).value_or(journal_position());
+        store::journal_request request;
+        request.after = position.place.entry;
+        if (asked_.patterns.size() == 1)
+            request.prefix = name_pattern::of(asked_.patterns[0]).prefix;
+        request.entries_max = position.epoch.empty() ? 0 : streams_max;
+        const auto page = co_await from_.log.read_journal(std::move(request), from_.deadline);
+
+        const bool is_served =
+            judge_position(position, page.epoch, page.head) == store::verdict::resolvable;
+        const journal_place reached{is_served ? page.scanned : page.head};
+        given_.position = position_text({page.epoch, reached});
+        given_.is_position_lost = !is_served && !position.epoch.empty();
+        is_at_head_ = reached.entry >= page.head;
+        cursor_map changed;
+        for (const store::journal_entry& entry : page.entries)
+            if (is_served && is_wanted(entry.stream) && !asked_.cursors.contains(entry.stream))
+                changed.try_emplace(entry.stream, entry.after);
+        co_return changed;
+    }
+
+    /// The streams share one reading. Those that get nothing of it are told without events.
+    awaitable<void> add_events(const cursor_map& cursors) {
+        if (cursors.empty()) co_return;
+        std::vector<store::read_request> reads;
+        for (const auto& [stream, after] : cursors) {
+            given_.streams.try_emplace(stream);
+            store::read_request& read = reads.emplace_back();
+            read.stream = stream;
+            read.after = after;
+            read.events_max = events_a_reading / cursors.size();
+            read.bytes_max = bytes_a_reading / cursors.size();
+        }
+        const auto pages = co_await from_.log.read_many(reads, bytes_a_reading, from_.deadline);
+        for (std::size_t i = 0; i < pages.size(); ++i) {
+            stream_news& news = given_.streams[reads[i].stream];
+            news.info.bounds = pages[i].bounds;
+            for (const store::event_view& event : pages[i].events) {
+                // Somebody has deleted a row. The events behind it must not move up.
+                if (!news.events.empty() && event.offset != news.events.back().offset + 1) break;
+                news.events.push_back(store::carry(event));
+            }
+        }
+    }
+
+    awaitable<void> add_states() {
+        if (given_.streams.empty()) co_return;
+        std::vector<std::string> names;
+        for (const auto& [stream, news] : given_.streams)
+            names.push_back(stream);
+        const auto found = co_await from_.log.named_streams(std::move(names), from_.deadline);
+        auto next = found.begin();
+        for (auto& [stream, news] : given_.streams) {
+            store::stream_info now;
+            if (next != found.end() && next->stream == stream)
+                now = *next++;
+            else
+                now = co_await state_of_missing(stream);
+            if (now.bounds.epoch != news.info.bounds.epoch) news.events.clear();
+            news.info = std::move(now);
+        }
+    }
+
+    /// With the head of its deletion. Postgres looks that up in a second step, and finds none if
+    /// the stream is made again just then: so "it never existed" is asked twice.
+    awaitable<store::stream_info> state_of_missing(const std::string& stream) {
+        const store::start_point at_head;
+        auto found = co_await from_.log.locate(stream, at_head, "", from_.deadline);
+        if (found.info.bounds.head == 0)
+            found = co_await from_.log.locate(stream, at_head, "", from_.deadline);
+        co_return std::move(found.info);
+    }
+
+    awaitable<void> add_list() {
+        // Where the list goes on is a name, so it must be one that the token may read.
+        std::string after = asked_.list->after;
+        while (given_.listed_through.empty()) {
+            const auto page =
+                co_await from_.log.streams(asked_.list->prefix, after, streams_max, from_.deadline);
+            const bool is_last = page.size() < streams_max;
+            for (const store::stream_info& info : page) {
+                if (is_wanted(info.stream))
+                    given_.streams.try_emplace(info.stream, stream_news{info, {}});
+                if (!is_last && store::is_valid_name(info.stream) && from_.may_read(info.stream))
+                    given_.listed_through = info.stream;
+            }
+            if (is_last) break;
+            after = page.back().stream;
+        }
+    }
+
+    const source& from_;
+    const question& asked_;
+    answer given_;
+    bool is_at_head_ = false;
+};
+
+} // namespace
+
+awaitable<found_answer> find_answer(const source& from, const question& asked) {
+    answer_builder builder(from, asked);
+    found_answer found = co_await builder.build();
+    co_return found;
+}
+
+} // namespace streamld::mirror

@@ -1,0 +1,25 @@
+#pragma once
+// Upstream's side: from a mirror's question to what the store has for it now. Nothing is kept
+// between two questions, so any gateway of the store can answer the next. On the caller's thread.
+
+#include "mirror/messages.hpp"
+
+#include <functional>
+
+namespace streamld::mirror {
+
+struct source {
+    store::engine& log;
+    std::function<bool(std::string_view stream)> may_read; // Others seem never to have existed.
+    store::deadline_t deadline;
+};
+
+struct found_answer {
+    answer given;
+    bool is_at_head = false; // Of the journal.
+};
+
+/// Both outlive the call. Throws store::error.
+boost::asio::awaitable<found_answer> find_answer(const source& from, const question& asked);
+
+} // namespace streamld::mirror

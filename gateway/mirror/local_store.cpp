@@ -1,0 +1,123 @@
+#include "mirror/local_store.hpp"
+
+#include "hub/fanout.hpp"
+#include "store/maintenance.hpp"
+
+#include <boost/asio/co_spawn.hpp>
+#include <boost/asio/use_future.hpp>
+
+namespace streamld::mirror {
+
+namespace {
+
+store::deadline_t call_deadline() {
+    return std::chrono::steady_clock::now() + std::chrono::seconds(10);
+}
+
+} // namespace
+
+store::carrier& local_store::carrier() {
+    if (!carrier_) carrier_ = store::open_carrier(links_.url, store::carrier_use::beside_engine);
+    return *carrier_;
+}
+
+template <class Result>
+Result local_store::wait_for(boost::asio::awaitable<Result> call) {
+    auto result = boost::asio::co_spawn(loop_, std::move(call), boost::asio::use_future);
+    loop_.restart();
+    loop_.run();
+    return result.get();
+}
+
+info_map local_store::find(const std::vector<std::string>& names) {
+    info_map found;
+    if (names.empty()) return found;
+    for (const auto& info : wait_for(links_.engine.named_streams(names, call_deadline())))
+        found.emplace(info.stream, info);
+    for (const std::string& name : names) {
+        store::stream_info& info = found[name];
+        if (info.bounds.exists) continue;
+        info.stream = name;
+        info.bounds.head = info.bounds.horizon = carrier().deleted_head(name);
+    }
+    return found;
+}
+
+std::vector<std::string> local_store::names(list_place from, const std::string& through) {
+    std::vector<std::string> found;
+    for (;; from.after = found.back()) {
+        const auto page =
+            wait_for(links_.engine.streams(from.prefix, from.after, streams_max, call_deadline()));
+        for (const store::stream_info& info : page) {
+            if (!through.empty() && info.stream > through) return found;
+            found.push_back(info.stream);
+        }
+        if (page.size() < streams_max) return found;
+    }
+}
+
+bool local_store::is_copy(const std::string& stream) {
+    return carrier()
+        .attributes(stream, store::mirrored_attribute)
+        .contains(store::mirrored_attribute);
+}
+
+std::optional<store::carried_event> local_store::last_event(const store::stream_info& of) {
+    if (!of.bounds.oldest_available()) return std::nullopt;
+    const auto page = carrier().events(of.stream, of.bounds.head - 1, of.bounds.head);
+    if (page.events.empty()) return std::nullopt;
+    return store::carry(page.events.front());
+}
+
+boost::asio::awaitable<void> local_store::remove_events(const planned_change& change) {
+    const store::stream_info& copy = change.before;
+    if (change.next.deletes) {
+        store::delete_request deletion{copy.stream, copy.bounds.head, copy.bounds.epoch};
+        co_await links_.engine.delete_stream(std::move(deletion), call_deadline());
+        co_return;
+    }
+    store::trim_request trim;
+    trim.stream = copy.stream;
+    trim.through = change.next.trim_through;
+    co_await links_.engine.trim(std::move(trim), call_deadline());
+    links_.readers.trimmed(copy.stream, change.next.trim_through);
+}
+
+/// Several at a time, so that they share commits.
+void local_store::remove_all(std::span<const planned_change> changes) {
+    std::vector<std::future<void>> calls;
+    for (const planned_change& change : changes) {
+        if (change.next.deletes || change.next.trim_through > 0)
+            calls.push_back(
+                boost::asio::co_spawn(loop_, remove_events(change), boost::asio::use_future)
+            );
+        if (calls.size() < links_.calls_max && &change != &changes.back()) continue;
+        loop_.restart();
+        loop_.run();
+        for (auto& call : std::exchange(calls, {}))
+            call.get();
+    }
+}
+
+void local_store::apply(std::span<planned_change> changes) {
+    remove_all(changes);
+    std::vector<store::deleted_stream> deleted;
+    std::vector<store::stream_piece> pieces;
+    for (auto& [before, next] : changes) {
+        if (next.deleted_head > 0) deleted.push_back({before.stream, next.deleted_head});
+        if (next.piece) pieces.push_back(std::move(*next.piece));
+    }
+    if (!deleted.empty()) carrier().write_deleted(deleted);
+    if (pieces.empty()) return;
+    carrier().write(pieces);
+    // The engine notices this commit as it does another program's, which may be late.
+    if (!links_.engine.figures().is_woken_by_polling) return;
+    std::vector<store::store_observer::grown_stream> grown;
+    for (const store::stream_piece& piece : pieces) {
+        const store::stream_info& now = piece.stream;
+        grown.push_back({now.stream, now.bounds.head, now.bounds.is_closed, nullptr});
+    }
+    links_.readers.grown(std::move(grown));
+}
+
+} // namespace streamld::mirror

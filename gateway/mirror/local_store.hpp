@@ -1,0 +1,59 @@
+#pragma once
+// A mirror's own store. Events go in through a carrier, which keeps their numbers and times, and
+// raises the head in the same transaction: so a copy's head is its cursor. All else is the engine's
+// work. Blocking; one thread. Throws store::error.
+
+#include "mirror/plan.hpp"
+
+#include <boost/asio/io_context.hpp>
+
+namespace streamld {
+class fanout;
+}
+
+namespace streamld::mirror {
+
+struct store_links {
+    store::engine& engine;
+    fanout& readers;
+    std::string url;
+    std::size_t calls_max = 1; // Of the engine, at the same time.
+};
+
+using info_map = std::map<std::string, store::stream_info>;
+
+struct planned_change {
+    store::stream_info before;
+    plan next;
+};
+
+class local_store {
+public:
+    explicit local_store(store_links links) : links_(std::move(links)) {}
+
+    /// One for each name; a stream that does not exist has the head of its deletion.
+    [[nodiscard]] info_map find(const std::vector<std::string>& names);
+    /// Up to and with `through`; all if that is empty.
+    [[nodiscard]] std::vector<std::string> names(list_place from, const std::string& through);
+    [[nodiscard]] bool is_copy(const std::string& stream);
+    [[nodiscard]] std::optional<store::carried_event> last_event(const store::stream_info& of);
+
+    /// Takes their pieces, and stores them in one transaction.
+    void apply(std::span<planned_change> changes);
+
+    /// After a failure: the next call connects anew.
+    void disconnect() noexcept { carrier_.reset(); }
+
+private:
+    store::carrier& carrier();
+    template <class Result>
+    Result wait_for(boost::asio::awaitable<Result> call);
+    boost::asio::awaitable<void> remove_events(const planned_change& change);
+    void remove_all(std::span<const planned_change> changes);
+
+    const store_links links_;
+    boost::asio::io_context loop_{1};
+    std::unique_ptr<store::carrier> carrier_;
+};
+
+} // namespace streamld::mirror

@@ -1,0 +1,43 @@
+#pragma once
+// What becomes of one copy, given upstream's news of its stream. A store never gives a number to a
+// second event, and a mirror removes only what upstream has removed. Pure.
+
+#include "mirror/messages.hpp"
+
+namespace streamld::mirror {
+
+enum class refusal {
+    none,
+    own_stream,
+    missing,
+    other_epoch,
+    lower_head,
+    other_event,
+    other_end,
+    used_numbers,
+    bad_event
+};
+
+/// For the operator: the cause, and what mends it.
+[[nodiscard]] std::string explain(refusal why);
+
+struct held_stream {
+    store::stream_info info;
+    bool is_own = false; // No mirror has written it. Looked at only where the epochs differ.
+    std::optional<store::carried_event> last; // The event at its head, if that is to be compared.
+};
+
+/// In this order; each step leaves a state from which a later plan goes on.
+struct plan {
+    refusal refused = refusal::none; // Then nothing else is set.
+    bool deletes = false;
+    store::offset_t deleted_head = 0; // To be noted for a stream that upstream has deleted.
+    store::offset_t trim_through = 0;
+    std::optional<store::stream_piece> piece;
+    bool has_gap = false;    // Events that were never copied are gone.
+    store::offset_t lag = 0; // Events that are still to be fetched afterwards.
+};
+
+[[nodiscard]] plan make_plan(const held_stream& held, stream_news news);
+
+} // namespace streamld::mirror

@@ -1,0 +1,64 @@
+#include "mirror/status.hpp"
+
+#include "base/name_pattern.hpp"
+#include "metrics/metric_writer.hpp"
+#include "store/encoding.hpp"
+#include "store/secret.hpp"
+
+namespace streamld::mirror {
+
+status::status(std::vector<std::string> patterns)
+    : id_(store::to_hex(store::random_bytes(8))), patterns_(std::move(patterns)) {
+    follow({});
+}
+
+// Only what both patterns cover is passed on, so two gateways may mirror each other's own streams.
+bool status::follow(const hop_set& upstream) {
+    constexpr std::size_t hops_max = 1000;
+    hop_set passed;
+    bool has_origin = true;
+    for (const std::string& mine : patterns_) {
+        passed.emplace(id_, mine);
+        for (const auto& [id, theirs] : upstream) {
+            const bool is_narrower = covers(mine, theirs);
+            if (!is_narrower && !covers(theirs, mine)) continue;
+            if (id == id_) has_origin = false;
+            if (passed.size() < hops_max) passed.emplace(id, is_narrower ? theirs : mine);
+        }
+    }
+    const std::lock_guard lock(mutex_);
+    hops_ = std::move(passed);
+    return has_origin;
+}
+
+hop_set status::hops() const {
+    const std::lock_guard lock(mutex_);
+    return hops_;
+}
+
+std::string status::metrics() const {
+    metric_writer out;
+    out.gauge(
+        "mirror_connected", "1 while upstream answers and its answers are stored.", is_connected
+    );
+    out.gauge(
+        "mirror_lag_events", "Events that upstream has told of and that are not copied yet.", lag
+    );
+    out.gauge(
+        "mirror_refused_streams",
+        "Streams that are not copied, since they contradict this store.",
+        refused
+    );
+    out.counter("mirror_events_total", "Events copied from upstream.", events);
+    out.counter(
+        "mirror_gaps_total", "Times that upstream had trimmed events before they were copied.", gaps
+    );
+    out.counter(
+        "mirror_failures_total",
+        "Times that upstream could not be asked, or its answer not stored.",
+        failures
+    );
+    return out.take();
+}
+
+} // namespace streamld::mirror

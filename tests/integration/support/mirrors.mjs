@@ -1,0 +1,39 @@
+// Gateways that copy from others, and the comparison of their stores.
+
+import assert from "node:assert/strict";
+import { isDeepStrictEqual } from "node:util";
+import { runToEnd, startGateway } from "./gateway.mjs";
+import { call } from "./http.mjs";
+import { metric } from "./metrics.mjs";
+import { until } from "./wait.mjs";
+
+export const oftenSurveyed = ["--mirror-survey", "200ms"];
+/** What arrives behind the first survey has come live. */
+export const onceSurveyed = ["--mirror-survey", "3600s"];
+
+export const startMirror = (t, upstream, args = oftenSurveyed, options = {}) =>
+  startGateway(t, { ...options, args: ["--mirror", upstream.base, ...args] });
+
+/** On its port, where its mirrors look for it. */
+export const startAgain = (gateway) => gateway.start("--listen", `127.0.0.1:${gateway.port}`);
+
+export const shows = (mirror, name, value) => until(async () => (await metric(mirror, `streamld_mirror_${name}`)) === value, `${name} is ${value}`);
+
+export const logs = (gateway, words) => until(() => words.test(gateway.stderr), `${words} in the log`);
+
+/** Waits until both list the same streams, with the same epochs, numbers and times. */
+export async function level(mirror, upstream, prefix = "") {
+  const list = async (gateway) => (await call(gateway, "GET", `/streams?limit=1000&prefix=${prefix}`)).json.streams;
+  try {
+    await until(async () => isDeepStrictEqual(await list(mirror), await list(upstream)), "the mirror is level");
+  } catch {
+    assert.deepEqual({ streams: await list(mirror), log: mirror.stderr }, { streams: await list(upstream) });
+  }
+}
+
+/** The lines of its streams and events. */
+export async function exported(gateway) {
+  const { code, stdout, stderr } = await runToEnd(["export", gateway.store]);
+  assert.equal(code, 0, stderr);
+  return stdout.split("\n").filter((line) => /^\{"(stream|sequence|attribute)"/.test(line));
+}
