@@ -65,4 +65,12 @@ void carrier::write_rules(std::span<const retention_rule>) {
     throw error(errc::unavailable, "this engine cannot keep rules");
 }
 
+void carrier::write_schemas(std::span<const schema_rule>) {
+    throw error(errc::unavailable, "this engine cannot keep schemas");
+}
+
+std::vector<schema_rule> carrier::schemas() {
+    return {};
+}
+
 } // namespace streamld::store

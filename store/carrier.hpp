@@ -104,6 +104,10 @@ public:
 
     /// In one durable transaction. Each replaces the rule of its scope.
     virtual void write_rules(std::span<const retention_rule> rules);
+    virtual void write_schemas(std::span<const schema_rule> rules);
+
+    /// All of them, in byte order of names.
+    virtual std::vector<schema_rule> schemas();
 };
 
 enum class carrier_use {

@@ -25,6 +25,10 @@
 //   {"deletedStream":"job-7","head":12}
 //   {"ruleOfStream":"orders","count":1000,"guardConsumers":true}
 //   {"ruleOfPrefix":"logs.","age":86400}
+//
+// It is of version 3 only if it has a JSON Schema. They stand last, each as a string.
+//
+//   {"schemaOfPrefix":"logs.","schema":"{\"type\":\"object\"}","onlyCounts":true}
 
 #include "store/carrier.hpp"
 #include "store/encoding.hpp"
@@ -70,6 +74,7 @@ public:
     void add(const carried_attribute& attribute);
     void add(const deleted_stream& stream);
     void add(const retention_rule& rule);
+    void add(const schema_rule& rule);
 
     /// Writes the last line.
     void finish();
@@ -103,6 +108,7 @@ public:
         carried_attribute,
         deleted_stream,
         retention_rule,
+        schema_rule,
         verified_lines>;
 
     /// Reads the first line. `from` outlives the reader.

@@ -124,6 +124,15 @@ idempotency_record idempotency_of(const members& line) {
     return record;
 }
 
+schema_rule schema_of(const members& line) {
+    schema_rule rule;
+    rule.scope.is_prefix = line.has("schemaOfPrefix");
+    rule.scope.name = line.text(rule.scope.is_prefix ? "schemaOfPrefix" : "schemaOfStream");
+    rule.schema = line.text("schema");
+    rule.is_enforced = !line.has("onlyCounts");
+    return rule;
+}
+
 retention_rule rule_of(const members& line) {
     retention_rule rule;
     rule.scope.is_prefix = line.has("ruleOfPrefix");
@@ -143,7 +152,7 @@ export_reader::export_reader(std::istream& from) : from_(from) {
     if (!first.has("format") || first.text("format") != "streamld-export")
         refuse("is not the first line of an export of streamld");
     totals_.version = first.number("version");
-    if (totals_.version != 1 && totals_.version != 2)
+    if (totals_.version < 1 || totals_.version > 3)
         refuse("names a newer format of exports than this program knows; use a newer streamld");
     totals_.streams = static_cast<std::uint64_t>(first.number("streams"));
     totals_.events = static_cast<std::uint64_t>(first.number("events"));
@@ -170,6 +179,7 @@ export_reader::record export_reader::next() {
     if (line.has("deletedStream"))
         return deleted_stream{line.text("deletedStream"), line.number("head")};
     if (line.has("ruleOfStream") || line.has("ruleOfPrefix")) return rule_of(line);
+    if (line.has("schemaOfStream") || line.has("schemaOfPrefix")) return schema_of(line);
     consumer_offset consumer;
     consumer.consumer = line.text("consumer");
     consumer.offset = line.number("offset");

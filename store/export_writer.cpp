@@ -106,6 +106,13 @@ void export_writer::add(const retention_rule& rule) {
     write_line();
 }
 
+void export_writer::add(const schema_rule& rule) {
+    line_ = rule.scope.is_prefix ? "{\"schemaOfPrefix\":" : "{\"schemaOfStream\":";
+    line_ += quoted_json(rule.scope.name) + ",\"schema\":" + quoted_json(rule.schema);
+    line_ += rule.is_enforced ? "}" : ",\"onlyCounts\":true}";
+    write_line();
+}
+
 void export_writer::finish() {
     write_sum(true);
     to_ << std::flush;

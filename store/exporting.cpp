@@ -2,6 +2,8 @@
 #include "store/fingerprint.hpp"
 #include "store/moving.hpp"
 
+#include <type_traits>
+
 namespace streamld::store {
 
 namespace {
@@ -43,7 +45,7 @@ void for_each_listed(const List& list, const std::string& prefix, const Act& act
     }
 }
 
-/// Calls `act` for what stands behind the streams: each deleted stream, then each rule.
+/// Calls `act` for what stands behind the streams: each deleted stream, each rule, each schema.
 template <class Act>
 void for_each_other(carrier& from, const std::string& prefix, const Act& act) {
     const auto deleted = [&](const std::string& first) { return from.deleted_streams(first); };
@@ -52,6 +54,8 @@ void for_each_other(carrier& from, const std::string& prefix, const Act& act) {
         const auto rules = [&](const std::string& first) { return from.rules(of_prefixes, first); };
         for_each_listed(rules, prefix, act);
     }
+    for (const schema_rule& rule : from.schemas())
+        if (rule.scope.name.starts_with(prefix)) act(rule);
 }
 
 stream_attributes
@@ -63,7 +67,9 @@ exported_attributes(carrier& from, const std::string& stream, const std::string&
 
 export_totals count_all(carrier& from, const std::string& prefix) {
     export_totals totals;
-    for_each_other(from, prefix, [&totals](const auto&) { totals.version = 2; });
+    for_each_other(from, prefix, [&totals]<class Item>(const Item&) {
+        totals.version = std::is_same_v<Item, schema_rule> ? 3 : 2;
+    });
     for_each_stream(from, prefix, [&](const stream_info& stream) {
         if (totals.version == 1 && !exported_attributes(from, stream.stream, "").empty())
             totals.version = 2;

@@ -169,6 +169,11 @@ private:
         rules_.push_back(std::move(rule));
     }
 
+    void take(schema_rule& rule) {
+        if (!is_storable(rule)) reader_.refuse("has a schema that cannot be stored");
+        schemas_.push_back(std::move(rule));
+    }
+
     /// Only now is it known that the lines arrived as they were sent.
     void take(const verified_lines& lines) {
         if (lines.is_end) require_complete();
@@ -177,6 +182,7 @@ private:
         pieces_.clear();
         if (!deleted_.empty()) to_.write_deleted(std::exchange(deleted_, {}));
         if (!rules_.empty()) to_.write_rules(std::exchange(rules_, {}));
+        if (!schemas_.empty()) to_.write_schemas(std::exchange(schemas_, {}));
         progress_.done = report_.events;
         report(watch_, progress_);
         is_at_end_ = lines.is_end;
@@ -221,6 +227,7 @@ private:
     std::vector<stream_piece> pieces_;
     std::vector<deleted_stream> deleted_;
     std::vector<retention_rule> rules_;
+    std::vector<schema_rule> schemas_;
     stream_info last_; // The stream whose lines are being read, as the export has it.
     offset_t next_ = 1;
     stream_there there_;

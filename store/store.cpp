@@ -397,6 +397,22 @@ event_store::rules(bool of_prefixes, std::string from, std::size_t limit) {
     co_return found;
 }
 
+awaitable<void> event_store::set_schema(schema_rule rule) {
+    const auto deadline = impl_->deadline();
+    co_await raw().set_schema(std::move(rule), deadline);
+}
+
+awaitable<void> event_store::remove_schema(retention_scope scope) {
+    const auto deadline = impl_->deadline();
+    co_await raw().remove_schema(std::move(scope), deadline);
+}
+
+awaitable<std::vector<schema_rule>> event_store::schemas() {
+    const auto deadline = impl_->deadline();
+    auto found = co_await raw().schemas(std::nullopt, deadline);
+    co_return std::move(found->rules);
+}
+
 awaitable<void> event_store::transaction(std::function<awaitable<void>(tx_handle&)> work) {
     const auto deadline = impl_->deadline();
     co_await raw().transaction(std::move(work), deadline);

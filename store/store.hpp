@@ -149,6 +149,12 @@ public:
     boost::asio::awaitable<std::vector<retention_rule>>
     rules(bool of_prefixes, std::string from, std::size_t limit);
 
+    /// The same for JSON Schemas, which stay when their stream is deleted. Only gateways read them:
+    /// what this library publishes is not checked.
+    boost::asio::awaitable<void> set_schema(schema_rule rule);
+    boost::asio::awaitable<void> remove_schema(retention_scope scope);
+    boost::asio::awaitable<std::vector<schema_rule>> schemas();
+
     /// Rows of your own, events and saved offsets together or not at all. Commits when `work`
     /// returns. Rolls back when it throws, and throws the same again; and when operation_timeout
     /// passes, counted from this call (errc::busy). Do not wait for anything slow in `work`: on

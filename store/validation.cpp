@@ -33,6 +33,12 @@ void require_payload(const new_event& event, bool is_json, bool is_object) {
         throw error(errc::invalid_payload, "a JSON-LD payload must be an object");
 }
 
+void require_settable(const retention_scope& scope) {
+    require_valid(scope);
+    if (scope.is_prefix && scope.name.ends_with('*'))
+        throw error(errc::invalid_name, "a prefix is no pattern; leave out the *");
+}
+
 void require_limits(const retention_rule& rule) {
     for (const auto& limit : {rule.count, rule.age, rule.bytes, rule.expire_after, rule.expire_at})
         if (limit && (*limit < 0 || *limit > offset_max))
@@ -113,10 +119,16 @@ void require_valid(const retention_scope& scope) {
 }
 
 void require_valid(const retention_rule& rule) {
-    require_valid(rule.scope);
-    if (rule.scope.is_prefix && rule.scope.name.ends_with('*'))
-        throw error(errc::invalid_name, "a prefix is no pattern; leave out the *");
+    require_settable(rule.scope);
     require_limits(rule);
+}
+
+void require_valid(const schema_rule& rule) {
+    require_settable(rule.scope);
+    if (rule.schema.size() > schema_bytes_max)
+        throw error(errc::too_large, "a schema is at most 256 KiB");
+    if (!is_storable_text(rule.schema))
+        throw error(errc::invalid_payload, "a schema is JSON text in UTF-8");
 }
 
 void require_valid(const amend_request& request) {

@@ -18,6 +18,7 @@ void require_valid(const trim_request& request);
 void require_valid(const delete_request& request);
 void require_valid(const retention_scope& scope);
 void require_valid(const retention_rule& rule);
+void require_valid(const schema_rule& rule);
 void require_valid(const amend_request& request);
 
 } // namespace streamld::store

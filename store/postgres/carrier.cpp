@@ -260,6 +260,14 @@ public:
         write_each(rules, set_rule_query);
     }
 
+    std::vector<schema_rule> schemas() override {
+        return db_.wait_for(read_schemas(db_.raw(), std::nullopt, db_.deadline()))->rules;
+    }
+
+    void write_schemas(std::span<const schema_rule> rules) override {
+        write_each(rules, set_schema_query);
+    }
+
 private:
     bool has_additions() { return db_.wait_for(additions_.are_there(db_.raw(), db_.deadline())); }
 

@@ -210,6 +210,24 @@ public:
         return change_rule(remove_rule_query(scope), deadline);
     }
 
+    awaitable<std::optional<schema_rules>>
+    schemas(std::optional<std::int64_t> known_version, deadline_t deadline) override {
+        auto work = [known_version, deadline](connection& db) {
+            return read_schemas(db, known_version, deadline);
+        };
+        return lane_.look_up<std::optional<schema_rules>>(std::move(work), deadline);
+    }
+
+    awaitable<void> set_schema(schema_rule rule, deadline_t deadline) override {
+        require_valid(rule);
+        return change_schema(set_schema_query(rule), deadline);
+    }
+
+    awaitable<void> remove_schema(retention_scope scope, deadline_t deadline) override {
+        require_valid(scope);
+        return change_schema(remove_schema_query(scope), deadline);
+    }
+
     awaitable<described_stream>
     describe(std::string stream, std::vector<std::string> names, deadline_t deadline) override {
         require_stream_name(stream);
@@ -333,6 +351,19 @@ private:
             return additions_.require_for(work(db), db, deadline);
         };
         return lane_.write<T>(std::move(checked), deadline);
+    }
+
+    static awaitable<result> write_schema(connection& db, query change, deadline_t deadline) {
+        co_await require_schema_table(db, deadline);
+        auto written = co_await write_patiently(db, std::move(change), deadline);
+        co_return written;
+    }
+
+    awaitable<void> change_schema(query change, deadline_t deadline) {
+        auto work = [change, deadline](connection& db) {
+            return write_schema(db, change, deadline);
+        };
+        co_await lane_.write<result>(std::move(work), deadline);
     }
 
     awaitable<void> change_rule(query change, deadline_t deadline) {

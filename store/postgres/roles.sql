@@ -36,7 +36,7 @@ TO streamld_publisher, streamld_gateway;
 -- Reads events, and which streams and consumers there are; changes nothing. Who consumes by plain SQL also needs
 --   GRANT EXECUTE ON FUNCTION streamld.save_offset(text, text, bigint) TO ...;
 -- which is no part of this role, since it may move anybody's saved offset.
-GRANT SELECT ON streamld.events, streamld.stream, streamld.consumer, streamld.retention
+GRANT SELECT ON streamld.events, streamld.stream, streamld.consumer, streamld.retention, streamld.schemas
 TO streamld_reader, streamld_gateway;
 GRANT EXECUTE ON FUNCTION streamld.text_of(bytea), streamld.latest(text) TO streamld_reader, streamld_gateway;
 
@@ -46,7 +46,7 @@ GRANT SELECT, INSERT, DELETE ON streamld.event, streamld.idempotency TO streamld
 GRANT SELECT, INSERT, UPDATE, DELETE ON streamld.consumer TO streamld_gateway;
 GRANT SELECT, INSERT, UPDATE ON streamld.attribute TO streamld_gateway;
 GRANT SELECT ON
-    streamld.retention_rule, streamld.deleted_stream, streamld.leftover,
+    streamld.retention_rule, streamld.schema_rule, streamld.deleted_stream, streamld.leftover,
     streamld.journal, streamld.journal_head, streamld.journal_queue, streamld.journal_serial
 TO streamld_gateway;
 GRANT EXECUTE ON FUNCTION
@@ -69,9 +69,11 @@ GRANT EXECUTE ON FUNCTION
     streamld.save_offset(text, text, bigint)
 TO streamld_gateway;
 
--- These remove events, so a publisher does not get them. Each is all that an application needs for its purpose.
+-- These remove or refuse events, so a publisher does not get them. Each is all that an application needs for its purpose.
 GRANT EXECUTE ON FUNCTION
     streamld.delete_stream(text),
     streamld.set_retention(text, text, bigint, bigint, bigint, bigint, bigint, boolean),
-    streamld.remove_retention(text, text)
+    streamld.remove_retention(text, text),
+    streamld.set_schema(text, text, text, text),
+    streamld.remove_schema(text, text)
 TO streamld_gateway;

@@ -15,6 +15,21 @@ WHERE is_prefix = $1 AND name >= $2
 ORDER BY name
 LIMIT $3)";
 
+constexpr const char* schemas_version_statement = R"(
+SELECT coalesce(sum(stamp), 0)::bigint
+FROM streamld.schema_rule)";
+
+constexpr const char* schemas_statement = R"(
+SELECT name, is_prefix, schema, is_enforced, stamp
+FROM streamld.schema_rule
+ORDER BY name, is_prefix)";
+
+boost::asio::awaitable<bool> has_schema_table(connection& db, deadline_t deadline) {
+    query what("SELECT to_regclass('streamld.schema_rule') IS NOT NULL");
+    const result rows = co_await ask(db, std::move(what), deadline);
+    co_return rows.boolean(0, 0);
+}
+
 /// Its first parameters are the stream and the prefix.
 query query_about(const retention_scope& scope, const char* statement) {
     query call(statement);
@@ -70,6 +85,44 @@ boost::asio::awaitable<std::vector<retention_rule>> list_rules(
     const result rows = co_await ask(db, std::move(what), deadline);
     for (int row = 0; row < rows.rows(); ++row)
         found.push_back(rule_in(rows, row, 0));
+    co_return found;
+}
+
+query set_schema_query(const schema_rule& rule) {
+    query call = query_about(rule.scope, "SELECT streamld.set_schema($1, $2, $3, $4)");
+    call.text(rule.schema).text(rule.is_enforced ? "enforce" : "count");
+    return call;
+}
+
+query remove_schema_query(const retention_scope& scope) {
+    return query_about(scope, "SELECT streamld.remove_schema($1, $2)");
+}
+
+boost::asio::awaitable<void> require_schema_table(connection& db, deadline_t deadline) {
+    const bool has_table = co_await has_schema_table(db, deadline);
+    if (!has_table) throw additions_missing();
+}
+
+boost::asio::awaitable<std::optional<schema_rules>>
+read_schemas(connection& db, std::optional<std::int64_t> known_version, deadline_t deadline) {
+    schema_rules found;
+    const bool has_table = co_await has_schema_table(db, deadline);
+    if (has_table) {
+        query sum(schemas_version_statement);
+        const result version = co_await ask(db, std::move(sum), deadline);
+        if (known_version == version.integer(0, 0)) co_return std::nullopt;
+        query all(schemas_statement);
+        const result rows = co_await ask(db, std::move(all), deadline);
+        for (int row = 0; row < rows.rows(); ++row) {
+            schema_rule& rule = found.rules.emplace_back();
+            rule.scope.name = rows.text(row, 0);
+            rule.scope.is_prefix = rows.boolean(row, 1);
+            rule.schema = rows.text(row, 2);
+            rule.is_enforced = rows.boolean(row, 3);
+            found.version += rows.integer(row, 4);
+        }
+    }
+    if (known_version == found.version) co_return std::nullopt;
     co_return found;
 }
 

@@ -1,6 +1,6 @@
 #pragma once
-// Rules of retention as statements and rows. See additions/0006_retention.sql. The engine's loop;
-// throws store::error.
+// Rules of retention and JSON Schemas as statements and rows. See additions/0006_retention.sql and
+// 0013_schemas.sql. The engine's loop; throws store::error.
 
 #include "store/postgres/known_additions.hpp"
 
@@ -23,5 +23,15 @@ boost::asio::awaitable<std::vector<retention_rule>> list_rules(
     std::size_t limit,
     deadline_t deadline
 );
+
+[[nodiscard]] query set_schema_query(const schema_rule& rule);
+[[nodiscard]] query remove_schema_query(const retention_scope& scope);
+
+/// Throws additions_missing() where these two would fail for it.
+boost::asio::awaitable<void> require_schema_table(connection& db, deadline_t deadline);
+
+/// As engine::schemas(). A database without their table has none.
+boost::asio::awaitable<std::optional<schema_rules>>
+read_schemas(connection& db, std::optional<std::int64_t> known_version, deadline_t deadline);
 
 } // namespace streamld::store::postgres

@@ -9,6 +9,7 @@
 #include "store/sqlite/page_builder.hpp"
 #include "store/sqlite/queries.hpp"
 #include "store/sqlite/schema.hpp"
+#include "store/sqlite/schema_rules.hpp"
 
 #include <algorithm>
 #include <type_traits>
@@ -152,6 +153,12 @@ public:
 
     void write_rules(std::span<const retention_rule> rules) override { write_all(rules); }
 
+    std::vector<schema_rule> schemas() override {
+        return explained([&] { return read_schemas(*db_, std::nullopt)->rules; });
+    }
+
+    void write_schemas(std::span<const schema_rule> rules) override { write_all(rules); }
+
 private:
     template <class Item>
     void write_all(std::span<const Item> items) {
@@ -213,6 +220,8 @@ private:
     }
 
     void write(const retention_rule& rule) { lives_.set_rule(rule.scope, rule); }
+
+    void write(const schema_rule& rule) { save_schema(*db_, path_, rule); }
 
     // It is made and deleted, so that all is done that a deletion does.
     void write(const deleted_stream& gone) {

@@ -11,6 +11,7 @@
 #include "store/sqlite/database_file.hpp"
 #include "store/sqlite/known_past.hpp"
 #include "store/sqlite/life_tables.hpp"
+#include "store/sqlite/schema_rules.hpp"
 #include "store/sqlite/sweeper.hpp"
 
 #include <cstdint>
@@ -64,6 +65,10 @@ public:
     void set_rule(const retention_rule& rule) { lives_.set_rule(rule.scope, rule); }
 
     void remove_rule(const retention_scope& scope) { lives_.remove_rule(scope); }
+
+    void set_schema(const schema_rule& rule) { save_schema(*db_, path_, rule); }
+
+    void remove_schema(const retention_scope& scope) { delete_schema(*db_, scope); }
 
     void touch_probe();
 

@@ -45,4 +45,26 @@ inline constexpr const char* save_attribute = R"(
 INSERT OR REPLACE INTO streamld_attribute (stream, name, value)
 VALUES (?1, ?2, ?3))";
 
+inline constexpr const char* has_schema_table = R"(
+SELECT count(*)
+FROM sqlite_schema
+WHERE name = 'streamld_schema_rule')";
+
+inline constexpr const char* schemas_version = R"(
+SELECT coalesce(sum(stamp), 0)
+FROM streamld_schema_rule)";
+
+inline constexpr const char* list_schemas = R"(
+SELECT name, is_prefix, schema, is_enforced
+FROM streamld_schema_rule
+ORDER BY name, is_prefix)";
+
+inline constexpr const char* save_schema = R"(
+INSERT OR REPLACE INTO streamld_schema_rule (is_prefix, name, stamp, is_enforced, schema)
+VALUES (?1, ?2, random() >> 24, ?3, ?4))";
+
+inline constexpr const char* remove_schema = R"(
+DELETE FROM streamld_schema_rule
+WHERE is_prefix = ?1 AND name = ?2)";
+
 } // namespace streamld::store::sqlite::queries

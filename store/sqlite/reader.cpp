@@ -4,6 +4,7 @@
 #include "store/sqlite/check_mark.hpp"
 #include "store/sqlite/end_mark.hpp"
 #include "store/sqlite/reader_snapshot.hpp"
+#include "store/sqlite/schema_rules.hpp"
 
 #include <algorithm>
 #include <limits>
@@ -219,6 +220,13 @@ reader::rules(bool of_prefixes, const std::string& from, std::size_t limit) {
     return in_snapshot([&](opened& open) {
         open.look_at_whole_store();
         return open.lives.rules(of_prefixes, from, limit);
+    });
+}
+
+std::optional<schema_rules> reader::schemas(std::optional<std::int64_t> known_version) {
+    return in_snapshot([&](opened& open) {
+        open.look_at_whole_store();
+        return read_schemas(*open.db, known_version);
     });
 }
 

@@ -204,6 +204,32 @@ public:
         co_await writer_.run(std::move(work), deadline, 1, write_bytes);
     }
 
+    awaitable<std::optional<schema_rules>>
+    schemas(std::optional<std::int64_t> known_version, deadline_t deadline) override {
+        auto work = [known_version](reader& from) { return from.schemas(known_version); };
+        auto found = co_await readers_.run(std::move(work), deadline);
+        co_return found;
+    }
+
+    awaitable<void> set_schema(schema_rule rule, deadline_t deadline) override {
+        require_valid(rule);
+        const std::size_t bytes = write_bytes + rule.schema.size();
+        auto work = [rule = std::move(rule)](ledger& books) {
+            books.set_schema(rule);
+            return nothing{};
+        };
+        co_await writer_.run(std::move(work), deadline, 1, bytes);
+    }
+
+    awaitable<void> remove_schema(retention_scope scope, deadline_t deadline) override {
+        require_valid(scope);
+        auto work = [scope = std::move(scope)](ledger& books) {
+            books.remove_schema(scope);
+            return nothing{};
+        };
+        co_await writer_.run(std::move(work), deadline, 1, write_bytes);
+    }
+
     awaitable<stream_info> amend(amend_request request, deadline_t deadline) override {
         require_valid(request);
         space_.check();
