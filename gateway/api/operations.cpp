@@ -8,6 +8,7 @@
 #include "base/json_string.hpp"
 #include "mirror/status.hpp"
 #include "retention/rule_metrics.hpp"
+#include "schemas/schema_metrics.hpp"
 
 #include <ctime>
 
@@ -68,6 +69,7 @@ answer_t tell_metrics(exchange& request) {
         return request.rights.may(auth::right::subscribe, auth::any_name_with(prefix));
     });
     if (request.here.mirroring != nullptr) text += request.here.mirroring->metrics();
+    text += schemas::schema_metrics(request.here.schema_rules);
     if (chosen) text += exposition(visible_to(request.rights, *chosen), std::time(nullptr));
     co_return plain_text("text/plain; version=0.0.4; charset=utf-8", std::move(text));
 }

@@ -27,6 +27,8 @@ constexpr names one_event_names[] = {"format"};
 constexpr names delete_names[] = {"guard"};
 constexpr names rule_list_names[] = {"after", "limit"};
 constexpr names rule_names[] = {"prefix"};
+constexpr names schema_names[] = {"mode"};
+constexpr names prefix_schema_names[] = {"prefix", "mode"};
 constexpr names trim_names[] = {"through", "dry-run", "guard"};
 constexpr names event_names[] = {
     "after",
@@ -104,6 +106,9 @@ constexpr route table[] = {
     {"GET", "/streams/{s}/retention", right::subscribe, {}, get_rule},
     {"PUT", "/streams/{s}/retention", right::admin, {}, set_rule, work},
     {"DELETE", "/streams/{s}/retention", right::admin, {}, remove_rule, work},
+    {"GET", "/streams/{s}/schema", right::subscribe, {}, get_schema},
+    {"PUT", "/streams/{s}/schema", right::admin, schema_names, set_schema, work},
+    {"DELETE", "/streams/{s}/schema", right::admin, {}, remove_schema, work},
     {"GET", "/streams/{s}/consumers", right::subscribe, {}, list_consumers},
     {"GET", "/streams/{s}/consumers/{c}", right::subscribe, {}, get_consumer},
     {"PUT", "/streams/{s}/consumers/{c}", right::subscribe, {}, save_consumer, work},
@@ -115,6 +120,9 @@ constexpr route table[] = {
     {"PUT", "/retention", right::admin, rule_names, set_rule, work},
     {"DELETE", "/retention", right::admin, rule_names, remove_rule, work},
     {"POST", "/streamld/mirror", right::subscribe, {}, answer_mirror, work},
+    {"GET", "/schemas", right::admin, rule_list_names, list_schemas},
+    {"PUT", "/schemas", right::admin, prefix_schema_names, set_schema, work},
+    {"DELETE", "/schemas", right::admin, rule_names, remove_schema, work},
     {"POST", "/tickets", right::by_handler, {}, give_ticket, work},
     {"GET", "/doctor/echo", right::subscribe, {}, echo_request},
     {"GET", "/doctor/stream", right::subscribe, timed_names, send_timed_events, work},

@@ -201,6 +201,7 @@ config_change take_changes(const config& newer, config& in_force) {
             (is_taken ? change.taken : change.need_restart).push_back(row.name);
         }
     }
+    in_force.schema_files = newer.schema_files; // A file of the same name may hold another one.
     return change;
 }
 

@@ -12,6 +12,7 @@
 #include "net/socket_file.hpp"
 #include "net/tls_identity.hpp"
 #include "retention/settings.hpp"
+#include "schemas/settings.hpp"
 #include "store/options.hpp"
 
 #include <boost/asio/ip/address_v4.hpp>
@@ -39,6 +40,7 @@ struct config {
     log::format log_format = log::format::text; // --log-format
     std::vector<std::string> metrics_streams;   // --metrics-stream; patterns.
     api::settings api;
+    std::vector<schemas::schema_file> schema_files; // --schema; no two of one scope.
     hub_limits hub;
     mirror::settings mirror;
     retention::settings retention;

@@ -54,11 +54,12 @@ gateway::gateway(
       engine_(open_store(settings, listener_)),
       keeper_(main_loop, *engine_, fanout_, rules_, calls_for_retention(settings)),
       mirror_(make_mirror(settings, *engine_, fanout_)), tickets_(who_, engine_->secret()),
-      watched_(*engine_, settings.metrics_streams),
+      watched_(*engine_, settings.metrics_streams), schema_watch_(main_loop, *engine_, schemas_),
       links_{
           .engine = *engine_,
           .all_shards = fanout_,
           .who = who_,
+          .schema_rules = schemas_,
           .tickets = tickets_,
           .watched = watched_,
           .appends = appends_,
@@ -77,6 +78,7 @@ gateway::gateway(
         shards_.push_back(std::make_unique<shard>(settings, links_));
     set_limits(settings);
     rules_.configure(settings.retention);
+    schemas_.configure(settings.schema_files);
 }
 
 // The engine outlives the shards and may have something to say until it has ended.
@@ -90,6 +92,7 @@ void gateway::listen(const open_addresses& at) {
 }
 
 void gateway::start() {
+    schema_watch_.start();
     for (const auto& one : shards_)
         one->start();
     keeper_.start();
@@ -99,6 +102,7 @@ void gateway::start() {
 bool gateway::take_settings(const config& changed) {
     set_limits(changed);
     rules_.configure(changed.retention);
+    schemas_.configure(changed.schema_files);
     const auto shared = std::make_shared<const config>(changed);
     for (const auto& one : shards_)
         boost::asio::post(one->loop(), [to = one.get(), shared] { to->take_settings(*shared); });
@@ -132,9 +136,11 @@ void gateway::set_limits(const config& now) {
 boost::asio::awaitable<void>
 gateway::end(open_addresses& addresses, std::chrono::milliseconds limit) {
     is_draining_ = true;
+    schema_watch_.stop();
     keeper_.stop();
     if (mirror_) mirror_->stop();
     co_await drain(shards_, addresses, limit);
+    co_await schema_watch_.join();
     co_await keeper_.join();
     if (mirror_) co_await mirror_->join();
     fanout_.close();

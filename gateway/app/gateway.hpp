@@ -18,6 +18,7 @@
 #include "retention/change_listener.hpp"
 #include "retention/keeper.hpp"
 #include "retention/rule_book.hpp"
+#include "schemas/schema_watch.hpp"
 #include "store/engine.hpp"
 
 #include <boost/asio/awaitable.hpp>
@@ -94,6 +95,8 @@ private:
     auth::tickets tickets_;
     api::watched_streams watched_;
     api::durable::append_lines appends_;
+    schemas::schema_book schemas_;
+    schemas::schema_watch schema_watch_;
     std::atomic<std::uint64_t> reader_numbers_{0}; // The last one given.
     const shard_links links_;
     shard_list shards_;

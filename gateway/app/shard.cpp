@@ -36,6 +36,7 @@ shard::shard(const config& settings, const shard_links& links)
           .shard_watchdog = watchdog_,
           .connections = connections_,
           .who = links.who,
+          .schema_rules = links.schema_rules,
           .tickets = links.tickets,
           .sessions = sessions_,
           .clients = client_log_,

@@ -40,6 +40,7 @@ struct shard_links {
     store::engine& engine;
     fanout& all_shards;
     auth::authenticator& who;
+    schemas::schema_book& schema_rules;
     auth::tickets& tickets;
     api::watched_streams& watched;
     api::durable::append_lines& appends;

@@ -64,6 +64,15 @@ for (const transport of transports) {
       await assert.rejects(client.publish("once", { n: 2 }, { idempotencyKey: "order-1" }), { code: "idempotency-conflict" });
     });
 
+    it("rejects with what does not fit the stream's schema", async (t) => {
+      await call(gateway, "PUT", at("checked", "/schema"), { body: '{"required":["id"]}' });
+
+      await assert.rejects(connect(t, gateway, { transport }).publish("checked", {}), {
+        code: "schema-violation",
+        errors: [{ pointer: "/id", detail: "is required" }],
+      });
+    });
+
     it("rejects with the gateway's reason, and what has no JSON form at once", async (t) => {
       const client = connect(t, gateway, { transport });
 

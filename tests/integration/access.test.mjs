@@ -65,6 +65,9 @@ describe("rights over HTTP", () => {
       ["GET", "/streams/orders.a/retention", "subscribe", 200],
       ["PUT", "/streams/orders.a/retention", "admin", 200, '{"count":1000}'],
       ["DELETE", "/streams/orders.a/retention", "admin", 204],
+      ["GET", "/streams/orders.a/schema", "subscribe", 200],
+      ["PUT", "/streams/orders.a/schema", "admin", 200, "true"],
+      ["DELETE", "/streams/orders.a/schema", "admin", 204],
       // Who may do it gets as far as the guard, and the stream stays for the others.
       ["DELETE", "/streams/orders.a?guard=consumers", "admin", 409],
     ];
@@ -119,6 +122,17 @@ describe("rights over HTTP", () => {
         for (const role of ["writer", "admin", "nobody"]) assertWantsMoreRights(await get(path, as(role)), `${role} ${path}`);
       }
     });
+  });
+
+  test("the schema of a prefix is changed and listed only by who may keep all its streams", async () => {
+    const change = (method, prefix) =>
+      call(gateway, method, `/schemas?prefix=${prefix}`, { headers: as("admin"), body: method === "PUT" ? "true" : undefined });
+    for (const method of ["PUT", "DELETE"]) assertWantsMoreRights(await change(method, "ord"));
+    assert.equal((await change("PUT", "orders.")).status, 200);
+
+    assert.equal((await get("/schemas", as("admin"))).json.rules.length, 1);
+    assert.deepEqual((await get("/schemas", as("stranger"))).json.rules, []);
+    assertWantsMoreRights(await get("/schemas", as("writer")));
   });
 
   test("metrics name no stream, since not everybody who reads them may see each", async () => {

@@ -20,6 +20,7 @@ const slugs = [
   "event-gone",
   "precondition-failed",
   "idempotency-conflict",
+  "schema-violation",
   "consumers-behind",
   "stream-closed",
   "unauthorized",

@@ -5,7 +5,7 @@ import re
 
 from sources import ROOT, cpp_files, finish
 
-API = {"delivery", "mirror", "retention", "hub", "auth", "net", "metrics", "base", "store"}
+API = {"delivery", "mirror", "retention", "schemas", "schemas/checker", "hub", "auth", "net", "metrics", "base", "store"}
 ROOMS = {"api/exchange", "api/streams", "api/live", "api/site", "api/durable"}
 
 # folder: what it may include besides itself, each folder for itself and not for those in it
@@ -22,6 +22,8 @@ LAYERS = {
     "gateway/retention": {"hub", "metrics", "base", "store"},
     "gateway/mirror": {"hub", "metrics", "base", "store"},
     "gateway/delivery": {"hub", "net", "metrics", "base", "store"},
+    "gateway/schemas/checker": {"base", "store"},
+    "gateway/schemas": {"schemas/checker", "retention", "metrics", "base", "store"},
     "gateway/api/exchange": API,
     "gateway/api/streams": API | {"api/exchange"},
     "gateway/api/live": API | {"api/exchange"},
@@ -48,6 +50,8 @@ FENCED = {
     r"<sqlite3\.h>": r"store/sqlite/([^/]+\.cpp|detail/.*)",
     r"<openssl/": r"gateway/auth/(detail/.*|digest\.cpp|jwt_key(_file)?\.cpp)"
                   r"|gateway/net/(websocket_handshake|tls_identity|tls_stream)\.cpp|store/encoding\.cpp",
+    r"<valijson/": r"gateway/schemas/checker/library_keyword\.cpp",
+    r"<re2/": r"gateway/schemas/checker/pattern\.cpp",
     r"<idn2\.h>": r"gateway/auth/origin\.cpp",
     r"<curl/": r"gateway/app/remote/[^/]+\.cpp",
     r"<zlib\.h>": r"gateway/base/deflate\.cpp",

@@ -228,7 +228,7 @@ export const messages = {
   Authenticated: { type: "Authenticated", members: ["ref"], required: ["@type", "ref"] },
   Error: {
     type: "Error",
-    members: ["type", "detail", "ref"],
+    members: ["type", "detail", "errors", "ref"],
     required: ["@type", "type", "detail"],
   },
 };

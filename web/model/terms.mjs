@@ -83,6 +83,20 @@ export const terms = {
   token: { type: "string" },
   type: { type: "string" },
   detail: { type: "string", description: "What to do, for people." },
+  errors: {
+    type: "array",
+    description:
+      "With `schema-violation`: the first faults, each with a JSON pointer into its payload.",
+    items: {
+      type: "object",
+      required: ["pointer", "detail"],
+      properties: {
+        line: { type: "integer" },
+        pointer: { type: "string" },
+        detail: { type: "string" },
+      },
+    },
+  },
 };
 
 /**
@@ -94,6 +108,7 @@ export const linked = {
   stream: {},
   cursors: { "@type": "@json" },
   heads: { "@type": "@json" },
+  errors: { "@type": "@json" },
   SubscriptionRequest: { "@context": { stream: { "@id": "streamld:stream", "@type": "@id" } } },
   PatternPage: { "@context": { next: { "@id": "streamld:position", "@type": "xsd:string" } } },
 };

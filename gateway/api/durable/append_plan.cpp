@@ -78,6 +78,7 @@ net::response append_plan::judge(const append_order& order) {
         if (auto refusal = refuse_producer(order.mark, last)) return std::move(*refusal);
     if (!order.seq.empty() && order.seq <= state_.attributes[seq_attribute])
         return conflict("Stream-Seq has to sort behind that of the append before").to_response();
+    if (order.refusal) return order.refusal->to_response();
     return accept(order);
 }
 

@@ -3,9 +3,11 @@
 // they change into one request to the store. The answers hold once that is stored. No waiting.
 
 #include "api/durable/stream_state.hpp"
+#include "api/exchange/problem.hpp"
 #include "net/response.hpp"
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -23,6 +25,7 @@ struct append_order {
     std::string seq;      // Stream-Seq; empty: none.
     std::string producer; // The name of its attribute; empty: none.
     producer_mark mark;
+    std::unique_ptr<problem> refusal; // By the stream's schema; not for a producer's repeat.
 };
 
 class append_plan {

@@ -3,6 +3,7 @@
 #include "api/durable/appending.hpp"
 #include "api/durable/handlers.hpp"
 #include "api/exchange/headers.hpp"
+#include "api/exchange/schema_check.hpp"
 
 #include <chrono>
 #include <utility>
@@ -50,6 +51,7 @@ answer_t post_append(exchange& request) {
     if (has_events && !named_type)
         throw problem(kind::invalid_request, "an append names its stream's Content-Type");
 
+    order.refusal = judge_by_schema(request.here, order.append);
     const auto began = std::chrono::steady_clock::now();
     auto answer = co_await append_in_line(request, std::move(order));
     if (answer.problem.empty())

@@ -4,6 +4,7 @@
 #include "api/durable/stream_state.hpp"
 #include "api/durable/wire.hpp"
 #include "api/exchange/headers.hpp"
+#include "api/exchange/schema_check.hpp"
 #include "base/moment.hpp"
 #include "retention/rule_book.hpp"
 #include "retention/rule_page.hpp"
@@ -80,6 +81,7 @@ net::response confirm(const stream_state& state, const stream_wish& wish) {
 
 boost::asio::awaitable<net::response>
 make_stream(exchange& request, const stream_wish& wish, const store::append_request& first) {
+    if (const auto refusal = judge_by_schema(request.here, first)) throw *refusal;
     store::amend_request making;
     making.append = first;
     making.attributes[type_attribute] = wish.type.text;

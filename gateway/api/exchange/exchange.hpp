@@ -42,6 +42,10 @@ namespace streamld::retention {
 class rule_book;
 }
 
+namespace streamld::schemas {
+class schema_book;
+}
+
 namespace streamld::api {
 
 class client_log;
@@ -64,8 +68,9 @@ struct services {
     turn& shard_turn;
     watchdog& shard_watchdog;
     open_connections& connections;
-    auth::authenticator& who; // All shards'.
-    auth::tickets& tickets;   // All shards'.
+    auth::authenticator& who;           // All shards'.
+    schemas::schema_book& schema_rules; // All shards'.
+    auth::tickets& tickets;             // All shards'.
     nursery& sessions;
     client_log& clients;
     live_readers& readers;

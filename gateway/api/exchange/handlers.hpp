@@ -26,6 +26,10 @@ answer_t list_rules(exchange& request);         // GET    /retention
 answer_t get_rule(exchange& request);           // GET    /streams/{s}/retention
 answer_t set_rule(exchange& request);           // PUT    /streams/{s}/retention, /retention
 answer_t remove_rule(exchange& request);        // DELETE /streams/{s}/retention, /retention
+answer_t list_schemas(exchange& request);       // GET /schemas
+answer_t get_schema(exchange& request);         // GET /streams/{s}/schema
+answer_t set_schema(exchange& request);         // PUT /streams/{s}/schema, /schemas
+answer_t remove_schema(exchange& request);      // DELETE /streams/{s}/schema, /schemas
 
 // api/site/
 answer_t show_front_page(exchange& request);   // GET    /

@@ -137,6 +137,11 @@ problem& problem::with_bearer_error(std::string_view literal) {
     return *this;
 }
 
+problem& problem::with_errors(std::string json) {
+    errors_ = std::move(json);
+    return *this;
+}
+
 problem& problem::with_status(int status) {
     status_ = status;
     return *this;
@@ -152,6 +157,7 @@ net::response problem::to_response() const {
         .number("status", status_)
         .text("detail", detail_);
     if (head_) body.number("head", *head_);
+    if (!errors_.empty()) body.raw("errors", errors_);
     body.close();
 
     answer.set("Content-Type", "application/problem+json");
@@ -168,6 +174,7 @@ std::string problem::to_message(std::string_view ref_json) const {
     std::string message;
     json_object body(message);
     body.text("@type", "Error").text("type", slug()).text("detail", detail_);
+    if (!errors_.empty()) body.raw("errors", errors_);
     if (!ref_json.empty()) body.raw("ref", ref_json);
     body.close();
     return message;

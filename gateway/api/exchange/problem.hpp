@@ -30,6 +30,7 @@ enum class kind {
     event_gone,
     precondition_failed,
     idempotency_conflict,
+    schema_violation,
     consumers_behind,
     stream_closed,
     unauthorized,
@@ -86,6 +87,8 @@ public:
     problem& with_allow(std::string methods);
     /// A token was shown: `invalid_token` or `insufficient_scope` (RFC 6750, 3.1).
     problem& with_bearer_error(std::string_view literal);
+    /// What does not fit a schema, as a JSON array.
+    problem& with_errors(std::string json);
     /// The same with another status.
     problem& with_status(int status);
 
@@ -100,6 +103,7 @@ private:
     std::string detail_;               // Valid UTF-8, whatever the client sent.
     std::optional<std::int64_t> head_; // 412: the stream's real head.
     std::string allow_;
+    std::string errors_;
     std::string_view bearer_error_;
 };
 

@@ -97,6 +97,13 @@ constexpr problem_page pages[] = {
      "This Idempotency-Key was used on this stream for a publish with another body, key, snapshot "
      "mark or content type.",
      "With a new key"},
+    {kind::schema_violation,
+     "schema-violation",
+     422,
+     "Schema violation",
+     "An event does not fit the JSON Schema of its stream, and nothing was stored. `errors` has a "
+     "JSON pointer to each fault. GET /streams/{stream}/schema shows the schema.",
+     not_as_it_is},
     {kind::consumers_behind,
      "consumers-behind",
      409,

@@ -32,6 +32,8 @@ struct publication {
     bool wants_cloud_events = false; // ?cloudevents=true
     head_condition condition;
     store::append_request request; // Without events until add_events().
+    // The line of each event behind the first blank line of a batch.
+    std::vector<std::size_t> last_lines;
 };
 
 /// A content type, where several are the same under one name.
@@ -52,9 +54,9 @@ void add_tombstone(
     store::append_request& request, std::optional<std::string> key, bool has_content
 );
 
-/// The events of an NDJSON body.
+/// The events of an NDJSON body. Fills `wanted.last_lines`.
 [[nodiscard]] std::vector<store::new_event>
-read_lines(std::string_view body, const publication& wanted, const settings& limits);
+read_lines(std::string_view body, publication& wanted, const settings& limits);
 
 [[nodiscard]] std::string read_idempotency_key(std::optional<std::string_view> text);
 

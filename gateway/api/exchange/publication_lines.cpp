@@ -129,7 +129,7 @@ bool is_list_of_objects(std::string_view json) {
 } // namespace
 
 std::vector<store::new_event>
-read_lines(std::string_view body, const publication& wanted, const settings& limits) {
+read_lines(std::string_view body, publication& wanted, const settings& limits) {
     std::vector<store::new_event> events;
     const auto whole = without_byte_order_mark(body);
     for (std::size_t number = 1; !body.empty(); ++number) {
@@ -153,6 +153,7 @@ read_lines(std::string_view body, const publication& wanted, const settings& lim
             event.payload = line;
         }
         event.is_checked = true;
+        if (number != events.size()) wanted.last_lines.push_back(number);
     }
     if (events.empty())
         throw problem(

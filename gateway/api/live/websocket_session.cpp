@@ -3,6 +3,7 @@
 #include "api/exchange/answers.hpp"
 #include "api/exchange/client.hpp"
 #include "api/exchange/problem.hpp"
+#include "api/exchange/schema_check.hpp"
 #include "api/live/websocket_answers.hpp"
 #include "base/job_log.hpp"
 
@@ -283,8 +284,13 @@ websocket_session::publish(store::append_request request, std::string ref_json) 
     const bool closes = request.closes;
     std::optional<problem> fault;
     try {
-        const store::append_outcome stored = co_await here_.publishes.publish(std::move(request));
+        const auto refusal = judge_by_schema(here_, request);
+        auto storing = refusal ? replay_or_refuse(here_, request, *refusal)
+                               : here_.publishes.publish(std::move(request));
+        const store::append_outcome stored = co_await std::move(storing);
         if (!ref_json.empty()) send(published_answer(stream, stored, closes, ref_json));
+    } catch (const problem& refused) {
+        fault = refused;
     } catch (const store::error& refused) {
         fault.emplace(refused);
     }

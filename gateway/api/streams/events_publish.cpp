@@ -5,6 +5,7 @@
 #include "api/exchange/client.hpp"
 #include "api/exchange/handlers.hpp"
 #include "api/exchange/publication.hpp"
+#include "api/exchange/schema_check.hpp"
 #include "api/exchange/webhook.hpp"
 #include "api/streams/cloud_binding.hpp"
 #include "base/json_string.hpp"
@@ -69,6 +70,10 @@ answer_t publish_events(exchange& request) {
         wanted.request.expected_head =
             co_await choose_expected_head(request, std::move(wanted.condition));
     const publish_form form(wanted.request);
+    if (const auto refusal = judge_by_schema(request.here, wanted.request, wanted.last_lines)) {
+        const auto earlier = co_await replay_or_refuse(request.here, wanted.request, *refusal);
+        co_return published(request.names[0], form, earlier);
+    }
     const auto outcome = co_await request.here.publishes.publish(std::move(wanted.request));
     co_return published(request.names[0], form, outcome);
 }

@@ -2,6 +2,7 @@
 
 #include "api/exchange/parameters.hpp"
 #include "api/exchange/problem.hpp"
+#include "api/streams/rule_scope.hpp"
 #include "base/json_string.hpp"
 #include "base/text_file.hpp"
 #include "hub/json_members.hpp"
@@ -17,10 +18,6 @@ namespace {
 using retention::rule_limit;
 using retention::rule_limits;
 using retention::unit;
-
-std::string_view scope_member(const store::retention_scope& scope) noexcept {
-    return scope.is_prefix ? "prefix" : "stream";
-}
 
 const char* meaning_of(unit counted_in) noexcept {
     if (counted_in == unit::events) return "a whole number of events, such as 1000";

@@ -4,6 +4,7 @@
 #include "api/exchange/handlers.hpp"
 #include "api/exchange/problem.hpp"
 #include "api/streams/rule_json.hpp"
+#include "api/streams/rule_scope.hpp"
 #include "auth/covered_names.hpp"
 #include "auth/policy.hpp"
 #include "base/json_string.hpp"
@@ -16,42 +17,16 @@ namespace streamld::api {
 
 namespace {
 
-/// The list is in the byte order of these: prefixes first.
-std::string place_in_list(const store::retention_scope& scope) {
-    return (scope.is_prefix ? "prefix:" : "stream:") + scope.name;
-}
-
-struct rule_listing {
-    std::string after;                     // A place in the list; empty before the first.
-    store::retention_scope from{"", true}; // The same as a scope.
-    std::size_t limit = 0;
+struct rule_listing : scope_listing {
     std::vector<retention::sourced_rule> found;
 
     [[nodiscard]] bool has_more() const noexcept { return found.size() > limit; }
 };
 
-rule_listing read_listing(const parameters& query) {
-    rule_listing list;
-    list.limit = list_limit(query, "rules");
-    if (const auto* const after = query.find("after")) list.after = *after;
-    if (list.after.empty()) return list;
-    list.from = {list.after.substr(list.after.find(':') + 1), list.after.starts_with("prefix:")};
-    const bool is_name = list.from.name.empty() || store::is_valid_key(list.from.name);
-    if (!is_name || place_in_list(list.from) != list.after)
-        throw problem(kind::invalid_parameter, "`after` is the `next` of the page before");
-    return list;
-}
-
 /// Where the rules are that the token may change, so that it does not read through all others.
 std::vector<auth::name_range> administered_names(const access& rights) {
     if (!rights.allowed()) return {{"", true}};
     return auth::covered_names(rights.allowed()->publish, "", "");
-}
-
-bool may_change(const access& rights, const store::retention_scope& scope) {
-    return rights.may(
-        auth::right::admin, scope.is_prefix ? auth::any_name_with(scope.name) : scope.name
-    );
 }
 
 boost::asio::awaitable<void> collect_rules(
@@ -83,7 +58,7 @@ boost::asio::awaitable<void> collect_rules(
 } // namespace
 
 answer_t list_rules(exchange& request) {
-    auto list = read_listing(request.query);
+    rule_listing list{read_listing(request.query), {}};
     const auto ranges = administered_names(request.rights);
     for (const auto& names : ranges)
         if (list.from.is_prefix && names.is_prefix)

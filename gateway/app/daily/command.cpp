@@ -101,7 +101,8 @@ std::vector<command> daily_commands() {
           consumers_command(),
           trim_command(),
           delete_command(),
-          retention_command()})
+          retention_command(),
+          schema_command()})
         rows.push_back(
             {std::string{each.name},
              std::string{each.arguments},

@@ -62,6 +62,7 @@ struct daily_command {
 [[nodiscard]] daily_command trim_command();
 [[nodiscard]] daily_command delete_command();
 [[nodiscard]] daily_command retention_command();
+[[nodiscard]] daily_command schema_command();
 
 /// All of these, and `token`, as rows of the list of commands.
 [[nodiscard]] std::vector<command> daily_commands();

@@ -9,7 +9,9 @@ namespace streamld::app::remote {
 
 std::optional<boost::json::object> object_in(const response& answer) {
     boost::system::error_code fault;
-    boost::json::value read = boost::json::parse(answer.body, fault);
+    boost::json::parse_options options;
+    options.max_depth = 128; // An answer may hold a JSON Schema, which is nested up to 64 deep.
+    boost::json::value read = boost::json::parse(answer.body, fault, {}, options);
     if (fault || !read.is_object()) return std::nullopt;
     return std::move(read.get_object());
 }

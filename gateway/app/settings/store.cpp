@@ -1,6 +1,7 @@
 // Where events are kept, and how the gateway works with that place.
 
 #include "app/rule_text.hpp"
+#include "app/settings/schema_file.hpp"
 #include "app/settings/table.hpp"
 #include "store/open_store.hpp"
 
@@ -36,6 +37,21 @@ std::string read_retention(const std::string& text, std::vector<store::retention
         return {};
     } catch (const std::invalid_argument& fault) {
         return std::string("is a rule such as orders.*?age=7d&count=1000: ") + fault.what();
+    }
+}
+
+std::string read_schema_setting(const std::string& text, std::vector<schemas::schema_file>& to) {
+    try {
+        auto file = read_schema_file(text);
+        for (const auto& earlier : to)
+            if (earlier.rule.scope == file.rule.scope)
+                return "has two schemas for " + scope_text(file.rule.scope) +
+                       "; join them with allOf";
+        to.push_back(std::move(file));
+        return {};
+    } catch (const std::invalid_argument& fault) {
+        return std::string("is a rule such as orders.*?file=order.json&mode=count: ") +
+               fault.what();
     }
 }
 
@@ -90,6 +106,13 @@ setting_group store_settings() {
                 "apply-retention",
                 "off: this gateway deletes nothing by any rule",
                 [](auto& all) -> auto& { return all.retention.is_applied; }
+            )),
+            reloadable(list_setting(
+                "schema",
+                "a JSON Schema, such as orders.*?file=order.json; repeatable",
+                [](auto& all) -> auto& { return all.schema_files; },
+                &read_schema_setting,
+                &schema_file_text
             )),
         }};
 }

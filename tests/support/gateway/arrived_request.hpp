@@ -8,6 +8,7 @@
 #include "api/exchange/live_readers.hpp"
 #include "api/exchange/watched_streams.hpp"
 #include "retention/rule_book.hpp"
+#include "schemas/schema_book.hpp"
 #include "support/gateway/loopback.hpp"
 #include "support/gateway/scripted_engine.hpp"
 #include "support/gateway/shard_loop.hpp"
@@ -78,6 +79,7 @@ private:
     api::client_log client_log_{shard_.dog};
     api::watched_streams watched_{engine_, {}};
     api::durable::append_lines appends_;
+    schemas::schema_book schemas_;
     retention::rule_book rules_;
     api::services lent_{
         .engine = engine_,
@@ -89,6 +91,7 @@ private:
         .shard_watchdog = shard_.dog,
         .connections = connections_,
         .who = who_,
+        .schema_rules = schemas_,
         .tickets = tickets_,
         .sessions = shard_.children,
         .clients = client_log_,

@@ -9,11 +9,14 @@ export class StreamldError extends Error {
   /** As in the source, though the module is minified. */
   static override readonly name: string = "StreamldError";
   readonly code: string;
+  /** With `schema-violation`: what does not fit, and where in the payload. */
+  declare readonly errors?: readonly { readonly pointer: string; readonly detail: string }[];
 
-  constructor(code: string, message: string) {
+  constructor(code: string, message: string, errors?: readonly object[]) {
     super(message);
     this.name = new.target.name;
     this.code = code;
+    if (errors) Object.assign(this, { errors });
   }
 }
 

@@ -55,11 +55,11 @@ export async function readRefusal(response: Response, ref: number): Promise<Refu
     if (status >= 500) throw new Error(detail);
     return { "@type": "Error", type: `http-${status}`, detail, ref };
   }
-  const problem = (await response.json()) as { readonly type: string; readonly detail: string };
+  const problem = (await response.json()) as Pick<Refusal, "type" | "detail" | "errors">;
   return {
+    ...problem,
     "@type": "Error",
     type: problem.type.replace("/problems/", ""),
-    detail: problem.detail,
     ref,
   };
 }

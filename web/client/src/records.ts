@@ -173,6 +173,7 @@ export interface Error {
   readonly "@type": "Error";
   readonly type: string;
   readonly detail: string;
+  readonly errors?: readonly object[];
   readonly ref?: string | number;
 }
 

@@ -261,10 +261,10 @@ export class Traffic {
     });
   }
 
-  #refuse({ type, detail, ref = 0 }: Refusal): void {
+  #refuse({ type, detail, errors, ref = 0 }: Refusal): void {
     const request = this.#requests.get(ref);
     const readers = this.#readers().filter((reader) => reader.isAnswered(ref));
-    const error = new StreamldError(type, detail);
+    const error = new StreamldError(type, detail, errors);
     if (request && willPass(type)) this.#later(request.tries++, () => this.#repeat(ref));
     else request?.reject(error);
     for (const reader of readers) {

@@ -38,7 +38,7 @@ BOOST_AUTO_TEST_CASE(a_problem_is_rfc_9457_and_never_cached) {
 }
 
 BOOST_AUTO_TEST_CASE(every_kind_says_what_is_wrong_and_whether_to_repeat) {
-    BOOST_TEST(streamld::api::problem_pages().size() == 24U);
+    BOOST_TEST(streamld::api::problem_pages().size() == 25U);
     for (const auto& page : streamld::api::problem_pages()) {
         BOOST_TEST(problem(page.which, "x").to_response().status == page.status);
         BOOST_TEST(streamld::api::find_problem_page(page.slug) == &page);

@@ -1,0 +1,104 @@
+// /streams/{s}/schema and /schemas. Each request brings the book up to date, so that what it
+// answers holds at this gateway.
+
+#include "api/exchange/answers.hpp"
+#include "api/exchange/conditions.hpp"
+#include "api/exchange/handlers.hpp"
+#include "api/exchange/problem.hpp"
+#include "api/streams/rule_scope.hpp"
+#include "base/json_string.hpp"
+#include "base/text_file.hpp"
+#include "schemas/schema_book.hpp"
+
+namespace streamld::api {
+
+namespace {
+
+constexpr std::size_t schema_page_bytes = std::size_t{1} << 20;
+
+void append_schema(std::string& out, const schemas::held_schema& held) {
+    json_object object(out);
+    object.text(scope_member(held.rule.scope), held.rule.scope.name)
+        .text("mode", held.rule.is_enforced ? "enforce" : "count")
+        .text("source", retention::name_of(held.from))
+        .number("misfits", static_cast<std::int64_t>(held.misfits));
+    if (held.usable)
+        object.raw("schema", without_byte_order_mark(held.rule.schema));
+    else
+        object.text("fault", held.why_unusable);
+    object.close();
+}
+
+bool asks_to_enforce(const parameters& query) {
+    const auto* const mode = query.find("mode");
+    if (mode == nullptr || *mode == "enforce") return true;
+    if (*mode == "count") return false;
+    throw problem(kind::invalid_parameter, "`mode` is enforce or count");
+}
+
+boost::asio::awaitable<void> refresh_schemas(exchange& request) {
+    return request.here.schema_rules.refresh(request.here.engine, request.deadline());
+}
+
+} // namespace
+
+answer_t set_schema(exchange& request) {
+    store::schema_rule rule;
+    rule.scope = settable_scope(request);
+    rule.is_enforced = asks_to_enforce(request.query);
+    refuse_conditions(request.request());
+    co_await read_body(request, store::schema_bytes_max);
+    rule.schema = without_byte_order_mark(request.connection->body());
+    const schemas::held_schema tried(rule, retention::source::store);
+    if (!tried.usable)
+        throw problem(kind::invalid_payload, "the schema cannot be used: " + tried.why_unusable);
+    co_await request.here.engine.set_schema(std::move(rule), request.deadline());
+    co_await refresh_schemas(request);
+
+    auto answer = json_answer(200);
+    append_schema(answer.body, tried);
+    co_return answer;
+}
+
+answer_t remove_schema(exchange& request) {
+    auto scope = granted_scope(request);
+    refuse_conditions(request.request());
+    co_await request.here.engine.remove_schema(std::move(scope), request.deadline());
+    co_await refresh_schemas(request);
+    co_return net::response(204);
+}
+
+answer_t get_schema(exchange& request) {
+    co_await refresh_schemas(request);
+    auto answer = json_answer(200);
+    if (const auto held = request.here.schema_rules.schema_for(request.names[0]))
+        append_schema(answer.body, *held);
+    else
+        json_object(answer.body).text("stream", request.names[0]).close();
+    co_return answer;
+}
+
+answer_t list_schemas(exchange& request) {
+    auto list = read_listing(request.query);
+    co_await refresh_schemas(request);
+    std::string page;
+    bool has_more = false;
+    for (const auto& held : request.here.schema_rules.all()) {
+        const auto& scope = held->rule.scope;
+        if (place_in_list(scope) <= list.after || !may_change(request.rights, scope)) continue;
+        has_more = list.limit == 0 || page.size() >= schema_page_bytes;
+        if (has_more) break;
+        if (!page.empty()) page += ',';
+        append_schema(page, *held);
+        list.after = place_in_list(scope);
+        --list.limit;
+    }
+    auto answer = json_answer(200);
+    json_object body(answer.body);
+    body.raw("rules", '[' + page + ']');
+    if (has_more) body.text("next", list.after);
+    body.close();
+    co_return answer;
+}
+
+} // namespace streamld::api

@@ -1,0 +1,95 @@
+#include "app/daily/rule_command.hpp"
+
+#include "app/daily/answer.hpp"
+#include "app/daily/output.hpp"
+#include "app/rule_text.hpp"
+#include "base/percent_encoding.hpp"
+
+#include <boost/json/serialize.hpp>
+
+namespace streamld::app {
+
+namespace {
+
+store::retention_scope named_scope(const daily_words& words, bool is_change) {
+    if (is_change && words.words.empty())
+        throw wrong_call("say for which streams: a name, a prefix such as 'orders.*', or '*'");
+    try {
+        return parse_scope(words.words.empty() ? "*" : words.words.front());
+    } catch (const std::invalid_argument& fault) {
+        throw wrong_call(fault.what());
+    }
+}
+
+remote::request
+rule_request(const rule_kind& kind, const char* method, const store::retention_scope& scope) {
+    remote::request about;
+    about.method = method;
+    about.path = scope.is_prefix ? kind.path_of_all + ("?prefix=" + percent_encode(scope.name))
+                                 : stream_path(scope.name, kind.path_below_stream);
+    return about;
+}
+
+/// All, those that bear on streams with a prefix, or the one of a stream.
+boost::json::array fetch_rules(
+    remote::connection& gateway, const rule_kind& kind, const store::retention_scope& scope
+) {
+    boost::json::array rules;
+    if (!scope.is_prefix) {
+        const boost::json::object holding = ask(gateway, rule_request(kind, "GET", scope));
+        if (holding.contains("source")) rules.push_back(holding);
+        return rules;
+    }
+    for (std::string after;;) {
+        remote::request page;
+        page.path = kind.path_of_all + query_of({{"after", after}, {"limit", "1000"}});
+        const boost::json::object answer = ask(gateway, page);
+        for (const boost::json::value& each : answer.at("rules").as_array()) {
+            const auto its = scope_in(each.as_object());
+            if (its.name.starts_with(scope.name) ||
+                (its.is_prefix && scope.name.starts_with(its.name)))
+                rules.push_back(each);
+        }
+        if (!answer.contains("next")) return rules;
+        after = std::string_view{answer.at("next").as_string()};
+    }
+}
+
+} // namespace
+
+store::retention_scope scope_in(const boost::json::object& answer) {
+    const bool is_prefix = answer.contains("prefix");
+    return {std::string(answer.at(is_prefix ? "prefix" : "stream").as_string()), is_prefix};
+}
+
+int run_rule_command(
+    const rule_kind& kind, const daily_words& words, const std::optional<new_rule>& wanted
+) {
+    const auto scope = named_scope(words, wanted || words.has("remove"));
+    remote::connection gateway(words.gateway());
+    boost::json::array rules;
+    if (wanted) {
+        remote::request change = rule_request(kind, "PUT", scope);
+        if (!wanted->parameter.empty())
+            change.path += (scope.is_prefix ? '&' : '?') + wanted->parameter;
+        change.headers = {"Content-Type: application/json"};
+        change.body = wanted->body;
+        rules.push_back(ask(gateway, change));
+    } else {
+        if (words.has("remove"))
+            require_success(gateway.send(rule_request(kind, "DELETE", scope)), gateway.where());
+        rules = fetch_rules(gateway, kind, scope); // After a removal another one may hold.
+    }
+
+    output out;
+    if (words.has("json")) {
+        for (const boost::json::value& each : rules)
+            out.write(boost::json::serialize(each) + "\n");
+    } else {
+        out.write(kind.for_people(rules));
+    }
+    out.flush();
+    return exit_done;
+}
+
+} // namespace streamld::app

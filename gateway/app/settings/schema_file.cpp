@@ -1,0 +1,39 @@
+#include "app/settings/schema_file.hpp"
+
+#include "app/rule_text.hpp"
+#include "base/ascii.hpp"
+#include "base/text_file.hpp"
+#include "schemas/checker/json_schema.hpp"
+
+#include <stdexcept>
+
+namespace streamld::app {
+
+schemas::schema_file read_schema_file(std::string_view text) {
+    schemas::schema_file file;
+    file.rule.scope = parse_scope(take_until(text, '?'));
+    while (!text.empty()) {
+        const std::string word(take_until(text, '&'));
+        if (word.starts_with("file=") && file.path.empty())
+            file.path = word.substr(word.find('=') + 1);
+        else if (word == "mode=count" || word == "mode=enforce")
+            file.rule.is_enforced = word == "mode=enforce";
+        else
+            throw std::invalid_argument("'" + word + "' is not the one file=, nor a mode");
+    }
+    if (file.path.empty()) throw std::invalid_argument("behind a ? it needs file=");
+    try {
+        file.rule.schema = read_text_file(file.path);
+        const schemas::json_schema tried(file.rule.schema);
+    } catch (const std::invalid_argument& fault) {
+        throw std::invalid_argument(file.path + ": " + fault.what());
+    }
+    return file;
+}
+
+std::string schema_file_text(const schemas::schema_file& file) {
+    return scope_text(file.rule.scope) + "?file=" + file.path +
+           (file.rule.is_enforced ? "" : "&mode=count");
+}
+
+} // namespace streamld::app

@@ -1,0 +1,26 @@
+#include "schemas/schema_metrics.hpp"
+
+#include "metrics/metric_writer.hpp"
+
+#include <algorithm>
+
+namespace streamld::schemas {
+
+std::string schema_metrics(schema_book& book) {
+    const auto all = book.all();
+    const auto unusable =
+        std::ranges::count_if(all, [](const auto& each) { return !each->usable; });
+    metric_writer out;
+    out.gauge("schemas", "JSON Schemas that this gateway applies.", all.size());
+    out.gauge(
+        "schemas_unusable",
+        "Those of them that cannot be used, so that no event fits.",
+        static_cast<std::uint64_t>(unusable)
+    );
+    out.family("schema_misfits_total", "counter", "Events that did not fit their stream's schema.");
+    out.sample(label("mode", "enforce"), book.misfits(true).load());
+    out.sample(label("mode", "count"), book.misfits(false).load());
+    return out.take();
+}
+
+} // namespace streamld::schemas

@@ -1,0 +1,10 @@
+#pragma once
+// What /metrics says of schemas. It names none; GET /schemas has the count of each. Any thread.
+
+#include "schemas/schema_book.hpp"
+
+namespace streamld::schemas {
+
+[[nodiscard]] std::string schema_metrics(schema_book& book);
+
+} // namespace streamld::schemas

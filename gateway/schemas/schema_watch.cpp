@@ -1,0 +1,52 @@
+#include "schemas/schema_watch.hpp"
+
+#include "base/job_log.hpp"
+#include "base/log.hpp"
+#include "base/nothrow.hpp"
+
+namespace streamld::schemas {
+
+namespace {
+
+constexpr std::chrono::seconds watch_pause{1};
+constexpr std::chrono::seconds watch_patience{5};
+constexpr int quiet_failures_max = 10; // The store tells of a short outage by itself.
+
+} // namespace
+
+schema_watch::schema_watch(boost::asio::io_context& loop, store::engine& engine, schema_book& book)
+    : loop_(loop), engine_(engine), book_(book), pause_(loop), turn_(loop),
+      jobs_(turn_, log::failed_jobs_of("schemas")) {}
+
+void schema_watch::start() {
+    jobs_.spawn("watch", run());
+    while (!has_asked_)
+        loop_.run_one();
+}
+
+void schema_watch::stop() {
+    is_stopped_ = true;
+    pause_.cancel();
+}
+
+boost::asio::awaitable<void> schema_watch::run() {
+    for (int failures = 0; !is_stopped_;) {
+        try {
+            co_await book_.refresh(engine_, std::chrono::steady_clock::now() + watch_patience);
+            failures = 0;
+        } catch (const std::exception& failed) {
+            if (++failures == quiet_failures_max)
+                log::write(
+                    log::level::warning,
+                    "schemas",
+                    "schemas not read, the old ones stay",
+                    {{"reason", failed.what()}}
+                );
+        }
+        has_asked_ = true;
+        pause_.expires_after(watch_pause);
+        if (!is_stopped_) co_await pause_.async_wait(nothrow);
+    }
+}
+
+} // namespace streamld::schemas

@@ -1,0 +1,19 @@
+#pragma once
+// schemas/ knows which JSON Schema holds for a stream, and whether a publish fits it (PROTOCOL.md,
+// "Schemas").
+//
+// What an operator sets for it. Values; any thread.
+
+#include "store/schema_rule.hpp"
+
+#include <string>
+
+namespace streamld::schemas {
+
+/// One --schema.
+struct schema_file {
+    std::string path;
+    store::schema_rule rule; // With what the file held when the settings were read.
+};
+
+} // namespace streamld::schemas
