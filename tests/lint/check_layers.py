@@ -5,7 +5,9 @@ import re
 
 from sources import ROOT, cpp_files, finish
 
-API = {"delivery", "mirror", "retention", "schemas", "schemas/checker", "hub", "auth", "net", "metrics", "base", "store"}
+API = {
+    "delivery", "mirror", "retention", "schemas", "schemas/checker", "hub", "auth", "net", "metrics", "base", "store",
+}
 ROOMS = {"api/exchange", "api/streams", "api/live", "api/site", "api/durable"}
 
 # folder: what it may include besides itself, each folder for itself and not for those in it
