@@ -1,8 +1,34 @@
 #include "store/engine.hpp"
 
+#include "store/owned_events.hpp"
+#include "store/validation.hpp"
+
 #include <algorithm>
 
 namespace streamld::store {
+
+boost::asio::awaitable<offset_t> tx_handle::get_offset_tx(std::string, std::string) {
+    throw error(errc::unavailable, "this engine cannot read in a transaction");
+}
+
+boost::asio::awaitable<event_page> tx_handle::read_page_tx(read_request) {
+    throw error(errc::unavailable, "this engine cannot read in a transaction");
+}
+
+boost::asio::awaitable<std::vector<stream_event>>
+tx_handle::read_since_tx(std::string stream, offset_t after, std::size_t limit) {
+    require_stream_name(stream);
+    require_offset(after);
+    auto read = [this](read_request request) { return read_page_tx(std::move(request)); };
+    return read_owned_events(read, std::move(stream), after, limit);
+}
+
+boost::asio::awaitable<std::vector<stream_event>>
+tx_handle::read_from_consumer_tx(std::string stream, std::string consumer, std::size_t limit) {
+    const offset_t saved = co_await get_offset_tx(stream, std::move(consumer));
+    auto events = co_await read_since_tx(std::move(stream), saved, limit);
+    co_return events;
+}
 
 boost::asio::awaitable<std::vector<stream_info>>
 engine::named_streams(std::vector<std::string> names, deadline_t deadline) {

@@ -1,7 +1,7 @@
 #include "store/store.hpp"
 
-#include "store/attributed.hpp"
 #include "store/nothrow.hpp"
+#include "store/owned_events.hpp"
 #include "store/validation.hpp"
 
 #include <boost/asio/post.hpp>
@@ -10,7 +10,6 @@
 #include <boost/asio/use_awaitable.hpp>
 
 #include <algorithm>
-#include <iterator>
 #include <mutex>
 #include <unordered_map>
 
@@ -123,24 +122,6 @@ private:
 };
 
 namespace {
-
-std::vector<stream_event> owned_events(const event_page& page, const std::string& stream) {
-    std::vector<stream_event> events;
-    events.reserve(page.events.size());
-    for (const auto& stored : page.events) {
-        const event_view view = as_published(stored);
-        stream_event& event = events.emplace_back();
-        event.offset = view.offset;
-        event.stream = stream;
-        if (!view.key.empty()) event.key = view.key;
-        event.payload = view.payload;
-        event.created_at = view.created_at;
-        event.created_at_ms = view.created_at_ms();
-        event.is_snapshot = view.is_snapshot;
-        event.content_type = view.content_type;
-    }
-    return events;
-}
 
 std::string_view reason_of(verdict judged) {
     switch (judged) {
@@ -258,21 +239,10 @@ awaitable<append_outcome> stream::append(append_request request) {
 }
 
 awaitable<std::vector<stream_event>> stream::read_since(offset_t after, std::size_t limit) {
-    std::vector<stream_event> events;
-    // A page may end early for its bytes; the caller asked for a number of events.
-    while (events.size() < limit) {
-        read_request request;
-        request.stream = name_;
-        request.after = after;
-        request.events_max = limit - events.size();
-        const auto deadline = store_->impl_->deadline();
-        const event_page page = co_await store_->raw().read(std::move(request), deadline);
-        auto more = owned_events(page, name_);
-        std::move(more.begin(), more.end(), std::back_inserter(events));
-        after = page.scanned;
-        if (!page.bounds.exists || after >= page.bounds.head) break;
-    }
-    co_return events;
+    auto read = [owner = store_](read_request request) {
+        return owner->raw().read(std::move(request), owner->impl_->deadline());
+    };
+    return read_owned_events(read, name_, after, limit);
 }
 
 awaitable<std::vector<stream_event>>
@@ -308,7 +278,16 @@ awaitable<subscription> stream::subscribe(std::optional<offset_t> after) {
         require_offset(*after);
         co_return subscription(*store_, name_, *after, std::string());
     }
-    start_point start;
+    start_point live;
+    subscription made = co_await subscribe_at(std::move(live));
+    co_return made;
+}
+
+awaitable<subscription> stream::subscribe_from_consumer(std::string consumer) {
+    return subscribe_at({.kind = start_kind::consumer, .consumer = std::move(consumer)});
+}
+
+awaitable<subscription> stream::subscribe_at(start_point start) {
     const auto deadline = store_->impl_->deadline();
     position found =
         co_await store_->raw().locate(name_, std::move(start), std::string(), deadline);

@@ -93,6 +93,9 @@ public:
     /// Begins at `after`, or at the head.
     boost::asio::awaitable<subscription> subscribe(std::optional<offset_t> after);
 
+    /// Begins behind the consumer's saved offset, and saves nothing: that is save_offset().
+    boost::asio::awaitable<subscription> subscribe_from_consumer(std::string consumer);
+
     /// Gives the newest event of each key, tombstones too, in order; then every event that follows.
     boost::asio::awaitable<subscription> subscribe_latest();
 
@@ -113,6 +116,8 @@ private:
     friend class event_store;
 
     stream(event_store& owner, std::string name) : store_(&owner), name_(std::move(name)) {}
+
+    boost::asio::awaitable<subscription> subscribe_at(start_point start);
 
     event_store* store_;
     std::string name_;

@@ -152,25 +152,6 @@ void fill_events(event_page& page, const result& rows, int first, int end) {
     }
 }
 
-query page_query(const read_request& request, std::size_t events_max) {
-    const bool is_range = request.offsets.empty();
-    query page(
-        std::string(page_begin) + (is_range ? events_in_range : events_by_offset) + page_end
-    );
-    page.text(request.stream).integer(request.after).integer(request.through);
-    page.integer(as_limit(events_max))
-        .integer(as_limit(std::max<std::size_t>(request.bytes_max, 1)));
-    if (is_range) {
-        page.text(request.key);
-    } else {
-        array_builder offsets(type_oid::int8);
-        for (const offset_t offset : request.offsets)
-            if (offset > request.after) offsets.add(offset);
-        page.array(std::move(offsets));
-    }
-    return page;
-}
-
 query pages_query(const std::vector<read_request>& requests, std::size_t bytes_max) {
     array_builder streams(type_oid::text);
     array_builder afters(type_oid::int8);
@@ -195,13 +176,29 @@ query pages_query(const std::vector<read_request>& requests, std::size_t bytes_m
 
 } // namespace
 
-awaitable<event_page> read_page(connection& db, read_request request, deadline_t deadline) {
-    const std::size_t events_max = std::min(request.events_max, page_events_max);
-    query what = page_query(request, events_max);
-    const result rows = co_await ask(db, std::move(what), deadline);
+query page_query(const read_request& request) {
+    const bool is_range = request.offsets.empty();
+    query page(
+        std::string(page_begin) + (is_range ? events_in_range : events_by_offset) + page_end
+    );
+    page.text(request.stream).integer(request.after).integer(request.through);
+    page.integer(as_limit(std::min(request.events_max, page_events_max)))
+        .integer(as_limit(std::max<std::size_t>(request.bytes_max, 1)));
+    if (is_range) {
+        page.text(request.key);
+    } else {
+        array_builder offsets(type_oid::int8);
+        for (const offset_t offset : request.offsets)
+            if (offset > request.after) offsets.add(offset);
+        page.array(std::move(offsets));
+    }
+    return page;
+}
+
+event_page page_of(const result& rows, const read_request& request) {
     event_page page;
     page.scanned = request.after;
-    if (rows.rows() == 0) co_return page;
+    if (rows.rows() == 0) return page;
     fill_bounds(page.bounds, rows, 0, epoch_column);
     const offset_t through = std::min(request.through, page.bounds.head);
     const bool has_events = !rows.is_null(0, sequence_column);
@@ -210,10 +207,16 @@ awaitable<event_page> read_page(connection& db, read_request request, deadline_t
     const bool is_cut = static_cast<std::int64_t>(page.events.size()) < found;
     if (is_cut) {
         page.scanned = page.events.back().offset;
-    } else if (events_max > 0) {
+    } else if (request.events_max > 0) {
         page.scanned = std::max(request.after, through);
     }
-    co_return page;
+    return page;
+}
+
+awaitable<event_page> read_page(connection& db, read_request request, deadline_t deadline) {
+    query what = page_query(request);
+    const result rows = co_await ask(db, std::move(what), deadline);
+    co_return page_of(rows, request);
 }
 
 awaitable<std::vector<event_page>> read_pages(

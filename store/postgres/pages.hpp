@@ -14,6 +14,10 @@ namespace streamld::store::postgres {
 boost::asio::awaitable<event_page>
 read_page(connection& db, read_request request, deadline_t deadline);
 
+/// The two halves of read_page(), for who sends the statement in a transaction.
+[[nodiscard]] query page_query(const read_request& request);
+[[nodiscard]] event_page page_of(const result& rows, const read_request& request);
+
 /// As engine::read_many(), for requests without `offsets`. Needs the additions.
 boost::asio::awaitable<std::vector<event_page>> read_pages(
     connection& db, std::vector<read_request> requests, std::size_t bytes_max, deadline_t deadline

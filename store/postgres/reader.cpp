@@ -208,8 +208,12 @@ read_saved_offset(connection& db, std::string stream, std::string consumer, dead
     query what(queries::find_consumer);
     what.text(stream).text(consumer);
     const result rows = co_await ask(db, std::move(what), deadline);
+    co_return saved_offset_of(rows);
+}
+
+offset_t saved_offset_of(const result& rows) {
     if (rows.rows() == 0) throw unknown_stream();
-    co_return rows.is_null(0, 6) ? 0 : rows.integer(0, 6);
+    return rows.is_null(0, 6) ? 0 : rows.integer(0, 6);
 }
 
 awaitable<std::vector<consumer_offset>>

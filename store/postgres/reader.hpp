@@ -34,6 +34,8 @@ read_named_streams(connection& db, std::vector<std::string> names, deadline_t de
 
 boost::asio::awaitable<offset_t>
 read_saved_offset(connection& db, std::string stream, std::string consumer, deadline_t deadline);
+/// From the answer to queries::find_consumer.
+[[nodiscard]] offset_t saved_offset_of(const result& rows);
 
 boost::asio::awaitable<std::vector<consumer_offset>>
 list_consumers(connection& db, std::string stream, deadline_t deadline);

@@ -1,7 +1,9 @@
 #include "store/postgres/transaction.hpp"
 
 #include "store/postgres/callers_statement.hpp"
+#include "store/postgres/pages.hpp"
 #include "store/postgres/queries.hpp"
+#include "store/postgres/reader.hpp"
 #include "store/postgres/writes.hpp"
 #include "store/refusals.hpp"
 #include "store/validation.hpp"
@@ -70,6 +72,20 @@ public:
         call.push_back(save_offset_query(stream, consumer, offset));
         const std::vector<result> rows = co_await step(std::move(call), "ROLLBACK");
         co_return save_outcome_of(rows.at(0));
+    }
+
+    awaitable<offset_t> saved_offset(std::string stream, std::string consumer) {
+        std::vector<query> call;
+        call.emplace_back(queries::find_consumer).text(stream).text(consumer);
+        const std::vector<result> rows = co_await step(std::move(call), "ROLLBACK");
+        co_return saved_offset_of(rows.at(0));
+    }
+
+    awaitable<event_page> read(read_request request) {
+        std::vector<query> call;
+        call.push_back(page_query(request));
+        const std::vector<result> rows = co_await step(std::move(call), "ROLLBACK");
+        co_return page_of(rows.at(0), request);
     }
 
     // A statement that fails takes back only itself, as on SQLite.
@@ -215,7 +231,19 @@ public:
         co_return rows;
     }
 
+    awaitable<offset_t> get_offset_tx(std::string stream, std::string consumer) override {
+        require_stream_name(stream);
+        require_consumer_name(consumer);
+        return own_->loop().run<offset_t>([own = own_, stream, consumer] {
+            return own->saved_offset(stream, consumer);
+        });
+    }
+
 private:
+    awaitable<event_page> read_page_tx(read_request request) override {
+        return own_->loop().run<event_page>([own = own_, request] { return own->read(request); });
+    }
+
     std::shared_ptr<open_transaction> own_;
 };
 

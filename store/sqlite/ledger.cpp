@@ -5,6 +5,7 @@
 #include "store/sqlite/end_mark.hpp"
 #include "store/sqlite/epochs.hpp"
 #include "store/sqlite/ledger_statements.hpp"
+#include "store/sqlite/page_builder.hpp"
 #include "store/sqlite/schema.hpp"
 
 #include <sqlite3.h>
@@ -227,6 +228,27 @@ engine::created ledger::create(const std::string& stream) {
 }
 
 // ---------------------------------------------------------------- other statements
+
+event_page ledger::read(const read_request& request) {
+    event_page page;
+    page.scanned = request.after;
+    const row* stream = find(request.stream);
+    if (stream == nullptr) return page;
+    page.bounds = info_of(*stream).bounds;
+    const offset_t from = std::max(request.after, stream->horizon);
+    page.scanned = from;
+    if (from >= stream->head) return page;
+    const auto count = std::min(request.events_max, static_cast<std::size_t>(stream->head - from));
+    page.scanned += static_cast<offset_t>(count);
+    sql_->insert_events.finish();
+    statement query(*db_, queries::read_events);
+    query.bind(1, packed_id(stream->id, from)).bind(2, packed_id(stream->id, page.scanned));
+    query.bind(3, page.scanned - from);
+    page_builder build(page);
+    while (query.step())
+        build.add(query, offset_of(query.integer(0)));
+    return page;
+}
 
 void ledger::touch_probe() {
     sql_->touch_probe.bind(1, now_).run();

@@ -56,6 +56,9 @@ public:
     engine::created create(const std::string& stream);
     save_outcome
     save_offset(const std::string& stream, const std::string& consumer, offset_t offset);
+    std::optional<offset_t> saved_offset(const std::string& stream, const std::string& consumer);
+    /// By `stream`, `after` and `events_max` alone; with what this transaction has published.
+    event_page read(const read_request& request);
     void forget_consumer(const std::string& stream, const std::string& consumer);
     trim_outcome trim(const trim_request& request);
     stream_info delete_stream(const delete_request& request);

@@ -7,20 +7,25 @@ namespace streamld::store::sqlite {
 
 // ---------------------------------------------------------------- consumers
 
+std::optional<offset_t>
+ledger::saved_offset(const std::string& stream, const std::string& consumer) {
+    auto& query = sql_->find_consumer.bind(1, known(stream).id).bind_text(2, consumer);
+    const row_scope scope(query);
+    if (!query.step()) return std::nullopt;
+    return query.integer(0);
+}
+
 save_outcome
 ledger::save_offset(const std::string& stream, const std::string& consumer, offset_t offset) {
     const row& known_row = known(stream);
     if (offset > known_row.head) throw beyond_head(known_row.head);
-    auto& query = sql_->find_consumer;
-    query.bind(1, known_row.id).bind_text(2, consumer);
-    const row_scope scope(query);
-    const bool is_known = query.step();
-    const offset_t saved = is_known ? query.integer(0) : 0;
+    const auto before = saved_offset(stream, consumer);
+    const offset_t saved = before.value_or(0);
     save_outcome outcome;
     outcome.offset = std::max(saved, offset);
     outcome.advanced = offset > saved;
     // A consumer that saves 0 is on record, so a guarded trim waits for it.
-    if (outcome.advanced || !is_known)
+    if (outcome.advanced || !before)
         sql_->save_consumer.bind(1, known_row.id).bind_text(2, consumer).bind(3, offset).run();
     return outcome;
 }

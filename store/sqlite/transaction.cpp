@@ -51,7 +51,19 @@ public:
         co_return rows;
     }
 
+    awaitable<offset_t> get_offset_tx(std::string stream, std::string consumer) override {
+        require_stream_name(stream);
+        require_consumer_name(consumer);
+        return own_->run([stream, consumer](ledger& books) {
+            return books.saved_offset(stream, consumer).value_or(0);
+        });
+    }
+
 private:
+    awaitable<event_page> read_page_tx(read_request request) override {
+        return own_->run([request](ledger& books) { return books.read(request); });
+    }
+
     std::shared_ptr<session> own_;
 };
 

@@ -201,4 +201,21 @@ BOOST_DATA_TEST_CASE(facade_reads_from_a_consumer_and_checks_names, engines(), e
     BOOST_TEST(opened.loop.await(opened.store->streams("", "", 10)).size() == 1U);
 }
 
+BOOST_DATA_TEST_CASE(consumer_goes_on_behind_its_saved_offset, engines(), engine) {
+    opened_store opened(engine);
+    auto orders = opened.store->stream_named("orders");
+    for (const char* payload : {"1", "2", "3"})
+        opened.loop.await(orders.publish(payload));
+    opened.loop.await(orders.save_offset("old", 2));
+    auto first_for = [&](std::string consumer) -> awaitable<offset_t> {
+        auto reader = co_await orders.subscribe_from_consumer(std::move(consumer));
+        const auto events = co_await reader.next(std::chrono::milliseconds(0));
+        co_return events.at(0).offset;
+    };
+
+    BOOST_TEST(opened.loop.await(first_for("old")) == 3);
+    BOOST_TEST(opened.loop.await(first_for("new")) == 1);
+    BOOST_TEST(opened.loop.await(orders.get_offset("old")) == 2);
+}
+
 BOOST_AUTO_TEST_SUITE_END()

@@ -236,4 +236,41 @@ CONTRACT_CASE(publishes_wait_for_a_transaction_and_follow_it) {
     BOOST_TEST(given == (std::vector<offset_t>{1, 2, 3}), boost::test_tools::per_element());
 }
 
+CONTRACT_CASE(reads_inside_see_what_it_has_written) {
+    store.publish_many("a", 3);
+    store.trim("a", 1);
+
+    auto work = [&](tx_handle& tx) -> awaitable<void> {
+        std::optional<std::string> key("k");
+        co_await tx.publish_with_key_tx("a", std::move(key), "4");
+        const auto oldest = co_await tx.read_from_consumer_tx("a", "c", 2);
+        BOOST_REQUIRE(oldest.size() == 2U);
+        BOOST_TEST(oldest.front().offset == 2);
+        co_await tx.save_offset_tx("a", "c", oldest.back().offset);
+        const auto rest = co_await tx.read_from_consumer_tx("a", "c", SIZE_MAX);
+        BOOST_REQUIRE(rest.size() == 1U);
+        BOOST_TEST(rest.front().payload == "4");
+        BOOST_TEST(rest.front().key.value() == "k");
+        throw changed_my_mind();
+    };
+    BOOST_CHECK_THROW(store.transact(work), changed_my_mind);
+
+    BOOST_TEST(store.get_offset("a", "c") == 0);
+    BOOST_TEST(store.read_all("a").bounds.head == 3);
+}
+
+CONTRACT_CASE(reads_inside_give_nothing_where_nothing_is) {
+    store.publish_many("a", 2);
+
+    auto work = [&](tx_handle& tx) -> awaitable<void> {
+        const auto unknown = co_await tx.read_since_tx("b", 0, 10);
+        const auto ahead = co_await tx.read_since_tx("a", streamld::store::offset_max, 10);
+        const auto none = co_await tx.read_since_tx("a", 0, 0);
+        BOOST_TEST(unknown.size() + ahead.size() + none.size() == 0U);
+        co_await tx.get_offset_tx("b", "c");
+    };
+
+    BOOST_TEST(fails_with(errc::unknown_stream, [&] { store.transact(work); }));
+}
+
 BOOST_AUTO_TEST_SUITE_END()
