@@ -2,7 +2,8 @@
 
 namespace streamld::store::postgres {
 
-blocking_connection::blocking_connection(const std::string& url) : where_(dsn::parse(url)) {
+blocking_connection::blocking_connection(const std::string& url, std::chrono::seconds silence_max)
+    : where_(dsn::parse(url)), silence_max_(silence_max) {
     constexpr std::chrono::seconds patience{15};
     const deadline_t until = std::chrono::steady_clock::now() + patience;
     raw_ = wait_for(connection::open(loop_.get_executor(), where_, until));
@@ -21,9 +22,10 @@ result blocking_connection::ask(query what) {
 void blocking_connection::begin(const std::string& mode) {
     std::vector<query> queries;
     queries.emplace_back("BEGIN " + mode);
-    queries.emplace_back("SELECT set_config('idle_in_transaction_session_timeout', '0', true), "
+    queries.emplace_back("SELECT set_config('idle_in_transaction_session_timeout', $1, true), "
                          "set_config('statement_timeout', '0', true), "
                          "set_config('lock_timeout', '30s', true)");
+    queries.back().text(std::to_string(silence_max_.count()) + 's');
     ask(std::move(queries));
 }
 

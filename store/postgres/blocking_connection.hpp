@@ -18,7 +18,9 @@ namespace streamld::store::postgres {
 
 class blocking_connection {
 public:
-    explicit blocking_connection(const std::string& url);
+    /// `silence_max`: how long each side waits for the other's next word. Counting a large table
+    /// takes long, and so may the reader of an export, so zero sets no limit but a day's wait.
+    explicit blocking_connection(const std::string& url, std::chrono::seconds silence_max = {});
     blocking_connection(const blocking_connection&) = delete;
     blocking_connection& operator=(const blocking_connection&) = delete;
     ~blocking_connection();
@@ -27,7 +29,7 @@ public:
     std::vector<result> ask(std::vector<query> queries);
     result ask(query what);
 
-    /// Begins a transaction that no time limit of the server's ends; `mode` is SQL behind BEGIN.
+    /// Begins a transaction without the server's own time limits; `mode` is SQL behind BEGIN.
     void begin(const std::string& mode);
 
     /// The answer of a coroutine that uses raw().
@@ -48,9 +50,9 @@ public:
 
     [[nodiscard]] connection& raw() noexcept { return *raw_; }
 
-    /// Counting a large table takes long.
-    [[nodiscard]] static deadline_t deadline() noexcept {
-        return std::chrono::steady_clock::now() + std::chrono::hours(24);
+    [[nodiscard]] deadline_t deadline() const noexcept {
+        const auto now = std::chrono::steady_clock::now();
+        return silence_max_.count() > 0 ? now + silence_max_ : now + std::chrono::hours(24);
     }
 
 private:
@@ -58,6 +60,7 @@ private:
 
     boost::asio::io_context loop_{1};
     dsn where_;
+    std::chrono::seconds silence_max_;
     std::unique_ptr<connection> raw_;
 };
 

@@ -130,6 +130,11 @@ query events_query(
     return insert;
 }
 
+/// A gateway must notice a server that hangs, and the server must free what the gateway has locked.
+std::chrono::seconds silence_max_for(carrier_use use) {
+    return std::chrono::seconds(use == carrier_use::beside_engine ? 15 : 0);
+}
+
 query consumers_query(std::int64_t id, const std::vector<consumer_offset>& consumers) {
     array_builder names(type_oid::text);
     array_builder offsets(type_oid::int8);
@@ -163,7 +168,7 @@ query idempotency_query(std::int64_t id, const std::vector<idempotency_record>& 
 
 class postgres_carrier final : public carrier {
 public:
-    postgres_carrier(const std::string& url, carrier_use use) : db_(url) {
+    postgres_carrier(const std::string& url, carrier_use use) : db_(url, silence_max_for(use)) {
         if (use == carrier_use::reading) {
             db_.begin("ISOLATION LEVEL REPEATABLE READ READ ONLY");
         } else if (db_.ask(query(has_milliseconds)).integer(0, 0) == 0) {
