@@ -46,7 +46,8 @@ live, or from any point in the past, over Server-Sent Events, WebSocket,
 long-polling or NDJSON. They are kept in SQLite or Postgres."
 )
 set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS ON)
-set(CPACK_DEBIAN_PACKAGE_DEPENDS adduser)
+# libcurl only recommends the certificates, without which a mirror trusts no https:// upstream.
+set(CPACK_DEBIAN_PACKAGE_DEPENDS "adduser, ca-certificates")
 set(CPACK_DEBIAN_PACKAGE_SUGGESTS "postgresql, sqlite3")
 set(CPACK_DEBIAN_PACKAGE_CONTROL_EXTRA
     "${debian}/conffiles;${debian}/postinst;${debian}/prerm;${debian}/postrm"
