@@ -92,6 +92,15 @@ describe("keywords", () => {
     }
   });
 
+  test("have work enough for long enums and for classes of Unicode", async () => {
+    for (const [items, value] of [
+      [{ enum: Array.from({ length: 5000 }, (_, n) => `c${n}`) }, "c4999"],
+      [{ pattern: "^[\\p{L}\\s]{1,30}$" }, "Zoë Ångström"],
+      [{ pattern: "^[^\\u0000-\\u001f]{1,500}$" }, "a".repeat(100)],
+    ])
+      assert.deepEqual(pointersOf(await judge({ items }, JSON.stringify([...Array(1000).fill(value), ""]))), ["/1000"]);
+  });
+
   test("take bounded work", async () => {
     for (const schema of [chain(60, (next) => ({ anyOf: [next, next] })), chain(1000, (next) => ({ allOf: [next] }))])
       assert.match((await judge(schema, "1")).json.detail, /too much work/);

@@ -107,7 +107,7 @@ verdict library_verdict(const boost::json::object& keywords) {
     parser.populateSchema(BoostJsonAdapter(document), *schema);
 
     const std::size_t own_steps = bulk_of(document) / 256;
-    const bool compares = keywords.contains("enum") || keywords.contains("const");
+    const bool compares = keywords.contains("const");
     const bool goes_through = keywords.contains("properties") || keywords.contains("minLength") ||
                               keywords.contains("maxLength");
     return [=](walk& way, const boost::json::value& value) {

@@ -8,6 +8,26 @@
 
 namespace streamld::schemas {
 
+keyword among(const boost::json::array& values, std::string detail) {
+    std::set<std::string> identities;
+    std::size_t bulk_max = 0;
+    for (const auto& each : values) {
+        std::string identity;
+        append_identity(identity, each);
+        identities.insert(std::move(identity));
+        bulk_max = std::max(bulk_max, bulk_of(each));
+    }
+    const mismatch what = values.size() == 1 ? mismatch::constant : mismatch::other;
+    return [=](walk& way, const boost::json::value& value) {
+        const std::size_t bulk = bulk_of(value);
+        const bool may_fit = bulk <= bulk_max;
+        way.spend(bulk / (may_fit ? 32 : 256));
+        std::string identity;
+        if (may_fit) append_identity(identity, value);
+        if (!identities.contains(identity)) way.fail(detail, what);
+    };
+}
+
 keyword matching(pattern wanted, std::string detail) {
     return [=](walk& way, const boost::json::value& value) {
         if (value.is_string() && !wanted.is_found_in(value.get_string(), way)) way.fail(detail);

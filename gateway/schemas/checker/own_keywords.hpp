@@ -1,7 +1,7 @@
 #pragma once
 // The keywords that valijson 1.0 cannot be given: it matches with std::regex, whose stack
-// overflows, compares all pairs of items, takes 19.99 for no multiple of 0.01, and tells a link
-// neither which item nor which name is meant. Any thread.
+// overflows, compares all pairs of items and each value of an enum, takes 19.99 for no multiple of
+// 0.01, and tells a link neither which item nor which name is meant. Any thread.
 
 #include "schemas/checker/pattern.hpp"
 
@@ -17,6 +17,7 @@ struct member_rules {
     std::optional<node_id> for_others;                   // additionalProperties
 };
 
+[[nodiscard]] keyword among(const boost::json::array& values, std::string detail);
 [[nodiscard]] keyword matching(pattern wanted, std::string detail);
 [[nodiscard]] keyword multiple_of(double divisor, std::string detail);
 [[nodiscard]] keyword unique_items();

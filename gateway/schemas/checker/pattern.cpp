@@ -57,6 +57,18 @@ std::vector<std::string> pieces_of(std::string_view rest) {
     return pieces;
 }
 
+/// Its size if each character were one byte. A class such as \p{L} has a thousand instructions for
+/// the forms of UTF-8, of which a character meets only a few.
+std::size_t width_of(const RE2& expression) {
+    static const RE2 wide(R"(\\[pP]\{\w+\}|\\x\{0*[1-9a-fA-F]\w{2,}\})");
+    std::string source = expression.pattern();
+    RE2::GlobalReplace(&source, wide, R"(\\xff)");
+    RE2::Options options = expression.options();
+    options.set_encoding(RE2::Options::EncodingLatin1);
+    const RE2 narrow(source, options);
+    return static_cast<std::size_t>((narrow.ok() ? narrow : expression).ProgramSize());
+}
+
 } // namespace
 
 struct pattern::condition {
@@ -97,10 +109,11 @@ void pattern::add(const std::string& expression, bool is_wanted) {
                                           "1000, and looks ahead only right behind its ^"
         );
     size_ += static_cast<std::size_t>(made.ProgramSize());
+    width_ += width_of(made);
 }
 
 bool pattern::is_found_in(std::string_view text, walk& way) const {
-    way.spend(1 + text.size() * (8 + size_) / 128); // At worst each byte meets each instruction.
+    way.spend(1 + text.size() * (8 + width_) / 128);
     std::string plain(text);
     std::ranges::replace(plain, nul_stand_in, '\0');
     return std::ranges::all_of(conditions_, [&plain](const auto& each) {

@@ -22,6 +22,7 @@ private:
 
     std::vector<std::shared_ptr<const condition>> conditions_;
     std::size_t size_ = 0;
+    std::size_t width_ = 0; // About how many of them one byte can meet.
 };
 
 /// Empty for a format that is only a note.

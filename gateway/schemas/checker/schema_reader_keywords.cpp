@@ -88,13 +88,10 @@ void schema_reader::read_keyword(std::string_view name, const json& given) {
 bool schema_reader::read_for_any_value(std::string_view name, const json& given) {
     if (name == "type") {
         read_type(given);
-    } else if (name == "const" || name == "enum") {
-        const bool is_constant = name == "const" || list_in(given).size() == 1;
-        add_judged(
-            only(name, given),
-            misfit_text(name, given),
-            is_constant ? mismatch::constant : mismatch::other
-        );
+    } else if (name == "const") {
+        add_judged(only(name, given), misfit_text(name, given), mismatch::constant);
+    } else if (name == "enum") {
+        add(among(list_in(given), misfit_text(name, given)));
     } else if (name == "allOf") {
         boost::json::array links;
         for (const json& each : list_in(given))
