@@ -9,6 +9,10 @@
 #include <unistd.h>
 #include <utility>
 
+#ifdef STATX_INO
+#include <sys/sysmacros.h>
+#endif
+
 namespace streamld::store::sqlite {
 
 namespace {
@@ -35,6 +39,15 @@ held_files::held_file::held_file(std::string name) : path(std::move(name)) {
 }
 
 bool held_files::held_file::is_in_place() const noexcept {
+#ifdef STATX_INO
+    // Once somebody has asked for a file's times, Linux (from 6.13 on) notes the exact time of the
+    // next write. That would change the log's inode with every commit, and slow down its sync.
+    struct statx found {};
+
+    if (::statx(AT_FDCWD, path.c_str(), 0, STATX_INO, &found) == 0)
+        return makedev(found.stx_dev_major, found.stx_dev_minor) == device &&
+               found.stx_ino == inode;
+#endif
     struct stat info {};
 
     return ::stat(path.c_str(), &info) == 0 && info.st_dev == device && info.st_ino == inode;
