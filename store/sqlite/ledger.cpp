@@ -4,6 +4,7 @@
 #include "store/sqlite/callers_statement.hpp"
 #include "store/sqlite/end_mark.hpp"
 #include "store/sqlite/epochs.hpp"
+#include "store/sqlite/joined_commit.hpp"
 #include "store/sqlite/ledger_statements.hpp"
 #include "store/sqlite/page_builder.hpp"
 #include "store/sqlite/schema.hpp"
@@ -109,7 +110,7 @@ void ledger::commit() {
         drop_temporary_objects(*db_);
         sweeper_.find_deleted();
     }
-    sql_->commit.run();
+    commit_joined(*db_, sql_->commit, log_bytes_);
     sweeper_.committed();
 }
 

@@ -158,6 +158,7 @@ private:
     std::vector<row*> dirty_;
     const row* newest_ = nullptr; // Of the last publish; null: not known.
     commit_news news_;
+    std::string log_bytes_; // Of a commit, on their way to the file.
     std::int64_t now_ = 0;
     std::int16_t millisecond_ = 0; // Of the second `now_`.
     std::int64_t data_version_ = -1;
