@@ -21,7 +21,7 @@ struct open_options {
     std::size_t readers = 2;                       // Reader threads (SQLite).
     std::size_t waiting_appends_max = 16384;       // Beyond: errc::busy at once.
     std::size_t waiting_bytes_max = std::size_t{256} << 20;
-    std::size_t group_events_max = 512; // Events in one group commit (a larger publish goes alone).
+    std::size_t group_events_max = 2048; // In one group commit; a larger publish goes alone.
     std::chrono::milliseconds busy_timeout{10'000}; // Waiting for another process's write lock.
     std::size_t wal_bytes_max = std::size_t{64} << 20;
     postgres_options postgres;

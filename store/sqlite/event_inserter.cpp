@@ -15,6 +15,8 @@ constexpr int row_parameters = 5;
 
 // For fewer rows the large statement takes longer than one statement each.
 constexpr std::size_t many = 4;
+constexpr std::size_t statement_rows = 16;
+constexpr std::size_t waiting_rows_max = 4096;
 
 } // namespace
 
@@ -22,7 +24,7 @@ event_inserter::event_inserter(connection& db)
     : insert_one_(db, queries::insert_event), insert_many_(db, queries::insert_events) {}
 
 void event_inserter::begin(std::int64_t now, std::int16_t millisecond) {
-    size_ = 0;
+    rows_.clear();
     const std::int64_t checked = check_mark::checked_in(millisecond);
     insert_one_.bind(1, now).bind(2, checked);
     insert_many_.bind(1, now).bind(2, checked);
@@ -36,30 +38,29 @@ void event_inserter::add(const append_request& request, std::int64_t last_id) {
     for (const auto& event : request.events) {
         ++next.id;
         next.event = &event;
-        rows_[size_++] = next;
-        if (size_ == rows_.size()) insert_many();
+        rows_.push_back(next);
+        if (rows_.size() == waiting_rows_max) finish();
     }
 }
 
+// Stream by stream: SQLite finds the place behind the last row without a search.
 void event_inserter::finish() {
-    if (size_ >= many) {
-        std::fill(rows_.begin() + static_cast<std::ptrdiff_t>(size_), rows_.end(), row{});
-        insert_many();
-    }
-    for (std::size_t at = 0; at < size_; ++at) {
-        bind(insert_one_, first_row, rows_[at]);
+    if (!std::ranges::is_sorted(rows_, {}, &row::id)) std::ranges::sort(rows_, {}, &row::id);
+    std::span<const row> rest = rows_;
+    for (; rest.size() >= many; rest = rest.subspan(std::min(rest.size(), statement_rows)))
+        insert_many(rest);
+    for (const row& next : rest) {
+        bind(insert_one_, first_row, next);
         insert_one_.run();
     }
-    size_ = 0;
+    rows_.clear();
 }
 
-void event_inserter::insert_many() {
+/// The first of them, as many as the statement takes.
+void event_inserter::insert_many(std::span<const row> rows) {
     int parameter = first_row;
-    for (const row& next : rows_) {
-        bind(insert_many_, parameter, next);
-        parameter += row_parameters;
-    }
-    size_ = 0;
+    for (std::size_t at = 0; at < statement_rows; ++at, parameter += row_parameters)
+        bind(insert_many_, parameter, at < rows.size() ? rows[at] : row{});
     insert_many_.run();
 }
 

@@ -5,10 +5,10 @@
 #include "store/engine.hpp"
 #include "store/sqlite/connection.hpp"
 
-#include <array>
-#include <cstddef>
 #include <cstdint>
+#include <span>
 #include <string_view>
+#include <vector>
 
 namespace streamld::store::sqlite {
 
@@ -35,12 +35,11 @@ private:
     };
 
     static void bind(statement& insert, int first, const row& from);
-    void insert_many();
+    void insert_many(std::span<const row> rows);
 
     statement insert_one_;
     statement insert_many_;
-    std::array<row, 16> rows_; // As many as `insert_many_` takes.
-    std::size_t size_ = 0;
+    std::vector<row> rows_;
 };
 
 } // namespace streamld::store::sqlite
