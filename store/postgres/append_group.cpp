@@ -23,6 +23,36 @@ stream_places places_in(const std::vector<const checked_append*>& group) {
     return places;
 }
 
+/// Nothing but its stream decides what becomes of it.
+bool is_unconditional(const append_request& request) noexcept {
+    return !request.expected_head && request.idempotency_key.empty() && !request.closes;
+}
+
+/// What the server takes for one publish: one of ours, or unconditional ones that follow each other
+/// in their stream. Its loop costs as much for each as to store an event.
+struct publish_run {
+    std::vector<std::size_t> members; // Places in the group.
+    std::int32_t events = 0;
+};
+
+std::vector<publish_run> runs_in(const std::vector<const checked_append*>& group) {
+    std::vector<publish_run> runs;
+    std::map<std::string_view, std::size_t> open_runs;
+    for (std::size_t member = 0; member < group.size(); ++member) {
+        const append_request& request = group[member]->request;
+        std::size_t run = runs.size();
+        if (is_unconditional(request)) {
+            run = open_runs.try_emplace(request.stream, run).first->second;
+        } else {
+            open_runs.erase(request.stream);
+        }
+        if (run == runs.size()) runs.emplace_back();
+        runs[run].members.push_back(member);
+        runs[run].events += static_cast<std::int32_t>(request.events.size());
+    }
+    return runs;
+}
+
 struct publish_columns {
     array_builder places{type_oid::int4};
     array_builder counts{type_oid::int4};
@@ -30,10 +60,10 @@ struct publish_columns {
     array_builder idempotency_keys{type_oid::text};
     array_builder fingerprints{type_oid::bytes};
 
-    void add(const checked_append& publish, std::int32_t place) {
+    void add(const checked_append& publish, std::int32_t place, std::int32_t events) {
         const append_request& request = publish.request;
         places.add(place);
-        counts.add(static_cast<std::int32_t>(request.events.size()));
+        counts.add(events);
         if (request.closes) { // See additions/0005_closing.sql.
             expected.add(std::int64_t{-2 - request.expected_head.value_or(-1)});
         } else if (request.expected_head) {
@@ -59,8 +89,15 @@ struct event_columns {
     array_builder content_types{type_oid::text};
     array_builder payloads{type_oid::bytes};
 
-    void add(std::int32_t publish, const append_request& request) {
-        std::int32_t number = 0;
+    std::int32_t publish = 0;
+    std::int32_t number = 0;
+
+    void begin_publish() noexcept {
+        ++publish;
+        number = 0;
+    }
+
+    void add(const append_request& request) {
         for (const new_event& event : request.events) {
             publishes.add(publish);
             numbers.add(++number);
@@ -87,10 +124,12 @@ void add_group(query& call, const std::vector<const checked_append*>& group) {
         streams.add(stream);
     publish_columns publishes;
     event_columns events;
-    std::int32_t number = 0;
-    for (const checked_append* publish : group) {
-        publishes.add(*publish, places.at(publish->request.stream));
-        events.add(++number, publish->request);
+    for (const publish_run& run : runs_in(group)) {
+        const checked_append& first = *group[run.members.front()];
+        publishes.add(first, places.at(first.request.stream), run.events);
+        events.begin_publish();
+        for (const std::size_t member : run.members)
+            events.add(group[member]->request);
     }
     call.array(std::move(streams))
         .array(std::move(publishes.places))
@@ -104,6 +143,23 @@ void add_group(query& call, const std::vector<const checked_append*>& group) {
         .array(std::move(events.snapshots))
         .array(std::move(events.content_types))
         .array(std::move(events.payloads));
+}
+
+append_answer answer_in(const result& rows, int row) {
+    append_answer answer;
+    answer.verdict = static_cast<append_verdict>(rows.integer(row, 0));
+    answer.outcome.first = rows.integer(row, 1);
+    answer.outcome.last = rows.integer(row, 2);
+    answer.outcome.created_at = rows.integer(row, 3);
+    if (answer.outcome.first < 0) answer.verdict = append_verdict::closed;
+    answer.outcome.replayed = answer.verdict == append_verdict::replayed;
+    answer.head = rows.integer(row, 4);
+    answer.epoch = rows.text(row, 5);
+    if (answer.head < 0) { // Of what was stored: see additions/0004_millisecond.sql.
+        answer.millisecond = static_cast<std::int16_t>(-1 - answer.head);
+        answer.head = answer.outcome.last;
+    }
+    return answer;
 }
 
 } // namespace
@@ -124,22 +180,27 @@ query append_awaited_query(const std::vector<const checked_append*>& group) {
 }
 
 std::vector<append_answer> answers_of(const result& rows) {
-    std::vector<append_answer> answers(static_cast<std::size_t>(rows.rows()));
-    int row = 0;
-    for (append_answer& answer : answers) {
-        answer.verdict = static_cast<append_verdict>(rows.integer(row, 0));
-        answer.outcome.first = rows.integer(row, 1);
-        answer.outcome.last = rows.integer(row, 2);
-        answer.outcome.created_at = rows.integer(row, 3);
-        if (answer.outcome.first < 0) answer.verdict = append_verdict::closed;
-        answer.outcome.replayed = answer.verdict == append_verdict::replayed;
-        answer.head = rows.integer(row, 4);
-        answer.epoch = rows.text(row, 5);
-        if (answer.head < 0) { // Of what was stored: see additions/0004_millisecond.sql.
-            answer.millisecond = static_cast<std::int16_t>(-1 - answer.head);
-            answer.head = answer.outcome.last;
+    std::vector<append_answer> answers;
+    for (int row = 0; row < rows.rows(); ++row)
+        answers.push_back(answer_in(rows, row));
+    return answers;
+}
+
+std::vector<append_answer>
+answers_for(const std::vector<const checked_append*>& group, const result& rows) {
+    const std::vector<append_answer> of_runs = answers_of(rows);
+    std::vector<append_answer> answers(group.size());
+    std::size_t row = 0;
+    for (const publish_run& run : runs_in(group)) {
+        const append_answer& whole = of_runs.at(row++);
+        offset_t head = whole.outcome.first - 1;
+        for (const std::size_t member : run.members) {
+            append_answer& answer = answers[member] = whole;
+            if (whole.verdict != append_verdict::stored) continue;
+            answer.outcome.first = head + 1;
+            head += static_cast<offset_t>(group[member]->request.events.size());
+            answer.outcome.last = answer.head = head;
         }
-        ++row;
     }
     return answers;
 }

@@ -42,8 +42,12 @@ append_query(const std::vector<const checked_append*>& group, std::chrono::milli
 /// Waits as queries::await_stream, which goes before it, has left it to do.
 [[nodiscard]] query append_awaited_query(const std::vector<const checked_append*>& group);
 
-/// One for each publish, in their order.
+/// One for each row. Publishes to one stream that have no condition share a row.
 [[nodiscard]] std::vector<append_answer> answers_of(const result& rows);
+
+/// One for each publish, in their order.
+[[nodiscard]] std::vector<append_answer>
+answers_for(const std::vector<const checked_append*>& group, const result& rows);
 
 /// Why a publish was refused; null for those that have an outcome and for held ones.
 [[nodiscard]] std::exception_ptr refusal_of(const append_answer& answer);

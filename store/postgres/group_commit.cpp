@@ -69,7 +69,8 @@ group_commit::run(connection& db, append_list members, std::chrono::milliseconds
         fault = caught;
     }
     if (!fault) {
-        const std::vector<append_answer> answers = answers_of(results.at(results.size() - 2));
+        const std::vector<append_answer> answers =
+            answers_for(group, results.at(results.size() - 2));
         co_return settle(std::move(members), answers);
     }
     // A lock that was not given in time: all of them wait on.

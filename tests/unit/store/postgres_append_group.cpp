@@ -122,14 +122,14 @@ BOOST_AUTO_TEST_CASE(each_stream_is_named_once_in_byte_order) {
 
     BOOST_TEST_REQUIRE(sent.size() == 13U);
     BOOST_TEST(sent[0].bytes == texts({"a", "b"}));
-    BOOST_TEST(sent[1].bytes == numbers({2, 1, 2}));
+    BOOST_TEST(sent[1].bytes == numbers({2, 1}));
     BOOST_TEST(sent[12].bytes == std::string("\0\0\0\xFA", 4));
 }
 
 BOOST_AUTO_TEST_CASE(events_say_which_publish_they_are_of) {
     auto batch = publish("a", "1");
     batch.request.events.emplace_back("2", "key");
-    const auto single = publish("a", "3");
+    const auto single = publish("b", "3");
 
     const auto sent = parameters_of({&batch, &single});
 
@@ -237,6 +237,32 @@ BOOST_AUTO_TEST_CASE(end_without_an_event_is_told_as_an_end_alone) {
     BOOST_TEST(stored.ended.front().stream == "a");
     BOOST_TEST(stored.ended.front().head == 2);
     BOOST_TEST(stored.ended.front().is_closed);
+}
+
+BOOST_AUTO_TEST_CASE(publishes_are_joined_but_not_across_a_condition) {
+    const auto plain = publish("a", "1");
+    const auto other = publish("b", "1");
+    auto guarded = publish("a", "1");
+    guarded.request.expected_head = 2;
+
+    const auto sent = parameters_of({&plain, &other, &plain, &guarded, &plain});
+
+    BOOST_TEST(sent[1].bytes == numbers({1, 2, 1, 1}));
+    BOOST_TEST(sent[2].bytes == numbers({2, 1, 1, 1}));
+    BOOST_TEST(sent[6].bytes == numbers({1, 1, 2, 3, 4}));
+    BOOST_TEST(sent[7].bytes == numbers({1, 2, 1, 1, 1}));
+}
+
+BOOST_AUTO_TEST_CASE(joined_publishes_get_their_own_numbers_and_the_same_verdict) {
+    const auto stored = publish("a", "1");
+    const auto held = publish("b", "1");
+
+    const auto answers = answers_for({&stored, &held, &stored, &held}, rows_with({0, 4}));
+
+    BOOST_TEST(answers.at(0).outcome.last == 1);
+    BOOST_TEST(answers.at(2).outcome.first == 2);
+    BOOST_TEST((answers.at(1).verdict == append_verdict::held));
+    BOOST_TEST((answers.at(3).verdict == append_verdict::held));
 }
 
 BOOST_AUTO_TEST_SUITE_END()
