@@ -25,6 +25,13 @@ bool is_at_hand(const stream_tail& tail, const opening& found, const std::string
            store::judge(found.after, epoch, found.bounds) == store::verdict::resolvable;
 }
 
+/// True if, by what is known, one page in front of the tail is all that the subscription lacks.
+bool lacks_one_page(const stream_tail& tail, const opening& found, const hub_limits& limits) {
+    const offset_t missing = tail.view().first - 1 - found.after;
+    return found.bounds.exists && found.after >= found.bounds.horizon && missing > 0 &&
+           missing <= static_cast<offset_t>(limits.page_events_max);
+}
+
 /// Was more heard of the log than the tail knows?
 bool is_behind(const stream_tail& tail) {
     return tail.hinted_head > tail.view().last || (tail.is_end_hinted && !tail.bounds.is_closed);
@@ -143,6 +150,12 @@ boost::asio::awaitable<opening> hub::open(
     if (start.kind == start_kind::after) {
         found.after = start.value;
         found.bounds = known_bounds(tail);
+        // Readers who return together share this page, and then none has to ask for the bounds.
+        if (key.empty() && lacks_one_page(tail, found, limits_)) {
+            const cursor reader{found.after, store::offset_max};
+            co_await catch_up(tail, reader, key);
+            found.bounds = known_bounds(tail);
+        }
         if (is_at_hand(tail, found, epoch)) co_return found;
     }
     if (start.kind == start_kind::after || start.kind == start_kind::live) {

@@ -422,4 +422,21 @@ BOOST_AUTO_TEST_CASE(tails_stay_within_the_total_of_bytes) {
     shard.run(tight.close());
 }
 
+BOOST_AUTO_TEST_CASE(readers_a_page_behind_the_tail_share_one_read_and_ask_no_bounds) {
+    engine.append_silently("s", 10);
+    start_after(10);
+    shard.settle();
+    const auto reads_before = engine.info_reads + engine.page_reads;
+
+    engine.hold_reads();
+    auto& first = start_after(7);
+    auto& second = start_after(7);
+    shard.settle();
+    engine.let_go();
+
+    expect(first, 8, 10);
+    expect(second, 8, 10);
+    BOOST_TEST(engine.info_reads + engine.page_reads == reads_before + 1);
+}
+
 BOOST_AUTO_TEST_SUITE_END()
