@@ -105,6 +105,9 @@ void stream_tail::notify_all() noexcept {
         if (i + ahead < waiters_.size()) fetch_ahead(*waiters_[i + ahead]);
         waiters_[i]->notify();
     }
+    // Next time the last are first: their sockets are still in the processor's cache, and no
+    // reader is always served last.
+    std::ranges::reverse(waiters_);
 }
 
 void stream_tail::close() noexcept {

@@ -111,15 +111,16 @@ ending subscription::tell_end() {
 
 void subscription::send_from_tail() {
     const auto [block, from] = tail_->find(cursor_.position() + 1);
-    const block_ptr shared = *block; // The tail may drop it while the sink still sends it.
-    give(shared, from);
-    const auto noticed = shared->noticed_at();
+    const auto noticed = (*block)->noticed_at();
+    give(*block, from);
     if (noticed != std::chrono::steady_clock::time_point{})
         hub_.shard_probes().reached_the_wire(hub_.shard_turn().now() - noticed);
 }
 
 /// Gives the frames from index `from` on, up to `through`, in runs that the key lets pass.
-void subscription::give(const block_ptr& block, std::size_t from) {
+void subscription::give(const block_ptr& lent, std::size_t from) {
+    frame_slice slice{lent, from, from}; // Holds it: the tail may drop it meanwhile.
+    const block_ptr& block = slice.block;
     std::size_t to = block->size();
     while (to > from && block->sequence(to - 1) > cursor_.through())
         --to;
@@ -135,7 +136,9 @@ void subscription::give(const block_ptr& block, std::size_t from) {
         std::size_t end = options_.key.empty() ? to : begin + 1;
         while (end < to && passes(end))
             ++end;
-        sink_.frames(frame_slice{block, begin, end});
+        slice.from = begin;
+        slice.to = end;
+        sink_.frames(slice);
         given += end - begin;
         begin = end;
     }
