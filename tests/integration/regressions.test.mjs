@@ -38,6 +38,8 @@ describe("regressions", () => {
     const gateway = await startGateway(t);
     await publish(gateway, "before", "1");
     await rename(gateway.path, `${gateway.path}.gone`);
+    // Until the gateway has noticed, it reads on in the file that it has open. A write looks first.
+    assert.equal((await call(gateway, "PUT", at("refused"))).status, 503);
 
     const socket = await WsClient.open(gateway, "?stream=unknown&after=0");
 
