@@ -7,9 +7,9 @@ import { describe, test } from "node:test";
 import { EventSource } from "eventsource";
 import { runToEnd, sharedGateway, startGateway } from "./support/gateway.mjs";
 import { at, call, fill, publish, publishBatch, streamInfo } from "./support/http.mjs";
-import { RawConnection } from "./support/raw.mjs";
 import { connectReaders, keepCopy, letLook, renewEpochs } from "./support/restore.mjs";
-import { until, within } from "./support/wait.mjs";
+import { fillLong, stallRange } from "./support/stalled_range.mjs";
+import { until } from "./support/wait.mjs";
 import { WsClient } from "./support/websocket.mjs";
 
 /** What each way to read answers to whoever had event 10 of that epoch: the reasons of their gaps. */
@@ -35,7 +35,7 @@ async function returnWith(gateway, stream, epoch) {
 }
 
 describe("readers of a store that was put back", () => {
-  const gateway = sharedGateway();
+  const gateway = sharedGateway({ unixSocket: true });
 
   test("twenty readers on each transport hear of an older copy below their gateway, and get none of its events", async (t) => {
     await fill(gateway, "put-back", 5);
@@ -123,22 +123,13 @@ describe("readers of a store that was put back", () => {
     assert.deepEqual(seen, ["10"]);
   });
 
-  test("a range that is being read is cut", async () => {
-    const events = Array.from({ length: 400 }, () => JSON.stringify("x".repeat(40_000)));
-    const body = `${events.join("\n")}\n`;
-    const headers = { "content-type": "application/x-ndjson" };
-    assert.equal((await call(gateway, "POST", at("range", "/events"), { headers, body })).status, 201);
-    const connection = await RawConnection.open(gateway.port);
-    connection.write(`GET ${at("range", "/events")} HTTP/1.1\r\nHost: localhost\r\nAccept: application/x-ndjson\r\n\r\n`);
-    const head = await connection.readHead();
-    assert.equal(head.status, 200);
-    connection.socket.pause();
+  test("a range that is being read is cut", async (t) => {
+    await fillLong(gateway, "range");
+    const readOn = await stallRange(t, gateway, "range");
 
     await renewEpochs(gateway);
     await publish(gateway, "range", "401");
-    connection.socket.resume();
 
-    const ended = new Promise((resolve) => connection.consumeBody(head, () => {}, resolve));
-    assert.notEqual(await within(ended, "its end"), "end");
+    assert.equal(await readOn(), "cut");
   });
 });

@@ -7,13 +7,13 @@ import { createInterface } from "node:readline";
 import { describe, test } from "node:test";
 import { program, sharedGateway } from "./support/gateway.mjs";
 import { assertDense, assertProblem, at, call, fill, publish, streamInfo, subscriptionCount } from "./support/http.mjs";
-import { RawConnection } from "./support/raw.mjs";
 import { withSse } from "./support/sse.mjs";
+import { fillLong, stallRange } from "./support/stalled_range.mjs";
 import { until, within } from "./support/wait.mjs";
 import { withWs } from "./support/websocket.mjs";
 
 describe("trim", () => {
-  const gateway = sharedGateway();
+  const gateway = sharedGateway({ unixSocket: true });
   const trim = (stream, query) => call(gateway, "DELETE", at(stream, `/events?${query}`));
 
   test("it removes up to a number, moves only forward and never past the head", async () => {
@@ -86,31 +86,18 @@ describe("trim", () => {
     assert.equal((await trim("guard", "through=6")).json.removed, 2, "unguarded it goes through");
   });
 
-  /** More than fits between a gateway and a reader who pauses. */
-  async function fillLong(stream) {
-    const body = `"${"x".repeat(40_000)}"\n`.repeat(400);
-    const headers = { "content-type": "application/x-ndjson" };
-    assert.equal((await call(gateway, "POST", at(stream, "/events"), { headers, body })).status, 201);
-  }
+  test("a range is cut where events are gone before it comes to them", async (t) => {
+    await fillLong(gateway, "range");
+    const readOn = await stallRange(t, gateway, "range");
 
-  test("a range is cut where events are gone before it comes to them", async () => {
-    await fillLong("range");
-    const connection = await RawConnection.open(gateway.port);
-    connection.write(`GET ${at("range", "/events")} HTTP/1.1\r\nHost: localhost\r\nAccept: application/x-ndjson\r\n\r\n`);
-    const head = await connection.readHead();
-    assert.equal(head.status, 200);
-    connection.socket.pause();
+    assert.equal((await trim("range", "through=399")).status, 200);
 
-    await trim("range", "through=399");
-    connection.socket.resume();
-
-    const ended = new Promise((resolve) => connection.consumeBody(head, () => {}, resolve));
-    assert.notEqual(await within(ended, "its end"), "end");
+    assert.equal(await readOn(), "cut");
   });
 
   test("the command `read` prints what was there, names what is gone, and fails", async (t) => {
-    await fillLong("command");
-    const reading = spawn(program, ["read", "command", "--json", "--url", gateway.base], { stdio: ["ignore", "pipe", "pipe"] });
+    await fillLong(gateway, "command");
+    const reading = spawn(program, ["read", "command", "--json", "--url", `unix:${gateway.socketPath}`], { stdio: ["ignore", "pipe", "pipe"] });
     t.after(() => reading.kill("SIGKILL"));
     const closed = once(reading, "close");
     let stderr = "";

@@ -30,7 +30,7 @@ export class Gateway {
 
   /**
    * options: command; args; dir, kept if given; engine, "sqlite" or "postgres"; store, an existing one, by path or URL; shell, commands of bash that come before the program in the same
-   * process; before, a command that bash itself is run by. Both find the folder in STREAMLD_DIR.
+   * process; before, a command that bash itself is run by. Both find the folder in STREAMLD_DIR. unixSocket: it also listens at `socketPath`.
    */
   constructor(options = {}) {
     this.#options = options;
@@ -111,7 +111,12 @@ export class Gateway {
     const settings = [...given];
     if (!given.includes("--store")) settings.push("--store", this.store);
     if (!given.includes("--drain")) settings.push("--drain", "1s");
+    if (this.#options.unixSocket) settings.push("--listen", `unix:${this.socketPath}`);
     return settings;
+  }
+
+  get socketPath() {
+    return join(this.dir, "gateway.sock");
   }
 
   get pid() {
