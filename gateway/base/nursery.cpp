@@ -45,10 +45,15 @@ bool is_cancellation(const std::exception_ptr& fault) {
 } // namespace
 
 nursery::nursery(turn& owner, failure_handler on_failure)
-    : turn_(owner), on_failure_(std::move(on_failure)), empty_(owner) {}
+    : turn_(owner), on_failure_(std::move(on_failure)) {}
 
 nursery::~nursery() {
     BOOST_ASSERT(children_.empty());
+}
+
+wakeup& nursery::emptied() {
+    if (!emptied_) emptied_ = std::make_unique<wakeup>(turn_);
+    return *emptied_;
 }
 
 nursery::child& nursery::add(std::string_view name) {
@@ -61,7 +66,7 @@ void nursery::remove(child& one, std::exception_ptr fault) {
     const auto name = one.name;
     children_.erase(one.place);
     if (fault && !is_cancellation(fault) && on_failure_) on_failure_(name, fault);
-    if (children_.empty()) empty_.notify();
+    if (children_.empty() && emptied_) emptied_->notify();
 }
 
 void nursery::spawn(std::string_view name, asio::awaitable<void> child_body) {
@@ -119,7 +124,7 @@ void nursery::cancel() {
 
 asio::awaitable<void> nursery::join() {
     while (!children_.empty()) {
-        co_await empty_.wait();
+        co_await emptied().wait();
     }
 }
 
@@ -127,7 +132,7 @@ asio::awaitable<bool> nursery::join_though_cancelled() {
     co_await asio::this_coro::throw_if_cancelled(false);
     while (!children_.empty()) {
         try {
-            co_await empty_.wait();
+            co_await emptied().wait();
         } catch (const boost::system::system_error&) {
             // Cancelled: the children are still there, so it waits on.
         }
@@ -140,10 +145,10 @@ asio::awaitable<bool> nursery::join_until(std::chrono::steady_clock::time_point 
     asio::steady_timer alarm{turn_.loop(), deadline};
     alarm.async_wait([this](boost::system::error_code ec) {
         // Cancelled when this coroutine has ended: the nursery may be gone.
-        if (!ec) empty_.notify();
+        if (!ec) emptied().notify();
     });
     while (!children_.empty() && std::chrono::steady_clock::now() < deadline) {
-        co_await empty_.wait();
+        co_await emptied().wait();
     }
     co_return children_.empty();
 }

@@ -71,6 +71,7 @@ public:
 
 private:
     struct child;
+    wakeup& emptied();
     child& add(std::string_view name);
     void let_work(child& one);
     void worked(child& one, std::exception_ptr fault, bool goes_on);
@@ -79,7 +80,7 @@ private:
     turn& turn_;
     failure_handler on_failure_;
     std::list<child> children_;
-    wakeup empty_;
+    std::unique_ptr<wakeup> emptied_; // Null until somebody joins: each connection has a nursery.
 };
 
 } // namespace streamld
