@@ -90,16 +90,11 @@ private:
 
 using block_ptr = std::shared_ptr<const frame_block>;
 
-/// Frames [from, to) of a block: what a sink is given.
+/// Frames [from, to) of a block: what a sink is given, for the time of that call.
 struct frame_slice {
-    block_ptr block;
+    const block_ptr& block;
     std::size_t from = 0;
     std::size_t to = 0;
-
-    frame_slice() = default;
-
-    frame_slice(block_ptr whole, std::size_t begin, std::size_t end)
-        : block(std::move(whole)), from(begin), to(end) {}
 
     [[nodiscard]] std::string_view bytes() const noexcept { return block->bytes(from, to); }
 

@@ -117,10 +117,9 @@ void subscription::send_from_tail() {
         hub_.shard_probes().reached_the_wire(hub_.shard_turn().now() - noticed);
 }
 
-/// Gives the frames from index `from` on, up to `through`, in runs that the key lets pass.
-void subscription::give(const block_ptr& lent, std::size_t from) {
-    frame_slice slice{lent, from, from}; // Holds it: the tail may drop it meanwhile.
-    const block_ptr& block = slice.block;
+/// Gives the frames from index `from` on, up to `through`, in runs that the key lets pass. The
+/// tail keeps the block meanwhile, since a sink changes nothing in the hub.
+void subscription::give(const block_ptr& block, std::size_t from) {
     std::size_t to = block->size();
     while (to > from && block->sequence(to - 1) > cursor_.through())
         --to;
@@ -136,9 +135,7 @@ void subscription::give(const block_ptr& lent, std::size_t from) {
         std::size_t end = options_.key.empty() ? to : begin + 1;
         while (end < to && passes(end))
             ++end;
-        slice.from = begin;
-        slice.to = end;
-        sink_.frames(slice);
+        sink_.frames({block, begin, end});
         given += end - begin;
         begin = end;
     }
