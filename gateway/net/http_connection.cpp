@@ -243,8 +243,9 @@ void http_connection::respond(response answer) {
     auto text = std::make_shared<std::string>(response_head(answer, framing));
     if (has_body) *text += answer.body;
     link_->context.shard_probes.request_answered(answer.status);
-    // It leaves at the end of the turn, with those of other connections.
+    // It leaves at the end of the turn, with those of other connections, but not behind a crowd.
     link_->out.push(piece{text, *text});
+    if (link_->context.shard_sender.is_behind()) link_->out.flush();
     if (framing.keeps_alive) return;
     phase_ = phase::ending;
     waits_since_ = wire::clock::now();

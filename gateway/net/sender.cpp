@@ -15,6 +15,8 @@ namespace streamld::net {
 namespace {
 
 constexpr unsigned batch_max = 256;
+// A few milliseconds of work. Then the loop looks for news, so that no request waits for a crowd.
+constexpr unsigned batches_a_turn = 4;
 // Fewer are sent without the ring, whose call costs more than one send.
 constexpr unsigned ring_least = 3;
 // Pieces of one connection that still go into a batch.
@@ -170,7 +172,7 @@ void sender::send_all() {
     line now;
     now.swap(waiting_);
     if (!batch_) batch_ = std::make_unique<batch>();
-    while (!now.empty()) {
+    for (unsigned batches = 0; batches < batches_a_turn && !now.empty(); ++batches) {
         while (!now.empty() && !batch_->is_full()) {
             outbox& next = now.front();
             now.pop_front();
@@ -179,6 +181,10 @@ void sender::send_all() {
         }
         send_batch();
     }
+    is_behind_ = !now.empty();
+    if (!is_behind_) return;
+    waiting_.splice(waiting_.begin(), now);
+    turn_.at_end(task_);
 }
 
 void sender::send_batch() {

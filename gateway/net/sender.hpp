@@ -1,7 +1,7 @@
 #pragma once
 // A shard's system calls for sending. Outboxes that gathered bytes in a turn join here and leave at
 // its end: one call each, or, where many do and the kernel allows io_uring, hundreds with one call.
-// Single thread, but for may_batch().
+// Single thread, but for can_batch().
 
 #include "base/turn.hpp"
 #include "metrics/probes.hpp"
@@ -34,8 +34,12 @@ public:
     sender(const sender&) = delete;
     sender& operator=(const sender&) = delete;
 
-    /// `from` is told to flush at the end of this turn. Once is enough.
+    /// `from` is told to flush at the end of this turn, or of a following one where more than 1,024
+    /// wait before it. Once is enough.
     void add(outbox& from);
+
+    /// Did the last turn leave some waiting? What is urgent should then flush by itself.
+    [[nodiscard]] bool is_behind() const noexcept { return is_behind_; }
 
     [[nodiscard]] turn& shard_turn() noexcept { return turn_; }
 
@@ -61,6 +65,7 @@ private:
     line waiting_;
     shared_chunks chunks_;
     bool is_batching_;
+    bool is_behind_ = false;
     std::unique_ptr<batch> batch_; // Made when first needed; at a good 100 KB, once a shard.
     std::unique_ptr<ring> ring_;   // Made by the shard's own thread, which alone may use it.
 };

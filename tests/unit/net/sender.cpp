@@ -5,6 +5,7 @@
 #include "net/outbox.hpp"
 #include "support/gateway/loopback.hpp"
 
+#include <boost/asio/post.hpp>
 #include <boost/test/data/monomorphic.hpp>
 #include <boost/test/data/test_case.hpp>
 #include <boost/test/unit_test.hpp>
@@ -86,6 +87,29 @@ BOOST_DATA_TEST_CASE(everybody_gets_everything_in_order, both_ways, is_batching)
     }
     BOOST_TEST(here.shard.counters.sent_bytes.value() == many * 19U);
     BOOST_TEST(here.calls() == (is_batching && sender::can_batch() ? 4U : 2U * many));
+}
+
+BOOST_DATA_TEST_CASE(other_work_is_done_before_a_crowd_has_all, both_ways, is_batching) {
+    crowd here{is_batching};
+    loopback peers{here.shard};
+    std::deque<outbox> boxes; // On one socket, which shows their order.
+    std::string expected;
+    for (int i = 0; i < 1500; ++i) {
+        const std::string text = std::to_string(i) + ',';
+        boxes.emplace_back(peers.server, here.ways_out, 1024).push_copy(text);
+        expected += text;
+    }
+    std::size_t unsent_then = 0;
+    boost::asio::post(here.shard.loop, [&] {
+        unsent_then = boxes.back().pending_bytes();
+        BOOST_TEST(here.ways_out.is_behind());
+        boxes.front().push_copy(";");
+    });
+
+    BOOST_TEST(peers.until_received(";"));
+    BOOST_TEST(unsent_then > 0U);
+    BOOST_TEST(!here.ways_out.is_behind());
+    BOOST_TEST(peers.received == expected + ';');
 }
 
 BOOST_DATA_TEST_CASE(a_reader_that_takes_nothing_holds_up_nobody, both_ways, is_batching) {
