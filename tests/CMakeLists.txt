@@ -11,6 +11,7 @@
 #   examples.<file>        the examples that people copy, run
 #   packages.<file>        what others install, used from outside this folder
 #   postgres.start, .stop  the Postgres server of the run: fixtures, which ctest adds where needed
+#   <folder>.<name>        what that folder's suite.cmake registers (README.md)
 #   lint.<name>            rules about the sources
 #
 # A source with cases must hold a suite named after its path: tests/unit/hub/cursor.cpp has
@@ -234,6 +235,13 @@ if(TARGET streamld)
   streamld_node_tests(examples sqlite)
   streamld_node_tests(packages sqlite)
 endif()
+
+# ---------------------------------------------------------------- suites with a long form
+
+file(GLOB suites CONFIGURE_DEPENDS "*/suite.cmake")
+foreach(suite IN LISTS suites)
+  include("${suite}")
+endforeach()
 
 # ---------------------------------------------------------------- bench
 
