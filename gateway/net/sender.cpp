@@ -15,8 +15,10 @@ namespace streamld::net {
 namespace {
 
 constexpr unsigned batch_max = 256;
-// A few milliseconds of work. Then the loop looks for news, so that no request waits for a crowd.
-constexpr unsigned batches_a_turn = 4;
+// After so many outboxes the loop looks for news, so that no request waits for a crowd. Until the
+// rest is served it looks more often, since a publish needs several turns.
+constexpr unsigned turn_max = 1024;
+constexpr unsigned turn_max_while_behind = 64;
 // Fewer are sent without the ring, whose call costs more than one send.
 constexpr unsigned ring_least = 3;
 // Pieces of one connection that still go into a batch.
@@ -172,8 +174,9 @@ void sender::send_all() {
     line now;
     now.swap(waiting_);
     if (!batch_) batch_ = std::make_unique<batch>();
-    for (unsigned batches = 0; batches < batches_a_turn && !now.empty(); ++batches) {
-        while (!now.empty() && !batch_->is_full()) {
+    unsigned left = is_behind_ ? turn_max_while_behind : turn_max;
+    while (left > 0 && !now.empty()) {
+        for (; left > 0 && !now.empty() && !batch_->is_full(); --left) {
             outbox& next = now.front();
             now.pop_front();
             if (!now.empty()) fetch_ahead(now.front());
