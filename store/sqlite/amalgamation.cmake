@@ -61,5 +61,7 @@ target_compile_definitions(
           SQLITE_ENABLE_COLUMN_METADATA
 )
 # Not our code: no sanitizer and no warning looks into it, as into a library of the system.
-target_compile_options(streamld_sqlite PRIVATE -w -O2 -fno-sanitize=all)
+# With the same flags in each preset, ccache compiles it once for all of them.
+set(CMAKE_C_FLAGS_DEBUG "${CMAKE_C_FLAGS_RELEASE}")
+set_property(TARGET streamld_sqlite PROPERTY COMPILE_OPTIONS -w -O2 -fno-sanitize=all)
 target_link_libraries(streamld_sqlite PUBLIC Threads::Threads ${CMAKE_DL_LIBS} m)
