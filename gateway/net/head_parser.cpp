@@ -133,6 +133,14 @@ std::optional<refusal> grammar_fault(const std::string& head, field_collector& p
     return std::nullopt;
 }
 
+// Unless chunked is the last, the body has no end (RFC 9112, 6.3); other codings are unknown (6.1).
+std::optional<refusal> coding_fault(std::string_view codings) {
+    if (equals_ignoring_case(codings, "chunked")) return std::nullopt;
+    const auto last = trimmed(codings.substr(codings.rfind(',') + 1));
+    const int status = equals_ignoring_case(last, "chunked") ? 501 : 400;
+    return invalid(status, "Send the body with Content-Length or chunked alone.");
+}
+
 std::optional<refusal> length_fault(const framing_headers& given, request& out) {
     const auto lengths = given.content_length.count;
     const auto codings = given.transfer_encoding.count;
@@ -141,9 +149,7 @@ std::optional<refusal> length_fault(const framing_headers& given, request& out) 
     }
     if (codings > 0) {
         if (out.version < 11) return invalid(400, "HTTP/1.0 has no Transfer-Encoding.");
-        if (!equals_ignoring_case(given.transfer_encoding.value, "chunked")) {
-            return invalid(501, "Send the body with Content-Length or chunked alone.");
-        }
+        if (auto fault = coding_fault(given.transfer_encoding.value)) return fault;
         out.has_body = true;
     }
     if (lengths > 0) {

@@ -70,10 +70,10 @@ BOOST_AUTO_TEST_CASE(ambiguous_lengths_are_refused) {
     );
 }
 
-BOOST_AUTO_TEST_CASE(codings_other_than_chunked_are_not_implemented) {
+BOOST_AUTO_TEST_CASE(codings_other_than_chunked_are_refused) {
     BOOST_TEST(status_of("Host: h\r\nTransfer-Encoding: gzip, chunked\r\n") == 501);
-    BOOST_TEST(status_of("Host: h\r\nTransfer-Encoding: gzip\r\n") == 501);
-    BOOST_TEST(status_of("Host: h\r\nTransfer-Encoding: xchunked\r\n") == 501);
+    BOOST_TEST(status_of("Host: h\r\nTransfer-Encoding: gzip\r\n") == 400);
+    BOOST_TEST(status_of("Host: h\r\nTransfer-Encoding: xchunked\r\n") == 400);
     BOOST_TEST(status_of("Transfer-Encoding: chunked\r\n", "POST /x HTTP/1.0") == 400);
 }
 

@@ -206,7 +206,7 @@ BOOST_AUTO_TEST_CASE(bad_heads_are_told_and_closed) {
         {"\x16\x03\x01", 400},
         {"GET /" + std::string(70 * 1024, 'a') + " HTTP/1.1\r\nHost: h\r\n\r\n", 414},
         {"GET / HTTP/1.1\r\nHost: h\r\nX: " + std::string(70 * 1024, 'a') + "\r\n\r\n", 431},
-        {"POST / HTTP/1.1\r\nHost: h\r\nTransfer-Encoding: gzip\r\n\r\n", 501},
+        {"POST / HTTP/1.1\r\nHost: h\r\nTransfer-Encoding: gzip, chunked\r\n\r\n", 501},
         {"POST / HTTP/1.1\r\nHost: h\r\nExpect: banana\r\nContent-Length: 1\r\n\r\nx", 417},
     };
     for (const auto& [bytes, status] : cases) {
