@@ -1,11 +1,13 @@
 #include "net/head_parser.hpp"
 
 #include "base/ascii.hpp"
+#include "base/percent_encoding.hpp"
 #include "net/detail/beast.hpp"
 
 #include <boost/asio/buffer.hpp>
 
 #include <algorithm>
+#include <arpa/inet.h>
 #include <charconv>
 #include <cstring>
 #include <limits>
@@ -165,11 +167,39 @@ std::optional<refusal> length_fault(const framing_headers& given, request& out) 
     return std::nullopt;
 }
 
+// RFC 3986, 3.2.2, without the comma: that is what a proxy makes of two Host headers.
+bool is_host_name(std::string_view name) {
+    constexpr std::string_view marks = ".-_~!$&'()*+;=%";
+    const auto is_allowed = [marks](char c) {
+        return is_letter_or_digit(c) || marks.find(c) != std::string_view::npos;
+    };
+    if (!std::ranges::all_of(name, is_allowed)) return false;
+    return name.find('%') == std::string_view::npos || percent_decode(name, false);
+}
+
+// Some clients send the zone of a link-local address along.
+bool is_ipv6_address(std::string_view text) {
+    const std::string address{text.substr(0, text.find('%'))};
+    const auto zone = text.substr(std::min(address.size() + 1, text.size()));
+    in6_addr parsed{};
+    return ::inet_pton(AF_INET6, address.c_str(), &parsed) == 1 && is_host_name(zone);
+}
+
+/// A host that is not empty, perhaps with a port (RFC 9110, 4.2.1 and 7.2).
+bool is_authority(std::string_view text) {
+    const auto before_digits = text.find_last_not_of("0123456789");
+    const bool has_port = before_digits != std::string_view::npos && text[before_digits] == ':';
+    const auto host = has_port ? text.substr(0, before_digits) : text;
+    if (host.starts_with('[') && host.ends_with(']'))
+        return is_ipv6_address(host.substr(1, host.size() - 2));
+    return !host.empty() && is_host_name(host);
+}
+
 std::optional<refusal> host_fault(const framing_headers::header& host, int version) {
     if (host.count > 1 || (host.count == 0 && version >= 11)) {
         return invalid(400, "Send exactly one Host header.");
     }
-    if (host.value.find_first_of(" \t,/@?#\\\"") != std::string_view::npos) {
+    if (!host.value.empty() && !is_authority(host.value)) {
         return invalid(400, "The Host header takes one host and port.");
     }
     return std::nullopt;
@@ -189,6 +219,8 @@ std::optional<refusal> target_fault(std::string& head, request& out) {
         std::min(out.target.find_first_of("/?#", authority_start), out.target.size());
     auto* const bytes = head.data() + (out.target.data() - head.data());
     const auto authority_bytes = authority_end - authority_start;
+    if (!is_authority(out.target.substr(authority_start, authority_bytes)))
+        return invalid(400, "An absolute target takes one host and port, and no user.");
     // One to the left makes room for the slash that an empty path leaves out.
     std::memmove(bytes + authority_start - 1, bytes + authority_start, authority_bytes);
     const std::string_view authority{bytes + authority_start - 1, authority_bytes};
@@ -201,6 +233,7 @@ std::optional<refusal> target_fault(std::string& head, request& out) {
     for (auto& each : out.headers) {
         if (equals_ignoring_case(each.name, "Host")) each.value = authority;
     }
+    if (!out.find("Host")) out.headers.push_back(header_field{"Host", authority});
     return std::nullopt;
 }
 

@@ -86,6 +86,18 @@ BOOST_AUTO_TEST_CASE(one_host_is_needed) {
     BOOST_TEST(status_of("", "GET / HTTP/1.0") == 0);
 }
 
+BOOST_AUTO_TEST_CASE(a_host_has_one_grammar_in_header_and_target) {
+    const auto expect = [](const std::string& host, int status) {
+        BOOST_TEST(status_of("Host: " + host + "\r\n") == status, host);
+        BOOST_TEST(status_of("Host: h\r\n", "GET http://" + host + "/ HTTP/1.1") == status, host);
+    };
+
+    for (const auto* const host : {"1", "h:", "%2Frun%2Fs", "[::]", "[fe80::1%lo]:80"})
+        expect(host, 0);
+    for (const auto* const host : {":80", "h:x", "u@h", "<h>", "h%", "[::1", "[h]", "[::1%<]"})
+        expect(host, 400);
+}
+
 BOOST_AUTO_TEST_CASE(malformed_lines_are_refused) {
     BOOST_TEST(status_of("Host: h\r\nX: a\r\n b\r\n") == 400);
     BOOST_TEST(status_of("Host: h\nX: a\r\n") == 400);
