@@ -239,10 +239,16 @@ std::optional<refusal> target_fault(std::string& head, request& out) {
 
 std::optional<refusal> expectation_fault(const framing_headers::header& expect, request& out) {
     if (expect.count == 0 || out.version < 11) return std::nullopt;
-    if (expect.count > 1 || !equals_ignoring_case(expect.value, "100-continue")) {
-        return invalid(417, "The only expectation met here is 100-continue.");
+    for (const auto& each : out.headers) {
+        if (!equals_ignoring_case(each.name, "Expect")) continue;
+        for (auto rest = each.value; !rest.empty();) {
+            const auto expectation = take_until(rest, ',');
+            if (expectation.empty()) continue;
+            if (!equals_ignoring_case(expectation, "100-continue"))
+                return invalid(417, "The only expectation met here is 100-continue.");
+            out.expects_continue = true;
+        }
     }
-    out.expects_continue = true;
     return std::nullopt;
 }
 

@@ -141,6 +141,7 @@ BOOST_AUTO_TEST_CASE(absolute_targets_become_paths_of_their_host) {
 BOOST_AUTO_TEST_CASE(expectations_other_than_continue_fail) {
     BOOST_TEST(status_of("Host: h\r\nExpect: banana\r\n") == 417);
     BOOST_TEST(status_of("Host: h\r\nExpect: 100-continue, x\r\n") == 417);
+    BOOST_TEST(status_of("Host: h\r\nExpect:\r\nExpect: , 100-continue\r\n") == 0);
 }
 
 BOOST_AUTO_TEST_CASE(connections_persist_as_the_version_says) {
