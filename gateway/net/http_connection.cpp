@@ -144,6 +144,8 @@ head_state http_connection::refuse(int status, std::string detail) {
     phase_ = phase::in_request;
     outlook_ = outlook::refused;
     heard_->why_refused = refusal{status, std::move(detail)};
+    // Its answer has no body, also where the head was never parsed.
+    if (refused_head().starts_with("HEAD ")) heard_->head.method = "HEAD";
     return head_state::refused;
 }
 
