@@ -9,7 +9,8 @@ namespace streamld::net {
 namespace {
 
 constexpr std::size_t ignored_bytes_max = 16 * 1024;
-constexpr int size_digits_max = 15; // Below 2^60: nothing can overflow.
+constexpr int size_digits_max = 64;                                     // With leading zeros.
+constexpr std::uint64_t chunk_bytes_max = (std::uint64_t{1} << 60) - 1; // A digit more fits.
 
 bool is_text(char c) noexcept {
     return !is_control(c) || c == '\t';
@@ -52,7 +53,7 @@ bool chunked_decoder::take_size_digit(char c) {
     if (digit < 0 || ++digits_ > size_digits_max) return false;
     remaining_ = remaining_ * 16 + static_cast<std::uint64_t>(digit);
     next_ = expecting::size_end;
-    return true;
+    return remaining_ <= chunk_bytes_max;
 }
 
 // One byte that is not data. False: malformed.

@@ -48,6 +48,7 @@ BOOST_AUTO_TEST_SUITE(net_chunked_decoder)
 
 BOOST_AUTO_TEST_CASE(bodies_come_out_whole_however_they_are_cut) {
     expect_body("0\r\n\r\n", "");
+    expect_body("0000000000000005\r\nhello\r\n0\r\n\r\n", "hello");
     expect_body("5\r\nhello\r\n0\r\n\r\n", "hello");
     expect_body("1\r\na\r\n2\r\nbc\r\n00\r\n\r\n", "abc");
     expect_body("A\r\n0123456789\r\n0\r\n\r\nGET / ", "0123456789", "GET / ");
