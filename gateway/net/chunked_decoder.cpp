@@ -56,6 +56,12 @@ bool chunked_decoder::take_size_digit(char c) {
     return remaining_ <= chunk_bytes_max;
 }
 
+// One byte of an extension or trailer.
+bool chunked_decoder::read_over(char c, expecting next) {
+    next_ = next;
+    return is_text(c) && ++ignored_bytes_ <= ignored_bytes_max;
+}
+
 // One byte that is not data. False: malformed.
 bool chunked_decoder::take_framing(char c) {
     const auto go_on = [this](bool is_right, expecting next) {
@@ -73,10 +79,15 @@ bool chunked_decoder::take_framing(char c) {
     case expecting::size_space:
         if (c == '\r') return go_on(true, expecting::size_lf);
         if (c == ';') return go_on(true, expecting::extension);
-        return (c == ' ' || c == '\t') && ++ignored_bytes_ <= ignored_bytes_max;
+        return (c == ' ' || c == '\t') && read_over(c, expecting::size_space);
     case expecting::extension:
         if (c == '\r') return go_on(true, expecting::size_lf);
-        return is_text(c) && ++ignored_bytes_ <= ignored_bytes_max;
+        return read_over(c, c == '"' ? expecting::quoted : expecting::extension);
+    case expecting::quoted:
+        if (c == '\\') return read_over(c, expecting::escaped);
+        return read_over(c, c == '"' ? expecting::extension : expecting::quoted);
+    case expecting::escaped:
+        return read_over(c, expecting::quoted);
     case expecting::size_lf:
         digits_ = 0;
         return go_on(c == '\n', remaining_ > 0 ? expecting::data : expecting::trailer_start);
@@ -88,11 +99,13 @@ bool chunked_decoder::take_framing(char c) {
         return go_on(c == '\n', expecting::size);
     case expecting::trailer_start:
         if (c == '\r') return go_on(true, expecting::last_lf);
-        next_ = expecting::trailer;
-        return is_text(c) && ++ignored_bytes_ <= ignored_bytes_max;
-    case expecting::trailer:
+        return is_token({&c, 1}) && read_over(c, expecting::trailer_name);
+    case expecting::trailer_name:
+        if (c == ':') return read_over(c, expecting::trailer_value);
+        return is_token({&c, 1}) && read_over(c, expecting::trailer_name);
+    case expecting::trailer_value:
         if (c == '\r') return go_on(true, expecting::trailer_lf);
-        return is_text(c) && ++ignored_bytes_ <= ignored_bytes_max;
+        return read_over(c, expecting::trailer_value);
     case expecting::trailer_lf:
         return go_on(c == '\n', expecting::trailer_start);
     case expecting::last_lf:

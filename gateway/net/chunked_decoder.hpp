@@ -24,12 +24,15 @@ private:
         size_end, // Behind the digits: extension or line end.
         size_space,
         extension,
+        quoted,
+        escaped,
         size_lf,
         data,
         data_cr,
         data_lf,
         trailer_start,
-        trailer,
+        trailer_name,
+        trailer_value,
         trailer_lf,
         last_lf,
     };
@@ -37,6 +40,7 @@ private:
     progress take_data(std::string_view& input, std::string& body, std::size_t body_bytes_max);
     bool take_framing(char c);
     bool take_size_digit(char c);
+    bool read_over(char c, expecting next);
 
     expecting next_ = expecting::size;
     bool is_done_ = false;

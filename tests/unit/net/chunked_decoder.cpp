@@ -71,6 +71,8 @@ BOOST_AUTO_TEST_CASE(bad_framing_is_refused) {
     expect_malformed("fffffffffffffffff\r\n");
     expect_malformed("5;a\x01\r\n");
     expect_malformed("0\r\nT: x\n");
+    expect_malformed("0\r\nGET / HTTP/1.1\r\n");
+    expect_malformed("5;a=\"b\r\n");
     expect_malformed("1;" + std::string(20'000, 'e'));
     expect_malformed("0\r\nT: " + std::string(20'000, 't'));
 }
