@@ -76,8 +76,8 @@ inflate_into(std::string& out, inflater& with, std::string_view bytes, std::size
         if (out.size() > bytes_max) return inflation_fault::too_large;
         const bool has_more_room = with.stream.avail_out > 0;
         if (outcome == Z_STREAM_END) {
-            // A final block may end before the message does (RFC 7692, 7.2.3.5).
-            inflateReset(&with.stream);
+            // Blocks may follow a final one, and refer to it (RFC 7692, 7.2.1): the window stays.
+            inflateResetKeep(&with.stream);
             if (with.stream.avail_in == 0) return std::nullopt;
         } else if (outcome != Z_OK && outcome != Z_BUF_ERROR) {
             return inflation_fault::malformed;
@@ -113,7 +113,9 @@ std::optional<inflation_fault> inflate_message(std::string& message, std::size_t
     if (fault) return fault;
     // zlib says so where it stands behind a block; elsewhere the message was cut.
     constexpr int at_block_end = 128;
-    if ((with.stream.data_type & at_block_end) == 0) return inflation_fault::malformed;
+    const bool is_behind_final_block = with.stream.total_in == 0;
+    if ((with.stream.data_type & at_block_end) == 0 && !is_behind_final_block)
+        return inflation_fault::malformed;
     message = std::move(out);
     return std::nullopt;
 }

@@ -39,6 +39,11 @@ BOOST_AUTO_TEST_CASE(the_examples_of_the_rfc) {
     BOOST_TEST(inflated("\x00"sv).empty());
 }
 
+BOOST_AUTO_TEST_CASE(any_block_may_be_final) {
+    BOOST_TEST(inflated("\xf2\x48\xcd\xc9\xc9\x07\x00\x00\x00\xff\xff\x01"sv) == "Hello");
+    BOOST_TEST(inflated("\xf3\x48\xcd\xc9\xc9\x07\x00\xf2\x00\x11\x00\x00"sv) == "HelloHello");
+}
+
 BOOST_AUTO_TEST_CASE(what_was_deflated_inflates_to_the_same) {
     for (const std::size_t size : {0U, 1U, 255U, 16U * 1024, 16U * 1024 + 1, 1'000'000U}) {
         BOOST_TEST((inflated(deflate_message(std::string(size, 'x'))) == std::string(size, 'x')));
