@@ -18,6 +18,8 @@ accept_websocket(std::unique_ptr<http_connection> asked, const websocket_terms& 
     );
     auto [link, already_read] = asked->hand_over();
     link->context.shard_probes.request_answered(101);
+    if (head.expects_continue) // RFC 9110, 7.8.
+        link->out.push_copy("HTTP/1.1 100 Continue\r\n\r\n");
     link->out.push_copy(answer);
     return std::make_unique<websocket_connection>(
         std::move(link),
