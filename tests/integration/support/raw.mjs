@@ -237,14 +237,19 @@ export async function exchangeRaw(gateway, bytes, options) {
   }
 }
 
-/** A client's frame. Masked with zeros, so that the payload stays legible, unless `mask` is false. */
-export function clientFrame(opcode, payload = "", { isFinal = true, rsv = 0, mask = true } = {}) {
+/** How many bytes follow a frame's first two to say this length in its shortest form. */
+const lengthBytesOf = (length) => (length < 126 ? 0 : length < 65536 ? 2 : 8);
+
+/** A client's frame. Unless `mask` is false it is masked with `key`, or with zeros, so that the payload stays legible. */
+export function clientFrame(opcode, payload = "", { isFinal = true, rsv = 0, mask = true, key, lengthBytes } = {}) {
   const data = Buffer.from(payload);
+  if (mask && key) for (let i = 0; i < data.length; i += 1) data[i] ^= key[i % 4];
+  const form = lengthBytes ?? lengthBytesOf(data.length);
   const first = (isFinal ? 0x80 : 0) | (rsv << 4) | opcode;
   const bit = mask ? 0x80 : 0;
   let head;
-  if (data.length < 126) head = Buffer.from([first, bit | data.length]);
-  else if (data.length < 65536) {
+  if (form === 0) head = Buffer.from([first, bit | data.length]);
+  else if (form === 2) {
     head = Buffer.alloc(4);
     head.writeUInt8(first, 0);
     head.writeUInt8(bit | 126, 1);
@@ -255,11 +260,11 @@ export function clientFrame(opcode, payload = "", { isFinal = true, rsv = 0, mas
     head.writeUInt8(bit | 127, 1);
     head.writeBigUInt64BE(BigInt(data.length), 2);
   }
-  return Buffer.concat(mask ? [head, Buffer.alloc(4), data] : [head, data]);
+  return Buffer.concat(mask ? [head, key ?? Buffer.alloc(4), data] : [head, data]);
 }
 
-/** A message compressed by itself (RFC 7692). */
-export const deflated = (payload) => deflateRawSync(payload, { finishFlush: constants.Z_SYNC_FLUSH }).subarray(0, -4);
+/** A message compressed by itself (RFC 7692). `options` are zlib's. */
+export const deflated = (payload, options) => deflateRawSync(payload, { ...options, finishFlush: constants.Z_SYNC_FLUSH }).subarray(0, -4);
 const inflated = (bytes) => inflateRawSync(Buffer.concat([bytes, hex("0000ffff")]), { finishFlush: constants.Z_SYNC_FLUSH });
 
 export const opcodes = { continuation: 0, text: 1, binary: 2, close: 8, ping: 9, pong: 10 };
@@ -344,6 +349,7 @@ export class RawWebSocket {
       rsv: (bytes[0] >> 4) & 7,
       opcode: bytes[0] & 15,
       isMasked: (bytes[1] & 0x80) !== 0,
+      lengthBytes: at - 2,
       payload,
     };
   }
@@ -352,6 +358,7 @@ export class RawWebSocket {
     const mayBeDeflated = this.isDeflating && (frame.opcode === opcodes.text || frame.opcode === opcodes.binary);
     assert.ok(frame.rsv === 0 || (mayBeDeflated && frame.rsv === 4), "reserved bits");
     assert.equal(frame.isMasked, false, "a server does not mask");
+    assert.equal(frame.lengthBytes, lengthBytesOf(frame.payload.length), "a length has its shortest form");
     assert.ok([0, 1, 2, 8, 9, 10].includes(frame.opcode), `opcode ${frame.opcode}`);
     if (frame.opcode >= 8) {
       assert.ok(frame.isFinal && frame.payload.length <= 125, "a control frame is short and whole");
