@@ -1,11 +1,11 @@
-// Replication over WebSocket: every message and its answer, and the frames below them, byte by byte where it matters.
+// Replication over WebSocket: every message and its answer, and how a connection begins and ends. The RFC's own rules are in tests/wire/.
 
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { sharedGateway, startGateway } from "./support/gateway.mjs";
 import { assertDense, at, call, epochPattern, fill, publish, publishBatch, readAll, streamInfo, subscriptionCount } from "./support/http.mjs";
 import { metric } from "./support/metrics.mjs";
-import { clientFrame, hex, opcodes, RawWebSocket } from "./support/raw.mjs";
+import { clientFrame, opcodes, RawWebSocket } from "./support/raw.mjs";
 import { scaled } from "./support/scale.mjs";
 import { until, within } from "./support/wait.mjs";
 import { WsClient, withWs } from "./support/websocket.mjs";
@@ -479,61 +479,6 @@ describe("replication over WebSocket", () => {
       }, "?stream=query-gap&after=0");
     });
 
-    test("header values are lists of tokens in any case", async () => {
-      const key = { "Sec-WebSocket-Key": "dGhlIHNhbXBsZSBub25jZQ==" };
-      for (const headers of [
-        { Connection: "keep-alive, Upgrade" },
-        { Connection: "Upgrade, HTTP2-Settings" },
-        { Connection: "upgrade" },
-        { Connection: ["keep-alive", "Upgrade"] },
-        { Connection: " keep-alive ,\tUPGRADE " },
-        { Upgrade: "WebSocket" },
-        { Upgrade: "h2c, websocket" },
-      ]) {
-        const { connection, head } = await RawWebSocket.handshake(gateway, "/replication", { headers: { ...key, ...headers } });
-        connection.destroy();
-        assert.equal(head.status, 101, JSON.stringify(headers));
-        assert.equal(head.headers["sec-websocket-accept"], "s3pPLMBiTxaQ9kYGzzhZRbK+xOo=", JSON.stringify(headers));
-      }
-      for (const headers of [
-        { Connection: "keep-alive" },
-        { Connection: "upgraded" },
-        { Connection: undefined },
-        { Upgrade: "websockets" },
-        { Upgrade: undefined },
-        { "Sec-WebSocket-Key": undefined },
-        { "Sec-WebSocket-Key": "short" },
-        { "Sec-WebSocket-Version": "12" },
-        { "Sec-WebSocket-Version": undefined },
-      ]) {
-        const { connection, head } = await RawWebSocket.handshake(gateway, "/replication", { headers: { ...key, ...headers } });
-        connection.destroy();
-        assert.ok([400, 426].includes(head.status), `${JSON.stringify(headers)}: ${head.status}`);
-        assert.match(head.headers["content-type"], /^application\/problem\+json/);
-      }
-      const { connection, head } = await RawWebSocket.handshake(gateway, "/replication", { headers: { "Sec-WebSocket-Version": "8" } });
-      connection.destroy();
-      assert.equal(head.status, 426);
-      assert.equal(head.headers["sec-websocket-version"], "13");
-    });
-
-    test("the first known subprotocol is chosen, an unknown one is no obstacle", async () => {
-      for (const [offered, chosen] of [
-        [undefined, undefined],
-        ["streamld", "streamld"],
-        ["other, streamld", "streamld"],
-        ["streamld.ld+json, streamld", "streamld.ld+json"],
-        ["streamld,streamld.ld+json", "streamld"],
-        ["other", undefined],
-        [["other", "streamld"], "streamld"],
-      ]) {
-        const { connection, head } = await RawWebSocket.handshake(gateway, "/replication", { headers: { "Sec-WebSocket-Protocol": offered } });
-        connection.destroy();
-        assert.equal(head.status, 101, `${offered}`);
-        assert.equal(head.headers["sec-websocket-protocol"], chosen, `${offered}`);
-      }
-    });
-
     test("an offer of compression never fails the handshake", async () => {
       for (const offer of [
         "permessage-deflate",
@@ -555,105 +500,9 @@ describe("replication over WebSocket", () => {
         assert.equal(head.headers["sec-websocket-extensions"], undefined, `${offer}: it is off by default`);
       }
     });
-
-    test("frames right behind the handshake are not lost", async () => {
-      await fill(gateway, "eager", 2);
-      const socket = await RawWebSocket.open(gateway, "/replication", { tail: clientFrame(opcodes.text, '{"stream":"eager","after":0}') });
-      assert.equal((await socket.message()).cursor, 1);
-      assert.equal((await socket.message()).cursor, 2);
-      socket.destroy();
-    });
   });
 
   describe("frames", () => {
-    test("a ping between two fragments is answered and the message stays whole, in one write or byte by byte", async () => {
-      await publish(gateway, "t", { n: 1 });
-      const bytes = hex("018a000000007b2273747265616d223a 8982000000006869 808e000000002274222c226166746572223a307d");
-      for (const send of [(socket) => socket.write(bytes), (socket) => socket.connection.writeByteByByte(bytes)]) {
-        const socket = await RawWebSocket.open(gateway);
-        await send(socket);
-        const pong = await socket.control(opcodes.pong);
-        const message = await socket.message();
-        socket.destroy();
-
-        assert.equal(pong.payload.toString(), "hi");
-        assert.equal(message.cursor, 1);
-      }
-    });
-
-    test("a name split inside a character is one name", async () => {
-      await publish(gateway, "\u00e9", { n: 1 });
-      const socket = await RawWebSocket.open(gateway);
-      socket.write(hex("018c000000007b2273747265616d223a22c3 808d00000000a9222c226166746572223a307d"));
-      assert.equal((await socket.message()).event.streamId, "\u00e9");
-      socket.destroy();
-    });
-
-    test("what breaks the protocol is closed with its code, and harms no one else", async () => {
-      const bystander = await WsClient.open(gateway, "?stream=bystander");
-      await bystander.ask({ "@type": "Unsubscribe", stream: "x" });
-      for (const [what, bytes, code] of [
-        ["invalid UTF-8", hex("8198000000007b2273747265616d223a22ff222c226166746572223a307d"), 1007],
-        ["UTF-8 cut off at the end", clientFrame(opcodes.text, Buffer.from('{"stream":"\u00e9').subarray(0, 12)), 1007],
-        ["a binary message", clientFrame(opcodes.binary, '{"stream":"t"}'), 1003],
-        ["a fragmented ping", clientFrame(opcodes.ping, "x", { isFinal: false }), 1002],
-        ["a ping of 126 bytes", clientFrame(opcodes.ping, "x".repeat(126)), 1002],
-        ["a continuation of nothing", clientFrame(opcodes.continuation, "x"), 1002],
-        ["a start inside a message", Buffer.concat([clientFrame(opcodes.text, "{", { isFinal: false }), clientFrame(opcodes.text, "}")]), 1002],
-        ["RSV1 without agreement", hex("c198000000007b2273747265616d223a2274222c226166746572223a307d"), 1002],
-        ["RSV2", clientFrame(opcodes.text, "{}", { rsv: 2 }), 1002],
-        ["RSV3", clientFrame(opcodes.text, "{}", { rsv: 1 }), 1002],
-        ["an unmasked frame", clientFrame(opcodes.text, "{}", { mask: false }), 1002],
-        ["opcode 3", clientFrame(3, "x"), 1002],
-        ["opcode 11", clientFrame(11, "x"), 1002],
-        ["a close of one byte", clientFrame(opcodes.close, "x"), 1002],
-        ["a close with code 1005", clientFrame(opcodes.close, hex("03ed")), 1002],
-      ]) {
-        const socket = await RawWebSocket.open(gateway);
-        socket.write(bytes);
-        assert.equal(await socket.closeCode(), code, what);
-        socket.destroy();
-      }
-      await publish(gateway, "bystander", {});
-      assert.equal((await bystander.frame("bystander")).cursor, 1);
-      bystander.terminate();
-    });
-
-    test("a length of 2^63 is refused without a byte of it", async () => {
-      for (const length of ["7fffffffffffffff", "ffffffffffffffff", "0000000100000000"]) {
-        const socket = await RawWebSocket.open(gateway);
-        socket.write(hex(`81ff${length}00000000`));
-        assert.ok([1002, 1009].includes(await socket.closeCode()), length);
-        socket.destroy();
-      }
-    });
-
-    test("many fragments over the limit together are 1009", async () => {
-      const socket = await RawWebSocket.open(gateway);
-      const part = "x".repeat(60_000);
-      for (let i = 0; i < 30; i += 1) {
-        socket.write(clientFrame(i === 0 ? opcodes.text : opcodes.continuation, part, { isFinal: false }));
-      }
-      assert.equal(await socket.closeCode(), 1009);
-      socket.destroy();
-    });
-
-    test("a close is answered with its code", async () => {
-      for (const [payload, ...codes] of [
-        [hex("03e8"), 1000],
-        [hex("03e9"), 1001],
-        [hex("0fa0"), 4000],
-        ["", 1005, 1000],
-      ]) {
-        const socket = await RawWebSocket.open(gateway);
-        socket.write(clientFrame(opcodes.close, payload));
-        const code = await socket.closeCode();
-        assert.ok(codes.includes(code), `${codes}: ${code}`);
-        await until(() => socket.frames.isEnded, "the end of the connection");
-        socket.destroy();
-      }
-    });
-
     test("a storm of pings while events pour in is answered in order and lands in no frame", async () => {
       const count = scaled(5000, 1500);
       const socket = await RawWebSocket.open(gateway, "/replication?stream=storm&after=0");

@@ -103,17 +103,6 @@ describe("with --websocket-compression on", () => {
     const [stored] = await withWs(gateway, "?stream=pressed&after=0", (socket) => socket.frames("pressed", 1), plain);
     assert.deepEqual(stored.event.payload, payloads[0]);
   });
-
-  test("a message that inflates beyond the limit is 1009, one that does not inflate 1007", async () => {
-    await withRaw("/replication", async (socket) => {
-      socket.write(clientFrame(opcodes.text, deflated(Buffer.alloc(64 << 20, " ")), { rsv: 4 }));
-      assert.equal(await socket.closeCode(), 1009);
-    });
-    await withRaw("/replication", async (socket) => {
-      socket.write(clientFrame(opcodes.text, Buffer.from("no deflate"), { rsv: 4 }));
-      assert.equal(await socket.closeCode(), 1007);
-    });
-  });
 });
 
 describe("without it", () => {
