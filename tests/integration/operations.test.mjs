@@ -7,7 +7,7 @@ import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, before, describe, test } from "node:test";
-import { holdDrain } from "./support/drain.mjs";
+import { beginDrain, holdDrain } from "./support/drain.mjs";
 import { program, runToEnd, sharedGateway, startGateway } from "./support/gateway.mjs";
 import { assertProblem, assertSequences, at, call, fill, publish, readAll, subscriptionCount } from "./support/http.mjs";
 import { metric, parseMetrics, readMetrics, sum } from "./support/metrics.mjs";
@@ -177,12 +177,9 @@ describe("the end of the process", () => {
     await until(() => acknowledged.size > 50, "the load runs");
     await until(async () => (await metric(gateway, "streamld_readers", { transport: "longpoll" })) === polls.length, "the polls wait");
 
-    gateway.signal("SIGTERM");
     const begun = Date.now();
-    const ready = await until(async () => {
-      const answer = await ask(gateway, "GET", "/readyz");
-      return answer?.status === 503 ? answer : null;
-    }, "readiness goes red");
+    await beginDrain(gateway);
+    const ready = await ask(gateway, "GET", "/readyz");
     const refused = await ask(gateway, "POST", at("loaded", "/events"), { body: "1" });
     const read = await ask(gateway, "GET", at("drained", "/events"));
     const alive = await ask(gateway, "GET", "/healthz");
@@ -194,7 +191,7 @@ describe("the end of the process", () => {
 
     assert.ok(refused, "the listener stays open to say so");
     assertProblem(refused, 503, "shutting-down");
-    assert.ok(ready.headers["retry-after"], "readyz says when to come back");
+    assertProblem(ready, 503, "shutting-down");
     assert.ok(read === null || [200, 503].includes(read.status));
     assert.equal(alive.status, 200, "alive all the while");
     assert.equal(late.status, 200, "EventSource gives up on an error status");
@@ -238,8 +235,7 @@ describe("the end of the process", () => {
       assert.equal((await connection.readAnswer()).status, 201);
     }
 
-    gateway.signal("SIGTERM");
-    await until(async () => (await call(gateway, "GET", "/readyz", { fresh: true })).status === 503, "it drains");
+    await beginDrain(gateway);
 
     const passesOn = "StreamLD-Passes-On: true\r\n";
     for (const [i, [method, headers, status]] of [
@@ -320,7 +316,7 @@ describe("the end of the process", () => {
   });
 });
 
-// What a start does without the right server is in postgres_failures.
+// What a start does without the right server is in postgres_start.
 describe("faulty starts", { skip: usesPostgres }, () => {
   let dir;
   before(async () => {

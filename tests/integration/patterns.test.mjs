@@ -5,6 +5,7 @@ import { describe, test } from "node:test";
 import { startClosedGateway } from "./support/closed_gateway.mjs";
 import { as, tokenOf } from "./support/credentials.mjs";
 import { Description } from "./support/description.mjs";
+import { unhurriedDrain } from "./support/drain.mjs";
 import { runToEnd, sharedGateway, startGateway } from "./support/gateway.mjs";
 import { assertDense, assertProblem, at, call, fill, publish, publishBatch } from "./support/http.mjs";
 import { brief, patternReaders } from "./support/pattern_readers.mjs";
@@ -237,7 +238,7 @@ test("streams that the token may not read are left out without a word", async (t
 });
 
 test("a position outlasts a restart, but no restore", async (t) => {
-  const gateway = await startGateway(t);
+  const gateway = await startGateway(t, { args: unhurriedDrain });
   await fill(gateway, "r.a", 1);
   const putBack = await keepCopy(gateway);
   const position = await withSse(gateway, "/events?match=r.*", {}, async (events) => {

@@ -6,6 +6,7 @@ import { rename } from "node:fs/promises";
 import net from "node:net";
 import { describe, test } from "node:test";
 import { setTimeout as pause } from "node:timers/promises";
+import { beginDrain } from "./support/drain.mjs";
 import { runToEnd, startGateway } from "./support/gateway.mjs";
 import { assertProblem, at, call, fill, publish } from "./support/http.mjs";
 import { readMetrics, sum } from "./support/metrics.mjs";
@@ -79,8 +80,7 @@ describe("regressions", () => {
       const asking = call(gateway, "DELETE", at("held", "/events?through=1&dry-run=true"), { fresh: true });
       await writeWaits(gateway);
 
-      gateway.signal("SIGTERM");
-      await until(async () => (await call(gateway, "GET", "/readyz", { fresh: true })).status === 503, "the drain begins");
+      await beginDrain(gateway);
       await other.release();
 
       assert.equal((await asking).status, 200);

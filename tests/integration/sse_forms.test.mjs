@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { EventSource } from "eventsource";
+import { unhurriedDrain } from "./support/drain.mjs";
 import { sharedGateway, startGateway } from "./support/gateway.mjs";
 import { assertProblem, at, call, fill, publish, subscriptionCount, tokens } from "./support/http.mjs";
 import { CutProxy } from "./support/proxy.mjs";
@@ -137,7 +138,7 @@ describe("the end of an event stream", () => {
   });
 
   test("one that is over ends whole, and over HTTP/1.0 without chunks", async (t) => {
-    const gateway = await startGateway(t);
+    const gateway = await startGateway(t, { args: unhurriedDrain });
     await publish(gateway, "over", 1);
     const readings = ["1.0", "1.1"].map((version) =>
       exchangeRaw(gateway, `GET ${at("over", "/events?after=0")} HTTP/${version}\r\nHost: localhost\r\nAccept: text/event-stream\r\n\r\n`),

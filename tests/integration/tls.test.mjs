@@ -9,6 +9,7 @@ import { after, before, describe, test } from "node:test";
 import tls from "node:tls";
 import WebSocket from "ws";
 import { makeCertificate } from "./support/certificate.mjs";
+import { unhurriedDrain } from "./support/drain.mjs";
 import { Gateway, runToEnd } from "./support/gateway.mjs";
 import { curl, curlLines, run } from "./support/process.mjs";
 import { until, within } from "./support/wait.mjs";
@@ -24,7 +25,7 @@ describe("TLS", () => {
     const { certificate, key, text } = await makeCertificate(folder);
     ca = text;
     trusted = ["--cacert", certificate];
-    gateway = await new Gateway({ args: ["--tls-certificate", certificate, "--tls-key", key] }).start();
+    gateway = await new Gateway({ args: ["--tls-certificate", certificate, "--tls-key", key, ...unhurriedDrain] }).start();
   });
   after(() => gateway.discard());
 

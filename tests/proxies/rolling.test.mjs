@@ -6,7 +6,7 @@ import { env } from "node:process";
 import { describe, test } from "node:test";
 import { setTimeout as pause } from "node:timers/promises";
 import { connect, record, transports } from "../client/support/client.mjs";
-import { holdDrain } from "../integration/support/drain.mjs";
+import { beginDrain, holdDrain } from "../integration/support/drain.mjs";
 import { startGateway } from "../integration/support/gateway.mjs";
 import { assertDense, at, call, readAll } from "../integration/support/http.mjs";
 import { metric } from "../integration/support/metrics.mjs";
@@ -106,8 +106,7 @@ describe("who publishes with curl hears nothing of it", () => {
       await goOn("before");
       for (const gateway of [first, second]) {
         const letGo = await holdDrain(t, gateway);
-        gateway.signal("SIGTERM");
-        await until(async () => (await call(gateway, "GET", "/readyz", { fresh: true })).status === 503, "the drain");
+        await beginDrain(gateway);
         await goOn("during the drain");
         letGo();
         assert.equal((await within(gateway.exited, "the end of the drain")).code, 0, gateway.stderr);

@@ -1,8 +1,9 @@
 // A drain ends as soon as the last client has left, which may be at once. Whoever wants to look at one keeps it going.
 
 import assert from "node:assert/strict";
-import { at } from "./http.mjs";
+import { at, call } from "./http.mjs";
 import { RawConnection } from "./raw.mjs";
+import { until } from "./wait.mjs";
 
 /** Begins a publish whose body is yet to come: a gateway waits for it as long as --drain allows. Returns what ends it. */
 export async function holdDrain(t, gateway) {
@@ -12,3 +13,13 @@ export async function holdDrain(t, gateway) {
   assert.equal((await unfinished.readHead()).status, 100);
   return () => unfinished.write("1");
 }
+
+/** SIGTERM; resolves once new work is refused. /readyz turns red a moment before that, but only a drain keeps no connection. */
+export async function beginDrain(gateway) {
+  gateway.signal("SIGTERM");
+  const ask = () => call(gateway, "GET", "/healthz", { fresh: true, headers: { connection: "keep-alive" } });
+  await until(async () => (await ask()).headers.connection === "close", "the drain begins");
+}
+
+/** For whoever expects an end in order: the second that tests usually allow is over at the first halt of a busy machine. */
+export const unhurriedDrain = ["--drain", "20s"];
