@@ -11,7 +11,8 @@ import { startPrefixProxy } from "./support/prefix_proxy.mjs";
 
 const exactly = (page, text) => page.getByText(text, { exact: true });
 
-describe("the dashboard's connection", () => {
+// Most of their time goes into the pauses between the page's tries.
+describe("the dashboard's connection", { concurrency: 2 }, () => {
   const open = sharedBrowser();
 
   test("a tail is live again after an outage, whatever came meanwhile", async (t) => {

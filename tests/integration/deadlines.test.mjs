@@ -28,7 +28,8 @@ describe("deadlines", { concurrency: true }, () => {
     await fill(gateway, "pinged", 1);
     const begun = Date.now();
     const socket = await RawWebSocket.open(gateway, "/replication?stream=pinged");
-    for (let i = 1; i <= 4; i += 1) {
+    // One that does not answer is closed in place of the third.
+    for (let i = 1; i <= 3; i += 1) {
       await socket.control(opcodes.ping);
       assert.ok(since(begun) > 20 * i - 4 && since(begun) < 20 * i + 10, `ping ${i} after ${since(begun)} s`);
     }

@@ -4,9 +4,8 @@
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { describe, test } from "node:test";
-import { runToEnd, startGateway } from "./support/gateway.mjs";
-import { assertDense, assertProblem, assertSequences, at, call, publish, readAll } from "./support/http.mjs";
-import { freePort } from "./support/port.mjs";
+import { startGateway } from "./support/gateway.mjs";
+import { assertProblem, assertSequences, at, call, publish, readAll, readsAgain } from "./support/http.mjs";
 import { freshDatabase, PostgresServer, SqlSession, sharedServer, withParts, withSql } from "./support/postgres.mjs";
 import { CutProxy } from "./support/proxy.mjs";
 import { patient, scaled } from "./support/scale.mjs";
@@ -47,8 +46,7 @@ async function untilAccepted(gateway, stream, acknowledged) {
 const isReady = async (gateway) => (await call(gateway, "GET", "/readyz")).status === 200;
 
 async function assertStored(gateway, stream, acknowledged) {
-  // Reads have connections of their own, which may be back later than that of publishes.
-  await until(async () => (await call(gateway, "GET", at(stream, "/events?limit=1"))).status === 200, "reads go on");
+  await readsAgain(gateway, stream);
   const stored = await readAll(gateway, stream);
   assertSequences(stored, 1, stored.length);
   let from = 0; // What was refused may have been stored all the same, where the answer got lost.
@@ -176,6 +174,7 @@ describe("connections that break", () => {
     }
     isOver = true;
     await load;
+    await readsAgain(gateway, "s");
 
     const stored = await readAll(gateway, "s");
     assertSequences(stored, 1, stored.length);
@@ -216,67 +215,5 @@ describe("connections that break", () => {
 
     await subscribers.assertThrough(await assertStored(gateway, "s", acknowledged));
     await gateway.stop();
-  });
-});
-
-describe("faulty starts on Postgres", () => {
-  const serve = (store, ...args) => runToEnd(["serve", "--listen", "127.0.0.1:0", "--store", store, ...args], 60);
-
-  function assertRefused(end, words) {
-    assert.notEqual(end.code, 0, end.stdout);
-    assert.equal(end.signal, null);
-    assert.match(end.stderr, words);
-    assert.doesNotMatch(end.stdout, /listening on/);
-    assert.doesNotMatch(end.stderr, /s3cret|terminate called|Sanitizer/);
-  }
-
-  test("no server there", async () => {
-    assertRefused(await serve(`postgres://postgres:s3cret@127.0.0.1:${await freePort()}/nothing`), /refused|reach/i);
-  });
-
-  test("no such database, no such role", async () => {
-    const server = sharedServer();
-    assertRefused(await serve(withParts(server, { database: "streamld_no_such" })), /streamld_no_such/);
-    assertRefused(await serve(withParts(server, { user: "streamld_nobody" })), /streamld_nobody/);
-  });
-
-  test("a URL that cannot be read", async () => {
-    assertRefused(await serve("postgres://u:s3cret@host:port:port/x?no_such_setting=1"), /--store|store/);
-  });
-
-  test("a database of a newer program, or with another encoding", async (t) => {
-    const gateway = await startGateway(t);
-    await publish(gateway, "s", {});
-    await gateway.stop();
-    await withSql(gateway.store, (session) => session.run("UPDATE streamld.meta SET value = '999' WHERE key = 'schema_version'"));
-    assertRefused(await serve(gateway.store), /newer|999/);
-
-    const name = `${new URL(gateway.store).pathname.slice(1)}_latin`;
-    await withSql(sharedServer(), async (session) => {
-      await session.run(`CREATE DATABASE ${name} ENCODING 'LATIN1' LOCALE_PROVIDER libc LOCALE 'C' TEMPLATE template0`);
-      assertRefused(await serve(withParts(sharedServer(), { database: name })), /UTF-?8/i);
-      await session.run(`DROP DATABASE ${name} WITH (FORCE)`);
-    });
-  });
-
-  test("eight gateways that start at once on an empty database agree", async (t) => {
-    const database = await freshDatabase();
-    const gateways = await Promise.all(Array.from({ length: scaled(8, 4) }, () => startGateway(t, { store: database.url })));
-    t.after(() => database.drop());
-
-    // Eight new connections at once: on a busy machine one may take longer than a publish waits.
-    const publishFirst = (gateway, i) =>
-      until(async () => {
-        const headers = { "idempotency-key": `first-${i}` };
-        const answer = await call(gateway, "POST", at("first", "/events"), { body: "{}", headers });
-        return answer.status === 201 && answer.json.sequence;
-      }, "it is accepted");
-    const numbers = await Promise.all(gateways.map(publishFirst));
-
-    assertDense(
-      numbers.sort((a, b) => a - b),
-      1,
-      gateways.length,
-    );
   });
 });

@@ -30,13 +30,13 @@ async function measure(gateway, isOver) {
   return delays;
 }
 
-// Each is held until its publishers are refused, and at least for so many milliseconds.
-for (const [title, stream, isNew, heldFor] of [
-  ["a stream that exists", "held", false, scaled(20_000, 0)],
-  ["a stream that the transaction has just created", "newborn", true, 0],
-]) {
-  describe(`a transaction left open on ${title}`, () => {
-    test("others do not notice; its publishers get 503 in time; afterwards all goes on", async (t) => {
+describe("a transaction left open", { concurrency: true }, () => {
+  // Each is held until its publishers are refused, and at least for so many milliseconds.
+  for (const [title, stream, isNew, heldFor] of [
+    ["a stream that exists", "held", false, scaled(20_000, 0)],
+    ["a stream that the transaction has just created", "newborn", true, 0],
+  ]) {
+    test(`on ${title}: others do not notice; its publishers get 503 in time; afterwards all goes on`, async (t) => {
       const gateway = await startGateway(t);
       // With a database of its own, in which nobody holds anything: whatever else the machine does slows both down.
       const control = await startGateway(t);
@@ -64,12 +64,12 @@ for (const [title, stream, isNew, heldFor] of [
         assert.ok(took < patient(30) * 1000, `${took} ms`);
       }
       assert.ok(await session.value("SELECT pg_current_xact_id_if_assigned()"), "the refusals came while it was held");
-      assert.ok((await metric(gateway, "streamld_store_held_streams")) >= 0);
       assert.equal((await call(gateway, "GET", "/readyz")).status, 200, "the store is well");
       const [held, free] = (await during).map((delays) => spread(delays.slice(delays.length / 2)));
 
       // Two publishers that wait when it is released.
       const waiting = [1, 2].map((n) => call(gateway, "POST", at(stream, "/events"), { body: `{"late":${n}}` }));
+      await until(async () => (await metric(gateway, "streamld_store_held_streams")) > 0, "the stream is known to be held");
       await session.run("COMMIT");
       await session.close();
       for (const answer of await Promise.all(waiting)) assert.equal(answer.status, 201, answer.text);
@@ -89,5 +89,5 @@ for (const [title, stream, isNew, heldFor] of [
       assert.ok(held.p50 < 3 * free.p50 + 20, `the median: ${held.p50}, not ${free.p50}`);
       assert.ok(held.p99 < 4 * free.p99 + 1000, `the 99th hundredth: ${held.p99}, not ${free.p99}`);
     });
-  });
-}
+  }
+});

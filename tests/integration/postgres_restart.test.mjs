@@ -5,7 +5,7 @@ import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { setTimeout as pause } from "node:timers/promises";
 import { startGateway } from "./support/gateway.mjs";
-import { assertProblem, assertSequences, at, call, readAll } from "./support/http.mjs";
+import { assertProblem, assertSequences, at, call, readAll, readsAgain } from "./support/http.mjs";
 import { PostgresServer } from "./support/postgres.mjs";
 import { patient, scaled } from "./support/scale.mjs";
 import { openSse } from "./support/sse.mjs";
@@ -99,6 +99,7 @@ describe("the server restarts", { concurrency: true }, () => {
       await until(async () => (await call(gateway, "GET", "/readyz")).status === 200, "/readyz turns green");
       await until(() => load.count > before + 100, "the load goes on");
       await load.stop();
+      await readsAgain(gateway, "restarted");
 
       const stored = await readAll(gateway, "restarted");
       const last = stored.length;

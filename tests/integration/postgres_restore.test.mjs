@@ -6,7 +6,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { describe, test } from "node:test";
 import { Gateway, startGateway } from "./support/gateway.mjs";
-import { assertProblem, at, call, publish, readAll, streamInfo } from "./support/http.mjs";
+import { assertProblem, at, call, publish, readAll, readsAgain, streamInfo } from "./support/http.mjs";
 import { PostgresServer } from "./support/postgres.mjs";
 import { run } from "./support/process.mjs";
 import { connectReaders } from "./support/restore.mjs";
@@ -62,6 +62,7 @@ describe("a standby that takes over", () => {
     await standby.start();
     await standby.promote();
     await until(async () => (await call(gateway, "POST", at("s", "/events"), { body: "-1" })).status === 201, "publishing goes on");
+    await readsAgain(gateway, "s");
     return { gateway, reader, comeBack: () => call(gateway, "GET", at("s", `/events?after=10&epoch=${epoch}`)) };
   }
 

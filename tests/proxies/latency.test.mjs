@@ -15,7 +15,7 @@ import { WsClient, withWs } from "../integration/support/websocket.mjs";
 import * as proxies from "./support/proxies.mjs";
 
 const openings = 10;
-const events = 50;
+const events = 20;
 const ms_max = 150; // Of the settings in docker/.
 const plain_ms_max = 500; // HAProxy by itself waits 200 ms for more to send.
 

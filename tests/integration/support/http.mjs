@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import http from "node:http";
-import { within } from "./wait.mjs";
+import { until, within } from "./wait.mjs";
 
 const agent = new http.Agent({ keepAlive: true, maxSockets: 256 });
 
@@ -116,6 +116,10 @@ export async function readAll(gateway, stream, { after, query = "", seconds = 60
     .filter(Boolean)
     .map((line) => ({ line, ...JSON.parse(line) }));
 }
+
+/** After an outage of the store: reads have connections of their own, which may be back later than that of publishes. */
+export const readsAgain = (gateway, stream) =>
+  until(async () => (await call(gateway, "GET", at(stream, "/events?limit=1"))).status === 200, "reads go on");
 
 /** The bytes of the payload inside an envelope's or frame's text, whose last member it is. */
 export function payloadText(text) {

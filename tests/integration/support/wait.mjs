@@ -6,12 +6,13 @@ import { patient } from "./scale.mjs";
 
 /** Looks again and again until the condition gives something truthy, and returns that. */
 export async function until(condition, what, seconds = 60) {
-  const deadline = Date.now() + patient(seconds) * 1000;
+  const begun = Date.now();
+  const deadline = begun + patient(seconds) * 1000;
   for (;;) {
     const result = await condition();
     if (result) return result;
     if (Date.now() > deadline) throw new Error(`waited in vain: ${what}`);
-    await pause(10);
+    await pause(Math.min(10 + (Date.now() - begun) / 100, 200)); // A long wait leaves the processors to others.
   }
 }
 
