@@ -103,7 +103,10 @@ for (const transport of transports) {
       const reader = record(client, "away", { after: 0 });
       await reader.isIn("live");
 
-      client.onStatus(({ state }) => state === "waiting" && end(gateway, "away"));
+      let _ending; // Once: its first try may meet another connection that was cut.
+      client.onStatus(({ state }) => {
+        if (state === "waiting") _ending ??= end(gateway, "away");
+      });
       proxy.cut();
       await within(reader.subscription.closed, "its end");
 

@@ -18,6 +18,7 @@ import { Description } from "./support/description.mjs";
 import { sharedGateway } from "./support/gateway.mjs";
 import { at, call, fill } from "./support/http.mjs";
 import { withSse } from "./support/sse.mjs";
+import { until } from "./support/wait.mjs";
 import { withWs } from "./support/websocket.mjs";
 
 const run = promisify(execFile);
@@ -180,6 +181,8 @@ describe("the gateway's descriptions", () => {
         const answer = await socket.ask({ "@type": type, ...members });
         fits(answer["@type"], answer);
         told.add(answer["@type"]);
+        // Its first page may still be read when it is unsubscribed, and then no frame would come.
+        if (members.after === 1) await until(() => socket.inbox.peek().some((one) => one.event), "a frame");
       }
       for (const type of ["CaughtUp", "ReplicationFrame", "StreamEnded"]) {
         fits(type, await socket.typed(type));

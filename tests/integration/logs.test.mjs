@@ -17,7 +17,8 @@ import { withWs } from "./support/websocket.mjs";
 const version = (gateway) => call(gateway, "GET", "/healthz").then(({ headers }) => headers["streamld-version"]);
 
 describe("what clients cause", () => {
-  const gateway = sharedGateway({ args: ["--log-level", "debug", "--max-payload", "10"] });
+  // Each shard may write its own share of lines, and a machine has one for each core.
+  const gateway = sharedGateway({ args: ["--log-level", "debug", "--shards", "2", "--max-payload", "10"] });
   const lines = (what) => gateway.stderr.split("\n").filter((line) => line.includes(what));
 
   test("the first line has the version, which /healthz has, too", async () => {

@@ -33,9 +33,11 @@ describe("a synchronous standby that is away", () => {
     await publish(gateway, "s", 0);
     await server.configure(standbyIsAway);
 
-    const answer = call(gateway, "POST", at("s", "/events"), { body: "1" });
+    let isAnswered = false;
+    const answer = call(gateway, "POST", at("s", "/events"), { body: "1" }).finally(() => (isAnswered = true));
     const cancel = "SELECT count(pg_cancel_backend(pid))::int FROM pg_stat_activity WHERE wait_event = 'SyncRep'";
-    await until(() => withSql(server.url(), (session) => session.value(cancel)), "the commit waits");
+    // The first commit that waits may be one of the gateway's upkeep.
+    await withSql(server.url(), (session) => until(() => session.run(cancel).then(() => isAnswered), "the answer"));
 
     const problem = assertProblem(await answer, 503, "store-unavailable");
     assert.match(problem.detail, /no standby .* has confirmed/);

@@ -11,12 +11,11 @@ import { deleteStream } from "./support/retention.mjs";
 import { until } from "./support/wait.mjs";
 
 /** A server, its administrator, and a gateway whose role owns the database and no more. */
-async function servedByRole(t, settings = {}) {
+async function servedByRole(t) {
   const server = await PostgresServer.create(t, { fsync: false });
   const owner = await SqlSession.open(server.url());
   t.after(() => owner.close());
   await owner.run("CREATE ROLE app LOGIN; ALTER DATABASE postgres OWNER TO app");
-  for (const [name, value] of Object.entries(settings)) await owner.run(`ALTER ROLE app SET ${name} = '${value}'`);
   const gateway = await startGateway(t, { store: server.url("postgres", "app") });
   await publish(gateway, "s", 1);
   return { server, owner, gateway };
@@ -51,8 +50,11 @@ describe("a role that may not write", () => {
 
 describe("a role with short limits of time", () => {
   test("a publish waits for a held stream all the same", async (t) => {
-    // Enough for the work itself on a busy machine, and less than one wait.
-    const { server, owner, gateway } = await servedByRole(t, { lock_timeout: "700ms", statement_timeout: "700ms" });
+    const { server, owner, gateway } = await servedByRole(t);
+    // Less than one wait. On a busy machine that is enough for a publish, but not for making the tables.
+    await owner.run("ALTER ROLE app SET lock_timeout = '700ms'; ALTER ROLE app SET statement_timeout = '700ms'");
+    await gateway.stop();
+    await gateway.start();
     await withSql(server.url(), async (holder) => {
       await holder.run("BEGIN; SELECT streamld.publish('s', '2')");
 

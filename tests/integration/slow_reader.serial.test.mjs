@@ -116,8 +116,10 @@ describe("readers that stop reading", () => {
         most = Math.max(most, await bytesInKernel(gateway, reader));
       }
 
+      // A publish is answered before its readers are served.
+      most = Math.max(most, await until(() => bytesInKernel(gateway, reader), "it stands still"));
+
       t.diagnostic(`${most} bytes at most, of ${total} KB`);
-      assert.ok(most > 0, "it stands still");
       assert.ok(most < 160 * 1024, `${most}`);
       reader.resume();
       await takeFrames(reader, 1, total);

@@ -57,17 +57,20 @@ test("they are let go within a minute, idle or not", { skip }, async (t) => {
   await until(async () => (await figures()).readers === 4, "they read");
   await run(...inNetworkOf(far, "ip", "link", "set", "far", "down"));
   const begun = Date.now();
+  let seconds = 0; // For so long one was surely kept, however late the answers come.
   await until(
     async () => {
-      await pause(250); // The pace of the busy stream.
+      await pause(500); // The pace of the busy stream.
       await curl("/streams/busy/events", "--json", "1");
-      return (await figures()).connections === 1; // The one that asks.
+      const asked = Date.now();
+      const areGone = (await figures()).connections === 1; // The one that asks.
+      if (!areGone) seconds = (asked - begun) / 1000;
+      return areGone;
     },
     "they are let go",
     120,
   );
 
-  const seconds = (Date.now() - begun) / 1000;
-  t.diagnostic(`the last was let go after ${seconds.toFixed(1)} s`);
+  t.diagnostic(`the last was still there after ${seconds.toFixed(1)} s`);
   assert.ok(seconds < 60, `${seconds}`);
 });

@@ -10,6 +10,7 @@ import { join } from "node:path";
 import { describe, test } from "node:test";
 import { startGateway } from "../integration/support/gateway.mjs";
 import { call } from "../integration/support/http.mjs";
+import { freePort } from "../integration/support/port.mjs";
 import { until } from "../integration/support/wait.mjs";
 import { last, parseDockerfile } from "./support/dockerfile.mjs";
 import { changed, docker, shippedHaproxy, shippedNginx } from "./support/proxies.mjs";
@@ -35,7 +36,7 @@ async function startNameServer(t, addresses) {
 
 /** The port must be the same at both addresses, as it is in containers. */
 async function startContainers(t) {
-  const first = await startGateway(t, { args: ["--listen", "127.0.0.2:0"] });
+  const first = await startGateway(t, { args: ["--listen", `127.0.0.2:${await freePort()}`] });
   const second = await startGateway(t, { args: ["--listen", `127.0.0.3:${first.port}`] });
   return [first, second];
 }
@@ -83,11 +84,10 @@ describe("a gateway whose address has changed is found again", { concurrency: tr
 
 /** Containers that answer everything with their own address. The port must be the same at all, as it is in containers. */
 async function startAnswering(t, addresses) {
-  let port = 0;
+  const port = await freePort();
   for (const address of addresses) {
     const server = http.createServer((_, response) => response.end(address));
     await new Promise((resolve, reject) => server.once("error", reject).listen(port, address, resolve));
-    ({ port } = server.address());
     t.after(() => {
       server.close();
       server.closeAllConnections();

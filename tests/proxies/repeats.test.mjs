@@ -5,6 +5,7 @@ import assert from "node:assert/strict";
 import http from "node:http";
 import { describe, test } from "node:test";
 import { at, call } from "../integration/support/http.mjs";
+import { until } from "../integration/support/wait.mjs";
 import { shippedCaddy, shippedHaproxy, shippedNginx } from "./support/proxies.mjs";
 
 /** Ready, and `answer(response, n)` is what becomes of the n-th publish. `publishes` has each one's key and body. */
@@ -59,6 +60,7 @@ describe("nor is one that was not answered in time", () => {
       const proxy = await start(t, [gateway], { changes: [[timeout, timeout.replace("75s", "1s")]] });
 
       assert.ok((await publish(proxy)).status >= 502);
+      await until(() => gateway.publishes.length > 0, "the publish, which the proxy did not wait for");
       assert.equal(gateway.publishes.length, 1);
     });
   }
