@@ -18,6 +18,15 @@ struct shared_database {
     streamld::tests::test_database database;
     streamld::tests::store_fixture store{database.url()};
     plain_postgres client{database.url()};
+
+    // A first look names no streams, so an end before it would never be heard of.
+    void pass_first_look() {
+        store.loop.until([&] {
+            client.run("BEGIN; SET LOCAL streamld.notify = 'off';"
+                       "SELECT streamld.publish('seen', '1'); NOTIFY streamld, '*'; COMMIT");
+            return store.observer.grown_head("seen") > 0;
+        });
+    }
 };
 
 } // namespace
@@ -25,6 +34,7 @@ struct shared_database {
 BOOST_FIXTURE_TEST_SUITE(contract_postgres_closing, shared_database)
 
 BOOST_AUTO_TEST_CASE(sql_ends_a_stream_with_its_last_event) {
+    pass_first_look();
     client.run("BEGIN; SELECT streamld.publish('a', '1'); SELECT streamld.close('a'); ROLLBACK");
     BOOST_TEST(!store.info("a").has_value());
 
@@ -41,6 +51,7 @@ BOOST_AUTO_TEST_CASE(sql_ends_a_stream_with_its_last_event) {
 }
 
 BOOST_AUTO_TEST_CASE(transaction_of_the_engine_publishes_and_ends_together) {
+    pass_first_look();
     std::optional<errc> refusal;
     auto work = [&](streamld::store::tx_handle& tx) -> boost::asio::awaitable<void> {
         co_await tx.publish_tx("a", "1");

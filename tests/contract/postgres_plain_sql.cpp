@@ -365,6 +365,8 @@ BOOST_AUTO_TEST_CASE(psql_publishes_in_a_transaction_of_its_own, *needs_command(
 }
 
 BOOST_AUTO_TEST_CASE(function_inside_a_transaction_of_the_engine_keeps_the_numbers) {
+    // Of what is committed before it listens, an engine says only that all is to be looked at.
+    store.loop.until([&] { return !store.engine().figures().is_woken_by_polling; });
     auto work = [&](streamld::store::tx_handle& tx) -> boost::asio::awaitable<void> {
         co_await tx.publish_tx("a", "1");
         std::vector<streamld::store::tx_handle::sql_value> none;
