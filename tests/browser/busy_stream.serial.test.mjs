@@ -32,8 +32,9 @@ describe("a busy stream", () => {
     await seen(page, last);
 
     const busy = ((await busySeconds(devtools)) - before) / seconds;
-    t.diagnostic(`${(busy * 100).toFixed(0)}% of a core`);
-    assert.ok(busy < 0.6, `the page's thread worked ${busy} s for each second of events`);
+    const busyMax = 0.6 * slowness();
+    t.diagnostic(`${(busy * 100).toFixed(0)}% of a core, of ${(busyMax * 100).toFixed(0)}% allowed`);
+    assert.ok(busy < busyMax, `the page's thread worked ${busy} s for each second of events`);
     await page.getByRole("button", { name: "Pause" }).click();
     await page.getByText("Paused", { exact: true }).waitFor();
   });
@@ -62,6 +63,13 @@ async function publishMore(gateway, count) {
 }
 
 const seen = (page, number) => page.getByRole("gridcell", { name: number.toLocaleString("en"), exact: true }).waitFor();
+
+/** How many times slower this processor is than the one that the bound is for, which does this work in 0.15 s. At least 1. */
+function slowness() {
+  const before = process.cpuUsage();
+  for (let click = 0; click < 100_000; click += 1) JSON.parse(JSON.stringify({ click, page: "/checkout/basket" }));
+  return Math.max(1, process.cpuUsage(before).user / 150_000);
+}
 
 async function busySeconds(devtools) {
   const { metrics } = await devtools.send("Performance.getMetrics");

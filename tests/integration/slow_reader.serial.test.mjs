@@ -1,12 +1,13 @@
 // Readers that stop reading: they cost a bounded amount of memory, disturb no one, and hold every event in the end.
 
 import assert from "node:assert/strict";
-import { readFile, stat } from "node:fs/promises";
+import { stat } from "node:fs/promises";
 import { env } from "node:process";
 import { describe, test } from "node:test";
 import { startGateway } from "./support/gateway.mjs";
 import { at, call, publishBatch, streamInfo } from "./support/http.mjs";
 import { usesPostgres } from "./support/postgres.mjs";
+import { run } from "./support/process.mjs";
 import { RawWebSocket } from "./support/raw.mjs";
 import { isSlow, scaled } from "./support/scale.mjs";
 import { RawEventStream } from "./support/sse.mjs";
@@ -48,12 +49,11 @@ const open = {
 
 /** Bytes that the kernel holds for a reader: sent without an answer, or not sent. */
 async function bytesInKernel(gateway, reader) {
-  const port = (number) => `:${number.toString(16).toUpperCase().padStart(4, "0")}`;
-  const ends = `${port(gateway.port)} [0-9A-F]{8}${port(reader.connection.socket.localPort)}`;
-  const pattern = new RegExp(`${ends} [0-9A-F]{2} ([0-9A-F]{8}):`);
-  // The table is read in pieces, and may skip a line when other connections end meanwhile.
-  const line = await until(async () => pattern.exec(await readFile("/proc/net/tcp", "latin1")), "the reader's connection");
-  return Number.parseInt(line[1], 16);
+  // Not /proc/net/tcp: beside many other connections, reading it can take longer than a reader may stand still.
+  const ends = `sport = :${gateway.port} and dport = :${reader.connection.socket.localPort}`;
+  const line = await until(async () => (await run("ss", ["--tcp", "--numeric", "--no-header", ends])).stdout, "the reader's connection");
+  const [_state, _unread, unsent] = line.split(/\s+/);
+  return Number(unsent);
 }
 
 describe("readers that stop reading", () => {

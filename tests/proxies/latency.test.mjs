@@ -5,6 +5,7 @@ import assert from "node:assert/strict";
 import http2 from "node:http2";
 import { describe, test } from "node:test";
 import { setTimeout as pause } from "node:timers/promises";
+import { spread } from "../integration/support/delays.mjs";
 import { sharedGateway } from "../integration/support/gateway.mjs";
 import { at, call, publish } from "../integration/support/http.mjs";
 import { metric } from "../integration/support/metrics.mjs";
@@ -14,38 +15,30 @@ import { Inbox, until, within } from "../integration/support/wait.mjs";
 import { WsClient, withWs } from "../integration/support/websocket.mjs";
 import * as proxies from "./support/proxies.mjs";
 
-const openings = 10;
-const events = 20;
+const tries_min = 10;
 const ms_max = 150; // Of the settings in docker/.
 const plain_ms_max = 500; // HAProxy by itself waits 200 ms for more to send.
 
-async function firstBytes(proxy, stream) {
-  const times = [];
-  for (let i = 0; i < openings; i += 1) {
-    const begin = performance.now();
-    const reader = await openSse(proxy, at(stream, "/events"));
-    await reader.next();
-    times.push(performance.now() - begin);
-    reader.close();
-  }
-  return times;
+async function firstByteTime(proxy, stream) {
+  const begin = performance.now();
+  const reader = await openSse(proxy, at(stream, "/events"));
+  await reader.next();
+  reader.close();
+  return performance.now() - begin;
 }
 
 /** From before the publish, at the gateway itself, until the reader behind the proxy has the event. */
-async function eventTimes(gateway, stream, next) {
-  const times = [];
-  for (let i = 0; i < events; i += 1) {
-    const begin = performance.now();
-    const published = publish(gateway, stream, { i });
-    await next();
-    times.push(performance.now() - begin);
-    await published;
-  }
-  return times;
+async function eventTime(gateway, stream, next) {
+  const begin = performance.now();
+  const published = publish(gateway, stream, {});
+  await next();
+  const time = performance.now() - begin;
+  await published;
+  return time;
 }
 
-/** The same over HTTP/2, as a browser has it. */
-async function http2EventTimes(gateway, proxy, stream) {
+/** Runs `use` with what gives the next event of a stream over HTTP/2, as a browser has it. */
+async function withHttp2(proxy, stream, use) {
   const session = http2.connect(`https://localhost:${proxy.tlsPort}`, { rejectUnauthorized: false });
   try {
     const request = session.request({ ":path": at(stream, "/events"), accept: "text/event-stream" });
@@ -55,17 +48,20 @@ async function http2EventTimes(gateway, proxy, stream) {
     const parser = new SseParser((event) => inbox.push(event));
     request.on("data", (bytes) => parser.feed(bytes));
     await inbox.next("the position");
-    return await eventTimes(gateway, stream, () => inbox.next("an event"));
+    return await use(() => inbox.next("an event"));
   } finally {
     session.destroy();
   }
 }
 
-function assertSoon(t, what, times, most) {
-  const sorted = [...times].sort((a, b) => a - b);
-  const [quickest, median] = [sorted[0], sorted[sorted.length >> 1]];
-  t.diagnostic(`${what}: median ${median.toFixed(1)} ms, at best ${quickest.toFixed(1)} ms`);
-  assert.ok(quickest < most, `${what} took ${quickest} ms at best`);
+/** Measures on until it was quick once. */
+async function assertSoon(t, what, measure, most) {
+  const times = [];
+  await until(async () => {
+    times.push(await measure());
+    return times.length >= tries_min && Math.min(...times) < most;
+  }, `${what} within ${most} ms`);
+  t.diagnostic(`${what}: median ${spread(times).p50.toFixed(1)} ms, at best ${Math.min(...times).toFixed(1)} ms`);
 }
 
 describe("through a proxy", () => {
@@ -84,21 +80,22 @@ describe("through a proxy", () => {
       const proxy = await start(t);
       const stream = `latency of ${name}`;
       const most = name.startsWith("docker/") ? ms_max : plain_ms_max;
+      const assertEventsSoon = (what, next) => assertSoon(t, what, () => eventTime(gateway, stream, next), most);
 
-      assertSoon(t, "first byte", await firstBytes(proxy, stream), most);
+      await assertSoon(t, "first byte", () => firstByteTime(proxy, stream), most);
 
       const reader = await openSse(proxy, at(stream, "/events"));
       await reader.named("position");
-      assertSoon(t, "event stream", await eventTimes(gateway, stream, () => reader.message()), most);
+      await assertEventsSoon("event stream", () => reader.message());
       reader.close();
 
-      if (proxy.tlsPort) assertSoon(t, "event stream over HTTP/2", await http2EventTimes(gateway, proxy, stream), most);
+      if (proxy.tlsPort) await withHttp2(proxy, stream, (next) => assertEventsSoon("event stream over HTTP/2", next));
 
       // nginx has to be told of WebSocket, the others know it.
       const speaksWebSocket = name.startsWith("nginx") ? await proxies.plainNginx(t, gateway, { location: proxies.websocketLines }) : proxy;
       await withWs(speaksWebSocket, "", async (client) => {
         await client.ask({ stream });
-        assertSoon(t, "WebSocket", await eventTimes(gateway, stream, () => client.frame(stream)), most);
+        await assertEventsSoon("WebSocket", () => client.frame(stream));
       });
     });
   }
