@@ -287,10 +287,11 @@ set(only_waiting
     integration.vanished_peers proxies.containers proxies.idle
 )
 set(mostly_waiting
-    client.credentials integration.cursor_verdicts integration.ended_streams integration.failures
-    integration.jwt integration.listener integration.logs integration.long_poll integration.operations
-    integration.pgbouncer integration.restart integration.sse integration.sse_forms integration.tickets
-    proxies.reconnect
+    client.credentials examples.answer integration.cursor_verdicts integration.ended_streams
+    integration.failures integration.jwt integration.limits integration.listener integration.logs
+    integration.long_poll integration.mirror_hanging_store integration.operations integration.pgbouncer
+    integration.restart integration.retention integration.retention_strain integration.sse_forms
+    integration.sse_waits integration.start integration.tickets proxies.reconnect
 )
 get_directory_property(all_tests TESTS)
 foreach(test IN LISTS all_tests)
@@ -298,7 +299,7 @@ foreach(test IN LISTS all_tests)
   if(name IN_LIST only_waiting)
     set_tests_properties(${test} PROPERTIES PROCESSORS 1 COST 300)
   elseif(name IN_LIST mostly_waiting)
-    set_tests_properties(${test} PROPERTIES PROCESSORS 3 COST 100)
+    set_tests_properties(${test} PROPERTIES PROCESSORS 2 COST 100)
   elseif(name MATCHES "^(browser|packages|proxies)[.]")
     set_tests_properties(${test} PROPERTIES PROCESSORS 4 COST 200)
   else()
