@@ -1,0 +1,71 @@
+// One subscriber: it reads from the beginning, comes back whenever its connection ends, and has an account for each stream.
+
+import { Account } from "./account.mjs";
+import { Line } from "./line.mjs";
+import { patiently } from "./patience.mjs";
+import { Routine } from "./routine.mjs";
+
+export const emptyTally = () => ({ readers: 0, requests: 0, events: 0, gaps: 0 });
+
+export class Reader {
+  /** Its place where that is no number: a pattern's position, or an offset of Durable Streams. */
+  bookmark;
+  hasFailed = false;
+  #routine = null;
+  #startsOver = false;
+
+  /** `ledgers`: of its stream, or of all that fit `match`. `restMs()`: the time between two visits. */
+  constructor({ name, kind, port, ledgers, match, key, restMs, findings, tally }) {
+    Object.assign(this, { name, kind, ledgers, match, key, restMs, tally });
+    this.report = (finding, text) => findings.add(finding, `${name}: ${text}`);
+    this.line = new Line(port, tally);
+    tally.readers += 1;
+    this.#openAccounts();
+  }
+
+  /** What it asks for now. */
+  get subscription() {
+    const { match, key } = this;
+    return match ? { match, after: this.bookmark ?? 0, key } : { stream: this.ledgers[0].name, after: this.accounts[0].cursor, key };
+  }
+
+  accountOf(stream) {
+    const account = this.accounts.find(({ ledger }) => ledger.name === stream);
+    if (!account) throw new Error(`it got something of the stream ${stream}`);
+    return account;
+  }
+
+  join() {
+    const fail = (error) => {
+      this.hasFailed = true;
+      this.report("failure", error.message);
+      this.line.cut();
+    };
+    this.#routine = new Routine(() => this.#visit(), this.restMs, fail);
+  }
+
+  /** It keeps its place, and stays away until join(). */
+  leave() {
+    const ended = this.#routine?.stop();
+    this.line.cut();
+    return patiently(ended, `the end of ${this.name}`);
+  }
+
+  /** It goes, and returns as a newcomer if nothing is owed to it then. */
+  startOver() {
+    this.#startsOver = true;
+    this.line.cut();
+  }
+
+  #visit() {
+    if (this.#startsOver && this.accounts.every((account) => account.hasReached(account.ledger.offered))) this.#openAccounts();
+    this.#startsOver = false;
+    return this.kind.visit(this);
+  }
+
+  #openAccounts() {
+    const { key, report, tally } = this;
+    this.accounts = this.ledgers.map((ledger) => new Account(ledger, { key, report, tally }));
+    this.bookmark = undefined;
+  }
+}
