@@ -6,6 +6,7 @@
 #include "base/nothrow.hpp"
 
 #include <algorithm>
+#include <limits>
 #include <utility>
 
 namespace streamld::retention {
@@ -14,6 +15,13 @@ namespace {
 
 constexpr std::size_t labelled_rules_max = 100;
 constexpr int quiet_failures_max = 5; // The store tells of a short outage by itself.
+
+agenda all_due_at(agenda old, std::int64_t now) {
+    agenda anew;
+    for (const auto& stream : old.take_due(never - 1, std::numeric_limits<std::size_t>::max()))
+        anew.add(stream, now);
+    return anew;
+}
 
 } // namespace
 
@@ -61,7 +69,12 @@ boost::asio::awaitable<void> keeper::run() {
 }
 
 boost::asio::awaitable<void> keeper::make_round() {
-    now_ = present_moment();
+    const auto before = std::exchange(now_, present_moment());
+    if (now_ < before) {
+        // The clock was set back: pauses would last so much longer, and what was old may be young.
+        notes_.clear();
+        due_ = all_due_at(std::move(due_), now_);
+    }
     co_await lookout_.catch_up(now_);
     // By turns, so that a new rule for many streams does not hold up the others.
     while (has_work()) {
