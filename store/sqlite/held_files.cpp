@@ -91,8 +91,10 @@ void held_files::give_up() {
     const std::lock_guard lock(mutex_);
     is_replaced_.store(true, std::memory_order_relaxed);
     is_database_lost_ = is_database_lost_ || !database_.is_in_place();
-    if (is_database_lost_) throw error(errc::foreign, "the database file was replaced");
+    // A database that was moved has left its log behind. The log is not emptied: a move to another
+    // file system has copied the database as it was.
     if (!is_log_saved_) is_log_saved_ = save_log();
+    if (is_database_lost_) throw error(errc::foreign, "the database file was replaced");
     throw error(
         errc::foreign,
         is_log_saved_ ? "the store's log file was removed or replaced; its events were saved, and "
