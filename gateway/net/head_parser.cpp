@@ -199,7 +199,8 @@ std::optional<refusal> host_fault(const framing_headers::header& host, int versi
     if (host.count > 1 || (host.count == 0 && version >= 11)) {
         return invalid(400, "Send exactly one Host header.");
     }
-    if (!host.value.empty() && !is_authority(host.value)) {
+    // Not the whole grammar: clients also send a port alone, or an IPv6 address without brackets.
+    if (host.value.find_first_of(" \t,/@?#\\\"") != std::string_view::npos) {
         return invalid(400, "The Host header takes one host and port.");
     }
     return std::nullopt;

@@ -23,38 +23,6 @@ bool is_websocket_key(std::string_view key) noexcept {
     return true;
 }
 
-// A token, also if it is quoted (RFC 6455, 9.1).
-bool is_parameter_value(std::string_view value) noexcept {
-    if (value.size() < 3 || value.front() != '"' || value.back() != '"') return is_token(value);
-    for (auto rest = value.substr(1, value.size() - 2); !rest.empty(); rest.remove_prefix(1)) {
-        if (rest.front() == '\\') rest.remove_prefix(1);
-        if (!is_token(rest.substr(0, 1))) return false;
-    }
-    return true;
-}
-
-bool is_extension(std::string_view offered) noexcept {
-    if (offered.ends_with(';') || !is_token(take_until(offered, ';'))) return false;
-    while (!offered.empty()) {
-        auto rest = take_until(offered, ';');
-        if (is_token(rest)) continue;
-        if (!is_token(take_until(rest, '=')) || !is_parameter_value(trimmed(rest))) return false;
-    }
-    return true;
-}
-
-/// Does each member fit, in all headers of that name? Empty ones do not count.
-bool is_list_of(const request& head, std::string_view name, bool (*fits)(std::string_view)) {
-    for (const header_field& field : head.headers) {
-        if (!equals_ignoring_case(field.name, name)) continue;
-        for (auto rest = field.value; !rest.empty();) {
-            const auto member = take_until(rest, ',');
-            if (!member.empty() && !fits(member)) return false;
-        }
-    }
-    return true;
-}
-
 } // namespace
 
 std::optional<refusal> upgrade_fault(const request& head) {
@@ -70,10 +38,6 @@ std::optional<refusal> upgrade_fault(const request& head) {
         !is_websocket_key(*head.find("Sec-WebSocket-Key"))) {
         return refusal{400, "Send one Sec-WebSocket-Key: 16 random bytes in base64."};
     }
-    if (!is_list_of(head, "Sec-WebSocket-Protocol", is_token))
-        return refusal{400, "Sec-WebSocket-Protocol takes names with commas between them."};
-    if (!is_list_of(head, "Sec-WebSocket-Extensions", is_extension))
-        return refusal{400, "Write Sec-WebSocket-Extensions as name; parameter=value, name."};
     return std::nullopt;
 }
 

@@ -491,6 +491,7 @@ describe("replication over WebSocket", () => {
         "permessage-deflate; server_max_window_bits=99",
         "x-unknown, permessage-deflate; client_no_context_takeover",
         "permessage-deflate; foo, permessage-deflate",
+        "=;,",
       ]) {
         const { connection, head } = await RawWebSocket.handshake(gateway, "/replication?stream=offered&after=0", {
           headers: { "Sec-WebSocket-Extensions": offer },

@@ -86,9 +86,8 @@ BOOST_AUTO_TEST_CASE(one_host_is_needed) {
     BOOST_TEST(status_of("", "GET / HTTP/1.0") == 0);
 }
 
-BOOST_AUTO_TEST_CASE(a_host_has_one_grammar_in_header_and_target) {
+BOOST_AUTO_TEST_CASE(an_absolute_target_has_a_sound_host) {
     const auto expect = [](const std::string& host, int status) {
-        BOOST_TEST(status_of("Host: " + host + "\r\n") == status, host);
         BOOST_TEST(status_of("Host: h\r\n", "GET http://" + host + "/ HTTP/1.1") == status, host);
     };
 

@@ -67,7 +67,6 @@ export const demands = [
     upgraded({ protocol: "streamld" }),
   ]),
   ...["other", "STREAMLD", "streamld2"].map((value) => ["6455 4.2.2", `the subprotocol ${value} is answered by none`, protocols(value), upgraded()]),
-  ...["a b", '"streamld"', "streamld, a/b"].map((value) => ["6455 4.2.1", `the subprotocols ${value} are no tokens`, protocols(value), invalid]),
   ["9110 7.8", "an expected 100 comes before the 101", handshake({ Expect: "100-continue" }), upgraded({ continues: true })],
 ];
 
@@ -83,8 +82,9 @@ export const choices = [
   ["9110 7.8", "a path without WebSocket answers as if none were asked for", handshake({}, "GET /streams HTTP/1.1"), answered(200)],
 ];
 
-// The grammar wants one member at least. An empty line can only mean that nothing is offered.
 export const departures = [
+  ...["a b", '"streamld"'].map((value) => ["6455 4.2.1", `the malformed subprotocol ${value} is unknown`, protocols(value), upgraded()]),
+  ["6455 4.2.1", "a known one beside it is chosen", protocols("streamld, a/b"), upgraded({ protocol: "streamld" })],
   ["6455 4.3", "an empty list of subprotocols is none", protocols(""), upgraded()],
   ["6455 4.3", "an empty list of extensions is none", handshake({ "Sec-WebSocket-Extensions": "" }), upgraded()],
 ];
