@@ -6,7 +6,8 @@ import { until } from "../../integration/support/wait.mjs";
 
 export class Interruption extends Error {}
 
-const isInterruption = (error) => error instanceof Interruption || ["ECONNRESET", "ECONNREFUSED", "EPIPE"].includes(error.code);
+const isInterruption = (error) =>
+  error instanceof Interruption || error.status === 503 || ["ECONNRESET", "ECONNREFUSED", "EPIPE"].includes(error.code);
 
 /** An answer that has one of these statuses. */
 export async function ask(gateway, statuses, method, path, options) {
