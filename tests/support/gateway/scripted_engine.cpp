@@ -2,17 +2,8 @@
 
 #include <algorithm>
 #include <memory>
-#include <stdexcept>
 
 namespace streamld::tests {
-
-namespace {
-
-[[noreturn]] void not_scripted() {
-    throw std::logic_error{"the scripted engine does not do this"};
-}
-
-} // namespace
 
 void scripted_engine::let_go() {
     is_holding_ = false;
@@ -122,12 +113,6 @@ boost::asio::awaitable<store::position> scripted_engine::locate(
     co_return place;
 }
 
-boost::asio::awaitable<store::append_outcome>
-scripted_engine::append(store::append_request, store::deadline_t) {
-    not_scripted();
-    co_return store::append_outcome{};
-}
-
 boost::asio::awaitable<std::vector<store::stream_info>> scripted_engine::streams(
     std::string prefix, std::string after, std::size_t limit, store::deadline_t
 ) {
@@ -142,63 +127,6 @@ boost::asio::awaitable<std::vector<store::stream_info>> scripted_engine::streams
     }
     listed_rows += found.size();
     co_return found;
-}
-
-boost::asio::awaitable<store::engine::created>
-scripted_engine::create(std::string, store::deadline_t) {
-    not_scripted();
-    co_return created{};
-}
-
-boost::asio::awaitable<store::trim_outcome>
-scripted_engine::trim(store::trim_request, store::deadline_t) {
-    not_scripted();
-    co_return store::trim_outcome{};
-}
-
-boost::asio::awaitable<store::save_outcome>
-scripted_engine::save_offset(std::string, std::string, store::offset_t, store::deadline_t) {
-    not_scripted();
-    co_return store::save_outcome{};
-}
-
-boost::asio::awaitable<store::offset_t>
-scripted_engine::get_offset(std::string, std::string, store::deadline_t) {
-    not_scripted();
-    co_return 0;
-}
-
-boost::asio::awaitable<store::found_moments>
-scripted_engine::find_moments(std::string, std::vector<std::int64_t>, store::deadline_t) {
-    not_scripted();
-    co_return store::found_moments{};
-}
-
-boost::asio::awaitable<std::vector<store::consumer_offset>>
-scripted_engine::consumers(std::string, store::deadline_t) {
-    not_scripted();
-    co_return std::vector<store::consumer_offset>{};
-}
-
-boost::asio::awaitable<void>
-scripted_engine::forget_consumer(std::string, std::string, store::deadline_t) {
-    not_scripted();
-    co_return;
-}
-
-boost::asio::awaitable<void> scripted_engine::transaction(
-    std::function<boost::asio::awaitable<void>(store::tx_handle&)>, store::deadline_t
-) {
-    not_scripted();
-    co_return;
-}
-
-boost::asio::awaitable<void> scripted_engine::probe(store::deadline_t) {
-    co_return;
-}
-
-boost::asio::awaitable<void> scripted_engine::close() {
-    co_return;
 }
 
 } // namespace streamld::tests

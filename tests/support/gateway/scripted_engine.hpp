@@ -4,7 +4,7 @@
 // the contract suite's.
 
 #include "base/wakeup.hpp"
-#include "store/engine.hpp"
+#include "support/gateway/partial_engine.hpp"
 
 #include <map>
 #include <optional>
@@ -13,7 +13,7 @@
 
 namespace streamld::tests {
 
-class scripted_engine final : public store::engine {
+class scripted_engine final : public partial_engine {
 public:
     explicit scripted_engine(turn& owner) : turn_(owner) {}
 
@@ -49,8 +49,6 @@ public:
     /// As another process would: nobody is told.
     void append_silently(const std::string& stream, int events, const std::string& key = {});
 
-    boost::asio::awaitable<store::append_outcome>
-        append(store::append_request, store::deadline_t) override;
     boost::asio::awaitable<store::event_page>
     read(store::read_request request, store::deadline_t) override;
     boost::asio::awaitable<std::optional<store::stream_info>>
@@ -58,29 +56,8 @@ public:
     boost::asio::awaitable<store::position> locate(
         std::string stream, store::start_point start, std::string key, store::deadline_t
     ) override;
-    boost::asio::awaitable<store::found_moments>
-        find_moments(std::string, std::vector<std::int64_t>, store::deadline_t) override;
     boost::asio::awaitable<std::vector<store::stream_info>>
         streams(std::string, std::string, std::size_t, store::deadline_t) override;
-    boost::asio::awaitable<created> create(std::string, store::deadline_t) override;
-    boost::asio::awaitable<store::trim_outcome>
-        trim(store::trim_request, store::deadline_t) override;
-    boost::asio::awaitable<store::save_outcome>
-        save_offset(std::string, std::string, store::offset_t, store::deadline_t) override;
-    boost::asio::awaitable<store::offset_t>
-        get_offset(std::string, std::string, store::deadline_t) override;
-    boost::asio::awaitable<std::vector<store::consumer_offset>>
-        consumers(std::string, store::deadline_t) override;
-    boost::asio::awaitable<void>
-        forget_consumer(std::string, std::string, store::deadline_t) override;
-    boost::asio::awaitable<void> transaction(
-        std::function<boost::asio::awaitable<void>(store::tx_handle&)>, store::deadline_t
-    ) override;
-    boost::asio::awaitable<void> probe(store::deadline_t) override;
-
-    [[nodiscard]] store::engine_figures figures() const noexcept override { return {}; }
-
-    boost::asio::awaitable<void> close() override;
 
 private:
     boost::asio::awaitable<void> pass();
