@@ -1,8 +1,7 @@
-#include "hub/pattern_feeds.hpp"
-
 #include "base/job_log.hpp"
 #include "hub/fanout.hpp"
 #include "hub/hub.hpp"
+#include "hub/pattern_feeds.hpp"
 
 #include <boost/assert.hpp>
 
@@ -148,12 +147,17 @@ void pattern_feeds::visit_feeds_of(std::string_view stream, Visit call) const {
 
 void pattern_feeds::share_out(const journal_slice& slice) {
     std::map<pattern_feed*, feed_block> blocks;
+    // In the journal's order: no address decides who is served first, or loses its block first.
+    std::vector<pattern_feed*> concerned;
     for (const journal_slice::piece& piece : slice.pieces)
         visit_feeds_of(piece.entry.stream, [&](pattern_feed& feed) {
-            blocks[&feed].add(feed.key, position_, piece);
+            const auto [at, is_new] = blocks.try_emplace(&feed);
+            if (is_new) concerned.push_back(&feed);
+            at->second.add(feed.key, position_, piece);
         });
     position_.place = slice.scanned;
-    for (auto& [feed, block] : blocks) {
+    for (pattern_feed* const feed : concerned) {
+        feed_block& block = blocks.at(feed);
         if (block.items().empty()) continue;
         keep(*feed, std::make_shared<const feed_block>(std::move(block)));
         feed->notify_all();
