@@ -1,6 +1,7 @@
 #include "hub/journal_slice.hpp"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 namespace streamld {
@@ -49,9 +50,12 @@ void join_pieces(
     std::vector<store::event_page> pages
 ) {
     auto next_page = pages.begin();
+    // Deleted or restored since: the journal's next reading tells that. The end of such a stream is
+    // left out with its events, since it would say that the reader has them all.
+    std::set<std::string> gone;
     for (store::journal_entry& entry : entries) {
         if (!names_events(entry)) {
-            slice.pieces.emplace_back().entry = std::move(entry);
+            if (!gone.contains(entry.stream)) slice.pieces.emplace_back().entry = std::move(entry);
             continue;
         }
         if (next_page == pages.end()) {
@@ -59,8 +63,10 @@ void join_pieces(
             return;
         }
         store::event_page& page = *next_page++;
-        // Deleted or restored since: the journal's next reading tells that.
-        if (page.bounds.epoch != entry.epoch) continue;
+        if (page.bounds.epoch != entry.epoch) {
+            gone.insert(entry.stream);
+            continue;
+        }
         const bool is_whole = page.scanned >= std::min(entry.through, page.bounds.head);
         if (!is_whole) slice.scanned = journal_place{entry.position, page.scanned};
         slice.pieces.push_back({std::move(entry), std::move(page)});
