@@ -1,8 +1,11 @@
+#include "hub/pattern_feeds.hpp"
+
 #include "base/job_log.hpp"
 #include "hub/fanout.hpp"
 #include "hub/hub.hpp"
-#include "hub/pattern_feeds.hpp"
 
+#include <boost/asio/post.hpp>
+#include <boost/asio/use_awaitable.hpp>
 #include <boost/assert.hpp>
 
 #include <utility>
@@ -180,19 +183,27 @@ void pattern_feeds::keep(pattern_feed& feed, feed_block_ptr block) {
 
 // ---------------------------------------------------------------- readers that are behind
 
+/// Nobody joins a reading that has begun. The caller may have passed entries that were trimmed
+/// since, and only a page from after the trim has the signal for them.
 boost::asio::awaitable<feed_page> pattern_feeds::catch_up(feed_ptr feed, journal_position from) {
     const auto [at, is_new] = feed->readings.try_emplace(position_text(from));
-    if (is_new) at->second = std::make_shared<shared_reading<feed_page>>();
+    if (!at->second) at->second = std::make_shared<shared_reading<feed_page>>();
     const auto mine = at->second;
     if (is_new) jobs_.spawn("catch up in the journal", serve_page(feed, std::move(from)));
     feed_page page = co_await mine->result(hub_.shard_turn());
     co_return page;
 }
 
+/// Reads again for as long as callers have joined the next reading.
 boost::asio::awaitable<void> pattern_feeds::serve_page(feed_ptr feed, journal_position from) {
     const auto at = feed->readings.find(position_text(from));
-    auto reading = read_page(feed, std::move(from));
-    co_await at->second->serve(std::move(reading));
+    // Readers that were woken together ask in this turn, and stay together.
+    co_await boost::asio::post(hub_.shard_turn().loop(), boost::asio::use_awaitable);
+    while (at->second) {
+        const auto begun = std::exchange(at->second, nullptr);
+        auto reading = read_page(feed, from);
+        co_await begun->serve(std::move(reading));
+    }
     feed->readings.erase(at);
 }
 
