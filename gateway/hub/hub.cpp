@@ -318,9 +318,9 @@ bool hub::take_page(stream_tail& tail, const store::event_page& page) {
 
 void hub::look_at_all() {
     feeds_->look();
-    // One more than known: the follower reads and finds out.
+    // The head may be anywhere: only a reading that begins from now on can tell.
     for (const auto& [key, tail] : tails_)
-        hint(*tail, tail->view().last + 1);
+        hint(*tail, store::offset_max);
 }
 
 void hub::take_horizon(const std::string& stream, offset_t horizon) {
@@ -391,6 +391,7 @@ boost::asio::awaitable<void> hub::follow_once(std::shared_ptr<stream_tail> tail)
     const page_ptr page = co_await reads_.fresh_page(std::move(wanted));
     const bool has_heard_more = tail->hints != hints;
     if (tail->leases == 0 || !learn(*tail, page->bounds)) co_return;
+    if (!has_heard_more) tail->hinted_head = std::min(tail->hinted_head, page->bounds.head);
     if (page->bounds.horizon > tail->view().last) {
         // Trimmed past our end: the readers that stand there are told by their own page.
         restart(*tail);
