@@ -165,6 +165,11 @@ boost::asio::awaitable<std::optional<ending>> subscription::take_page() {
     std::optional<store::errc> fault;
     try {
         page = co_await hub_.catch_up(tail, cursor_, options_.key);
+        if (lost_in(*page) == store::verdict::foreign) {
+            // A shared page may have been read before this reader's epoch began.
+            const store::stream_bounds now = co_await hub_.look(tail.stream());
+            if (now.epoch == options_.epoch) co_return std::nullopt;
+        }
     } catch (const store::error& caught) {
         fault = caught.which(); // Not logged here: the store's trouble is, once.
     }
