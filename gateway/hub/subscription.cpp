@@ -152,14 +152,13 @@ void subscription::move_to(tail_lease successor) {
 }
 
 boost::asio::awaitable<std::optional<ending>> subscription::take_page() {
+    // A reader that began before its stream belongs to the log whose frames it has passed.
+    if (options_.epoch.empty() && cursor_.position() != began_at_)
+        options_.epoch = tail_->bounds.epoch;
     // In place of an abandoned tail. It may hold another log's frames, so this reader follows it
     // only once a page has told that the log is still its own.
     tail_lease successor;
-    if (tail_->is_abandoned()) {
-        if (options_.epoch.empty() && cursor_.position() != began_at_)
-            options_.epoch = tail_->bounds.epoch;
-        successor = hub_.attach(tail_->stream(), tail_->format());
-    }
+    if (tail_->is_abandoned()) successor = hub_.attach(tail_->stream(), tail_->format());
     stream_tail& tail = successor ? *successor : *tail_;
     page_ptr page;
     std::optional<store::errc> fault;
