@@ -1,0 +1,55 @@
+"""Links the simulation with a hub of which one source is changed, by the commands of the release build.
+
+The library's hub is compiled in groups, where one source has another's functions inlined. So all of
+the hub is linked ahead of the library: each source that has a mutation alone, the others as one.
+"""
+
+import json
+import shlex
+import subprocess
+
+from mutations import HUB, MUTATIONS
+
+
+class MutantBuilder:
+    def __init__(self, build):
+        self.build = build
+        self.folder = build / "mutants"
+        self.folder.mkdir(exist_ok=True)
+        entries = json.loads((build / "compile_commands.json").read_text())
+        hub_object = next(entry["command"] for entry in entries if "/gateway/hub/" in entry["file"])
+        compiling = self.command_for(word_behind("-o", shlex.split(hub_object)))
+        self.compiler = compiling[:compiling.index("-MD")]
+        self.linker = [word for word in self.command_for("tests/streamld_simulation") if word not in (":", "&&")]
+
+        alone = sorted({mutation.file for mutation in MUTATIONS})
+        others = [f"#include <hub/{path.name}>\n" for path in sorted(HUB.glob("*.cpp")) if path.name not in alone]
+        self.objects = {file: self.compile(file, (HUB / file).read_text()) for file in alone}
+        self.objects["others.cpp"] = self.compile("others.cpp", "".join(others))
+
+    def command_for(self, target):
+        line = subprocess.check_output(["ninja", "-t", "commands", "-s", target], cwd=self.build, text=True)
+        return shlex.split(line)
+
+    def compile(self, file, text):
+        source = self.folder / file
+        source.write_text(text)
+        made = source.with_suffix(".o")
+        subprocess.run([*self.compiler, "-O0", "-g0", "-w", "-MD", "-o", made, "-c", source],
+                       cwd=self.build, check=True)
+        return made
+
+    def link(self, mutation=None):
+        """Returns the program, which the next call replaces."""
+        objects = dict(self.objects)
+        if mutation:
+            objects[mutation.file] = self.compile(f"{mutation.name}.cpp", mutation.source())
+        program = self.folder / "streamld_simulation"
+        at = self.linker.index("-o")
+        subprocess.run([*self.linker[:at], *objects.values(), "-o", program, *self.linker[at + 2:]],
+                       cwd=self.build, check=True)
+        return program
+
+
+def word_behind(option, words):
+    return words[words.index(option) + 1]

@@ -1,0 +1,49 @@
+"""Faults that are made on purpose in copies of gateway/hub/. README.md lists them."""
+
+from pathlib import Path
+from typing import NamedTuple
+
+ROOT = Path(__file__).resolve().parents[2]
+HUB = ROOT / "gateway/hub"
+
+
+class Mutation(NamedTuple):
+    name: str
+    file: str
+    right: str
+    wrong: str
+
+    def source(self):
+        """The file's text with the fault in it."""
+        text = (HUB / self.file).read_text()
+        if text.count(self.right) != 1:
+            raise ValueError(f"{self.name}: {self.file} must have this exactly once: {self.right}")
+        return text.replace(self.right, self.wrong)
+
+
+MUTATIONS = [
+    Mutation("cursor-ends-early", "cursor.cpp",
+             "if (position_ >= tail.last) {", "if (position_ >= tail.last || tail.is_ended) {"),
+    Mutation("tail-takes-hole", "stream_tail.cpp",
+             "if (block->first() != last_ + 1) return", "if (block->first() <= last_) return"),
+    Mutation("drain-wakes-nobody", "stream_tail.cpp",
+             "is_closing_ = true;\n    notify_all();", "is_closing_ = true;"),
+    Mutation("follower-forgets-hint", "hub.cpp",
+             "} else if (!has_heard_more) {", "} else {"),
+    Mutation("follower-gives-up", "hub.cpp",
+             "co_await pause(backoff);", "break;"),
+    Mutation("block-of-any-epoch", "hub.cpp",
+             "if (!is_same_log(tail, block->epoch())) return;", "if (tail.is_abandoned()) return;"),
+    Mutation("fanout-forgets-all", "fanout.cpp",
+             "if (one.format == format) one.shards[shard] = false;", "one.shards[shard] = false;"),
+    Mutation("trim-without-gap", "subscription.cpp",
+             "options_.is_read && cursor_.position() == began_at_;", "cursor_.position() == began_at_;"),
+    Mutation("stall-is-ignored", "subscription.cpp",
+             "if (!sink_.is_ready()) return step::wait_for_more;", ""),
+    Mutation("failure-acknowledged", "publisher.cpp",
+             "throw;", "co_return store::append_outcome();"),
+    Mutation("feed-hides-eviction", "pattern_feeds.cpp",
+             "oldest->begin = oldest->blocks.front()->items().back().place;", ""),
+    Mutation("feed-joined-early", "pattern_subscription.cpp",
+             "may_join_feed_ = page.reaches_head;", "may_join_feed_ = true;"),
+]

@@ -1,0 +1,108 @@
+#include "simulation/world/gateway.hpp"
+
+#include "base/job_log.hpp"
+
+#include <boost/asio/post.hpp>
+
+namespace streamld::simulation {
+
+namespace {
+
+constexpr std::chrono::seconds store_timeout{5};
+constexpr std::size_t waiting_publishes_max = 6;
+
+/// So small that readers fall off tails, pages end inside commits, and reads wait for each other.
+hub_limits choose_limits(choices& how) {
+    constexpr std::size_t tail_bytes[] = {1 << 20, 16'384, 4096, 1024};
+    constexpr std::size_t page_events[] = {16, 7, 4, 2};
+    constexpr std::size_t reads[] = {64, 64, 3, 1};
+    hub_limits limits;
+    limits.tail_bytes_max = tail_bytes[how.below(4)];
+    limits.page_events_max = page_events[how.below(4)];
+    limits.reads_max = reads[how.below(4)];
+    if (how.is_one_in(4)) limits.page_bytes_max = 16;
+    limits.read_timeout = store_timeout;
+    limits.outage_patience = std::chrono::seconds(1);
+    return limits;
+}
+
+} // namespace
+
+shard::shard(shard_links& links, const hub_limits& limits, std::string called)
+    : name(std::move(called)), engine(links.engine), work(loop.get_executor()),
+      shard_hub(engine, links.all_shards, shard_turn, counters, limits),
+      publishes(engine, counters, links.waiting, links.is_draining, store_timeout),
+      sessions(shard_turn, log::failed_jobs_of("simulation")) {
+    shard_hub.join_fanout();
+}
+
+gateway::gateway(trace& seen, store::engine& log, choices limits) : trace_(seen), links_{log} {
+    links_.waiting.most = waiting_publishes_max;
+    const unsigned count = 1 + limits.below(3);
+    const hub_limits chosen = choose_limits(limits);
+    for (unsigned i = 0; i < count; ++i)
+        shards_.push_back(std::make_unique<shard>(links_, chosen, "shard " + std::to_string(i)));
+}
+
+bool gateway::has_sessions() const {
+    for (const auto& one : shards_)
+        if (one->sessions.size() > 0) return true;
+    return false;
+}
+
+bool gateway::run_one(std::size_t which) {
+    shard& one = shard_at(which);
+    return has_run(one, one.loop.poll_one());
+}
+
+bool gateway::run_all(std::size_t which) {
+    shard& one = shard_at(which);
+    return has_run(one, one.loop.poll());
+}
+
+bool gateway::run_shards() {
+    bool has_any_run = false;
+    for (std::size_t i = 0; i < shards_.size(); ++i)
+        has_any_run |= run_all(i);
+    return has_any_run;
+}
+
+bool gateway::has_run(shard& one, std::size_t handlers) {
+    if (handlers == 0) return false;
+    trace_.note(sight::handlers_run, one.name, static_cast<std::int64_t>(handlers));
+    const bool fits = one.counters.tail_bytes <= one.shard_hub.limits().tail_bytes_max;
+    require(fits, "bounded: the tails hold more than they may", one.name);
+    return true;
+}
+
+void gateway::begin_drain() {
+    links_.is_draining = true;
+    for (const auto& one : shards_)
+        boost::asio::post(one->loop, [&leaving = one->shard_hub] { leaving.begin_drain(); });
+}
+
+void gateway::cut_off_sessions() {
+    for (const auto& one : shards_)
+        boost::asio::post(one->loop, [&sessions = one->sessions] { sessions.cancel(); });
+}
+
+void gateway::close_hubs() {
+    for (const auto& one : shards_)
+        one->sessions.spawn("close", one->shard_hub.close());
+}
+
+void gateway::check_nothing_is_left() const {
+    require(links_.waiting.now == 0, "ends: a publish is still counted as waiting", "gateway");
+    for (const auto& one : shards_) {
+        std::uint64_t readers = 0;
+        for (const counter& opened : one->counters.readers_opened)
+            readers += opened.value();
+        for (const auto& of_transport : one->counters.readers_ended)
+            for (const counter& ended : of_transport)
+                readers -= ended.value();
+        require(readers == 0, "ends: not as many readers ended as were opened", one->name);
+        require(one->counters.tail_bytes == 0, "ends: tails are still counted", one->name);
+    }
+}
+
+} // namespace streamld::simulation

@@ -1,0 +1,70 @@
+#pragma once
+// The real heart of one gateway, put together and shut down as in gateway/app/. Its shards have no
+// threads: a loop runs when it is polled.
+
+#include "hub/fanout.hpp"
+#include "hub/hub.hpp"
+#include "hub/publisher.hpp"
+#include "simulation/trace.hpp"
+
+#include <boost/asio/executor_work_guard.hpp>
+
+#include <memory>
+#include <vector>
+
+namespace streamld::simulation {
+
+/// What the shards share.
+struct shard_links {
+    store::engine& engine;
+    fanout all_shards{[](boost::system::error_code, std::string_view) {}};
+    waiting_publishes waiting;
+    std::atomic<bool> is_draining{false};
+};
+
+struct shard {
+    shard(shard_links& links, const hub_limits& limits, std::string called);
+
+    std::string name;
+    store::engine& engine;
+    boost::asio::io_context loop{1};
+    boost::asio::executor_work_guard<boost::asio::io_context::executor_type> work;
+    turn shard_turn{loop};
+    probes counters;
+    hub shard_hub;
+    publisher publishes;
+    nursery sessions;
+};
+
+class gateway {
+public:
+    gateway(trace& seen, store::engine& log, choices limits);
+
+    [[nodiscard]] fanout& all_shards() noexcept { return links_.all_shards; }
+
+    [[nodiscard]] shard& shard_at(std::size_t which) { return *shards_[which % shards_.size()]; }
+
+    [[nodiscard]] bool is_draining() const noexcept { return links_.is_draining; }
+
+    [[nodiscard]] bool has_sessions() const;
+
+    /// These run handlers that are ready. False if there was none.
+    bool run_one(std::size_t which);
+    bool run_all(std::size_t which);
+    bool run_shards();
+
+    void begin_drain();
+    void cut_off_sessions();
+    /// Each hub closes in a session of its own.
+    void close_hubs();
+    void check_nothing_is_left() const;
+
+private:
+    bool has_run(shard& one, std::size_t handlers);
+
+    trace& trace_;
+    shard_links links_;
+    std::vector<std::unique_ptr<shard>> shards_;
+};
+
+} // namespace streamld::simulation

@@ -1,0 +1,84 @@
+#pragma once
+// All that was ever durable. The fake engine reads its present; the readers' accounts are compared
+// with its past, too, so nothing that is trimmed, deleted or undone by a restore is forgotten.
+
+#include "store/engine.hpp"
+
+#include <deque>
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+namespace streamld::simulation {
+
+using store::offset_t;
+
+struct stored_event {
+    std::string payload; // No two publishes have the same.
+    std::string key;
+    std::int64_t entry = 0; // The journal's, which names it.
+};
+
+/// One name. Its numbers run on through deletions.
+struct stream_log {
+    store::stream_bounds bounds;
+    std::vector<stored_event> events;
+    std::int64_t end_entry = 0;      // In the journal; 0 unless it is closed.
+    std::int64_t deletion_entry = 0; // The newest one.
+
+    [[nodiscard]] const stored_event& at(offset_t number) const {
+        return events.at(static_cast<std::size_t>(number - 1));
+    }
+
+    [[nodiscard]] bool is_latest_of_key(offset_t number, offset_t through) const;
+};
+
+/// A stream under one epoch.
+struct stream_life {
+    const stream_log* log = nullptr;
+    store::stream_bounds bounds; // The last that it had.
+};
+
+/// The store between two restores.
+struct era {
+    std::string epoch; // The journal's.
+    std::map<std::string, stream_log> streams;
+    std::vector<store::journal_entry> journal; // Positions count from 1.
+    std::set<std::int64_t> kept_entries;       // The others are left out (store/journal.hpp).
+};
+
+class ledger {
+public:
+    explicit ledger(const std::vector<std::string>& streams);
+
+    [[nodiscard]] const era& now() const { return eras_.back(); }
+
+    [[nodiscard]] const stream_log& log_of(const std::string& stream) const {
+        return now().streams.at(stream);
+    }
+
+    [[nodiscard]] const era& era_of(const std::string& epoch) const;
+    [[nodiscard]] const stream_life& life_of(const std::string& epoch) const;
+    [[nodiscard]] bool has_ever_ended_at(const std::string& stream, offset_t head) const;
+
+    void create(const std::string& stream);
+    /// The stream is not closed.
+    store::append_outcome append(const store::append_request& request);
+    void trim(const std::string& stream, offset_t through);
+    void remove(const std::string& stream);
+    void back_up();
+    void restore();
+
+private:
+    [[nodiscard]] std::string make_epoch();
+    std::int64_t enter(store::journal_kind kind, const std::string& stream, offset_t after);
+    void record_life(const stream_log& log);
+
+    std::deque<era> eras_;
+    era backup_;
+    std::map<std::string, stream_life> lives_; // By epoch.
+    int epochs_ = 0;
+};
+
+} // namespace streamld::simulation

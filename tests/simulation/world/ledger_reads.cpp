@@ -1,0 +1,71 @@
+#include "simulation/world/ledger_reads.hpp"
+
+#include <algorithm>
+
+namespace streamld::simulation {
+
+namespace {
+
+std::string_view keep_in(store::event_page& page, const std::string& text) {
+    char* const bytes = page.more_bytes.emplace_back(std::make_unique<char[]>(text.size())).get();
+    return {bytes, text.copy(bytes, text.size())};
+}
+
+bool is_asked_for(const store::read_request& request, offset_t number, const stored_event& event) {
+    if (!request.offsets.empty()) return std::ranges::binary_search(request.offsets, number);
+    return request.key.empty() || event.key == request.key;
+}
+
+} // namespace
+
+store::event_page page_of(const stream_log& log, const store::read_request& request) {
+    store::event_page page;
+    page.bounds = log.bounds;
+    page.scanned = std::max(request.after, std::min(request.through, log.bounds.head));
+    std::size_t bytes = 0;
+    const offset_t first = std::max(request.after, log.bounds.horizon) + 1;
+    for (offset_t number = first; number <= page.scanned; ++number) {
+        const stored_event& event = log.at(number);
+        if (!is_asked_for(request, number, event)) continue;
+        const auto kept = keep_in(page, event.key + event.payload);
+        page.events.push_back(
+            {.offset = number,
+             .payload = kept.substr(event.key.size()),
+             .key = kept.substr(0, event.key.size())}
+        );
+        bytes += event.payload.size();
+        if (page.events.size() == request.events_max || bytes >= request.bytes_max)
+            page.scanned = number;
+    }
+    return page;
+}
+
+store::latest_offsets latest_of(const stream_log& log, const store::latest_request& request) {
+    store::latest_offsets found{.bounds = log.bounds};
+    const offset_t first = std::max(request.after, log.bounds.horizon) + 1;
+    const offset_t through = std::min(request.through, log.bounds.head);
+    for (offset_t number = first; number <= through; ++number)
+        if (found.offsets.size() < request.offsets_max && log.is_latest_of_key(number, through))
+            found.offsets.push_back(number);
+    return found;
+}
+
+store::journal_page journal_of(const era& present, const store::journal_request& request) {
+    store::journal_page page{present.epoch, std::ssize(present.journal), request.after};
+    if (request.entries_max == 0 || request.after >= page.head) return page;
+    // A call looks at a part of the journal only, so a page can be short, or empty.
+    const auto looked_at = std::max<std::int64_t>(4, (page.head - request.after) * 3 / 4);
+    page.scanned = std::min(page.head, request.after + looked_at);
+    const auto& kept = present.kept_entries;
+    for (auto at = kept.upper_bound(request.after); at != kept.end() && *at <= page.scanned; ++at) {
+        const store::journal_entry& entry = present.journal[*at - 1];
+        if (!entry.stream.starts_with(request.prefix)) continue;
+        page.entries.push_back(entry);
+        if (entry.kind != store::journal_kind::deletion)
+            page.entries.back().epoch = present.streams.at(entry.stream).bounds.epoch;
+        if (page.entries.size() == request.entries_max) page.scanned = *at;
+    }
+    return page;
+}
+
+} // namespace streamld::simulation

@@ -1,0 +1,14 @@
+#pragma once
+// What an engine answers to each read, by the rules of store/engine.hpp and store/journal.hpp.
+
+#include "simulation/world/ledger.hpp"
+
+namespace streamld::simulation {
+
+[[nodiscard]] store::event_page page_of(const stream_log& log, const store::read_request& request);
+[[nodiscard]] store::latest_offsets
+latest_of(const stream_log& log, const store::latest_request& request);
+[[nodiscard]] store::journal_page
+journal_of(const era& present, const store::journal_request& request);
+
+} // namespace streamld::simulation

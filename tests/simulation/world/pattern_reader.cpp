@@ -1,0 +1,101 @@
+#include "simulation/world/pattern_reader.hpp"
+
+#include <limits>
+
+namespace streamld::simulation {
+
+pattern_reader::pattern_reader(
+    trace& seen, const ledger& truth, std::string name, pattern_interest wanted
+)
+    : reader(seen, std::move(name)), connected_sink(connection_), ledger_(truth),
+      wanted_(std::move(wanted)) {}
+
+boost::asio::awaitable<ending> pattern_reader::subscribe(shard& at, choices how) {
+    if (how.is_one_in(8)) account_.reset();
+    std::optional<journal_position> after;
+    if (how.is_one_in(2)) after = parse_position("0");
+    if (account_) after = parse_position(position_text(account_->position()));
+    const feed_key key{
+        wanted_.pattern, {how.is_one_in(5) ? framing::sse_bare : framing::websocket}};
+    auto opens = at.shard_hub.feeds().open(key, after);
+    pattern_opening found = co_await std::move(opens);
+    if (found.verdict != store::verdict::resolvable) {
+        gap(found.verdict);
+        co_return ending::gap;
+    }
+    const pattern_options options = begin(found, how);
+    pattern_subscription reading(at.shard_hub, std::move(found), *this, options);
+    subscription_ = &reading;
+    const ending why = co_await reading.run();
+    if (why == ending::finished) moved(reading.position()); // A page's `next`.
+    co_return why;
+}
+
+pattern_options pattern_reader::begin(const pattern_opening& found, choices how) {
+    trace_.note(sight::opened, name_, found.from.place.entry, position_text(found.from));
+    if (!account_) account_.emplace(ledger_, name_, wanted_, found.from);
+    pattern_options options{.key = wanted_.key};
+    options.may_read = [this](std::string_view stream) { return stream != wanted_.forbidden; };
+    room_ = std::numeric_limits<std::size_t>::max();
+    connection_.is_endless = !how.is_one_in(4);
+    if (!connection_.is_endless) {
+        options.extent =
+            how.is_one_in(2) ? pattern_extent::to_the_head : pattern_extent::first_items;
+        room_ = 1 + how.below(12);
+    }
+    is_answer_due_ = options.extent == pattern_extent::to_the_head;
+    return options;
+}
+
+bool pattern_reader::ask_position() {
+    if (!connection_.waiting) return false;
+    subscription_->ask_for_position();
+    return true;
+}
+
+void pattern_reader::stop(ending why) {
+    subscription_->stop(why);
+}
+
+void pattern_reader::check_is_complete() const {
+    account_->check_is_complete();
+    require(!is_answer_due_, "ends: a page or range that is whole goes on", name_);
+}
+
+std::size_t pattern_reader::items(const feed_block_ptr& block, std::size_t from, std::size_t to) {
+    constexpr sight by_kind[] = {
+        sight::pattern_event, sight::pattern_trimmed, sight::pattern_deleted, sight::pattern_end};
+    check_may_be_told();
+    for (; from < to && room_ > 0; ++from, --room_) {
+        const feed_item& item = block->items()[from];
+        const auto bytes = block->bytes(from, from + 1);
+        const auto frame = bytes.substr(0, bytes.rfind('}') + 1).substr(bytes.find("{\"@type\""));
+        trace_.note(by_kind[static_cast<int>(item.kind)], name_, item.place.entry, frame);
+        account_->take_item(item, frame);
+    }
+    is_answer_due_ = !connection_.is_endless;
+    end_batch();
+    return from;
+}
+
+void pattern_reader::caught_up(const journal_position& at) {
+    require(!std::exchange(connection_.is_caught_up, true), "truthful: caught up twice", name_);
+    moved(at);
+}
+
+void pattern_reader::moved(const journal_position& to) {
+    trace_.note(sight::moved, name_, to.place.entry);
+    check_may_be_told();
+    account_->take_position(to);
+}
+
+void pattern_reader::gap(store::verdict why) {
+    trace_.note(sight::pattern_gap, name_, 0, name_of(reason_of(why)));
+    check_may_be_told();
+    require(account_.has_value(), "truthful: a gap for a reader without a position", name_);
+    account_->check_gap_is_true();
+    account_.reset();
+    connection_.has_gap = true;
+}
+
+} // namespace streamld::simulation

@@ -1,0 +1,85 @@
+#include "simulation/world/stream_account.hpp"
+
+#include "simulation/trace.hpp"
+
+namespace streamld::simulation {
+
+void stream_account::start_at(stream_place start, bool is_range) {
+    place_ = std::move(start);
+    may_skip_trimmed_ = is_range;
+}
+
+void stream_account::take_epoch(const std::string& epoch) {
+    if (place_.epoch.empty()) place_.epoch = epoch;
+    require(epoch == place_.epoch, "dense: another epoch without a gap", owner_);
+}
+
+void stream_account::take_event(offset_t number, std::string_view payload) {
+    const stream_life& life = ledger_.life_of(place_.epoch);
+    const bool is_stored = number <= life.bounds.head && life.log->at(number).payload == payload;
+    require(is_stored, "durable: an event that is not stored", owner_);
+    require(number > place_.after, "dense: an event twice, or out of order", owner_);
+    require(is_wanted(*life.log, number), "dense: an event that was not asked for", owner_);
+    require(!lacks_any(life, number - 1), "dense: events left out without a gap", owner_);
+    place_.after = number;
+    may_skip_trimmed_ = false;
+}
+
+void stream_account::take_position(offset_t scanned) {
+    require(scanned >= place_.after, "dense: the position goes back", owner_);
+    // Without an epoch there is no log to compare with: the first event accounts for all before it.
+    if (scanned == place_.after || place_.epoch.empty()) return;
+    const stream_life& life = ledger_.life_of(place_.epoch);
+    require(scanned <= life.bounds.head, "durable: a position beyond the head", owner_);
+    require(!lacks_any(life, scanned), "dense: events left out without a gap", owner_);
+    place_.after = scanned;
+    may_skip_trimmed_ = false;
+}
+
+void stream_account::take_gap(const gap_signal& signal) {
+    require(is_true(signal), "truthful: a gap where there is none", owner_);
+    start_at({signal.bounds.horizon, signal.bounds.epoch}, false);
+}
+
+bool stream_account::is_true(const gap_signal& signal) const {
+    const store::stream_bounds& told = signal.bounds;
+    if (told.exists && told.horizon > ledger_.life_of(told.epoch).bounds.horizon) return false;
+    if (signal.reason == store::verdict::trimmed) return place_.after < told.horizon;
+    // Its subscription may know of an epoch, and of a position, that the reader has not heard of.
+    if (place_.epoch.empty()) return true;
+    return place_.epoch != ledger_.log_of(stream_).bounds.epoch;
+}
+
+void stream_account::take_end(offset_t head) {
+    take_position(head);
+    const auto is_end_of = [head](const stream_life& life) {
+        return life.bounds.is_closed && life.bounds.head == head;
+    };
+    const bool is_end = place_.epoch.empty() ? ledger_.has_ever_ended_at(stream_, head)
+                                             : is_end_of(ledger_.life_of(place_.epoch));
+    require(is_end, "truthful: an end where there is none", owner_);
+}
+
+void stream_account::check_is_complete() const {
+    const stream_log& log = ledger_.log_of(stream_);
+    const bool is_same_log = place_.epoch.empty() || place_.epoch == log.bounds.epoch;
+    require(is_same_log && place_.after <= log.bounds.head, "live: a gap is not told", owner_);
+    require(!lacks_any({&log, log.bounds}, log.bounds.head), "live: events do not come", owner_);
+    require(!log.bounds.is_closed, "live: the end is not told", owner_);
+}
+
+bool stream_account::is_wanted(const stream_log& log, offset_t number) const {
+    if (number <= place_.latest_through) return log.is_latest_of_key(number, place_.latest_through);
+    return key_.empty() || log.at(number).key == key_;
+}
+
+bool stream_account::lacks_any(const stream_life& life, offset_t through) const {
+    for (offset_t number = place_.after + 1; number <= through; ++number) {
+        const bool needs_no_gap = may_skip_trimmed_ || number <= place_.latest_through;
+        if (needs_no_gap && number <= life.bounds.horizon) continue;
+        if (is_wanted(*life.log, number)) return true;
+    }
+    return false;
+}
+
+} // namespace streamld::simulation

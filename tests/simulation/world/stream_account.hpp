@@ -1,0 +1,48 @@
+#pragma once
+// What a reader of one stream was told, through all its connections, checked against the ledger
+// word by word. Invariant: it has each event that it wants from its start up to its place, once and
+// in order, all of one epoch; only a gap gives it a new start.
+
+#include "hub/gap.hpp"
+#include "simulation/world/ledger.hpp"
+
+namespace streamld::simulation {
+
+struct stream_place {
+    offset_t after = 0;
+    std::string epoch; // Empty until the reader hears of one.
+    offset_t latest_through = 0;
+};
+
+class stream_account {
+public:
+    stream_account(const ledger& truth, std::string owner, std::string stream, std::string key)
+        : ledger_(truth), owner_(std::move(owner)), stream_(std::move(stream)),
+          key_(std::move(key)) {}
+
+    [[nodiscard]] const stream_place& place() const noexcept { return place_; }
+
+    /// A range begins at the oldest event that is left when its first page is read.
+    void start_at(stream_place start, bool is_range);
+    void take_epoch(const std::string& epoch);
+    void take_event(offset_t number, std::string_view payload);
+    void take_position(offset_t scanned);
+    void take_gap(const gap_signal& signal);
+    void take_end(offset_t head);
+
+    void check_is_complete() const;
+
+private:
+    [[nodiscard]] bool is_wanted(const stream_log& log, offset_t number) const;
+    [[nodiscard]] bool lacks_any(const stream_life& life, offset_t through) const;
+    [[nodiscard]] bool is_true(const gap_signal& signal) const;
+
+    const ledger& ledger_;
+    std::string owner_;
+    std::string stream_;
+    std::string key_;
+    stream_place place_;
+    bool may_skip_trimmed_ = false;
+};
+
+} // namespace streamld::simulation

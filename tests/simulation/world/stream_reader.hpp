@@ -1,0 +1,44 @@
+#pragma once
+// A reader of one stream. It opens subscriptions in the ways of gateway/api/live/, and hands what
+// they say to its account.
+
+#include "hub/subscription.hpp"
+#include "simulation/world/reader.hpp"
+#include "simulation/world/stream_account.hpp"
+
+namespace streamld::simulation {
+
+class stream_reader final : public reader, connected_sink<sink> {
+public:
+    stream_reader(
+        trace& seen,
+        const ledger& truth,
+        const std::string& name,
+        std::string stream,
+        std::string key
+    );
+
+private:
+    enum class form { resumed, page, live, oldest, latest, range };
+
+    boost::asio::awaitable<ending> subscribe(shard& at, choices how) override;
+    boost::asio::awaitable<opening> open(shard& at, form asked, wire_format format);
+    boost::asio::awaitable<opening> open_range(shard& at);
+    subscription_options begin(const opening& found, form asked);
+    void stop(ending why) override;
+    void check_is_complete() const override;
+
+    void frames(const frame_slice& slice) override;
+    void moved(offset_t scanned) override;
+    void caught_up(offset_t head) override;
+    void gap(const gap_signal& signal) override;
+    void ended(offset_t head) override;
+
+    std::string stream_;
+    std::string key_;
+    stream_account account_;
+    subscription* subscription_ = nullptr; // Valid while it watches the connection.
+    bool is_answer_due_ = false;           // A range, or a page that has events.
+};
+
+} // namespace streamld::simulation
