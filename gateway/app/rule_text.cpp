@@ -50,7 +50,8 @@ limit_form form_of(const rule_limit& limit) noexcept {
 }
 
 std::string limit_text(const rule_limit& limit, std::int64_t value) {
-    if (limit.counted_in == retention::unit::moment && value % 1000 == 0)
+    constexpr std::int64_t year_10000 = 253'402'300'800'000; // A date has four digits for its year.
+    if (limit.counted_in == retention::unit::moment && value % 1000 == 0 && value < year_10000)
         return utc_time(value / 1000);
     const auto suffixes = form_of(limit).suffixes;
     const auto suffix = std::ranges::find_if(suffixes, [value](const unit_suffix& each) {
