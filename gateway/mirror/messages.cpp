@@ -95,6 +95,7 @@ store::stream_info read_info(const json::value& from) {
 stream_news read_stream(const json::value& from, std::string_view& payloads) {
     stream_news news{read_info(from), {}};
     if (!from.as_object().contains("events")) return news;
+    require(news.info.bounds.exists);
     auto last = member<store::offset_t>(from, "after");
     for (const json::value& event : from.at("events").as_array()) {
         require(last >= 0 && last < news.info.bounds.head);
