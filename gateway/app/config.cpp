@@ -4,6 +4,7 @@
 #include "app/remote/target.hpp"
 #include "app/settings/sources.hpp"
 #include "app/settings/table.hpp"
+#include "base/ascii.hpp"
 #include "net/inherited_sockets.hpp"
 #include "net/sender.hpp"
 
@@ -156,11 +157,19 @@ config_result interpret(const source_result& given) {
     return result;
 }
 
-/// As the file has it: in quotes where a blank or a # would be lost.
+/// In the file a quote ends its value where a comment follows it.
+bool has_double_quote_before_comment(std::string_view text) {
+    for (auto at = text.find('"'); at != std::string_view::npos; at = text.find('"', at + 1))
+        if (trimmed(text.substr(at + 1)).starts_with('#')) return true;
+    return false;
+}
+
+/// As the file has it: in quotes where white space or a # would be lost.
 std::string file_value(const std::string& text) {
-    const bool is_plain = text.find('#') == std::string::npos && text.front() != '"' &&
-                          text.front() != '\'' && text.front() != ' ' && text.back() != ' ';
-    return is_plain ? text : '"' + text + '"';
+    const bool is_plain = text.find('#') == std::string::npos && !text.starts_with('"') &&
+                          !text.starts_with('\'') && trimmed(text, " \t\r") == text;
+    const char quote = has_double_quote_before_comment(text) ? '\'' : '"';
+    return is_plain ? text : quote + text + quote;
 }
 
 } // namespace
