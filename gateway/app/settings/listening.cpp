@@ -69,6 +69,8 @@ std::string read_public_url(const std::string& text, std::string& to) {
     using boost::algorithm::istarts_with;
     if (!url->empty() && !istarts_with(*url, "http://") && !istarts_with(*url, "https://"))
         return "begins with http:// or https://";
+    if (!url->empty() && url->find_first_not_of('/', url->find('/')) == std::string::npos)
+        return "needs a host, as in https://events.example";
     to = *url;
     while (to.ends_with('/'))
         to.pop_back();
