@@ -46,7 +46,7 @@ watcher::watcher(
       observer_(observer), options_(options), poll_trouble_(observer, reminder),
       listen_trouble_(observer), restores_(additions),
       name_(std::to_string(std::random_device{}())), poll_now_(loop.executor()),
-      closing_(loop.executor()) {}
+      closing_(loop.executor()), looked_(loop.executor()) {}
 
 void watcher::start() {
     loop_.spawn(poll());
@@ -57,6 +57,7 @@ void watcher::close() noexcept {
     is_closing_ = true;
     poll_now_.notify();
     closing_.notify();
+    looked_.notify();
     if (ear_) ear_->abort();
 }
 
@@ -101,6 +102,7 @@ void watcher::tell(std::vector<store_observer::grown_stream> streams) {
 boost::asio::awaitable<void> watcher::poll() {
     while (!is_closing_) {
         must_look_ = false;
+        ++looks_begun_;
         std::optional<told_fault> fault;
         try {
             co_await look();
@@ -113,10 +115,14 @@ boost::asio::awaitable<void> watcher::poll() {
             // Another server may answer next time, with other transaction numbers.
             snapshot_.clear();
             additions_.forget();
-            must_look_ = false;
+            must_look_ = looks_wanted_ > looks_begun_;
+            was_away_ = true;
         } else {
             poll_trouble_.clear();
+            if (!must_look_) was_away_ = false;
         }
+        ++looks_ended_;
+        looked_.notify();
         if (!must_look_) co_await poll_now_.wait(clock::now() + options_.poll_interval);
     }
 }
@@ -124,6 +130,18 @@ boost::asio::awaitable<void> watcher::poll() {
 void watcher::poke() noexcept {
     must_look_ = true; // A look under way may have begun too early.
     poll_now_.notify();
+}
+
+boost::asio::awaitable<void> watcher::look_after_outage(deadline_t until) {
+    if (!was_away_) co_return;
+    const std::uint64_t wanted = looks_begun_ + 1;
+    looks_wanted_ = wanted;
+    poke();
+    while (looks_ended_ < wanted && !is_closing_) {
+        if (clock::now() >= until)
+            throw error(errc::busy, "the database is back, but was not checked in time");
+        co_await looked_.wait(until);
+    }
 }
 
 boost::asio::awaitable<void> watcher::look() {
@@ -214,6 +232,7 @@ boost::asio::awaitable<void> watcher::listen() {
         if (fault)
             listen_trouble_.raise(fault->what, "listening for notifications: " + fault->words);
         reconnects_.fetch_add(1);
+        if (has_listened) was_away_ = true;
         // What was committed meanwhile is looked for at once, not when the listener is back.
         poke();
         const bool was_good = has_listened && clock::now() - began > listen_pause_most;

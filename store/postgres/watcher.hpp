@@ -46,6 +46,11 @@ public:
     /// Look now.
     void poke() noexcept;
 
+    /// After an outage the server may be another one, which lacks events: then this waits for a
+    /// look, so that the epochs are new before a number is given or read again. A look that fails
+    /// holds up nobody. Throws error(errc::busy) at the deadline.
+    boost::asio::awaitable<void> look_after_outage(deadline_t until);
+
     void close() noexcept;
 
     // Any thread.
@@ -87,6 +92,11 @@ private:
     std::uint64_t question_ = 0;
     signal poll_now_;
     signal closing_;
+    signal looked_;
+    std::uint64_t looks_wanted_ = 0;
+    std::uint64_t looks_begun_ = 0;
+    std::uint64_t looks_ended_ = 0;
+    bool was_away_ = false; // A connection was lost, and no look has succeeded since.
     bool must_look_ = false;
     bool is_closing_ = false;
     std::atomic<bool> is_notified_{false};

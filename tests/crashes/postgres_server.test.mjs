@@ -66,7 +66,7 @@ describe("Postgres is killed", () => {
   test("and a standby takes over that is behind: every reader is told", async (t) => {
     const server = await startServer(t);
     const { standby, store } = await startStandby(t, server);
-    const gateway = await startGateway(t, { store });
+    const gateway = await startGateway(t, { store, args: ["--poll-interval", "5s"] });
     await fill(gateway, "s", 8);
     const hasEight = (session) => session.value("SELECT count(*) = 8 FROM streamld.events").catch(() => false); // The schema comes first.
     await withSql(standby.url(), (session) => until(() => hasEight(session), "the standby has eight events"));
@@ -78,14 +78,14 @@ describe("Postgres is killed", () => {
     await until(async () => (await subscriptionCount(gateway, "s")) === readers.length, "all readers");
 
     await killServer(server);
+    await until(() => /looking for new events/.test(gateway.stderr), "the gateway misses it");
     await standby.start();
     await standby.promote();
-
-    for (const reader of readers) await assertHearsGap(reader);
-    await until(() => /put back to an earlier state/.test(gateway.stderr), "the log says so");
     const batch = { headers: { "content-type": "application/x-ndjson", "idempotency-key": "others" }, body: "-9\n-10\n-11" };
     await insist(async () => assert.equal((await ask(gateway, [201], "POST", at("s", "/events"), batch)).json.first, 9));
 
+    for (const reader of readers) await assertHearsGap(reader);
+    await until(() => /put back to an earlier state/.test(gateway.stderr), "the log says so");
     for (const visit of Object.values(transports)) await assertHearsGap(await visit(gateway, "s", place));
     await gateway.stop();
   });

@@ -184,6 +184,7 @@ asio::awaitable<std::unique_ptr<connection>> pool::open(deadline_t deadline) {
     *connected_at_ = clock::now();
     last_fault_.reset();
     pause_ = {};
+    if (admit_) co_await admit_(deadline);
     co_return opened;
 }
 

@@ -13,6 +13,7 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <list>
 #include <memory>
 #include <optional>
@@ -62,6 +63,11 @@ public:
     /// Of the same database and loop: once either has connected, the other tries again at once.
     void share_news_with(const pool& other) noexcept { connected_at_ = other.connected_at_; }
 
+    using admission = std::function<boost::asio::awaitable<void>(deadline_t)>;
+
+    /// A new connection is lent only once `wait` has returned. What that throws, acquire() throws.
+    void admit_by(admission wait) { admit_ = std::move(wait); }
+
     /// Closes the idle ones and, on their return, those on loan: the server has changed its role.
     void renew() noexcept;
 
@@ -98,6 +104,7 @@ private:
     boost::asio::any_io_executor loop_;
     const dsn& where_;
     std::size_t connections_max_;
+    admission admit_;
     std::shared_ptr<pool*> self_ = std::make_shared<pool*>(this);
 
     // A seat is the right to have one connection on loan or being made. While somebody waits, every
