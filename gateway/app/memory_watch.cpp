@@ -3,6 +3,8 @@
 #include "app/memory_limit.hpp"
 #include "base/log.hpp"
 
+#include <malloc.h>
+
 namespace streamld::app {
 
 memory_watch::memory_watch(
@@ -11,8 +13,8 @@ memory_watch::memory_watch(
     const control_groups& groups,
     std::chrono::milliseconds interval
 )
-    : timer_(loop), gate_(gate), interval_(interval) {
-    if (memory_limit(groups)) look_later();
+    : timer_(loop), gate_(gate), interval_(interval), has_limit_(memory_limit(groups).has_value()) {
+    look_later();
 }
 
 // A look that is due by now is no longer cancelled: it has to see for itself that it came too late.
@@ -25,7 +27,10 @@ void memory_watch::look_later() {
     timer_.expires_after(interval_);
     timer_.async_wait([this](const boost::system::error_code& ended) {
         if (ended || is_stopped_) return;
-        const bool is_short = is_memory_short();
+        // glibc keeps what is freed in the middle of a thread's heap, so their peaks would add up.
+        constexpr unsigned looks_between_trims = 15;
+        if (++looks_ % looks_between_trims == 0) ::malloc_trim(0);
+        const bool is_short = has_limit_ && is_memory_short();
         if (is_short && !gate_.is_short_of_memory())
             log::write(
                 log::level::warning,

@@ -1,7 +1,7 @@
 #pragma once
 // Looks each second whether the container's memory is nearly used up, and shuts the gate to new
-// clients as long as it is: the kernel would end the process, and everybody with it. Costs nothing
-// where there is no limit. On the loop's thread.
+// clients as long as it is: the kernel would end the process, and everybody with it. With or
+// without a limit, it gives freed memory back every 15 seconds. On the loop's thread.
 
 #include "app/control_groups.hpp"
 #include "net/connection_gate.hpp"
@@ -34,6 +34,8 @@ private:
     boost::asio::steady_timer timer_;
     net::connection_gate& gate_;
     std::chrono::milliseconds interval_;
+    bool has_limit_;
+    unsigned looks_ = 0;
     bool is_stopped_ = false;
 };
 

@@ -1,5 +1,6 @@
 #include "app/memory_watch.hpp"
 
+#include "metrics/exposition.hpp"
 #include "support/temp_dir.hpp"
 
 #include <boost/asio/post.hpp>
@@ -8,6 +9,8 @@
 #include <chrono>
 #include <filesystem>
 #include <fstream>
+#include <string>
+#include <vector>
 
 using streamld::app::control_groups;
 using streamld::app::memory_watch;
@@ -36,5 +39,24 @@ BOOST_AUTO_TEST_CASE(a_look_that_is_due_at_the_end_does_not_keep_the_loop) {
 
     BOOST_TEST(loop.stopped());
 }
+
+// Sanitizers have allocators of their own.
+#if !defined(__SANITIZE_ADDRESS__) && !defined(__SANITIZE_THREAD__)
+BOOST_AUTO_TEST_CASE(what_is_freed_in_the_middle_of_the_heap_is_given_back) {
+    const auto resident = [] { return streamld::read_process_figures().resident_bytes; };
+    std::vector<std::string> pieces(1000, std::string(64'000, 'x'));
+    const auto wanted = resident() - 32'000'000;
+    for (std::size_t i = 0; i < pieces.size(); ++i)
+        if (i % 100 != 99) std::string{}.swap(pieces[i]);
+    boost::asio::io_context loop{1};
+    streamld::net::connection_gate gate;
+    memory_watch watch{loop, gate, {}, 1ms};
+
+    for (int looks = 0; looks < 100; ++looks)
+        loop.run_one();
+
+    BOOST_TEST(resident() < wanted);
+}
+#endif
 
 BOOST_AUTO_TEST_SUITE_END()
