@@ -70,6 +70,8 @@ public:
         boost::asio::co_spawn(loop_, live(), [this, &fault](std::exception_ptr error) {
             fault = std::move(error);
             hangups_.cancel();
+            stops_.cancel();
+            memory_watch_.stop();
         });
         loop_.run();
         gateway_.join_threads();
@@ -134,8 +136,6 @@ private:
             log::level::info, "app", "draining", {{"signal", signal}, {"limit_ms", limit.count()}}
         );
         co_await gateway_.end(addresses_, limit);
-        stops_.cancel();
-        memory_watch_.stop();
         log::write(log::level::info, "app", "ended");
     }
 
