@@ -12,7 +12,7 @@ struct refusal_words {
 };
 
 /// In the order of `limit`.
-constexpr std::array<refusal_words, limit_count> words{{
+constexpr std::array<refusal_words, limit_count> refusals{{
     {"clients are refused: too many connections; raise --max-connections or the file limit",
      "the server has as many connections as it may; try again soon"},
     {"clients are refused: --max-connections-per-address is reached",
@@ -28,8 +28,8 @@ constexpr std::array<refusal_words, limit_count> words{{
 problem shared_limits::refuse(limit reached, probes& shard_probes) {
     const auto which = static_cast<std::size_t>(reached);
     shard_probes.refused(reached);
-    warnings[which].happened("api", words[which].warning);
-    return {kind::too_many_requests, words[which].detail};
+    warnings[which].happened("api", refusals[which].warning);
+    return {kind::too_many_requests, refusals[which].detail};
 }
 
 } // namespace streamld::api
