@@ -59,10 +59,15 @@ held_files::held_files(const database_settings& settings)
       // SQLite has no locks on the log that closing another descriptor could drop.
       log_descriptor_(::open(log_.path.c_str(), O_RDONLY | O_CLOEXEC)) {
     if (log_descriptor_ < 0) throw error(errc::unavailable, log_.path + " cannot be opened");
+#ifdef O_PATH
+    // Closing a descriptor of any other kind would drop SQLite's locks on the database.
+    database_descriptor_ = ::open(database_.path.c_str(), O_PATH | O_CLOEXEC);
+#endif
 }
 
 held_files::~held_files() {
     ::close(log_descriptor_);
+    if (database_descriptor_ >= 0) ::close(database_descriptor_);
 }
 
 void held_files::release() noexcept {
@@ -104,9 +109,16 @@ void held_files::give_up() {
     );
 }
 
-// Copies the log into the database through a connection that still has it open.
+bool held_files::is_database_removed() const noexcept {
+    struct stat info {};
+
+    return ::fstat(database_descriptor_, &info) == 0 && info.st_nlink == 0;
+}
+
+// Copies the log into the database through a connection that still has it open. Not into one that
+// has no name left: the log would count as copied, and the next writer would discard it.
 bool held_files::save_log() noexcept {
-    if (!holder_) return false;
+    if (!holder_ || is_database_removed()) return false;
     if (pages_in_log(*holder_).are_copied()) return true;
     int used = 0;
     int copied = 0;

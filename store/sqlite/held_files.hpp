@@ -54,6 +54,7 @@ private:
     };
 
     void give_up();
+    [[nodiscard]] bool is_database_removed() const noexcept;
     [[nodiscard]] bool save_log() noexcept;
 
     std::unique_ptr<connection> holder_;
@@ -61,6 +62,7 @@ private:
     const held_file log_;
     const held_file index_; // Of the log: shared memory.
     int log_descriptor_ = -1;
+    int database_descriptor_ = -1; // Only to count its names.
     std::atomic<std::int64_t> durable_{-1};
     std::atomic<bool> is_replaced_{false};
     std::mutex mutex_; // Guards the holder, and what follows.

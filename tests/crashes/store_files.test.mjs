@@ -2,11 +2,12 @@
 // The store's files are moved, replaced or made read-only below a gateway under load.
 
 import assert from "node:assert/strict";
-import { chmodSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { chmodSync, copyFileSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { describe, test } from "node:test";
 import { Gateway, runToEnd } from "../integration/support/gateway.mjs";
-import { assertProblem, at, call } from "../integration/support/http.mjs";
+import { assertProblem, at, call, fill, streamInfo } from "../integration/support/http.mjs";
+import { sqliteOk } from "../integration/support/process.mjs";
 import { generator, seed } from "../integration/support/random.mjs";
 import { needsRight } from "../integration/support/tools.mjs";
 import { until } from "../integration/support/wait.mjs";
@@ -75,6 +76,23 @@ describe("publishing ends and nothing is lost, where", () => {
         return `${path}.old`;
       });
       assert.ok(readFileSync(backup.path).equals(backup.bytes));
+    }));
+
+  test("its own copy overwrites the database, as rsync does it, and another program publishes", () =>
+    withMachine("copy", async (machine) => {
+      const gateway = await startOn(machine, machine.path);
+      await gateway.stop(); // The tables are in the database now, and the events will be in the log alone.
+      await fill(await gateway.start(), "s", 4);
+
+      copyFileSync(machine.path, `${machine.path}.copy`);
+      move(`${machine.path}.copy`, machine.path);
+      await until(() => /replaced/.test(gateway.stderr), "the log says why");
+      await assertRefuses(gateway);
+      await sqliteOk(machine.path, "INSERT INTO streamld_publish(stream, payload) VALUES ('s', '5')");
+      await gateway.stop();
+
+      assert.equal((await streamInfo(await gateway.start(), "s")).head, 5);
+      await assertWhole(machine.path);
     }));
 });
 
