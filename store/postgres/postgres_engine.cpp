@@ -75,8 +75,10 @@ public:
           journal_(loop_, lane_, callers_, additions_), measuring_(loop_.executor()) {
         for (pool* one : {&waiters_, &callers_, &background_})
             one->share_news_with(writers_);
-        for (pool* one : {&writers_, &waiters_, &callers_})
+        for (pool* one : {&writers_, &waiters_, &callers_}) {
+            one->on_outage([this] { watcher_.note_outage(); });
             one->admit_by([this](deadline_t until) { return watcher_.look_after_outage(until); });
+        }
         loop_.post([this] { start(); });
     }
 

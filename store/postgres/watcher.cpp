@@ -132,6 +132,11 @@ void watcher::poke() noexcept {
     poll_now_.notify();
 }
 
+void watcher::note_outage() noexcept {
+    was_away_ = true;
+    poke();
+}
+
 boost::asio::awaitable<void> watcher::look_after_outage(deadline_t until) {
     if (!was_away_) co_return;
     const std::uint64_t wanted = looks_begun_ + 1;
@@ -154,7 +159,7 @@ boost::asio::awaitable<void> watcher::look() {
         const result row = co_await ask(*db, std::move(now), until);
         snapshot = row.text(0, 0);
     }
-    const bool is_restored = co_await restores_.look(*db, heads_, is_first, until);
+    const bool is_restored = co_await restores_.look(*db, heads_, is_first || was_away_, until);
     if (is_restored) {
         tell_restored();
         co_return;

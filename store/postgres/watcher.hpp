@@ -46,6 +46,9 @@ public:
     /// Look now.
     void poke() noexcept;
 
+    /// Somebody has lost a connection, or got none.
+    void note_outage() noexcept;
+
     /// After an outage the server may be another one, which lacks events: then this waits for a
     /// look, so that the epochs are new before a number is given or read again. A look that fails
     /// holds up nobody. Throws error(errc::busy) at the deadline.

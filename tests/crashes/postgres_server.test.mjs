@@ -21,6 +21,34 @@ async function assertHearsGap({ inbox, close }) {
   assert.ok(heard.gap, JSON.stringify(heard));
 }
 
+/** Events 9 and 10 are lost, and their numbers given again. `meanwhile` is awaited while there is no server. */
+async function failOverWithLoss(t, args, meanwhile) {
+  const server = await startServer(t);
+  const { standby, store } = await startStandby(t, server);
+  const gateway = await startGateway(t, { store, args });
+  await fill(gateway, "s", 8);
+  const hasEight = (session) => session.value("SELECT count(*) = 8 FROM streamld.events").catch(() => false); // The schema comes first.
+  await withSql(standby.url(), (session) => until(() => hasEight(session), "the standby has eight events"));
+  await standby.stop();
+  for (const n of [9, 10]) await publish(gateway, "s", n);
+  const { epoch } = await streamInfo(gateway, "s");
+  const place = { after: 10, epoch };
+  const readers = await Promise.all(Object.values(subscriptions).map((visit) => visit(gateway, "s", place)));
+  await until(async () => (await subscriptionCount(gateway, "s")) === readers.length, "all readers");
+
+  await killServer(server);
+  await meanwhile(gateway);
+  await standby.start();
+  await standby.promote();
+  const batch = { headers: { "content-type": "application/x-ndjson", "idempotency-key": "others" }, body: "-9\n-10\n-11" };
+  await insist(async () => assert.equal((await ask(gateway, [201], "POST", at("s", "/events"), batch)).json.first, 9));
+
+  for (const reader of readers) await assertHearsGap(reader);
+  await until(() => /put back to an earlier state/.test(gateway.stderr), "the log says so");
+  for (const visit of Object.values(transports)) await assertHearsGap(await visit(gateway, "s", place));
+  await gateway.stop();
+}
+
 describe("Postgres is killed", () => {
   test("and started again: nothing is lost, and subscribers go on", async (t) => {
     const chance = generator(seed);
@@ -63,30 +91,9 @@ describe("Postgres is killed", () => {
     t.diagnostic(report(load.tallies));
   });
 
-  test("and a standby takes over that is behind: every reader is told", async (t) => {
-    const server = await startServer(t);
-    const { standby, store } = await startStandby(t, server);
-    const gateway = await startGateway(t, { store, args: ["--poll-interval", "5s"] });
-    await fill(gateway, "s", 8);
-    const hasEight = (session) => session.value("SELECT count(*) = 8 FROM streamld.events").catch(() => false); // The schema comes first.
-    await withSql(standby.url(), (session) => until(() => hasEight(session), "the standby has eight events"));
-    await standby.stop();
-    for (const n of [9, 10]) await publish(gateway, "s", n);
-    const { epoch } = await streamInfo(gateway, "s");
-    const place = { after: 10, epoch };
-    const readers = await Promise.all(Object.values(subscriptions).map((visit) => visit(gateway, "s", place)));
-    await until(async () => (await subscriptionCount(gateway, "s")) === readers.length, "all readers");
+  test("and a standby takes over that is behind: every reader is told", (t) =>
+    failOverWithLoss(t, ["--poll-interval", "5s"], (gateway) => until(() => /looking for new events/.test(gateway.stderr), "the gateway misses it")));
 
-    await killServer(server);
-    await until(() => /looking for new events/.test(gateway.stderr), "the gateway misses it");
-    await standby.start();
-    await standby.promote();
-    const batch = { headers: { "content-type": "application/x-ndjson", "idempotency-key": "others" }, body: "-9\n-10\n-11" };
-    await insist(async () => assert.equal((await ask(gateway, [201], "POST", at("s", "/events"), batch)).json.first, 9));
-
-    for (const reader of readers) await assertHearsGap(reader);
-    await until(() => /put back to an earlier state/.test(gateway.stderr), "the log says so");
-    for (const visit of Object.values(transports)) await assertHearsGap(await visit(gateway, "s", place));
-    await gateway.stop();
-  });
+  test("the same between two polls and without notifications, where only a request meets a dead connection", (t) =>
+    failOverWithLoss(t, ["--postgres-notify", "off", "--poll-interval", "1m"], async () => {}));
 });

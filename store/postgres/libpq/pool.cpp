@@ -162,6 +162,7 @@ std::unique_ptr<connection> pool::take_idle() noexcept {
         auto latest = std::move(idle_.back());
         idle_.pop_back();
         if (latest->is_alive()) return latest;
+        tell_outage_();
     }
     return nullptr;
 }
@@ -195,6 +196,7 @@ void pool::note_failure(const postgres_fault& fault) noexcept {
     pause_ = std::clamp(pause_ * 2, connect_pause_least, connect_pause_most);
     refuse_until_ = now + pause_;
     last_fault_.emplace(fault);
+    if (!fault.is_full_server()) tell_outage_();
 }
 
 void pool::take_back(std::unique_ptr<connection> lent, std::uint64_t generation) noexcept {

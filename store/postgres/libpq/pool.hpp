@@ -68,6 +68,9 @@ public:
     /// A new connection is lent only once `wait` has returned. What that throws, acquire() throws.
     void admit_by(admission wait) { admit_ = std::move(wait); }
 
+    /// `tell` hears when a connection is found dead, or none can be made. It must not throw.
+    void on_outage(std::function<void()> tell) { tell_outage_ = std::move(tell); }
+
     /// Closes the idle ones and, on their return, those on loan: the server has changed its role.
     void renew() noexcept;
 
@@ -105,6 +108,7 @@ private:
     const dsn& where_;
     std::size_t connections_max_;
     admission admit_;
+    std::function<void()> tell_outage_ = [] {};
     std::shared_ptr<pool*> self_ = std::make_shared<pool*>(this);
 
     // A seat is the right to have one connection on loan or being made. While somebody waits, every
