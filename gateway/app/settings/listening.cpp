@@ -63,14 +63,19 @@ std::string print_group(const std::optional<gid_t>& number) {
     return found == nullptr ? std::to_string(*number) : found->gr_name;
 }
 
+/// Of a URL that has a scheme.
+bool has_host(std::string_view url) {
+    const std::string_view rest = url.substr(url.find("//") + 2);
+    return !rest.empty() && rest.find_first_of("/:?#") != 0;
+}
+
 std::string read_public_url(const std::string& text, std::string& to) {
     const auto url = auth::to_ascii_url(text);
     if (!url) return "has a host's name that browsers do not know";
     using boost::algorithm::istarts_with;
     if (!url->empty() && !istarts_with(*url, "http://") && !istarts_with(*url, "https://"))
         return "begins with http:// or https://";
-    if (!url->empty() && url->find_first_not_of('/', url->find('/')) == std::string::npos)
-        return "needs a host, as in https://events.example";
+    if (!url->empty() && !has_host(*url)) return "needs a host, as in https://events.example";
     to = *url;
     while (to.ends_with('/'))
         to.pop_back();
