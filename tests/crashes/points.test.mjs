@@ -56,6 +56,7 @@ async function walk(t, script, { cutsPower = false, kinds = /./, pointsOfKind = 
     lives.push(await withMachine(`seed ${seed}, ${point}`, (machine) => crashAt(machine, script, point, cutsPower && someSurvive(chance))));
   }
   const deaths = lives.filter(({ diedAtPoint }) => diedAtPoint).length;
+  assert.ok(deaths > 0, "no life has reached its point");
   t.diagnostic(`${points.flat().length} points, ${lives.length} tried, ${deaths} reached; ${report(lives.map(({ tally }) => tally))}`);
 }
 
