@@ -30,6 +30,9 @@ struct served_database {
     store_fixture store{database.url(), quick_looks()};
     plain_postgres owner{database.url()};
 
+    // Who locks whole tables may deadlock with the engine. The first to notice gives way.
+    served_database() { owner.run("SET deadlock_timeout = '1min'"); }
+
     // As a dump has them.
     void copy_tables() {
         owner.run("CREATE SCHEMA old;"

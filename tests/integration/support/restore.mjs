@@ -36,7 +36,9 @@ export async function keepCopy(gateway) {
     const load = tables.map(
       (name) => `INSERT INTO streamld.${name} ${name === "stream_identity" ? "OVERRIDING SYSTEM VALUE" : ""} TABLE old.${name};`,
     );
-    return () => psqlOk(gateway.store, `BEGIN; TRUNCATE ${tables.map((name) => `streamld.${name}`)}; ${load.join(" ")} COMMIT;`);
+    // TRUNCATE may deadlock with a gateway. The first to notice gives way.
+    const begin = "BEGIN; SET LOCAL deadlock_timeout = '1min';";
+    return () => psqlOk(gateway.store, `${begin} TRUNCATE ${tables.map((name) => `streamld.${name}`)}; ${load.join(" ")} COMMIT;`);
   }
   const copy = `${gateway.path}.copy`;
   await sqliteOk(gateway.path, `VACUUM INTO ${quoted(copy)};`);
