@@ -80,6 +80,8 @@ target_compile_definitions(streamld_options INTERFACE $<$<CONFIG:Debug>:_GLIBCXX
 if(STREAMLD_SANITIZE)
   add_compile_options(-fsanitize=${STREAMLD_SANITIZE} -fno-sanitize-recover=all -fno-omit-frame-pointer)
   add_link_options(-fsanitize=${STREAMLD_SANITIZE})
+  # With -Og, GCC takes much of the standard library for uninitialised.
+  add_compile_options(-Wno-maybe-uninitialized)
   if(STREAMLD_SANITIZE MATCHES "thread" AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
     add_compile_options(-Wno-tsan)
   endif()
@@ -114,8 +116,14 @@ if(STREAMLD_PROGRAM)
   endif()
 endif()
 
-# Adds the sources of one folder to <target>: each by itself, or in groups of eight. Those that
-# compile a part of Boost stay alone.
+# A larger group is compiled sooner from scratch, as sanitizers' builds mostly are, and later after a change.
+set(group_size 8)
+if(STREAMLD_SANITIZE)
+  set(group_size 32)
+endif()
+
+# Adds the sources of one folder to <target>: each by itself, or in groups. Those that compile a part
+# of Boost stay alone.
 function(streamld_layer target folder)
   file(GLOB sources CONFIGURE_DEPENDS RELATIVE "${PROJECT_SOURCE_DIR}" "${PROJECT_SOURCE_DIR}/${folder}/*.cpp")
   if(is_grouped)
@@ -123,7 +131,7 @@ function(streamld_layer target folder)
     list(FILTER rest EXCLUDE REGEX "/boost_[a-z_]*impl")
     list(FILTER sources INCLUDE REGEX "/boost_[a-z_]*impl")
     while(rest)
-      list(SUBLIST rest 0 8 members)
+      list(SUBLIST rest 0 ${group_size} members)
       list(REMOVE_ITEM rest ${members})
       list(GET members 0 first)
       list(JOIN members ">\n#include <" lines)

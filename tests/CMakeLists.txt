@@ -72,12 +72,14 @@ file(GLOB support_sources CONFIGURE_DEPENDS "support/*.cpp")
 list(REMOVE_ITEM support_sources "${CMAKE_CURRENT_SOURCE_DIR}/support/boost_test_main.cpp")
 file(GLOB gateway_support_sources CONFIGURE_DEPENDS "support/gateway/*.cpp")
 
-# Tests are not grouped, so that each file may name its fixtures as it likes. Where the libraries are, they
-# are not optimised instead, and share their support and one precompiled header.
+# Where the libraries are grouped, so are the tests. They are not optimised, and share their support and one
+# precompiled header.
+include(support/groups.cmake)
 if(is_grouped)
   add_library(streamld_test_shared OBJECT ${support_sources})
   set(support_sources "")
-  target_compile_options(streamld_test_shared PUBLIC -O0)
+  # UBSan's checks of each pointer would take a third of the compiler's time. The product keeps them.
+  target_compile_options(streamld_test_shared PUBLIC -O0 -fno-sanitize=null,alignment,vptr,pointer-overflow)
   target_compile_definitions(streamld_test_shared PUBLIC BOOST_TEST_DYN_LINK)
   target_link_libraries(streamld_test_shared PRIVATE streamld_test_support streamld_options)
   target_precompile_headers(
@@ -98,7 +100,8 @@ function(streamld_boost_tests program folder prefix timeout)
     return()
   endif()
 
-  add_executable(${program} ${sources} ${support_sources})
+  add_executable(${program} ${support_sources})
+  streamld_test_sources(${program} ${sources})
   target_compile_definitions(${program} PRIVATE BOOST_TEST_DYN_LINK)
   set_target_properties(${program} PROPERTIES STREAMLD_OWN_SQLITE ON)
   target_link_libraries(
@@ -109,11 +112,11 @@ function(streamld_boost_tests program folder prefix timeout)
     target_precompile_headers(${program} REUSE_FROM streamld_test_shared)
   endif()
 
+  # Tests and groups are made of what the sources say.
+  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${sources})
   foreach(source IN LISTS sources)
     file(STRINGS "${source}" cases REGEX "BOOST_[A-Z_]*TEST_(SUITE|CASE)" LIMIT_COUNT 1)
     if(NOT cases)
-      # A fixture today; look again when it changes.
-      set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS "${source}")
       continue()
     endif()
     file(RELATIVE_PATH path "${CMAKE_CURRENT_SOURCE_DIR}/${folder}" "${source}")
