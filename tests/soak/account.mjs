@@ -14,6 +14,11 @@ export class Account {
     return Math.max(this.#seen, this.#excused);
   }
 
+  /** The highest horizon that a gap has told. */
+  get excused() {
+    return this.#excused;
+  }
+
   /** Is nothing owed up to this number? */
   hasReached(sequence) {
     return this.ledger.next(this.cursor, this.key) > sequence;

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import { sharedGateway } from "../integration/support/gateway.mjs";
+import { sharedGateway, startGateway } from "../integration/support/gateway.mjs";
 import { at, call, publish } from "../integration/support/http.mjs";
 import { Account } from "./account.mjs";
 import { catchUp } from "./catch_up.mjs";
@@ -17,6 +17,13 @@ function sixEvents(name, options) {
   for (let sequence = 1; sequence <= 6; sequence += 1) ledger.offer({ hasKey: sequence % 2 === 0 });
   ledger.acknowledged = 6;
   return ledger;
+}
+
+async function publishAll(gateway, ledger, change = (payload) => payload) {
+  for (let sequence = 1; sequence <= ledger.offered; sequence += 1) {
+    const { key, payload } = ledger.event(sequence);
+    await publish(gateway, ledger.name, change(payload), { query: key ? `?key=${key}` : "" });
+  }
 }
 
 describe("an account", () => {
@@ -63,10 +70,7 @@ describe("a reader finds a trim, a payload and a missing end that the ledger doe
   for (const [index, kind] of kinds.entries()) {
     test(kind.name, async (t) => {
       const ledger = sixEvents(`kind${index}.0`);
-      for (let sequence = 1; sequence <= 6; sequence += 1) {
-        const { key, payload } = ledger.event(sequence);
-        await publish(gateway, ledger.name, sequence === 4 ? { ...payload, text: "other" } : payload, { query: key ? `?key=${key}` : "" });
-      }
+      await publishAll(gateway, ledger, (payload) => (payload.sequence === 4 ? { ...payload, text: "other" } : payload));
       assert.equal((await call(gateway, "DELETE", at(ledger.name, "/events?through=2"))).status, 200);
 
       const findings = new Findings();
@@ -90,4 +94,21 @@ describe("a reader finds a trim, a payload and a missing end that the ledger doe
       await assert.rejects(catchUp([reader], 0), /stay behind, such as it at 6 of 7/);
     });
   }
+});
+
+test("a reader returns at once behind a gap, before a rule can move the horizon again", async (t) => {
+  const gateway = await startGateway(t);
+  const ledger = sixEvents("orders");
+  await publishAll(gateway, ledger);
+  ledger.allowTrim(2);
+  assert.equal((await call(gateway, "DELETE", at(ledger.name, "/events?through=2"))).status, 200);
+  const kind = kinds.find(({ name }) => name === "SSE");
+  const findings = new Findings();
+  const reader = new Reader({ name: "it", kind, port: gateway.port, ledgers: [ledger], restMs: () => 3_600_000, findings, tally: emptyTally() });
+  t.after(() => reader.leave());
+
+  reader.join();
+  await catchUp([reader]);
+
+  assert.deepEqual({ gaps: reader.tally.gaps, events: reader.tally.events, found: findings.texts }, { gaps: 1, events: 4, found: [] });
 });

@@ -7,6 +7,7 @@ import { lookEveryMs, usualPatienceMs } from "./patience.mjs";
 export async function catchUp(readers, patienceMs = usualPatienceMs) {
   const heads = new Map(readers.flatMap(({ ledgers }) => ledgers.map((ledger) => [ledger, ledger.acknowledged])));
   const isOwed = (account) => !account.hasReached(heads.get(account.ledger));
+  const visitsBefore = new Map(readers.map((reader) => [reader, reader.visits]));
   let behind = readers;
   for (let waitedMs = 0; ; waitedMs += lookEveryMs) {
     const left = behind.filter((reader) => !reader.hasFailed && reader.accounts.some(isOwed));
@@ -16,6 +17,10 @@ export async function catchUp(readers, patienceMs = usualPatienceMs) {
     if (waitedMs >= patienceMs) break;
     await pause(lookEveryMs);
   }
-  const { ledger, cursor } = behind[0].accounts.find(isOwed);
-  throw new Error(`${behind.length} readers stay behind, such as ${behind[0].name} at ${cursor} of ${heads.get(ledger)} in ${ledger.name}`);
+  const [reader] = behind;
+  const { ledger, cursor, excused } = reader.accounts.find(isOwed);
+  throw new Error(
+    `${behind.length} readers stay behind, such as ${reader.name} at ${cursor} of ${heads.get(ledger)} in ${ledger.name}; ` +
+      `it has asked ${reader.visits - visitsBefore.get(reader)} times meanwhile, its gaps reach ${excused}, and the head is ${ledger.acknowledged} by now`,
+  );
 }

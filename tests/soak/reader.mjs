@@ -11,6 +11,8 @@ export class Reader {
   /** Its place where that is no number: a pattern's position, or an offset of Durable Streams. */
   bookmark;
   hasFailed = false;
+  visits = 0;
+  #hurries = false;
   #routine = null;
   #startsOver = false;
 
@@ -41,7 +43,8 @@ export class Reader {
       this.report("failure", error.message);
       this.line.cut();
     };
-    this.#routine = new Routine(() => this.#visit(), this.restMs, fail);
+    const restMs = () => (this.#hurries ? 0 : this.restMs());
+    this.#routine = new Routine(() => this.#visit(), restMs, fail);
   }
 
   /** It keeps its place, and stays away until join(). */
@@ -57,10 +60,14 @@ export class Reader {
     this.line.cut();
   }
 
-  #visit() {
+  /** Behind a gap it does not rest: a rule would move the horizon meanwhile, and it might never get an event. */
+  async #visit() {
     if (this.#startsOver && this.accounts.every((account) => account.hasReached(account.ledger.offered))) this.#openAccounts();
     this.#startsOver = false;
-    return this.kind.visit(this);
+    const before = this.accounts.map(({ excused }) => excused);
+    this.visits += 1;
+    await this.kind.visit(this);
+    this.#hurries = this.accounts.some(({ excused }, i) => excused > before[i]);
   }
 
   #openAccounts() {
