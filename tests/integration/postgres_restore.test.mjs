@@ -50,15 +50,16 @@ describe("a standby that takes over", () => {
     const server = await PostgresServer.create(t, { fsync: false });
     const gateway = await startGateway(t, { store: server.url() });
     for (let n = 1; n <= 8; n += 1) await publish(gateway, "s", n);
-    const early = hasAll ? null : server.standby(t);
+    const standby = server.standby(t);
     for (let n = 9; n <= 10; n += 1) await publish(gateway, "s", n);
-    const standby = early ?? server.standby(t);
     const { epoch } = await streamInfo(gateway, "s");
     const reader = await openSse(gateway, at("s", "/events?after=10"));
     t.after(() => reader.close());
     await reader.named("position");
 
     await server.stop("immediate");
+    // A later backup would not do: the gateway may have seen log behind its end, and cannot know that no event is in it.
+    if (hasAll) standby.takeLogOf(server);
     await standby.start();
     await standby.promote();
     await until(async () => (await call(gateway, "POST", at("s", "/events"), { body: "-1" })).status === 201, "publishing goes on");

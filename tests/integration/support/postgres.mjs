@@ -270,6 +270,13 @@ export class PostgresServer {
     return copy;
   }
 
+  /** Gives a standby that is not started yet the whole log of its stopped server. */
+  takeLogOf(server) {
+    const from = join(server.folder, "data/pg_wal");
+    const segments = readdirSync(from).filter((name) => /^[0-9A-F]{24}$/.test(name));
+    execFileSync("cp", ["--preserve", ...segments, join(this.folder, "data/pg_wal")], { cwd: from });
+  }
+
   /** From now on it takes writes. */
   promote() {
     return withSql(this.url(), (session) => session.value("SELECT pg_promote()"));
