@@ -1,5 +1,6 @@
 #include "hub/feed_block.hpp"
 
+#include "base/heap_bytes.hpp"
 #include "base/json_string.hpp"
 #include "base/websocket_frame.hpp"
 #include "hub/cloud_events.hpp"
@@ -96,16 +97,19 @@ void feed_block::add_signal(
     items_.push_back({at.place, kind, piece.entry.stream, {}, bytes_.size()});
 }
 
+void feed_block::finish() {
+    release_spare_room(bytes_);
+}
+
 std::string_view feed_block::bytes(std::size_t from, std::size_t to) const noexcept {
     const std::size_t begin = from == 0 ? 0 : items_[from - 1].end;
     return std::string_view{bytes_}.substr(begin, items_[to - 1].end - begin);
 }
 
 std::size_t feed_block::memory() const noexcept {
-    std::size_t sum =
-        sizeof(feed_block) + bytes_.capacity() + items_.capacity() * sizeof(feed_item);
+    std::size_t sum = cached_object_bytes<feed_block>() + heap_bytes(bytes_) + heap_bytes(items_);
     for (const feed_item& item : items_)
-        sum += item.stream.size() + item.key.size();
+        sum += heap_bytes(item.stream) + heap_bytes(item.key);
     return sum;
 }
 

@@ -37,6 +37,9 @@ public:
     /// `from` has the epoch and the beginning that the positions name.
     void add(const feed_key& feed, const journal_position& from, const journal_slice::piece& piece);
 
+    /// Nothing more will be added: gives back the room for that.
+    void finish();
+
     /// In the order of their places.
     [[nodiscard]] const std::vector<feed_item>& items() const noexcept { return items_; }
 

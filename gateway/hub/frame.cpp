@@ -2,6 +2,7 @@
 
 #include "base/base64.hpp"
 #include "base/deflate.hpp"
+#include "base/heap_bytes.hpp"
 #include "base/json_string.hpp"
 #include "base/websocket_frame.hpp"
 #include "hub/cloud_events.hpp"
@@ -82,8 +83,8 @@ std::string_view frame_block::bytes(std::size_t from, std::size_t to) const noex
 }
 
 std::size_t frame_block::memory() const noexcept {
-    return sizeof(frame_block) + bytes_.capacity() + keys_.capacity() +
-           entries_.capacity() * sizeof(entry);
+    return cached_object_bytes<frame_block>() + heap_bytes(bytes_) + heap_bytes(keys_) +
+           heap_bytes(epoch_) + heap_bytes(entries_);
 }
 
 block_builder::block_builder(std::string_view stream, std::string_view epoch, wire_format format)
@@ -256,6 +257,7 @@ void block_builder::append_payload(std::string& out, const store::event_view& ev
 
 block_ptr block_builder::finish(std::chrono::steady_clock::time_point noticed_at) {
     block_->noticed_at_ = noticed_at;
+    release_spare_room(block_->bytes_);
     block_ptr whole = std::move(block_);
     block_ = std::make_unique<frame_block>();
     block_->epoch_ = whole->epoch();

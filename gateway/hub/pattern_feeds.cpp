@@ -162,6 +162,7 @@ void pattern_feeds::share_out(const journal_slice& slice) {
     for (pattern_feed* const feed : concerned) {
         feed_block& block = blocks.at(feed);
         if (block.items().empty()) continue;
+        block.finish();
         keep(*feed, std::make_shared<const feed_block>(std::move(block)));
         feed->notify_all();
     }

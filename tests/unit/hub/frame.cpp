@@ -5,7 +5,9 @@
 
 #include <boost/test/unit_test.hpp>
 
+#include <malloc.h>
 #include <string>
+#include <vector>
 
 using streamld::block_builder;
 using streamld::block_ptr;
@@ -203,5 +205,39 @@ BOOST_AUTO_TEST_CASE(a_message_is_compressed_where_that_makes_it_shorter) {
     const std::string plain = encode(format_of(framing::websocket), large);
     BOOST_TEST(message == plain.substr(4));
 }
+
+BOOST_AUTO_TEST_CASE(a_block_keeps_little_room_that_it_does_not_use) {
+    const std::string payload = '"' + std::string(10'000, 'x') + '"';
+    block_builder builder{"orders", "0123456789abcdef", format_of(framing::sse)};
+    for (std::size_t events = 1; events <= 12; ++events) {
+        for (std::size_t i = 0; i < events; ++i)
+            builder.add(json_event(7, payload));
+
+        const block_ptr block = builder.finish({});
+
+        const std::size_t used = block->bytes(0, events).size();
+        BOOST_TEST(block->memory() <= used + used / 6);
+    }
+}
+
+// Sanitizers bring an allocator of their own.
+#if !defined(__SANITIZE_ADDRESS__) && !defined(__SANITIZE_THREAD__)
+BOOST_AUTO_TEST_CASE(blocks_of_one_small_event_take_no_more_than_they_count) {
+    block_builder builder{"orders", "0123456789abcdef", format_of(framing::sse)};
+    std::vector<block_ptr> blocks(10'000);
+    std::size_t counted = 0;
+    const std::size_t before = ::mallinfo2().uordblks;
+
+    for (block_ptr& block : blocks) {
+        builder.add(json_event(7, "1"));
+        block = builder.finish({});
+        counted += block->memory();
+    }
+
+    const std::size_t taken = ::mallinfo2().uordblks - before;
+    BOOST_TEST(counted >= taken);
+    BOOST_TEST(counted <= taken + taken / 8);
+}
+#endif
 
 BOOST_AUTO_TEST_SUITE_END()
