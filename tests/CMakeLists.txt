@@ -283,8 +283,9 @@ set_tests_properties(lint.javascript PROPERTIES LABELS lint TIMEOUT 120)
 
 # ---------------------------------------------------------------- what runs beside what
 
-# The presets give ctest eleven places, of which a test takes four: two work at a time, and what is left
-# is for those that wait. The long ones begin first. Names stand without their engine.
+# The presets give ctest fifteen places, of which a test takes four: three work at a time, which keeps
+# two cores busy, and what is left is for those that wait. The long ones begin first. Names stand without
+# their engine.
 set(only_waiting
     integration.access_ends integration.access_streams integration.deadlines integration.health
     integration.vanished_peers proxies.containers proxies.idle

@@ -5,6 +5,8 @@
 #include "support/store_fixture.hpp"
 #include "support/temp_dir.hpp"
 
+#include <boost/test/data/monomorphic/generators/xrange.hpp>
+#include <boost/test/data/test_case.hpp>
 #include <boost/test/unit_test.hpp>
 
 #include <filesystem>
@@ -81,8 +83,11 @@ BOOST_AUTO_TEST_CASE(copy_has_what_stands_in_the_log_alone) {
     BOOST_TEST(copy([] {}) == head);
 }
 
-BOOST_AUTO_TEST_CASE(copies_beside_random_commits_and_checkpoints_are_whole) {
-    std::mt19937 random(7);
+// Each copy makes the store larger, and so the next one longer: hence several stores.
+BOOST_DATA_TEST_CASE(
+    copies_beside_random_commits_and_checkpoints_are_whole, boost::unit_test::data::xrange(6U), seed
+) {
+    std::mt19937 random(seed);
     const std::vector<std::string> kinds{"PASSIVE", "RESTART", "TRUNCATE"};
     client.run("PRAGMA busy_timeout = 0; PRAGMA wal_autocheckpoint = 0");
     const auto act = [&] {
@@ -92,7 +97,7 @@ BOOST_AUTO_TEST_CASE(copies_beside_random_commits_and_checkpoints_are_whole) {
         else
             publish();
     };
-    for (int round = 0; round < 20; ++round) {
+    for (int round = 0; round < 4; ++round) {
         for (int i = 0; i < 3; ++i)
             act();
         const offset_t before = head;

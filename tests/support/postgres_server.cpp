@@ -42,6 +42,14 @@ plain_postgres& administrator() {
     return connection;
 }
 
+/// From version 15 on a template is copied through the log unless told otherwise, which takes twice
+/// as long.
+std::string quick_strategy() {
+    const bool has_strategies =
+        std::stoi(administrator().value("SHOW server_version_num")) >= 150000;
+    return has_strategies ? " STRATEGY file_copy" : "";
+}
+
 } // namespace
 
 const std::string& postgres_server_url() {
@@ -59,7 +67,9 @@ std::string with_database(const std::string& url, std::string_view name) {
 
 test_database::test_database(std::string_view template_name) : name_(random_name()) {
     if (postgres_server_url().empty()) throw std::runtime_error("no Postgres server to test on");
-    administrator().run("CREATE DATABASE " + name_ + " TEMPLATE " + std::string(template_name));
+    administrator().run(
+        "CREATE DATABASE " + name_ + " TEMPLATE " + std::string(template_name) + quick_strategy()
+    );
 }
 
 test_database::~test_database() {

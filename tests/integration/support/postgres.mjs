@@ -87,7 +87,11 @@ export async function withSql(url, use) {
 /** A database of one's own: {url, name, drop()}. */
 export async function freshDatabase(server = sharedServer()) {
   const name = `streamld_test_${randomBytes(8).toString("hex")}`;
-  await withSql(server, (session) => session.run(`CREATE DATABASE ${name}`));
+  await withSql(server, async (session) => {
+    // From version 15 on the template is copied through the log unless told otherwise, which takes twice as long.
+    const hasStrategies = Number(await session.value("SHOW server_version_num")) >= 150000;
+    await session.run(`CREATE DATABASE ${name}${hasStrategies ? " STRATEGY file_copy" : ""}`);
+  });
   const drop = () => withSql(server, (session) => session.run(`DROP DATABASE IF EXISTS ${name} WITH (FORCE)`));
   return { url: withParts(server, { database: name }), name, drop };
 }
