@@ -8,9 +8,11 @@
 #include <boost/system/system_error.hpp>
 
 #include <algorithm>
+#include <array>
 #include <cerrno>
 #include <exception>
 #include <fcntl.h>
+#include <linux/filter.h>
 #include <sys/socket.h>
 #include <utility>
 
@@ -30,6 +32,8 @@ constexpr std::chrono::microseconds crowded_pause{250};
 constexpr milliseconds failure_pause_min{100};
 constexpr milliseconds failure_pause_max{1'000};
 constexpr std::chrono::minutes telling_interval{1};
+// For a handshake that has begun: a round trip to a proxy nearby.
+constexpr milliseconds last_handshakes_time{2};
 
 // Asio does not ask for it, and a program started by us has no business with our sockets.
 void close_on_exec(int descriptor) noexcept {
@@ -43,6 +47,25 @@ bool is_of_the_peer(const error_code& ec) {
     return code == ECONNABORTED || code == ECONNRESET || code == EINTR || code == EPROTO ||
            code == ENETDOWN || code == EHOSTDOWN || code == EHOSTUNREACH || code == ENETUNREACH ||
            code == ENOPROTOOPT || code == EPERM;
+}
+
+// The kernel goes on to connect clients until the listener is closed, and then resets those that
+// were not accepted: they cannot know whether their request was read. With this filter it drops
+// each SYN instead. The client sends it again a second later, and is refused before it has said
+// anything. Where there are no filters, that moment stays open.
+void begin_no_handshake(int descriptor) noexcept {
+    constexpr unsigned flags_at = 13; // In the TCP header (RFC 9293, 3.1).
+    constexpr unsigned syn = 0x02;
+    constexpr unsigned ack = 0x10;
+    std::array<sock_filter, 5> steps{{
+        {BPF_LD | BPF_B | BPF_ABS, 0, 0, flags_at},
+        {BPF_ALU | BPF_AND | BPF_K, 0, 0, syn | ack},
+        {BPF_JMP | BPF_JEQ | BPF_K, 0, 1, syn},
+        {BPF_RET | BPF_K, 0, 0, 0},   // Drop it,
+        {BPF_RET | BPF_K, 0, 0, ~0U}, // or keep all of it.
+    }};
+    const sock_fprog filter{steps.size(), steps.data()};
+    ::setsockopt(descriptor, SOL_SOCKET, SO_ATTACH_FILTER, &filter, sizeof filter);
 }
 
 } // namespace
@@ -117,6 +140,10 @@ asio::awaitable<void> listener::run(handler accepted) {
         // spin.
         co_await pause(failure_pause);
         failure_pause = std::min(failure_pause * 2, failure_pause_max);
+    }
+    if (!is_inherited_) {
+        begin_no_handshake(acceptor_.native_handle());
+        co_await pause(last_handshakes_time);
     }
     take_last(accepted);
 }

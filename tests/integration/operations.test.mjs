@@ -7,6 +7,7 @@ import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, before, describe, test } from "node:test";
+import { setImmediate as nextTurn } from "node:timers/promises";
 import { beginDrain, holdDrain } from "./support/drain.mjs";
 import { program, runToEnd, sharedGateway, startGateway } from "./support/gateway.mjs";
 import { assertProblem, assertSequences, at, call, fill, publish, readAll, subscriptionCount } from "./support/http.mjs";
@@ -250,6 +251,23 @@ describe("the end of the process", () => {
       assert.equal(answer.headers.connection, "close");
     }
     assert.equal((await within(gateway.exited, "the end")).code, 0, gateway.stderr);
+  });
+
+  test("who connects between its last accept and the close is refused, not reset", async (t) => {
+    // Without clients the shard accepts twice, at its start and at its end. It is halted behind the second time.
+    const strace = ["strace", "-D", "-f", "-qq", "-e", "trace=accept,accept4", "-e", "inject=accept,accept4:signal=SIGSTOP:when=2"];
+    const noLeakCheck = "ASAN_OPTIONS=$ASAN_OPTIONS:detect_leaks=0"; // It does not work in a traced process.
+    const gateway = await startGateway(t, { args: ["--shards", "1"], before: strace, shell: noLeakCheck });
+    await until(() => /accept4?\(/.test(gateway.stderr), "the first accept");
+    gateway.signal("SIGTERM");
+    await until(() => /stopped by SIGSTOP/.test(gateway.stderr), "the halt");
+
+    const late = RawConnection.open(gateway.port);
+    await nextTurn(); // It has asked for the connection.
+    gateway.signal("SIGCONT");
+
+    await assert.rejects(late, { code: "ECONNREFUSED" });
+    assert.equal((await within(gateway.exited, "its end")).code, 0, gateway.stderr);
   });
 
   test("for the drain's delay it is not ready, and serves on", async (t) => {
