@@ -98,9 +98,10 @@ test("a trim of large events is deleted in small transactions, since publishers 
 
   const deleted = "SELECT count(*)::int FROM streamld.event GROUP BY xmax::text ORDER BY min(sequence)";
   // An old snapshot still shows the rows, and who has deleted them.
-  const pieces = () => report.run(deleted).then((rows) => rows.map(({ count }) => count));
-  await until(async () => (await pieces()).length === 5, "five transactions");
-  assert.deepEqual(await pieces(), [4, 4, 4, 4, 4]);
+  const left = "SELECT count(*)::int FROM streamld.event WHERE xmax::text = '0'";
+  await until(async () => (await report.value(left)) === 0, "all rows are deleted");
+  const pieces = (await report.run(deleted)).map(({ count }) => count);
+  assert.deepEqual(pieces, [4, 4, 4, 4, 4]);
 });
 
 test("what a gateway that was killed has left of a trim goes at the next start", async (t) => {
