@@ -270,8 +270,7 @@ std::string envelope_json(std::string_view stream, const store::event_view& even
     format.is_jsonld = is_jsonld;
     block_builder builder{stream, {}, format};
     builder.add(event);
-    const block_ptr block = builder.finish({});
-    return std::string{block->bytes(0, 1)};
+    return std::string{builder.frames().bytes(0, 1)};
 }
 
 } // namespace streamld

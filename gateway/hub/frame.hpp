@@ -119,6 +119,11 @@ public:
 
     [[nodiscard]] std::size_t bytes() const noexcept;
     [[nodiscard]] std::size_t size() const noexcept;
+
+    /// The frames so far, for a caller that keeps none of them. Valid until add() or finish().
+    [[nodiscard]] const frame_block& frames() const noexcept { return *block_; }
+
+    /// The frames to be kept and shared, which may copy them. The builder begins a new block.
     [[nodiscard]] block_ptr finish(std::chrono::steady_clock::time_point noticed_at);
 
 private:

@@ -83,8 +83,8 @@ read_stored(exchange& request, const read_start& start, bool is_from_oldest) {
         block_builder builder(request.names[0], page.bounds.epoch, content.format());
         for (const auto& event : page.events)
             builder.add(event);
-        const auto block = builder.finish({});
-        if (!block->empty()) content.add(block->bytes(0, block->size()));
+        const frame_block& block = builder.frames();
+        if (!block.empty()) content.add(block.bytes(0, block.size()));
         part.bounds = page.bounds;
         part.through = page.scanned;
     }

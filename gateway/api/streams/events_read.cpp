@@ -63,12 +63,12 @@ join_items(const store::event_page& page, const std::string& stream, wire_format
     block_builder builder(stream, page.bounds.epoch, format);
     for (const auto& event : page.events)
         builder.add(event);
-    const auto block = builder.finish({});
+    const frame_block& block = builder.frames();
     std::string items;
-    items.reserve(page.events.empty() ? 0 : block->bytes(0, block->size()).size() + block->size());
-    for (std::size_t i = 0; i < block->size(); ++i) {
+    items.reserve(page.events.empty() ? 0 : block.bytes(0, block.size()).size() + block.size());
+    for (std::size_t i = 0; i < block.size(); ++i) {
         if (i > 0) items += ',';
-        items += block->bytes(i, i + 1);
+        items += block.bytes(i, i + 1);
     }
     return items;
 }
