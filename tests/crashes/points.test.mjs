@@ -20,7 +20,8 @@ async function everyStep(gateway, author) {
 
 /** The log is copied into the database while the gateway serves, and begins anew. */
 async function longLog(gateway, author) {
-  for (let n = 0; n < 5; n += 1) await author.take(gateway, publish({ bytes: 900_000 }));
+  // One commit, and more than the 4 MiB that ask for a checkpoint. Of several, the last may come just behind it and rest in the log.
+  await author.take(gateway, publish({ count: 5, bytes: 900_000 }));
   await until(() => !gateway.isRunning || statSync(gateway.path).size > 4_000_000, "a checkpoint");
   for (const step of [publish(), publish(), trim, publish()]) await author.take(gateway, step);
 }
