@@ -130,6 +130,7 @@ struct store_options {
 
 /// An open store. Its streams and subscriptions must not outlive it. Await close() before it is
 /// destroyed: the destructor ends the store's threads as well, but blocks until they have ended.
+/// A caller's io_context may be destroyed before the store, as soon as its calls have returned.
 class event_store {
 public:
     /// `url`: see open_engine(). Opens, checks and migrates the store, and blocks meanwhile: on

@@ -156,13 +156,17 @@ public:
 
     void run(Context& context) noexcept override {
         result value{};
+        std::exception_ptr fault;
         try {
             value = work_(context);
         } catch (...) {
-            done_.fail(std::current_exception());
-            return;
+            fault = std::current_exception();
         }
-        done_.succeed(std::move(value));
+        // Outside the handler, so that this thread keeps no share in the exception.
+        if (fault)
+            done_.fail(std::move(fault));
+        else
+            done_.succeed(std::move(value));
     }
 
     void refuse(std::exception_ptr fault) noexcept override { done_.fail(std::move(fault)); }
