@@ -72,9 +72,12 @@ class completion {
 public:
     completion() = default;
 
+    /// The waiter does not go on while `starting` is locked.
     template <class Handler>
-    explicit completion(Handler handler)
-        : waiter_(std::make_unique<model<Handler>>(std::move(handler))) {}
+    completion(Handler handler, std::shared_ptr<std::mutex> starting)
+        : waiter_(std::make_unique<model<Handler>>(std::move(handler))) {
+        waiter_->starting = std::move(starting);
+    }
 
     void succeed(T value) { give(nullptr, std::move(value)); }
 
@@ -84,6 +87,7 @@ public:
 
 private:
     struct open_answer : answer {
+        std::shared_ptr<std::mutex> starting;
         std::exception_ptr fault;
         T value{};
     };
@@ -98,6 +102,7 @@ private:
         boost::asio::any_io_executor where() const override { return work.get_executor(); }
 
         void deliver() override {
+            { const std::lock_guard started(*this->starting); }
             auto h = std::move(handler);
             std::move(h)(std::move(this->fault), std::move(this->value));
         }
@@ -115,13 +120,16 @@ private:
     std::unique_ptr<open_answer> waiter_;
 };
 
-/// Awaits what `start(completion<T>)` has set going.
+/// Awaits what `start(completion<T>)` has set going. The caller goes on only when `start` has
+/// returned: on a pool, another thread could else free what `start` still uses, even the store.
 template <class T, class Start>
 boost::asio::awaitable<T> await_completion(Start start) {
     // Not a coroutine itself: a closure made inside a co_await expression is destroyed twice by
     // GCC 12.
     auto initiate = [start = std::move(start)](auto handler) mutable {
-        start(completion<T>(std::move(handler)));
+        const auto starting = std::make_shared<std::mutex>();
+        const std::lock_guard lock(*starting);
+        start(completion<T>(std::move(handler), starting));
     };
     return boost::asio::async_initiate<
         const boost::asio::use_awaitable_t<>,

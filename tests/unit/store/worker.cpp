@@ -1,9 +1,13 @@
 #include "store/worker.hpp"
 
+#include <boost/asio/co_spawn.hpp>
 #include <boost/asio/io_context.hpp>
+#include <boost/asio/thread_pool.hpp>
+#include <boost/asio/use_future.hpp>
 #include <boost/test/unit_test.hpp>
 
 #include <atomic>
+#include <future>
 #include <latch>
 #include <optional>
 #include <thread>
@@ -87,6 +91,18 @@ bool is_post_over_before_the_loop_is_freed(Give give) {
     return post.was_over_in_time;
 }
 
+/// The start answers at once, and returns only when the pool has run a task behind the answer.
+asio::awaitable<bool> is_start_over_before_the_caller_goes_on(asio::thread_pool& pool) {
+    const auto has_returned = std::make_shared<std::atomic<bool>>(false);
+    auto start = [&pool, has_returned](store::completion<store::nothing> done) {
+        done.succeed({});
+        asio::post(pool, asio::use_future).wait();
+        *has_returned = true;
+    };
+    co_await store::await_completion<store::nothing>(std::move(start));
+    co_return has_returned->load();
+}
+
 } // namespace
 
 BOOST_AUTO_TEST_SUITE(store_worker)
@@ -104,6 +120,15 @@ BOOST_AUTO_TEST_CASE(a_loop_may_go_as_soon_as_it_has_the_answers_of_a_batch) {
         store::answers_together::give(std::move(next));
     };
     BOOST_TEST(is_post_over_before_the_loop_is_freed(give));
+}
+
+BOOST_AUTO_TEST_CASE(a_caller_on_a_pool_goes_on_only_when_its_call_has_been_made) {
+    asio::thread_pool pool(3);
+    for (int round = 0; round < 100; ++round) {
+        auto call = is_start_over_before_the_caller_goes_on(pool);
+        BOOST_TEST_REQUIRE(asio::co_spawn(pool, std::move(call), asio::use_future).get());
+    }
+    pool.join();
 }
 
 BOOST_AUTO_TEST_SUITE_END()
