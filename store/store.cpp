@@ -25,29 +25,38 @@ constexpr std::size_t subscription_page = 256;
 } // namespace
 
 // Who waits for which stream. The engine's threads only ever post to the waiter's executor, and the
-// timer that a waiter sleeps on is touched there alone.
+// timer that a waiter sleeps on is touched there alone: under a lock, since that may be a pool.
 class event_store::impl final : public store_observer {
 public:
     class waiter : public std::enable_shared_from_this<waiter> {
     public:
         explicit waiter(const boost::asio::any_io_executor& where) : timer_(where) {}
 
-        /// Any thread.
+        /// Any thread, under the lock of the list: so its place, and with that the caller's loop,
+        /// lasts until the post has returned.
         void wake() {
             auto task = [self = shared_from_this()] {
+                const std::lock_guard lock(self->mutex_);
                 self->is_awake_ = true;
                 self->timer_.cancel();
             };
             boost::asio::post(timer_.get_executor(), std::move(task));
         }
 
-        awaitable<void> sleep(std::chrono::steady_clock::time_point until) {
-            if (is_awake_) co_return;
-            timer_.expires_at(until);
-            co_await timer_.async_wait(nothrow);
+        auto sleep(std::chrono::steady_clock::time_point until) {
+            auto initiate = [this, until](auto handler) {
+                const auto self = shared_from_this(); // The sleeper may go on before the unlock.
+                const std::lock_guard lock(mutex_);
+                timer_.expires_at(is_awake_ ? std::chrono::steady_clock::now() : until);
+                timer_.async_wait(std::move(handler));
+            };
+            return boost::asio::async_initiate<decltype(nothrow), void(boost::system::error_code)>(
+                std::move(initiate), nothrow
+            );
         }
 
     private:
+        std::mutex mutex_;
         boost::asio::steady_timer timer_;
         bool is_awake_ = false;
     };
