@@ -59,7 +59,6 @@ void sse_response::begin(const net::response& head) {
     std::string block = retry_line(1500, 2500);
     append_position(block, options_.tells_heads);
     push(block);
-    out_.flush();
 }
 
 std::vector<reader_place> sse_response::places() const {

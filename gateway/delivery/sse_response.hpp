@@ -50,7 +50,7 @@ public:
         offset_t start,
         offset_t latest_through);
 
-    /// Headers and the first block: `retry:` and the named event `position`.
+    /// Queues the headers and the first block: `retry:` and the named event `position`.
     void begin(const net::response& head);
 
     void frames(std::size_t index, const frame_slice& slice);

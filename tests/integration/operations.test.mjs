@@ -9,7 +9,7 @@ import { join } from "node:path";
 import { after, before, describe, test } from "node:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { beginDrain, holdDrain } from "./support/drain.mjs";
-import { program, runToEnd, sharedGateway, startGateway } from "./support/gateway.mjs";
+import { program, runToEnd, sharedGateway, startGateway, underStrace } from "./support/gateway.mjs";
 import { assertProblem, assertSequences, at, call, fill, publish, readAll, subscriptionCount } from "./support/http.mjs";
 import { metric, parseMetrics, readMetrics, sum } from "./support/metrics.mjs";
 import { freePort } from "./support/port.mjs";
@@ -255,9 +255,8 @@ describe("the end of the process", () => {
 
   test("who connects between its last accept and the close is refused, not reset", async (t) => {
     // Without clients the shard accepts twice, at its start and at its end. It is halted behind the second time.
-    const strace = ["strace", "-D", "-f", "-qq", "-e", "trace=accept,accept4", "-e", "inject=accept,accept4:signal=SIGSTOP:when=2"];
-    const noLeakCheck = "ASAN_OPTIONS=$ASAN_OPTIONS:detect_leaks=0"; // It does not work in a traced process.
-    const gateway = await startGateway(t, { args: ["--shards", "1"], before: strace, shell: noLeakCheck });
+    const halt = ["-e", "trace=accept,accept4", "-e", "inject=accept,accept4:signal=SIGSTOP:when=2"];
+    const gateway = await startGateway(t, { args: ["--shards", "1"], ...underStrace(halt) });
     await until(() => /accept4?\(/.test(gateway.stderr), "the first accept");
     gateway.signal("SIGTERM");
     await until(() => /stopped by SIGSTOP/.test(gateway.stderr), "the halt");

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { everything, startClosedGateway } from "./support/closed_gateway.mjs";
 import { as, assertAsksForToken, assertWantsMoreRights, bearer, dateIn, jwt, operatorFile } from "./support/credentials.mjs";
-import { sharedGateway, startGateway } from "./support/gateway.mjs";
+import { sharedGateway, startGateway, underStrace } from "./support/gateway.mjs";
 import { assertProblem, assertRecent, at, call, fill, publish, publishBatch } from "./support/http.mjs";
 import { RawConnection } from "./support/raw.mjs";
 import { openSse, withSse } from "./support/sse.mjs";
@@ -108,6 +108,26 @@ describe("the list of subscriptions", () => {
     assert.match(page.gateway, new RegExp(`.:${crowded.port}$`));
     assert.equal((await list(crowded, "?stream=few&stream=none")).subscriptions.length, 5);
     assert.equal((await list(crowded, "?stream=few&limit=5")).next, undefined);
+  });
+
+  test("a reader that has its answer is older than the next one, though its loop is held up behind the send", async (t) => {
+    const slowSends = ["-e", "trace=sendmsg", "-e", "inject=sendmsg:delay_exit=30ms"];
+    const held = await startGateway(t, { args: ["--shards", "2"], ...underStrace(slowSends) });
+    // The kernel chooses each one's loop: of twenty pairs, some are on two.
+    const names = Array.from({ length: 20 }, (_, n) => [`pair-${n}`, `pair-${n}.*`]);
+    for (const [stream, pattern] of names) {
+      const first = await openSse(held, at(stream, "/events"));
+      t.after(() => first.close());
+      const second = await openSse(held, `/events?match=${pattern}`);
+      t.after(() => second.close());
+    }
+
+    const { subscriptions } = await list(held);
+
+    assert.deepEqual(
+      subscriptions.map(({ stream }) => stream),
+      names.flat(),
+    );
   });
 
   test("what it cannot read is named", async () => {

@@ -95,6 +95,8 @@ void event_stream_session::begin(
         readers_.push_back(one.get());
         streams_.keep("sse stream", std::move(one));
     }
+    // Only now: a client that has its answer is listed and counted, whichever shard it asks next.
+    response_.out().flush();
 }
 
 void event_stream_session::end(ending why) noexcept {

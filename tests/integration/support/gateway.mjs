@@ -183,6 +183,12 @@ export class Gateway {
   }
 }
 
+/** The options of a gateway whose system calls strace watches or changes. The leak check does not work in a traced process. */
+export const underStrace = (options) => ({
+  before: ["strace", "-D", "-f", "-qq", ...options],
+  shell: "ASAN_OPTIONS=$ASAN_OPTIONS:detect_leaks=0",
+});
+
 /** For a `describe`: one gateway for all its tests. */
 export function sharedGateway(options) {
   const gateway = new Gateway(options);
