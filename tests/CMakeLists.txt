@@ -239,6 +239,10 @@ if(TARGET streamld)
   streamld_node_tests(packages sqlite)
 endif()
 
+# Built and preloaded by `./dev test --stall` only.
+add_library(stall_points MODULE EXCLUDE_FROM_ALL support/preloaded/stall_points.cpp)
+target_link_libraries(stall_points PRIVATE streamld_options ${CMAKE_DL_LIBS})
+
 # ---------------------------------------------------------------- suites with a long form
 
 file(GLOB suites CONFIGURE_DEPENDS "*/suite.cmake")
