@@ -1,7 +1,8 @@
 // Preloaded by `./dev test --stall`. A busy kernel takes the processor from a thread most often
 // when that has just woken another, yet too seldom for a test to meet it. Here a thread of the
 // gateway stands still at random behind the calls that wake somebody. Other programs are left
-// alone, and no call's result changes.
+// alone, and no call's result changes. Needs glibc 2.36, before which dlsym() could find an older
+// version of a function (its bug 14932).
 
 #include <algorithm>
 #include <cerrno>
@@ -10,6 +11,7 @@
 #include <pthread.h>
 #include <random>
 #include <string_view>
+#include <sys/epoll.h>
 #include <sys/socket.h>
 #include <thread>
 #include <unistd.h>
@@ -79,6 +81,15 @@ int shutdown(int socket, int how) noexcept {
 
 int close(int file) {
     return call_and_stall<close>("close", file);
+}
+
+// Asio wakes the loop that it has posted to by changing an entry of its epoll.
+int epoll_ctl(int epoll, int change, int file, epoll_event* event) noexcept {
+    return call_and_stall<epoll_ctl>("epoll_ctl", epoll, change, file, event);
+}
+
+int pthread_cond_broadcast(pthread_cond_t* condition) noexcept {
+    return call_and_stall<pthread_cond_broadcast>("pthread_cond_broadcast", condition);
 }
 
 int pthread_cond_signal(pthread_cond_t* condition) noexcept {
