@@ -34,7 +34,7 @@ if(PROJECT_IS_TOP_LEVEL AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
   if(CCACHE)
     set(ccache_settings CCACHE_DEPEND=1)
     if(is_grouped)
-      # The folder of the clone does not count, and the tests' precompiled header is no obstacle.
+      # The folder of the clone does not count, and precompiled headers are no obstacle.
       list(APPEND ccache_settings "CCACHE_BASEDIR=${PROJECT_SOURCE_DIR}" CCACHE_NOHASHDIR=1
            CCACHE_SLOPPINESS=pch_defines,time_macros
       )
@@ -73,6 +73,8 @@ if(is_grouped)
   target_compile_options(streamld_options INTERFACE -Wno-subobject-linkage -Wno-mismatched-new-delete)
   # ccache names the sources as they are seen from build/<preset>.
   target_compile_options(streamld_options INTERFACE -fmacro-prefix-map=../../=)
+  # GCC collects no garbage below so many KiB: about a tenth less time, and the same code.
+  target_compile_options(streamld_options INTERFACE $<$<CXX_COMPILER_ID:GNU>:--param=ggc-min-heapsize=524288>)
 endif()
 # Checks indexes and iterators of the standard library in the builds that look for faults.
 target_compile_definitions(streamld_options INTERFACE $<$<CONFIG:Debug>:_GLIBCXX_ASSERTIONS>)
@@ -130,6 +132,8 @@ function(streamld_layer target folder)
     set(rest ${sources})
     list(FILTER rest EXCLUDE REGEX "/boost_[a-z_]*impl")
     list(FILTER sources INCLUDE REGEX "/boost_[a-z_]*impl")
+    # Boost must be told what they are before any of its headers is read.
+    set_source_files_properties(${sources} PROPERTIES SKIP_PRECOMPILE_HEADERS ON)
     while(rest)
       list(SUBLIST rest 0 ${group_size} members)
       list(REMOVE_ITEM rest ${members})
@@ -279,6 +283,16 @@ target_link_libraries(
   PUBLIC streamld_store Boost::program_options
   PRIVATE PkgConfig::liburing PkgConfig::libidn2 OpenSSL::SSL ZLIB::ZLIB CURL::libcurl streamld_options
 )
+if(is_grouped)
+  # What most groups read, in two seconds each.
+  target_precompile_headers(
+    streamld_gateway
+    PRIVATE <utility> <algorithm> <chrono> <functional> <map> <mutex> <span> <unordered_map> <variant>
+            <boost/asio/awaitable.hpp> <boost/asio/io_context.hpp> <boost/asio/ip/tcp.hpp>
+            <boost/asio/post.hpp> <boost/asio/steady_timer.hpp> <boost/asio/use_awaitable.hpp>
+            <boost/json/parse.hpp> <boost/json/value.hpp>
+  )
+endif()
 
 # ---------------------------------------------------------------- program
 
