@@ -73,7 +73,7 @@ if(is_grouped)
   target_compile_options(streamld_options INTERFACE -Wno-subobject-linkage -Wno-mismatched-new-delete)
   # ccache names the sources as they are seen from build/<preset>.
   target_compile_options(streamld_options INTERFACE -fmacro-prefix-map=../../=)
-  # GCC collects no garbage below so many KiB: about a tenth less time, and the same code.
+  # GCC collects no garbage below so many KiB: some percent less time, and the same code.
   target_compile_options(streamld_options INTERFACE $<$<CXX_COMPILER_ID:GNU>:--param=ggc-min-heapsize=524288>)
 endif()
 # Checks indexes and iterators of the standard library in the builds that look for faults.
