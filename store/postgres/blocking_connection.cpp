@@ -26,6 +26,9 @@ void blocking_connection::begin(const std::string& mode) {
                          "set_config('statement_timeout', '0', true), "
                          "set_config('lock_timeout', '30s', true)");
     queries.back().text(std::to_string(silence_max_.count()) + 's');
+    constexpr int has_transaction_timeout = 170000;
+    if (raw_->server_version() >= has_transaction_timeout)
+        queries.emplace_back("SET LOCAL transaction_timeout = 0");
     ask(std::move(queries));
 }
 

@@ -37,6 +37,7 @@ constexpr std::array meanings{
     meaning{"3D000", errc::unavailable, "there is no such database"},
     meaning{"25006", errc::unavailable, "the database takes no writes now"},
     meaning{"25P03", errc::unavailable, "the transaction was idle for too long"},
+    meaning{"25P04", errc::unavailable, "the transaction exceeded the database's time limit"},
     meaning{"55P03", errc::busy, "a lock was not given in time"},
     meaning{"40001", errc::busy, "another transaction was in the way"},
     meaning{"40P01", errc::busy, "another transaction was in the way"},
@@ -72,7 +73,7 @@ postgres_fault::postgres_fault(
 
 bool postgres_fault::ends_connection() const noexcept {
     if (sqlstate_.empty()) return true;
-    constexpr std::array<std::string_view, 4> ends{"57P", "08", "25006", "25P03"};
+    constexpr std::array<std::string_view, 5> ends{"57P", "08", "25006", "25P03", "25P04"};
     for (const std::string_view prefix : ends)
         if (sqlstate_.starts_with(prefix)) return true;
     return false;

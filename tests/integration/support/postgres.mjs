@@ -109,7 +109,7 @@ export async function psqlOk(url, sql, seconds) {
 }
 
 /** The folder of the server's programs. */
-function binaries() {
+export function binaries() {
   const debian = "/usr/lib/postgresql";
   const versions = existsSync(debian) ? readdirSync(debian).sort((a, b) => a - b) : [];
   const found = versions.map((version) => join(debian, version, "bin")).filter((bin) => existsSync(join(bin, "initdb")));
@@ -132,7 +132,8 @@ export function serverFolder(user = serverUser()) {
 }
 
 /**
- * A server of one test's own, which it may stop and start: `await PostgresServer.create(t, {fsync, settings, small})`.
+ * A server of one test's own, which it may stop and start: `await PostgresServer.create(t, {fsync, settings, small, bin})`.
+ * `bin`: the folder with the programs of another version.
  * `small`: the size of a file system of its own, which is mounted (root only) and which fill() fills.
  */
 export class PostgresServer {
@@ -144,8 +145,9 @@ export class PostgresServer {
   #within = [];
   log = "";
 
-  static async create(t, { fsync = true, settings = {}, small } = {}) {
+  static async create(t, { fsync = true, settings = {}, small, bin = binaries() } = {}) {
     const server = new PostgresServer();
+    server.#bin = bin;
     t.after(() => server.discard());
     server.folder = serverFolder(server.#user);
     if (small) await server.#mount(small);
@@ -258,19 +260,39 @@ export class PostgresServer {
     await withSql(this.url(), (session) => session.run("CHECKPOINT"));
   }
 
-  /**
-   * A standby that has what is written by now and no more, since it is not started yet. Once this server has stopped, it
-   * takes over its address: `await standby.start()`, `await standby.promote()`.
-   */
-  standby(t) {
+  /** A physical backup, as a server that is not started yet and has this one's port. */
+  backup(t) {
     const copy = new PostgresServer();
     t.after(() => copy.discard());
     copy.folder = serverFolder(copy.#user);
     copy.port = this.port;
     const data = join(copy.folder, "data");
-    execFileSync(...copy.#command("pg_basebackup", "--checkpoint=fast", `--dbname=${this.url()}`, `--pgdata=${data}`));
+    execFileSync(...copy.#command("pg_basebackup", "--checkpoint=fast", "--no-sync", `--dbname=${this.url()}`, `--pgdata=${data}`));
     appendFileSync(join(data, "postgresql.conf"), `unix_socket_directories = '${copy.folder}'\n`);
-    writeFileSync(join(data, "standby.signal"), "");
+    return copy;
+  }
+
+  /** Makes a backup recover to a named restore point at its start, and then accept writes. */
+  recoverTo(point) {
+    const settings = `restore_command = 'false'\nrecovery_target_name = '${point}'\nrecovery_target_action = 'promote'\n`;
+    appendFileSync(this.#path("data/postgresql.conf"), settings);
+    writeFileSync(this.#path("data/recovery.signal"), "");
+  }
+
+  /** Runs pg_upgrade from a stopped server into this stopped, empty one. */
+  upgradeFrom(old) {
+    const folders = [`--old-bindir=${old.#bin}`, `--old-datadir=${old.#path("data")}`, `--new-datadir=${this.#path("data")}`];
+    const ports = [`--old-port=${old.port}`, `--new-port=${this.port}`];
+    execFileSync(...this.#command("pg_upgrade", "--username=postgres", "--link", ...folders, ...ports));
+  }
+
+  /**
+   * A standby that has what is written by now and no more, since it is not started yet. Once this server has stopped, it
+   * takes over its address: `await standby.start()`, `await standby.promote()`.
+   */
+  standby(t) {
+    const copy = this.backup(t);
+    writeFileSync(copy.#path("data/standby.signal"), "");
     return copy;
   }
 
