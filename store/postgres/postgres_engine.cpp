@@ -70,15 +70,17 @@ public:
           transactions_(loop_, callers_, actions(false)), sweeper_(loop_, background_),
           notifier_(loop_, background_),
           watcher_(loop_, listen_at_, background_, additions_, observer_, options_),
-          upkeep_(loop_, background_, additions_),
+          upkeep_(loop_, background_, additions_, watcher_.restores()),
           lane_(loop_, callers_, [this] { renew_pools(); }), reader_(lane_, additions_),
           journal_(loop_, lane_, callers_, additions_), measuring_(loop_.executor()) {
         for (pool* one : {&waiters_, &callers_, &background_})
-            one->share_news_with(writers_);
-        for (pool* one : {&writers_, &waiters_, &callers_}) {
+            one->join_group_of(writers_);
+        for (pool* one : {&writers_, &waiters_, &callers_, &background_})
             one->on_outage([this] { watcher_.note_outage(); });
-            one->admit_by([this](deadline_t until) { return watcher_.look_after_outage(until); });
-        }
+        for (pool* one : {&writers_, &waiters_, &callers_})
+            one->admit_by([this](deadline_t until, bool is_new) {
+                return watcher_.look_after_outage(until, is_new);
+            });
         loop_.post([this] { start(); });
     }
 

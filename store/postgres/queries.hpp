@@ -308,27 +308,17 @@ SET value = excluded.value)";
 // One renewal of the epochs at a time; whoever waited sees in the next statement what was done.
 inline constexpr const char* lock_epochs = "SELECT pg_advisory_xact_lock(1400130628, -2)";
 
-// Renews every stream's epoch, unless somebody has since the renewal $1, and counts the streams.
-// `meta` keeps the number of the transaction that did it. In a copy of the tables the rows were
-// written by another transaction than that: there its word does not count.
+// Renews every stream's epoch, unless another process has done so since the renewal $1, and counts
+// the streams. `meta` keeps the ID of the transaction that did it. A row that a dump brought was
+// written by a different transaction, and does not count.
 inline constexpr const char* renew_epochs = R"(
-WITH latest AS MATERIALIZED (
-    SELECT value::xid8 AS number
-    FROM streamld.meta
-    WHERE key = 'epochs_renewed'
-), first_stream AS (
-    SELECT xmin
-    FROM streamld.stream_identity
-    ORDER BY id
-    LIMIT 1
-), noted AS (
+WITH noted AS (
     INSERT INTO streamld.meta (key, value)
     SELECT 'epochs_renewed', pg_current_xact_id()::text
     WHERE NOT EXISTS (
         SELECT 1
-        FROM latest AS l
-        JOIN first_stream AS f ON f.xmin = l.number::xid
-        WHERE l.number > $1::text::xid8)
+        FROM streamld.meta
+        WHERE CASE WHEN key = 'epochs_renewed' THEN xmin = value::xid8::xid AND value::xid8 > $1::text::xid8 END)
     ON CONFLICT (key) DO UPDATE
     SET value = excluded.value
     RETURNING key
@@ -340,42 +330,6 @@ WITH latest AS MATERIALIZED (
 )
 SELECT count(*), pg_notify('streamld', '*')
 FROM renewed)";
-
-// The stream $1, or where it is gone the oldest one: how to know its row again, and the latest
-// renewal of the epochs. A renewal and a loaded dump write the row anew; VACUUM FULL does not.
-inline constexpr const char* oldest_stream = R"(
-SELECT s.id, s.written, coalesce((SELECT value FROM streamld.meta WHERE key = 'epochs_renewed'), ''),
-    s.epoch,
-    coalesce((SELECT tableoid || '/' || xmin::text FROM streamld.meta WHERE key = 'schema_version'), ''),
-    s.name
-FROM (
-    (
-        SELECT id, tableoid || '/' || xmin::text AS written, epoch, name
-        FROM streamld.stream_identity
-        WHERE id = $1
-    )
-    UNION ALL
-    (
-        SELECT id, tableoid || '/' || xmin::text, epoch, name
-        FROM streamld.stream_identity
-        ORDER BY id
-        LIMIT 1
-    )
-    LIMIT 1
-) AS s)";
-
-// Where the server's last recovery ended, how far its log is written, and whether either lies
-// before $1, as it does where the end of the log was lost. The recovery $2 was judged before.
-inline constexpr const char* log_position = R"(
-SELECT l.recovered::text, l.written::text,
-    l.written < l.known OR (l.recovered < l.known AND l.recovered::text <> $2)
-FROM (
-    SELECT
-        coalesce(pg_last_wal_replay_lsn(), '0/0') AS recovered,
-        pg_current_wal_flush_lsn() AS written,
-        coalesce(nullif($1, ''), '0/0')::pg_lsn AS known
-    WHERE NOT pg_is_in_recovery()
-) AS l)";
 
 // For the transaction under way only. How long a statement may take is ours to say, whatever the
 // role's default is.

@@ -3,6 +3,7 @@
 #include "store/postgres/migrations.hpp"
 #include "store/postgres/operator_session.hpp"
 #include "store/postgres/queries.hpp"
+#include "store/postgres/sequence_repair.hpp"
 #include "store/secret.hpp"
 #include "store/silent_observer.hpp"
 #include "store/trouble.hpp"
@@ -244,7 +245,10 @@ prepare_database(const dsn& where, std::chrono::milliseconds patience, store_obs
     schema.await_promotion(until, observer);
     schema.migrate();
     const std::string obstacle = schema.add();
-    if (obstacle.empty()) return schema.secret();
+    if (obstacle.empty()) {
+        repair_sequences(session);
+        return schema.secret();
+    }
     const error missing(
         errc::foreign,
         "additions to the schema are missing (" + obstacle +

@@ -25,7 +25,7 @@ constexpr std::chrono::seconds pause_after_fault{5};
 
 } // namespace
 
-boost::asio::awaitable<result> delete_locally(connection& db, query rows, deadline_t until) {
+boost::asio::awaitable<result> write_locally(connection& db, query rows, deadline_t until) {
     std::vector<query> pipeline;
     pipeline.emplace_back(queries::begin);
     pipeline.emplace_back(queries::commit_locally);
@@ -120,12 +120,12 @@ boost::asio::awaitable<bool> sweeper::delete_piece(trimmed& what) {
         .integer(what.events_done)
         .integer(piece_rows)
         .integer(piece_bytes);
-    const result gone = co_await delete_locally(*db, std::move(events), until);
+    const result gone = co_await write_locally(*db, std::move(events), until);
     what.events_done = std::max(what.events_done, offset_t{gone.integer(0, 1)});
     if (gone.integer(0, 0) > 0) co_return false;
     query keys(queries::delete_idempotency);
     keys.integer(what.stream_id).integer(horizon).integer(what.keys_done).integer(piece_rows);
-    const result forgotten = co_await delete_locally(*db, std::move(keys), until);
+    const result forgotten = co_await write_locally(*db, std::move(keys), until);
     what.keys_done = std::max(what.keys_done, offset_t{forgotten.integer(0, 1)});
     const bool is_done = what.horizon == horizon && forgotten.integer(0, 0) < piece_rows;
     co_return is_done;

@@ -11,8 +11,8 @@
 
 namespace streamld::store::postgres {
 
-/// In a transaction that waits for no standby: what a lost server forgets is deleted again.
-boost::asio::awaitable<result> delete_locally(connection& db, query rows, deadline_t until);
+/// Runs a write that can safely be repeated, in a transaction that does not wait for a standby.
+boost::asio::awaitable<result> write_locally(connection& db, query rows, deadline_t until);
 
 class sweeper {
 public:

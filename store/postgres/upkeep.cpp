@@ -50,6 +50,8 @@ boost::asio::awaitable<void> upkeep::serve() {
 boost::asio::awaitable<bool> upkeep::take_step() {
     const auto until = clock::now() + upkeep_patience;
     lease db = co_await background_.acquire(until);
+    // Advancing the journal before the check would hide that it has moved back.
+    if (!restores_.is_verified()) co_return false;
     const bool has_additions = co_await additions_.are_there(*db, until);
     if (!has_additions) co_return false;
     auto placed = placing::done;
@@ -59,7 +61,7 @@ boost::asio::awaitable<bool> upkeep::take_step() {
     }
     query sweep(sweep_statement);
     sweep.integer(next_leftover_).integer(swept_weight_max);
-    const result swept = co_await delete_locally(*db, std::move(sweep), until);
+    const result swept = co_await write_locally(*db, std::move(sweep), until);
     next_leftover_ = swept.integer(0, 0);
     co_return placed == placing::unfinished || !swept.is_null(0, 0);
 }

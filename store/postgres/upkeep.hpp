@@ -6,6 +6,7 @@
 #include "store/postgres/engine_loop.hpp"
 #include "store/postgres/known_additions.hpp"
 #include "store/postgres/libpq/pool.hpp"
+#include "store/postgres/restore_detector.hpp"
 
 #include <cstdint>
 
@@ -13,8 +14,14 @@ namespace streamld::store::postgres {
 
 class upkeep {
 public:
-    upkeep(engine_loop& loop, pool& background, known_additions& additions)
-        : loop_(loop), background_(background), additions_(additions), closing_(loop.executor()) {}
+    upkeep(
+        engine_loop& loop,
+        pool& background,
+        known_additions& additions,
+        const restore_detector& restores
+    )
+        : loop_(loop), background_(background), additions_(additions), restores_(restores),
+          closing_(loop.executor()) {}
 
     void start();
     void close() noexcept;
@@ -26,6 +33,7 @@ private:
     engine_loop& loop_;
     pool& background_;
     known_additions& additions_;
+    const restore_detector& restores_;
     deadline_t next_placing_{};
     std::int64_t next_leftover_ = 0;
     signal closing_;

@@ -44,7 +44,7 @@ watcher::watcher(
 )
     : loop_(loop), listen_at_(listen_at), background_(background), additions_(additions),
       observer_(observer), options_(options), poll_trouble_(observer, reminder),
-      listen_trouble_(observer), restores_(additions),
+      listen_trouble_(observer), restores_(additions, observer),
       name_(std::to_string(std::random_device{}())), poll_now_(loop.executor()),
       closing_(loop.executor()), looked_(loop.executor()) {}
 
@@ -67,10 +67,11 @@ void watcher::saw_own(commit_report appends, bool is_in_order) {
     for (const auto& append : appends) {
         const std::string stream(append.stream);
         const offset_t last = append.first + static_cast<offset_t>(append.events.size()) - 1;
+        restores_.observe(stream, last);
         if (!is_in_order) {
             heads_.add(stream, last);
         } else if (!heads_.add_own(stream, append.first, last)) {
-            restores_.suspect();
+            restores_.note_reused_number();
             poke();
         }
     }
@@ -83,6 +84,7 @@ void watcher::saw_own(const ended_streams& ended) {
 
 void watcher::tell_deleted(const deleted_life& gone) {
     if (!heads_.add_deletion(gone.info.stream, gone.info.bounds.head, gone.id)) return;
+    restores_.observe(gone.info.stream, gone.info.bounds.head);
     std::vector<store_observer::grown_stream> told(1);
     told[0].stream = gone.info.stream;
     told[0].head = gone.info.bounds.head;
@@ -94,6 +96,8 @@ void watcher::tell(std::vector<store_observer::grown_stream> streams) {
     std::erase_if(streams, [this](const store_observer::grown_stream& grown) {
         return !heads_.add(grown.stream, grown.head, grown.is_closed);
     });
+    for (const store_observer::grown_stream& grown : streams)
+        restores_.observe(grown.stream, grown.head);
     if (!streams.empty()) observer_.grown(std::move(streams));
 }
 
@@ -116,10 +120,9 @@ boost::asio::awaitable<void> watcher::poll() {
             snapshot_.clear();
             additions_.forget();
             must_look_ = looks_wanted_ > looks_begun_;
-            was_away_ = true;
+            restores_.note_outage();
         } else {
             poll_trouble_.clear();
-            if (!must_look_) was_away_ = false;
         }
         ++looks_ended_;
         looked_.notify();
@@ -133,16 +136,18 @@ void watcher::poke() noexcept {
 }
 
 void watcher::note_outage() noexcept {
-    was_away_ = true;
+    restores_.note_outage();
     poke();
 }
 
-boost::asio::awaitable<void> watcher::look_after_outage(deadline_t until) {
-    if (!was_away_) co_return;
+boost::asio::awaitable<void> watcher::look_after_outage(deadline_t until, bool is_new_connection) {
+    if (restores_.is_verified()) co_return;
+    // An older connection still leads to the same server, but a standby is promoted in place.
+    if (!is_new_connection && !restores_.is_standby_behind()) co_return;
     const std::uint64_t wanted = looks_begun_ + 1;
     looks_wanted_ = wanted;
     poke();
-    while (looks_ended_ < wanted && !is_closing_) {
+    while (looks_ended_ < wanted && !restores_.is_verified() && !is_closing_) {
         if (clock::now() >= until)
             throw error(errc::busy, "the database is back, but was not checked in time");
         co_await looked_.wait(until);
@@ -159,7 +164,7 @@ boost::asio::awaitable<void> watcher::look() {
         const result row = co_await ask(*db, std::move(now), until);
         snapshot = row.text(0, 0);
     }
-    const bool is_restored = co_await restores_.look(*db, heads_, is_first || was_away_, until);
+    const bool is_restored = co_await restores_.check(*db, until);
     if (is_restored) {
         tell_restored();
         co_return;
@@ -198,6 +203,7 @@ void watcher::tell_changes(const result& rows) {
         if (!change.is_deleted) {
             grown.push_back(std::move(change));
         } else if (heads_.add_deletion(change.stream, change.head, rows.integer(row, 4))) {
+            restores_.observe(change.stream, change.head);
             deleted.push_back(std::move(change));
         }
     }
@@ -237,7 +243,7 @@ boost::asio::awaitable<void> watcher::listen() {
         if (fault)
             listen_trouble_.raise(fault->what, "listening for notifications: " + fault->words);
         reconnects_.fetch_add(1);
-        if (has_listened) was_away_ = true;
+        if (has_listened) restores_.note_outage();
         // What was committed meanwhile is looked for at once, not when the listener is back.
         poke();
         const bool was_good = has_listened && clock::now() - began > listen_pause_most;

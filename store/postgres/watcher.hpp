@@ -13,7 +13,7 @@
 #include "store/postgres/known_heads.hpp"
 #include "store/postgres/libpq/pool.hpp"
 #include "store/postgres/notifier.hpp"
-#include "store/postgres/restore_watch.hpp"
+#include "store/postgres/restore_detector.hpp"
 
 #include <atomic>
 #include <memory>
@@ -49,10 +49,12 @@ public:
     /// Somebody has lost a connection, or got none.
     void note_outage() noexcept;
 
-    /// After an outage the server may be another one, which lacks events: then this waits for a
-    /// look, so that the epochs are new before a number is given or read again. A look that fails
-    /// holds up nobody. Throws error(errc::busy) at the deadline.
-    boost::asio::awaitable<void> look_after_outage(deadline_t until);
+    /// At the start and after an outage the database may lack events. This then waits for a look,
+    /// so that the epochs are renewed before a number is assigned or read again. A look that fails
+    /// also ends the wait. Throws error(errc::busy) at the deadline.
+    boost::asio::awaitable<void> look_after_outage(deadline_t until, bool is_new_connection);
+
+    [[nodiscard]] const restore_detector& restores() const noexcept { return restores_; }
 
     void close() noexcept;
 
@@ -89,7 +91,7 @@ private:
 
     std::string snapshot_; // Of the last poll; empty: look at everything.
     known_heads heads_;    // Told lately.
-    restore_watch restores_;
+    restore_detector restores_;
     std::unique_ptr<connection> ear_;
     std::string name_; // Tells its questions from those of other gateways.
     std::uint64_t question_ = 0;
@@ -99,7 +101,6 @@ private:
     std::uint64_t looks_wanted_ = 0;
     std::uint64_t looks_begun_ = 0;
     std::uint64_t looks_ended_ = 0;
-    bool was_away_ = false; // A connection was lost, and no look has succeeded since.
     bool must_look_ = false;
     bool is_closing_ = false;
     std::atomic<bool> is_notified_{false};

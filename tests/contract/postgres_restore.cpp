@@ -95,6 +95,7 @@ BOOST_AUTO_TEST_CASE(several_engines_renew_the_epochs_once) {
               "'BEGIN INSERT INTO old.renewal VALUES (new.key); RETURN new; END';"
               "CREATE TRIGGER note AFTER INSERT OR UPDATE ON streamld.meta FOR EACH ROW "
               "WHEN (new.key = 'epochs_renewed') EXECUTE FUNCTION old.note()");
+    store.publish("s", "2");
     let_look(store);
     let_look(second);
 

@@ -74,6 +74,30 @@ describe("a server without a free seat", () => {
     for (const session of others) await session.close();
   });
 
+  test("a publish that waits for a lock takes over a connection from the readers", async (t) => {
+    const server = await PostgresServer.create(t, { fsync: false, settings: seats });
+    const gateway = await startGateway(t, { store: server.url() });
+    await publish(gateway, "s", 0);
+    const holder = await SqlSession.open(server.url());
+    t.after(() => holder.close());
+    // Reads that wait for a table lock open one connection each.
+    await holder.run("BEGIN; LOCK TABLE streamld.consumer");
+    const reads = [1, 2, 3].map(() => call(gateway, "GET", at("s", "/consumers"), { fresh: true }));
+    const blocked = "SELECT count(*)::int FROM pg_locks WHERE NOT granted AND relation = 'streamld.consumer'::regclass";
+    await until(async () => (await holder.value(blocked)) >= 3, "three blocked reads");
+    await holder.run("COMMIT; BEGIN; SELECT streamld.publish('s', '1')");
+    await Promise.all(reads);
+    const others = await takeAll(server);
+
+    const answer = call(gateway, "POST", at("s", "/events"), { body: "2" });
+    const waiting = "SELECT count(*)::int FROM pg_locks WHERE NOT granted";
+    await until(async () => (await holder.value(waiting)) > 0, "the publish waits in the database");
+    await holder.run("COMMIT");
+
+    assert.equal((await answer).status, 201);
+    for (const session of others) await session.close();
+  });
+
   test("a start waits for one and says so", async (t) => {
     const server = await PostgresServer.create(t, { settings: seats });
     const others = await takeAll(server);

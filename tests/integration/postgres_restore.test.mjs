@@ -1,16 +1,15 @@
 // engine: postgres
-// A database that goes back below a running gateway, since a dump is loaded with the commands that OPERATING.md shows, or
-// since a standby takes over that lacks the newest events: nobody goes on behind an old place as if nothing were missing.
+// A dump that is loaded under connected readers, and a gateway that starts on a standby. postgres_recovery.test.mjs has the
+// table of all the ways in which a database can change.
 
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { describe, test } from "node:test";
 import { Gateway, startGateway } from "./support/gateway.mjs";
-import { assertProblem, at, call, publish, readAll, readsAgain, streamInfo } from "./support/http.mjs";
+import { assertProblem, at, call, publish, readAll, streamInfo } from "./support/http.mjs";
 import { PostgresServer } from "./support/postgres.mjs";
 import { run } from "./support/process.mjs";
 import { connectReaders } from "./support/restore.mjs";
-import { openSse } from "./support/sse.mjs";
 import { needsCommand } from "./support/tools.mjs";
 import { until } from "./support/wait.mjs";
 
@@ -45,44 +44,6 @@ describe("a dump that is loaded below a running gateway", { skip: needsCommand("
 });
 
 describe("a standby that takes over", () => {
-  /** Readers have ten events. The server is lost, and its standby may lack the last two. */
-  async function failOver(t, { hasAll }) {
-    const server = await PostgresServer.create(t, { fsync: false });
-    const gateway = await startGateway(t, { store: server.url() });
-    for (let n = 1; n <= 8; n += 1) await publish(gateway, "s", n);
-    const standby = server.standby(t);
-    for (let n = 9; n <= 10; n += 1) await publish(gateway, "s", n);
-    const { epoch } = await streamInfo(gateway, "s");
-    const reader = await openSse(gateway, at("s", "/events?after=10"));
-    t.after(() => reader.close());
-    await reader.named("position");
-
-    await server.stop("immediate");
-    // A later backup would not do: the gateway may have seen log behind its end, and cannot know that no event is in it.
-    if (hasAll) standby.takeLogOf(server);
-    await standby.start();
-    await standby.promote();
-    await until(async () => (await call(gateway, "POST", at("s", "/events"), { body: "-1" })).status === 201, "publishing goes on");
-    await readsAgain(gateway, "s");
-    return { gateway, reader, comeBack: () => call(gateway, "GET", at("s", `/events?after=10&epoch=${epoch}`)) };
-  }
-
-  test("without the newest events: readers are told", async (t) => {
-    const { gateway, reader, comeBack } = await failOver(t, { hasAll: false });
-
-    assert.equal(JSON.parse((await reader.next()).data)["@type"], "GapSignal");
-    for (let n = 10; n <= 12; n += 1) await publish(gateway, "s", -n);
-    const back = await comeBack();
-    assert.deepEqual([back.status, back.json["@type"]], [409, "GapSignal"], back.text);
-  });
-
-  test("with all of them: readers go on", async (t) => {
-    const { reader, comeBack } = await failOver(t, { hasAll: true });
-
-    assert.equal((await reader.message()).frame.cursor, 11);
-    assert.equal((await comeBack()).status, 200);
-  });
-
   /** A standby at the address of its lost server; `prepare` is what that one still does. */
   async function standbyAlone(t, prepare) {
     const server = await PostgresServer.create(t, { fsync: false });

@@ -53,10 +53,19 @@ void lease::give_back() noexcept {
 // ---------------------------------------------------------------- pool
 
 pool::pool(asio::any_io_executor loop, const dsn& where, std::size_t connections_max)
-    : loop_(std::move(loop)), where_(where), connections_max_(connections_max) {}
+    : loop_(std::move(loop)), where_(where), connections_max_(connections_max) {
+    group_->members.push_back(this);
+}
 
 pool::~pool() {
     *self_ = nullptr;
+    std::erase(group_->members, this);
+}
+
+void pool::join_group_of(const pool& other) {
+    std::erase(group_->members, this);
+    group_ = other.group_;
+    group_->members.push_back(this);
 }
 
 asio::awaitable<lease> pool::acquire(deadline_t deadline) {
@@ -67,11 +76,13 @@ asio::awaitable<lease> pool::acquire(deadline_t deadline) {
         generation = generation_;
         lent = take_idle();
         try {
-            if (!lent) lent = co_await open(deadline);
+            const bool is_new = !lent;
+            if (is_new) lent = co_await obtain(deadline);
+            if (admit_) co_await admit_(deadline, is_new);
         } catch (const postgres_fault& fault) {
             leave_seat();
             // A full server: one of those at work comes back.
-            if (!fault.is_full_server() || working_ + idle_.size() == 0) throw;
+            if (!fault.is_full_server() || established() == 0) throw;
         } catch (...) {
             leave_seat();
             throw;
@@ -130,7 +141,8 @@ std::size_t pool::seats() const noexcept {
     const std::size_t free = connections_max_ - std::min(kept, connections_max_);
     const bool is_full =
         last_fault_ && last_fault_->is_full_server() && clock::now() < refuse_until_;
-    return is_full ? std::min(free, working_ + idle_.size()) : free;
+    if (!is_full) return free;
+    return std::min<std::size_t>(free, find_donor() != nullptr ? 1 : established());
 }
 
 void pool::leave_seat() noexcept {
@@ -171,7 +183,7 @@ asio::awaitable<std::unique_ptr<connection>> pool::open(deadline_t deadline) {
     const auto began = clock::now();
     if (is_closed_) throw error(errc::closed);
     if (last_fault_ && began < refuse_until_) {
-        const bool is_back = *connected_at_ > failed_at_ && !last_fault_->is_full_server();
+        const bool is_back = group_->connected_at > failed_at_ && !last_fault_->is_full_server();
         if (!is_back) throw postgres_fault(*last_fault_);
     }
     std::unique_ptr<connection> opened;
@@ -182,11 +194,36 @@ asio::awaitable<std::unique_ptr<connection>> pool::open(deadline_t deadline) {
         if (clock::now() < deadline || deadline - began >= fair_patience) note_failure(fault);
         throw;
     }
-    *connected_at_ = clock::now();
+    group_->connected_at = clock::now();
     last_fault_.reset();
     pause_ = {};
-    if (admit_) co_await admit_(deadline);
     co_return opened;
+}
+
+/// Opens a connection, or takes one over from another pool if the server is full.
+asio::awaitable<std::unique_ptr<connection>> pool::obtain(deadline_t deadline) {
+    std::unique_ptr<connection> obtained;
+    pool* donor = nullptr;
+    try {
+        obtained = co_await open(deadline);
+    } catch (const postgres_fault& fault) {
+        if (fault.is_full_server()) donor = find_donor();
+        if (donor == nullptr) throw;
+    }
+    if (donor != nullptr) {
+        lease borrowed = co_await donor->acquire(deadline);
+        obtained = std::move(borrowed.lent_);
+        --donor->working_;
+        donor->leave_seat();
+    }
+    co_return obtained;
+}
+
+/// The pool with the most connections, if it has one to spare and this pool has none.
+pool* pool::find_donor() const noexcept {
+    if (established() > 0) return nullptr;
+    pool* const largest = std::ranges::max(group_->members, {}, &pool::established);
+    return largest->established() > 1 ? largest : nullptr;
 }
 
 void pool::note_failure(const postgres_fault& fault) noexcept {

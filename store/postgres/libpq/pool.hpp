@@ -60,12 +60,13 @@ public:
     /// Throws postgres_fault, error(errc::busy) where none came free in time, error(errc::closed).
     boost::asio::awaitable<lease> acquire(deadline_t deadline);
 
-    /// Of the same database and loop: once either has connected, the other tries again at once.
-    void share_news_with(const pool& other) noexcept { connected_at_ = other.connected_at_; }
+    /// Pools of one database and loop form a group. When one has connected, the others retry at
+    /// once. When the server is full, a pool without a connection takes one over from another.
+    void join_group_of(const pool& other);
 
-    using admission = std::function<boost::asio::awaitable<void>(deadline_t)>;
+    using admission = std::function<boost::asio::awaitable<void>(deadline_t, bool is_new)>;
 
-    /// A new connection is lent only once `wait` has returned. What that throws, acquire() throws.
+    /// A connection is lent only once `wait` has returned. What that throws, acquire() throws.
     void admit_by(admission wait) { admit_ = std::move(wait); }
 
     /// `tell` hears when a connection is found dead, or none can be made. It must not throw.
@@ -91,10 +92,20 @@ private:
         bool has_seat = false;
     };
 
+    struct group {
+        std::vector<pool*> members;
+        deadline_t connected_at{};
+    };
+
     class place;
 
     boost::asio::awaitable<void> take_seat(deadline_t deadline);
     boost::asio::awaitable<std::unique_ptr<connection>> open(deadline_t deadline);
+    boost::asio::awaitable<std::unique_ptr<connection>> obtain(deadline_t deadline);
+    [[nodiscard]] pool* find_donor() const noexcept;
+
+    [[nodiscard]] std::size_t established() const noexcept { return working_ + idle_.size(); }
+
     [[nodiscard]] std::unique_ptr<connection> take_idle() noexcept;
     void note_failure(const postgres_fault& fault) noexcept;
     void take_back(std::unique_ptr<connection> lent, std::uint64_t generation) noexcept;
@@ -124,7 +135,7 @@ private:
     bool is_closed_ = false;
     deadline_t refuse_until_{};
     deadline_t failed_at_{}; // When the last try that failed began.
-    std::shared_ptr<deadline_t> connected_at_ = std::make_shared<deadline_t>();
+    std::shared_ptr<group> group_ = std::make_shared<group>();
     std::chrono::milliseconds pause_{0};
     std::optional<postgres_fault> last_fault_; // Of connecting; empty once that has worked.
 };

@@ -1,0 +1,250 @@
+#include "store/postgres/restore_detector.hpp"
+
+#include "store/postgres/epochs.hpp"
+#include "store/postgres/sequence_repair.hpp"
+#include "store/postgres/sweeper.hpp"
+
+#include <algorithm>
+#include <limits>
+#include <utility>
+
+namespace streamld::store::postgres {
+
+namespace {
+
+using boost::asio::awaitable;
+
+// Bounds memory and the comparison. The journal covers further streams a second later.
+constexpr std::size_t observed_streams_max = 16384;
+
+// Allows for a clock that is being adjusted. A failover takes longer than this.
+constexpr std::int64_t clock_tolerance_ms = 100;
+
+constexpr const char* select_state = R"(
+SELECT
+    concat_ws('/', extract(epoch FROM pg_postmaster_start_time()), pg_is_in_recovery(),
+        pg_relation_filenode('streamld.stream_head')),
+    'streamld.stream_head'::regclass::oid::text,
+    max(value) FILTER (WHERE key = 'epochs_renewed'),
+    max(value) FILTER (WHERE key = 'journal_epoch'),
+    max(value) FILTER (WHERE key = 'timeline'),
+    pg_is_in_recovery(),
+    count(*) FILTER (WHERE key = 'schema_version') > 0,
+    (SELECT min(id) FROM streamld.stream_identity) IS NOT NULL,
+    NOT current_setting('transaction_read_only')::boolean AND has_table_privilege('streamld.meta', 'UPDATE'),
+    (extract(epoch FROM clock_timestamp()) * 1000)::bigint)";
+
+constexpr const char* select_journal_head =
+    ", coalesce((SELECT head FROM streamld.journal_head ORDER BY head DESC LIMIT 1), -1)";
+
+// The name of a WAL file begins with its timeline. pg_control_checkpoint() reports a new timeline
+// only after the next checkpoint.
+constexpr const char* select_timeline = R"(
+SELECT system_identifier || '/' || left(pg_walfile_name(pg_current_wal_lsn()), 8)
+FROM pg_control_system())";
+
+constexpr const char* upsert_timeline = R"(
+INSERT INTO streamld.meta (key, value)
+VALUES ('timeline', $1)
+ON CONFLICT (key) DO UPDATE
+SET value = excluded.value)";
+
+// Finds a stream in $1 that lacks its event in $2, or whose event was written after the time $3.
+// The latter is a different event with the same number.
+constexpr const char* find_missing_event = R"(
+SELECT 1
+FROM unnest($1, $2) AS k (name, head)
+LEFT JOIN streamld.stream AS s ON s.name = k.name
+WHERE (coalesce(s.head, 0) < k.head
+        AND NOT EXISTS (SELECT 1 FROM streamld.deleted_stream AS d WHERE d.name = k.name AND d.head >= k.head))
+    OR (SELECT e.created_at * 1000 + coalesce(e.millisecond, 0)
+        FROM streamld.event AS e
+        WHERE e.stream_id = s.id AND e.sequence = k.head) > $3
+LIMIT 1)";
+
+// The same for a schema without the additions, which has no deletions and may lack milliseconds.
+constexpr const char* find_missing_event_without_additions = R"(
+SELECT 1
+FROM unnest($1, $2) AS k (name, head)
+LEFT JOIN streamld.stream AS s ON s.name = k.name
+WHERE coalesce(s.head, 0) < k.head
+    OR (SELECT e.created_at * 1000 FROM streamld.event AS e WHERE e.stream_id = s.id AND e.sequence = k.head) > $3
+LIMIT 1)";
+
+/// Timelines of different clusters, as before and after pg_upgrade, cannot be compared.
+bool is_other_timeline_of_same_cluster(std::string_view recorded, std::string_view current) {
+    const auto cluster = current.substr(0, current.find('/') + 1);
+    return !cluster.empty() && recorded.starts_with(cluster) && recorded != current;
+}
+
+/// A database that refuses the write, as on a full disk, stays readable, and the next check tries
+/// again.
+awaitable<void> record_timeline(connection& db, std::string timeline, deadline_t until) {
+    query upsert(upsert_timeline);
+    upsert.text(timeline);
+    try {
+        co_await write_locally(db, std::move(upsert), until);
+    } catch (const postgres_fault&) {
+        if (db.is_broken()) throw;
+    }
+}
+
+} // namespace
+
+void restore_detector::observe(const std::string& stream, offset_t head) {
+    // After an outage the head may come from the server that has yet to be checked.
+    if (!is_verified()) return;
+    if (recent_heads_.size() == observed_streams_max && !recent_heads_.contains(stream)) return;
+    recent_heads_[stream] = head;
+    observed_at_ = std::chrono::steady_clock::now();
+}
+
+awaitable<bool> restore_detector::check(connection& db, deadline_t until) {
+    auto outages = outages_;
+    database_state now = co_await read_state(db, until);
+    // A connection pooler hides an outage, and a table rewrite causes none.
+    if (is_verified() && now.instance != known_->instance) outages = ++outages_;
+
+    if (!is_verified() && !now.is_standby) now.timeline = co_await read_timeline(db, until);
+    bool has_lost = has_lost_commits_ || has_moved_back(now);
+    if (!is_verified() && !has_lost) has_lost = co_await lacks_observed_events(db, now, until);
+
+    // A standby may still catch up, unless its primary has already renewed the epochs.
+    if (now.is_standby && has_lost && known_ && now.renewal == known_->renewal) {
+        is_standby_behind_ = true;
+        co_return false;
+    }
+    if (has_lost && !now.is_standby) {
+        has_lost_commits_ = true;
+        // A dump that is being loaded would bring its old epochs after the renewal.
+        if (!now.is_complete || (known_ && known_->has_streams && !now.has_streams))
+            co_return false;
+        co_await renew(db, now, until);
+    }
+    if (!now.is_standby && now.is_complete) {
+        if (!is_verified() && now.journal_head) co_await repair_sequences(db, until);
+        if (now.is_writable && !now.timeline.empty() && now.timeline != now.recorded_timeline)
+            co_await record_timeline(db, now.timeline, until);
+    }
+    verified_outages_ = outages;
+    const bool has_new_epochs = accept(std::move(now));
+    co_return has_new_epochs || has_lost;
+}
+
+awaitable<restore_detector::database_state>
+restore_detector::read_state(connection& db, deadline_t until) {
+    const bool has_journal = co_await additions_.are_there(db, until);
+    query select(
+        std::string(select_state) + (has_journal ? select_journal_head : "") + " FROM streamld.meta"
+    );
+    database_state state;
+    state.requested_at = std::chrono::steady_clock::now();
+    const result row = co_await ask(db, std::move(select), until);
+    state.instance = row.text(0, 0);
+    state.table_id = row.text(0, 1);
+    state.renewal = row.text(0, 2);
+    state.journal_epoch = row.text(0, 3);
+    state.recorded_timeline = row.text(0, 4);
+    state.is_standby = row.boolean(0, 5);
+    state.is_complete = row.boolean(0, 6);
+    state.has_streams = row.boolean(0, 7);
+    state.is_writable = row.boolean(0, 8);
+    state.server_time_ms = row.integer(0, 9);
+    if (has_journal) state.journal_head = row.integer(0, 10);
+    if (known_) state.timeline = known_->timeline;
+    co_return state;
+}
+
+awaitable<std::string> restore_detector::read_timeline(connection& db, deadline_t until) {
+    query select(select_timeline);
+    try {
+        const result row = co_await ask(db, std::move(select), until);
+        co_return row.text(0, 0);
+    } catch (const postgres_fault& fault) {
+        const bool is_transient = fault.ends_connection() || fault.sqlstate().starts_with("57");
+        if (is_transient) throw;
+        if (!std::exchange(has_warned_, true))
+            observer_.trouble(
+                errc::foreign,
+                "cannot read the server's timeline (" + fault.words() +
+                    "), so a failover or point-in-time recovery is not detected if no gateway is "
+                    "running at the time. Grant EXECUTE on pg_control_system(), "
+                    "pg_current_wal_lsn() and pg_walfile_name(pg_lsn), or run `streamld restore` "
+                    "after each one"
+            );
+    }
+    co_return std::string();
+}
+
+bool restore_detector::has_moved_back(const database_state& now) const {
+    // What was observed on a standby says nothing about what readers saw on its primary.
+    const bool has_seen_primary = known_ && !known_->timeline.empty();
+    if (!has_seen_primary && is_other_timeline_of_same_cluster(now.recorded_timeline, now.timeline))
+        return true;
+    if (!known_) return false;
+    // Another process renewed the epochs, or a renewal was lost. renew() does nothing in the first
+    // case.
+    if (now.renewal != known_->renewal) return true;
+    const bool has_journal = now.journal_head && known_->journal_head;
+    if (has_journal && *now.journal_head < *known_->journal_head) return true;
+    const bool is_same_journal = has_journal && now.journal_epoch == known_->journal_epoch;
+    return now.table_id != known_->table_id && !is_same_journal;
+}
+
+awaitable<bool> restore_detector::lacks_observed_events(
+    connection& db, const database_state& now, deadline_t until
+) {
+    if (recent_heads_.empty() && older_heads_.empty()) co_return false;
+    head_map observed = recent_heads_;
+    observed.insert(older_heads_.begin(), older_heads_.end());
+    array_builder streams(type_oid::text);
+    array_builder heads(type_oid::int8);
+    for (const auto& [stream, head] : observed) {
+        streams.add(stream);
+        heads.add(std::int64_t{head});
+    }
+
+    // Timestamps are compared only if the history may have forked, because a mirror or an import
+    // stores timestamps from another machine's clock.
+    auto written_by_ms = std::numeric_limits<std::int64_t>::max();
+    if (now.timeline.empty() || now.timeline != known_->timeline ||
+        now.table_id != known_->table_id) {
+        const auto elapsed = std::max(observed_at_, known_->requested_at) - known_->requested_at;
+        written_by_ms = known_->server_time_ms + clock_tolerance_ms +
+                        std::chrono::ceil<std::chrono::milliseconds>(elapsed).count();
+    }
+    query find(now.journal_head ? find_missing_event : find_missing_event_without_additions);
+    find.array(std::move(streams)).array(std::move(heads)).integer(written_by_ms);
+    const result missing = co_await ask(db, std::move(find), until);
+    co_return missing.rows() > 0;
+}
+
+/// Renews the epochs unless another process has done so, and brings `now` up to date.
+awaitable<void> restore_detector::renew(connection& db, database_state& now, deadline_t until) {
+    const std::string known_renewal = known_ ? known_->renewal : now.renewal;
+    co_await renew_epochs_once(db, known_renewal, until);
+    std::string timeline = now.timeline;
+    now = co_await read_state(db, until);
+    now.timeline = std::move(timeline);
+}
+
+/// Makes `now` the baseline for the next check. Returns true if it has new epochs.
+bool restore_detector::accept(database_state now) {
+    const bool had_journal = known_ && !known_->journal_epoch.empty();
+    const bool has_new_epochs = had_journal && now.journal_epoch != known_->journal_epoch;
+    const bool has_journal_advanced =
+        !known_ || !now.journal_head || now.journal_head != known_->journal_head;
+    if (has_new_epochs || has_lost_commits_ || (known_ && now.renewal != known_->renewal)) {
+        recent_heads_.clear();
+        older_heads_.clear();
+    } else if (has_journal_advanced && !recent_heads_.empty()) {
+        // The journal advanced after the older heads were observed, so it now vouches for them.
+        older_heads_ = std::exchange(recent_heads_, {});
+    }
+    has_lost_commits_ = false;
+    is_standby_behind_ = false;
+    known_ = std::move(now);
+    return has_new_epochs;
+}
+
+} // namespace streamld::store::postgres

@@ -1,0 +1,98 @@
+#pragma once
+// Detects that the database has lost commits which readers may have seen, and then gives every
+// stream a new epoch, because the lost sequence numbers will be used again. Runs on the engine's
+// loop.
+//
+// The rule: epochs are kept as long as the database contains the newest commits that the engine has
+// observed. A Postgres server recovers a prefix of its write-ahead log, and a dump is one snapshot,
+// so all earlier commits are then present too. The engine remembers two things:
+//
+// - The head of the journal. Only engines advance it, about once a second, so publishers that use
+//   SQL cannot hide a loss by writing past it.
+// - The heads of the streams that changed too recently for the journal to cover them.
+//
+// An engine that has just started has observed nothing. It compares the server's timeline with the
+// one recorded in `streamld.meta`: Postgres starts a new timeline at every promotion and
+// point-in-time recovery, and either may have lost commits.
+
+#include "store/postgres/known_additions.hpp"
+#include "store/postgres/libpq/connection.hpp"
+
+#include <boost/asio/awaitable.hpp>
+
+#include <chrono>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <unordered_map>
+
+namespace streamld::store::postgres {
+
+class restore_detector {
+public:
+    restore_detector(known_additions& additions, store_observer& observer)
+        : additions_(additions), observer_(observer) {}
+
+    /// Returns true if epochs have changed since the last check, whether this call or another
+    /// process changed them. Throws store::error; the next call then repeats the check.
+    boost::asio::awaitable<bool> check(connection& db, deadline_t until);
+
+    /// Records that `stream` has a committed event with the sequence number `head`.
+    void observe(const std::string& stream, offset_t head);
+
+    /// Records that a connection was lost, so the next one may reach a different server.
+    void note_outage() noexcept { ++outages_; }
+
+    /// Records that the database assigned a sequence number for the second time.
+    void note_reused_number() noexcept { has_lost_commits_ = true; }
+
+    /// False until the first check, and from an outage until the next check, has reached a result.
+    [[nodiscard]] bool is_verified() const noexcept { return verified_outages_ == outages_; }
+
+    /// True while the server is a standby that lacks observed commits.
+    [[nodiscard]] bool is_standby_behind() const noexcept { return is_standby_behind_; }
+
+private:
+    using head_map = std::unordered_map<std::string, offset_t>;
+
+    struct database_state {
+        std::string instance; // Changes with a restart, a promotion or a table rewrite.
+        std::string table_id; // Changes when the tables are created again, as by a dump.
+        std::string renewal;  // The transaction that last renewed all epochs.
+        std::string journal_epoch;
+        std::optional<std::int64_t> journal_head; // Empty if the schema has no journal.
+        std::string recorded_timeline;
+        std::string timeline; // "system identifier/timeline"; empty if unknown.
+        bool is_standby = false;
+        bool is_complete = false; // False while a dump is being loaded.
+        bool has_streams = false;
+        bool is_writable = false;
+        std::int64_t server_time_ms = 0;
+        std::chrono::steady_clock::time_point requested_at;
+    };
+
+    boost::asio::awaitable<database_state> read_state(connection& db, deadline_t until);
+    boost::asio::awaitable<std::string> read_timeline(connection& db, deadline_t until);
+    [[nodiscard]] bool has_moved_back(const database_state& now) const;
+    boost::asio::awaitable<bool>
+    lacks_observed_events(connection& db, const database_state& now, deadline_t until);
+    boost::asio::awaitable<void> renew(connection& db, database_state& now, deadline_t until);
+    bool accept(database_state now);
+
+    known_additions& additions_;
+    store_observer& observer_;
+    std::optional<database_state> known_; // As of the last check that reached a result.
+
+    // Heads observed since the journal last advanced, and in the period before that.
+    head_map recent_heads_;
+    head_map older_heads_;
+    std::chrono::steady_clock::time_point observed_at_;
+
+    std::uint64_t outages_ = 1; // The start counts as one.
+    std::uint64_t verified_outages_ = 0;
+    bool has_lost_commits_ = false; // Stays set until the epochs are renewed.
+    bool is_standby_behind_ = false;
+    bool has_warned_ = false;
+};
+
+} // namespace streamld::store::postgres
