@@ -1,0 +1,106 @@
+#!/usr/bin/env python3
+"""Runs clang-tidy on the C++ files that were created after commit 3046d72.
+
+Older files are exempt, also after a move. Most of clang-tidy's time goes into Boost's headers, so
+the new files of a folder are checked as one translation unit.
+"""
+
+import json
+import os
+import re
+import shlex
+import subprocess
+import sys
+from collections import defaultdict
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+from sources import ROOT, cpp_files
+
+BASELINE = "3046d72"
+BUILD = ROOT / "build/dev"  # The only preset without GCC's precompiled headers, which clang cannot read.
+# As in tests/support/groups.cmake, a test source that adds to another namespace cannot be wrapped in its own.
+ADDS_TO_NAMESPACE = re.compile(r"^(namespace [a-z_:]+ \{|BOOST_TEST_DONT_PRINT_LOG_VALUE)", re.MULTILINE)
+
+
+def git(*arguments: str) -> list[str]:
+    command = ["git", "-C", str(ROOT), *arguments]
+    return subprocess.run(command, check=True, capture_output=True, text=True).stdout.splitlines()
+
+
+def exempt_files() -> set[str]:
+    """The files of the baseline under their current names. Following each commit finds a move despite later edits."""
+    exempt = set(git("ls-tree", "-r", "--name-only", BASELINE))
+    options = ["--name-status", "--find-renames", "--diff-filter=DR", "-l0"]
+    history = git("log", "--reverse", "--topo-order", "--format=", *options, f"{BASELINE}..HEAD")
+    for change in filter(None, history + git("diff", *options, "HEAD")):
+        _, old_name, *new_name = change.split("\t")
+        if old_name in exempt:
+            exempt.remove(old_name)
+            exempt.update(new_name)
+    return exempt
+
+
+def is_test_source(name: str) -> bool:
+    return name.startswith("tests/") and name.endswith(".cpp")
+
+
+def group_of(name: str) -> str:
+    if name.startswith(("tests/unit/", "tests/contract/")) and not ADDS_TO_NAMESPACE.search((ROOT / name).read_text()):
+        return "/".join(name.split("/")[:2])
+    return name if is_test_source(name) else str(Path(name).parent)
+
+
+def translation_unit(names: list[str]) -> str:
+    """Test sources may use the same names, so each gets a namespace, and its headers are included before that."""
+    headers: list[str] = []
+    bodies: list[str] = []
+    for index, name in enumerate(names):
+        include = f'#include "{ROOT / name}"'
+        if is_test_source(name) and len(names) > 1:
+            headers += re.findall(r"^#include .*$", (ROOT / name).read_text(), re.MULTILINE)
+            bodies += [f"namespace source_{index} {{", include, "}"]
+        else:
+            headers.append(include)
+    return "\n".join(["// NOLINTBEGIN", *headers, *bodies, "// NOLINTEND", ""])
+
+
+def compiler_flags(name: str, commands: list[dict[str, str]]) -> list[str]:
+    """The flags of the compiled source whose path has the most in common with `name`."""
+    nearest = max(commands, key=lambda entry: len(os.path.commonprefix([entry["file"], str(ROOT / name)])))
+    words = shlex.split(nearest["command"])[1:]
+    return [word for word in words[:words.index("-o")] if not word.startswith("-W")]
+
+
+def check(group: str, names: list[str], commands: list[dict[str, str]]) -> bool:
+    unit = BUILD / "tidy" / f"{group.replace('/', '.')}.cpp"
+    unit.parent.mkdir(exist_ok=True)
+    unit.write_text(translation_unit(names))
+    header_filter = "/(" + "|".join(name.replace(".", "[.]") for name in names) + ")$"
+    options = ["--quiet", f"--config-file={ROOT / '.clang-tidy'}", f"--header-filter={header_filter}"]
+    command = ["clang-tidy", *options, str(unit), "--", *compiler_flags(names[0], commands)]
+    finished = subprocess.run(command, cwd=BUILD, capture_output=True, text=True)
+    if finished.returncode != 0:
+        print(finished.stdout or finished.stderr, flush=True)
+    return finished.returncode == 0
+
+
+def main() -> int:
+    try:
+        exempt = exempt_files()
+    except subprocess.CalledProcessError:
+        print(f"check_tidy: skipped, because the git history since {BASELINE} is missing (git fetch --unshallow)")
+        return 0
+    names = [name for name in cpp_files("store", "gateway", "tests") if name not in exempt]
+    groups: dict[str, list[str]] = defaultdict(list)
+    for name in names:
+        groups[group_of(name)].append(name)
+    commands = json.loads((BUILD / "compile_commands.json").read_text())
+    with ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
+        results = list(pool.map(lambda group: check(group, groups[group], commands), groups))
+    print(f"check_tidy: {len(names)} files in {len(groups)} groups, {results.count(False)} groups with findings")
+    return 0 if all(results) else 1
+
+
+if __name__ == "__main__":
+    sys.exit(main())
