@@ -24,8 +24,8 @@ using key_ptr = std::shared_ptr<EVP_PKEY>;
 /// Forward secrecy and authenticated encryption only; those of TLS 1.3 have both anyway.
 constexpr const char* tls12_ciphers = "ECDHE+AESGCM:ECDHE+CHACHA20";
 
-/// In the form that ALPN has: each name behind its length.
-constexpr unsigned char spoken_protocols[] = "\x08http/1.1";
+/// In ALPN's wire format, where a length precedes each name. The preferred protocol is first.
+constexpr unsigned char spoken_protocols[] = "\x08http/1.1\x08http/1.0";
 
 using text_source = std::unique_ptr<BIO, decltype(&BIO_free)>;
 

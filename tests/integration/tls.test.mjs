@@ -93,6 +93,13 @@ describe("TLS", () => {
     (await connect({ maxVersion: "TLSv1.2" })).destroy();
   });
 
+  test("a client that offers only HTTP/1.0 is served", async () => {
+    const socket = await connect({ ALPNProtocols: ["http/1.0"] });
+    assert.equal(socket.alpnProtocol, "http/1.0");
+    socket.write("GET /healthz HTTP/1.0\r\n\r\n");
+    assert.match((await within(socket.toArray(), "the response")).join(""), /^HTTP\/1.1 200 /);
+  });
+
   test("SIGHUP shows a new certificate to who comes, and keeps who is there", async () => {
     const shown = (socket) => socket.getPeerCertificate().fingerprint256;
     const early = await connect();
