@@ -23,24 +23,59 @@ std::string_view take_word(std::string_view& rest) {
     return word;
 }
 
-webhook_secret read_line(std::string_view line) {
+void read_permissions(std::string_view names, webhook_secret& secret) {
+    while (!names.empty()) {
+        const auto name = take_until(names, '+');
+        if (name == "close")
+            secret.may_close = true;
+        else if (name == "snapshot")
+            secret.may_snapshot = true;
+        else if (name == "tombstone")
+            secret.may_tombstone = true;
+        else
+            throw std::invalid_argument(
+                "only +close, +snapshot and +tombstone may follow the sender"
+            );
+    }
+}
+
+/// Returns the text between the quotes, which a comment may follow, or `text` if it is not quoted.
+std::string_view unquoted(std::string_view text) {
+    if (!text.starts_with('"') && !text.starts_with('\'')) return text;
+    for (auto end = text.find(text.front(), 1); end != std::string_view::npos;
+         end = text.find(text.front(), end + 1)) {
+        auto rest = text.substr(end + 1);
+        if (rest.empty() || (take_word(rest).empty() && rest.starts_with('#')))
+            return text.substr(1, end - 1);
+    }
+    return text;
+}
+
+std::string decode_standard_secret(std::string_view text) {
     constexpr std::string_view mark = "whsec_";
+    if (text.starts_with(mark)) text.remove_prefix(mark.size());
+    const auto decoded = store::from_base64(text);
+    if (!decoded || decoded->empty())
+        throw std::invalid_argument("a secret of Standard Webhooks is whsec_ and base64");
+    return *decoded;
+}
+
+void read_line(std::string_view line, webhook_secrets& all) {
     webhook_secret known;
     known.streams = take_word(line);
-    const auto sender = take_word(line);
-    if (line.empty() || (sender != "github" && sender != "standard"))
+    auto permissions = take_word(line);
+    const auto sender = take_until(permissions, '+');
+    const auto secret = unquoted(line);
+    if (secret.empty() || (sender != "github" && sender != "standard"))
         throw std::invalid_argument(
             "a line is a pattern of streams, `github` or `standard`, and the secret"
         );
-    known.bytes = line;
-    if (sender == "github") return known;
-    known.sender = webhook_sender::standard;
-    if (line.starts_with(mark)) line.remove_prefix(mark.size());
-    const auto decoded = store::from_base64(line);
-    if (!decoded || decoded->empty())
-        throw std::invalid_argument("a secret of Standard Webhooks is whsec_ and base64");
-    known.bytes = *decoded;
-    return known;
+    read_permissions(permissions, known);
+    known.sender = sender == "github" ? webhook_sender::github : webhook_sender::standard;
+    known.bytes = sender == "github" ? std::string(secret) : decode_standard_secret(secret);
+    all.push_back(known);
+    // GitHub accepts any text as a secret, so the quotes may also be part of it.
+    if (sender == "github" && secret != line) all.emplace_back(std::move(known)).bytes = line;
 }
 
 bool is_in_time(std::string_view timestamp, std::chrono::system_clock::time_point now) {
@@ -70,7 +105,7 @@ webhook_secrets read_webhook_secrets(std::string_view file) {
         file.remove_prefix(std::min(end + 1, file.size()));
         if (line.empty() || line.front() == '#') continue;
         try {
-            all.push_back(read_line(line));
+            read_line(line, all);
         } catch (const std::invalid_argument& fault) {
             throw std::invalid_argument("line " + std::to_string(number) + ": " + fault.what());
         }

@@ -16,11 +16,16 @@ struct webhook_secret {
     std::string streams; // A pattern, as in grants.
     webhook_sender sender = webhook_sender::github;
     std::string bytes;
+    // What a signed request may do besides appending its body.
+    bool may_close = false;
+    bool may_snapshot = false;
+    bool may_tombstone = false;
 };
 
 using webhook_secrets = std::vector<webhook_secret>;
 
-/// On each line a pattern of streams, `github` or `standard`, and the secret. Throws
+/// Each line has a pattern of streams, the sender (`github` or `standard`, optionally followed by
+/// `+close`, `+snapshot` and `+tombstone`), and the secret, which may be in quotes. Throws
 /// std::invalid_argument, which names the line and never a secret.
 [[nodiscard]] webhook_secrets read_webhook_secrets(std::string_view file);
 

@@ -11,7 +11,14 @@ import { until } from "./support/wait.mjs";
 
 const secret = "It's a Secret to Everybody";
 const standardSecret = Buffer.from("a secret of its 24 bytes");
-const rules = `# Who signs for which streams.\ngit.* github ${secret}\nbills standard whsec_${standardSecret.toString("base64")}\n`;
+const rules = `# Who signs for which streams.
+git.* github ${secret}
+bills standard whsec_${standardSecret.toString("base64")}
+both github ${secret}
+both standard 'whsec_${standardSecret.toString("base64")}'
+trusted github+close+snapshot+tombstone "${secret}" # A comment.
+trusted github untrusted
+`;
 
 const hmac = (key, text) => createHmac("sha256", key).update(text);
 
@@ -30,7 +37,7 @@ describe("webhooks", () => {
   const file = operatorFile(rules);
   const tokens = operatorFile(tokenLines({ all: { publish: ["*"], subscribe: ["*"] } }));
   const gateway = sharedGateway({ args: ["--webhooks", file, "--tokens", tokens] });
-  const send = (stream, request) => call(gateway, "POST", at(stream, "/events"), request);
+  const send = (stream, request, query = "") => call(gateway, "POST", at(stream, `/events${query}`), request);
   const read = async (stream) => (await call(gateway, "GET", at(stream, "/events"), { headers: as("all") })).json.events;
 
   test("GitHub's signature publishes, its event is the key, and a delivery that comes again is stored once", async () => {
@@ -87,6 +94,39 @@ describe("webhooks", () => {
       (await read("git.own")).map(({ key }) => key),
       [undefined, "k"],
     );
+  });
+
+  const beyondAppending = (options) => [
+    ["snapshot", byGithub("{}", { ...options, delivery: "1" }), "?snapshot=true"],
+    [
+      "snapshot",
+      byGithub('{"payload":1,"isSnapshot":true}', { ...options, delivery: "2", "content-type": "application/x-ndjson; profile=envelope" }),
+    ],
+    ["tombstone", byGithub("", { ...options, delivery: "3" }), "?tombstone=true"],
+    ["tombstone", byGithub("{}", { ...options, delivery: "4", "content-type": "application/vnd.streamld.tombstone+json" })],
+    ["close", byGithub("{}", { ...options, delivery: "5" }), "?close=true"],
+  ];
+
+  test("a signed request may close, snapshot or delete only if the line of its secret allows it", async () => {
+    for (const [permission, request, query] of beyondAppending({ key: "untrusted" })) {
+      assert.ok(assertProblem(await send("trusted", request, query), 403, "forbidden", permission).detail.includes(`+${permission}`));
+    }
+    assert.equal(await read("trusted"), undefined);
+    for (const [permission, request, query] of beyondAppending()) assert.equal((await send("trusted", request, query)).status, 201, permission);
+  });
+
+  test("a signed request that also has a token has the token's rights", async () => {
+    assert.equal((await send("git.token", byGithub("{}", as("all")), "?close=true")).json.closed, true);
+  });
+
+  test("neither an Idempotency-Key nor another sender's headers replace the delivery id", async () => {
+    const { body, headers } = byStandard("{}");
+    assert.equal((await send("both", { body, headers })).status, 201);
+    for (const added of [{ "idempotency-key": "new" }, byGithub(body, { key: "wrong", delivery: "new" }).headers]) {
+      const replay = await send("both", { body, headers: { ...headers, ...added } });
+      assert.equal(replay.headers["idempotency-replayed"], "true", replay.text);
+    }
+    assert.equal((await read("both")).length, 1);
   });
 
   test("SIGHUP reads the secrets anew", async () => {

@@ -2,6 +2,7 @@
 
 #include "api/exchange/problem.hpp"
 #include "auth/grant.hpp"
+#include "store/attributed.hpp"
 
 #include <algorithm>
 
@@ -41,6 +42,14 @@ bool has_signed(
     return auth::is_signed(secret, signature, body, std::chrono::system_clock::now());
 }
 
+[[noreturn]] void refuse_permission(const std::string& name) {
+    throw problem(
+        kind::forbidden,
+        "a signed webhook may only append its body; to allow `" + name + "`, add +" + name +
+            " to the sender in the --webhooks file"
+    );
+}
+
 } // namespace
 
 std::shared_ptr<const auth::webhook_secrets> find_webhook(const exchange& request) {
@@ -52,29 +61,34 @@ std::shared_ptr<const auth::webhook_secrets> find_webhook(const exchange& reques
     return is_one ? known : nullptr;
 }
 
-void name_delivery(const exchange& request, publication& wanted) {
-    const auto secret =
-        std::find_if(request.webhook->begin(), request.webhook->end(), [&](const auto& one) {
-            return may_have_signed(one, request);
-        });
-    const auto& names = headers_of(*secret);
-    const auto event = request.header(names.event);
-    if (event && !wanted.key && store::is_valid_key(*event)) wanted.key = *event;
-    if (wanted.request.idempotency_key.empty())
-        wanted.request.idempotency_key = read_idempotency_key(request.header(names.delivery));
+const auth::webhook_secret& require_signature(const exchange& request, std::string_view body) {
+    for (const auto& secret : *request.webhook)
+        if (may_have_signed(secret, request) && has_signed(secret, request, body)) return secret;
+    throw problem(
+        kind::unauthorized,
+        "the signature is not of this body with a secret of this stream (--webhooks), or its "
+        "timestamp is 5 minutes off"
+    );
 }
 
-void require_signature(const exchange& request, std::string_view body) {
-    const auto& known = *request.webhook;
-    const bool is_signed = std::any_of(known.begin(), known.end(), [&](const auto& secret) {
-        return may_have_signed(secret, request) && has_signed(secret, request, body);
-    });
-    if (!is_signed)
-        throw problem(
-            kind::unauthorized,
-            "the signature is not of this body with a secret of this stream (--webhooks), or its "
-            "timestamp is 5 minutes off"
-        );
+void name_delivery(
+    const exchange& request, const auth::webhook_secret& signer, publication& wanted
+) {
+    const auto& names = headers_of(signer);
+    const auto event = request.header(names.event);
+    if (event && !wanted.key && store::is_valid_key(*event)) wanted.key = *event;
+    if (const auto delivery = request.header(names.delivery))
+        wanted.request.idempotency_key = read_idempotency_key(delivery);
+}
+
+void require_permissions(const auth::webhook_secret& signer, const store::append_request& append) {
+    if (append.closes && !signer.may_close) refuse_permission("close");
+    for (const auto& event : append.events) {
+        if (event.is_snapshot && !signer.may_snapshot) refuse_permission("snapshot");
+        const auto type = store::as_published(append.content_type, event.payload).content_type;
+        if (type == store::tombstone_content_type && !signer.may_tombstone)
+            refuse_permission("tombstone");
+    }
 }
 
 } // namespace streamld::api

@@ -49,22 +49,30 @@ published(const std::string& stream, publish_form form, const store::append_outc
     return answer;
 }
 
+/// Turns the body, which has arrived, into the events of `wanted`.
+void add_body(exchange& request, publication& wanted) {
+    auto& body = request.connection->body();
+    const auto* const signer = request.webhook ? &require_signature(request, body) : nullptr;
+    if (signer != nullptr) name_delivery(request, *signer, wanted);
+    if (wanted.wants_cloud_events || request.header("ce-specversion"))
+        add_cloud_events(wanted, request.request(), std::move(body), request.here.limits);
+    else
+        add_events(wanted, std::move(body), request.here.limits);
+    // A request that also has a token has the rights of that token.
+    if (signer != nullptr && !request.rights.allowed())
+        require_permissions(*signer, wanted.request);
+}
+
 } // namespace
 
 answer_t publish_events(exchange& request) {
     auto wanted = read_publication(request.request(), request.query, request.names[0]);
-    if (request.webhook) name_delivery(request, wanted);
-    const auto& limits = request.here.limits;
-    const auto bytes_max = longest_body(wanted, limits);
+    const auto bytes_max = longest_body(wanted, request.here.limits);
     // Most come with their head.
     const bool has_arrived = request.connection->take_arrived_body(bytes_max);
     meter_publish(request);
     if (!has_arrived) co_await read_body(request, bytes_max);
-    if (request.webhook) require_signature(request, request.connection->body());
-    if (wanted.wants_cloud_events || request.header("ce-specversion"))
-        add_cloud_events(wanted, request.request(), std::move(request.connection->body()), limits);
-    else
-        add_events(wanted, std::move(request.connection->body()), limits);
+    add_body(request, wanted);
     wanted.request.expected_head = wanted.condition.head;
     if (!wanted.condition.is_settled())
         wanted.request.expected_head =

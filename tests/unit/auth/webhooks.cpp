@@ -79,11 +79,33 @@ BOOST_AUTO_TEST_CASE(a_line_is_streams_a_sender_and_a_secret) {
     BOOST_TEST(secrets[1].bytes == "ab");
 }
 
+BOOST_AUTO_TEST_CASE(permissions_follow_the_sender) {
+    const auto secrets = read_webhook_secrets("a github x\nb github+tombstone+close x");
+
+    BOOST_TEST(
+        !(secrets.at(0).may_close || secrets.at(0).may_snapshot || secrets.at(0).may_tombstone)
+    );
+    BOOST_TEST(
+        (secrets.at(1).may_close && !secrets.at(1).may_snapshot && secrets.at(1).may_tombstone)
+    );
+}
+
+BOOST_AUTO_TEST_CASE(a_quoted_secret_is_accepted_with_and_without_its_quotes) {
+    const auto secrets = read_webhook_secrets("a github 'it's # one'\nb github \"open");
+
+    BOOST_REQUIRE(secrets.size() == 3U);
+    BOOST_TEST(secrets[0].bytes == "it's # one");
+    BOOST_TEST(secrets[1].bytes == "'it's # one'");
+    BOOST_TEST(secrets[2].bytes == "\"open");
+}
+
 BOOST_AUTO_TEST_CASE(a_fault_names_its_line_and_no_secret) {
     for (const auto* file :
          {"* github a\nhidden",
           "* github a\n* github",
           "* github a\n* gitlab hidden",
+          "* github a\n* github+hidden a",
+          "* github a\n* github \"\"",
           "\n* standard hidden"}) {
         const auto fault = fault_of(file);
         BOOST_TEST(fault.starts_with("line 2: "), file);
