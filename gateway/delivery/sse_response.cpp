@@ -124,8 +124,8 @@ void sse_response::append_position_data(std::string& out, bool has_heads) const 
 void sse_response::frames(std::size_t index, const frame_slice& slice) {
     has_moved_ = false;
     place& one = places_[index];
-    // A stream that came into being under the subscription.
-    if (one.epoch.empty()) one.epoch = slice.block->epoch();
+    // The stream was created, or a mirror's copy adopted a new epoch, during the subscription.
+    if (one.epoch != slice.block->epoch()) one.epoch = slice.block->epoch();
     if (!options_.is_multiple) {
         one.cursor = slice.last();
         out_.push(net::piece{slice.block, slice.bytes()});
