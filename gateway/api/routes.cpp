@@ -77,6 +77,9 @@ constexpr form events_forms[] = {
 constexpr form event_forms[] = {form::json, form::jsonld, form::cloud_event, form::cloud_batch};
 constexpr form follow_forms[] = {
     form::event_stream, form::json, form::jsonld, form::ndjson, form::cloud_batch};
+// Pages have no format=payload, so its default is the event stream.
+constexpr form payload_forms[] = {
+    form::event_stream, form::ndjson, form::json, form::jsonld, form::cloud_batch};
 constexpr form named_forms[] = {form::event_stream};
 
 constexpr route table[] = {
@@ -250,9 +253,12 @@ route_match find_route(std::string_view method, std::string_view path) {
 }
 
 std::span<const representation> offers_of(const route& row, std::string_view query) {
-    if (row.answer != &follow_streams) return row.offers;
-    if (find_in_query(query, "prefix")) return events_forms;
-    if (!find_in_query(query, "match")) return named_forms;
+    if (row.answer != &follow_streams && row.answer != &read_events) return row.offers;
+    const bool has_prefix = find_in_query(query, "prefix").has_value();
+    if (row.answer == &follow_streams && !has_prefix && !find_in_query(query, "match"))
+        return named_forms;
+    if (find_in_query(query, "format") == "payload") return payload_forms;
+    if (row.answer == &read_events || has_prefix) return events_forms;
     const bool is_paged = find_in_query(query, "limit") || find_in_query(query, "wait");
     return is_paged ? events_forms : follow_forms;
 }

@@ -19,7 +19,8 @@ std::string heartbeat_event(bool is_jsonld) {
 
 net::response event_stream_head() {
     net::response head{200};
-    head.set("Content-Type", "text/event-stream");
+    // Some clients, such as Python's requests, decode text/* without a charset as Latin-1.
+    head.set("Content-Type", "text/event-stream; charset=utf-8");
     // What compresses answers on their way keeps the events until it has enough of them.
     head.set("Cache-Control", "no-store, no-transform");
     head.set("X-Accel-Buffering", "no");

@@ -1,5 +1,6 @@
 #include "hub/frame.hpp"
 
+#include "base/ascii.hpp"
 #include "base/base64.hpp"
 #include "base/deflate.hpp"
 #include "base/heap_bytes.hpp"
@@ -23,9 +24,27 @@ std::string_view type_of(const store::event_view& event) {
     return event.content_type.empty() ? store::default_content_type : event.content_type;
 }
 
-/// HTML, CSV and the like: a reader of payloads can use them as they are.
-bool is_text(const store::event_view& event) {
-    return type_of(event).starts_with("text/") && store::is_utf8(event.payload);
+/// True for text/*, and for JSON whose attributes say that it was published as text/plain.
+bool is_published_text(const store::event_view& stored) {
+    const auto content = store::as_published(stored.content_type, stored.payload);
+    return content.content_type.starts_with("text/") ||
+           lower_case(content.attributes).find(R"("datacontenttype":"text/plain)") !=
+               std::string::npos;
+}
+
+/// Replaces each byte that is not part of a UTF-8 character with U+FFFD.
+std::string replace_invalid_utf8(std::string_view bytes) {
+    constexpr std::size_t character_bytes_max = 4;
+    std::string text;
+    while (!bytes.empty()) {
+        std::size_t size = 1;
+        while (size <= character_bytes_max && !store::is_utf8(bytes.substr(0, size)))
+            ++size;
+        const bool is_character = size <= character_bytes_max;
+        text += is_character ? bytes.substr(0, size) : "\xEF\xBF\xBD";
+        bytes.remove_prefix(is_character ? size : 1);
+    }
+    return text;
 }
 
 /// The reader puts the lines together again, with line feeds between them.
@@ -38,6 +57,12 @@ void append_data_lines(std::string& out, std::string_view text) {
         if (end == std::string_view::npos) return;
         text.remove_prefix(end + (text.substr(end).starts_with("\r\n") ? 2 : 1));
     }
+}
+
+/// SQL and Durable Streams can store text that is not UTF-8, which an event stream cannot carry.
+void append_text(std::string& out, std::string_view text) {
+    if (store::is_utf8(text)) return append_data_lines(out, text);
+    append_data_lines(out, replace_invalid_utf8(text));
 }
 
 /// What was published by plain SQL was not checked when it was stored: it must not break a frame.
@@ -112,7 +137,10 @@ void block_builder::encode(
         append_id(out, event.offset);
         [[fallthrough]];
     case framing::sse_bare:
-        append_data(out, event, members);
+        if (format_.is_payload_alone && is_published_text(stored))
+            append_text(out, event.payload);
+        else
+            append_data(out, event, members);
         out += '\n';
         break;
     case framing::websocket:
@@ -171,11 +199,10 @@ void block_builder::append_cloud_frame(std::string& out, const store::event_view
     out.append(frame, last).append("\n\n");
 }
 
-/// The data lines of an event stream.
+/// The data line of an event stream, for everything except text.
 void block_builder::append_data(
     std::string& out, const store::event_view& event, std::string_view members
 ) {
-    if (format_.is_payload_alone && is_text(event)) return append_data_lines(out, event.payload);
     out += "data: ";
     if (format_.is_payload_alone)
         append_payload(out, event);

@@ -5,6 +5,7 @@
 #include "api/durable/reading.hpp"
 #include "api/exchange/client_log.hpp"
 #include "api/exchange/live_readers.hpp"
+#include "base/ascii.hpp"
 #include "hub/subscription.hpp"
 
 #include <algorithm>
@@ -19,6 +20,14 @@ subscription_options by_event_stream() {
     subscription_options options;
     options.by = transport::sse;
     return options;
+}
+
+/// The protocol's conformance suite requires the bare type for streams that name no charset.
+std::string_view event_stream_type(const content_type& of_stream) {
+    const auto type = parse_media_type(of_stream.text);
+    const auto* charset = type ? type->find("charset") : nullptr;
+    const bool is_utf8 = charset != nullptr && equals_ignoring_case(*charset, "utf-8");
+    return is_utf8 ? "text/event-stream; charset=utf-8" : "text/event-stream";
 }
 
 /// One response from its head to its end. Lives in the shard's nursery.
@@ -121,7 +130,7 @@ private:
 
 void begin_event_stream(exchange& request, const read_start& start, opening found) {
     net::response head(200);
-    head.set("Content-Type", "text/event-stream");
+    head.set("Content-Type", event_stream_type(start.state.type));
     head.set("Cache-Control", "no-store, no-cache, no-transform");
     head.set("X-Accel-Buffering", "no");
     if (start.state.type.is_binary()) head.set("Stream-SSE-Data-Encoding", "base64");

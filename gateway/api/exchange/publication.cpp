@@ -7,7 +7,9 @@
 #include "base/ascii.hpp"
 #include "base/percent_encoding.hpp"
 #include "base/text_file.hpp"
+#include "base/utf8_checker.hpp"
 #include "hub/cloud_event_rules.hpp"
+#include "store/attributed.hpp"
 #include "store/json_text.hpp"
 
 #include <algorithm>
@@ -64,6 +66,7 @@ void read_content_type(std::string_view text, publication& wanted) {
     // What nearly everybody sends needs no taking apart.
     if (text.empty() || text == store::default_content_type) return;
     auto type = read_media_type(text);
+    wanted.declares_utf8 = type.find("charset") != nullptr;
     if (type.essence == "application/x-ndjson") {
         wanted.body = kind_of_lines(type);
         wanted.request.is_batch = true;
@@ -100,6 +103,24 @@ read_key(std::optional<std::string_view> header, const std::string* query) {
 bool is_json_in_text(std::string_view text) {
     const auto begin = trimmed(text, " \t\r\n").substr(0, 1);
     return (begin == "{" || begin == "[") && store::check_json(text, store::json_depth_max);
+}
+
+/// Each event is decoded separately, so UTF-8 text must consist of whole characters. Text in
+/// another encoding is still stored as bytes, provided that it does not claim to be UTF-8.
+void check_text(std::string_view text, const publication& wanted) {
+    utf8_checker checker;
+    const bool is_utf8 = checker.take(text);
+    if (is_utf8 && !checker.is_complete())
+        throw problem(
+            kind::invalid_payload,
+            "the text ends within a UTF-8 character; split text between characters, or send bytes "
+            "as application/octet-stream"
+        );
+    if (!is_utf8 && wanted.declares_utf8)
+        throw problem(
+            kind::invalid_payload,
+            "the text is not valid UTF-8; convert it, or send bytes as application/octet-stream"
+        );
 }
 
 /// The value of a form that has nothing but the field `payload`, as webhooks send it.
@@ -149,18 +170,22 @@ media_type read_media_type(std::string_view text) {
 
 publication
 read_publication(const net::request& head, const parameters& query, std::string stream) {
-    const auto encoding = single_header(head, "Content-Encoding");
-    const auto type = announced_type(head);
-    check_encoding(encoding.value_or(std::string_view{}));
     publication wanted;
-    read_content_type(type, wanted);
+    wanted.request.closes = query.flag("close");
+    const bool is_tombstone = query.flag("tombstone");
+    try {
+        check_encoding(single_header(head, "Content-Encoding").value_or(std::string_view{}));
+        read_content_type(announced_type(head), wanted);
+    } catch (const problem&) {
+        // These headers describe the body, so they cannot invalidate a request that needs none.
+        if (head.has_body || !(wanted.request.closes || is_tombstone)) throw;
+    }
     wanted.key = read_key(single_header(head, "StreamLD-Key"), query.find("key"));
     wanted.is_snapshot = query.flag("snapshot");
-    wanted.request.closes = query.flag("close");
     wanted.wants_cloud_events = query.flag("cloudevents");
     if (wanted.wants_cloud_events && wanted.request.content_type == cloud_batch_type)
         wanted.request.is_batch = true;
-    if (query.flag("tombstone")) wanted.body = body_kind::tombstone;
+    if (is_tombstone) wanted.body = body_kind::tombstone;
     wanted.request.stream = std::move(stream);
     wanted.request.idempotency_key = read_idempotency_key(single_header(head, "Idempotency-Key"));
     wanted.condition = read_head_condition(head);
@@ -205,9 +230,18 @@ void add_events(publication& wanted, std::string body, const settings& limits) {
         wanted.request.content_type = store::default_content_type;
     const bool is_json = store::is_json_type(wanted.request.content_type);
     if (is_json && !is_named_text) check_payload(text, wanted);
+    if (!is_json && wanted.request.content_type.starts_with("text/")) check_text(body, wanted);
     if (is_json) body.erase(0, body.size() - text.size());
     wanted.request.events.emplace_back(std::move(body), wanted.key, wanted.is_snapshot).is_checked =
         is_json;
+}
+
+void mark_multiline_text(publication& wanted) {
+    auto& request = wanted.request;
+    // A CloudEvent in binary mode has this attribute already, and another content type.
+    if (wanted.body == body_kind::text && request.content_type == store::default_content_type &&
+        request.events.front().payload.find_first_of("\r\n") != std::string::npos)
+        store::attach_attributes(request, R"("datacontenttype":"text/plain")");
 }
 
 std::string read_idempotency_key(std::optional<std::string_view> text) {

@@ -27,6 +27,7 @@ enum class body_kind {
 
 struct publication {
     body_kind body = body_kind::one_event;
+    bool declares_utf8 = false;     // Content-Type has a charset, and only UTF-8 is accepted.
     std::optional<std::string> key; // Of each event that has none of its own; so is the next.
     bool is_snapshot = false;
     bool wants_cloud_events = false; // ?cloudevents=true
@@ -48,6 +49,10 @@ read_publication(const net::request& head, const parameters& query, std::string 
 
 /// Makes the body the request's events. An empty one has none, which is enough to close a stream.
 void add_events(publication& wanted, std::string body, const settings& limits);
+
+/// Records that JSON with line breaks was sent as text/plain. It may be a piece of a longer text,
+/// so format=payload must not join its lines. Call this after the events were added.
+void mark_multiline_text(publication& wanted);
 
 /// Gives the request its one event, which deletes the key.
 void add_tombstone(

@@ -58,6 +58,7 @@ void add_body(exchange& request, publication& wanted) {
         add_cloud_events(wanted, request.request(), std::move(body), request.here.limits);
     else
         add_events(wanted, std::move(body), request.here.limits);
+    mark_multiline_text(wanted);
     // A request that also has a token has the rights of that token.
     if (signer != nullptr && !request.rights.allowed())
         require_permissions(*signer, wanted.request);

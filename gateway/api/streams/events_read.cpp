@@ -36,7 +36,9 @@ void refuse_names(
 
 void check_names(const parameters& query, representation wanted) {
     if (wanted == representation::event_stream) {
-        refuse_names(query, never_endless, "is for pages; an event stream goes on");
+        refuse_names(
+            query, never_endless, "is not for event streams; choose another form with Accept"
+        );
         return;
     }
     refuse_names(query, only_event_streams, "is for event streams (Accept: text/event-stream)");
@@ -47,6 +49,11 @@ void check_names(const parameters& query, representation wanted) {
 /// `format=` is another way to ask for one, as on event streams.
 wire_format page_format(const parameters& query, representation wanted) {
     const auto* name = query.find("format");
+    if (name != nullptr && *name == "payload")
+        throw problem(
+            kind::invalid_parameter,
+            "format=payload needs Accept: text/event-stream or Accept: application/x-ndjson"
+        );
     if (name != nullptr && *name != "ld+json" && *name != "cloudevents")
         throw problem(kind::invalid_parameter, "`format` of a page is ld+json or cloudevents");
     if (name != nullptr)

@@ -85,6 +85,8 @@ BOOST_AUTO_TEST_CASE(a_payload_can_stand_alone) {
 
     BOOST_TEST(encode(format, json_event(7, "{\n\"a\":1}")) == "id: 7\ndata: { \"a\":1}\n\n");
     BOOST_TEST(encode(format, text) == "id: 8\ndata: <p>\ndata: \ndata:   a</p>\ndata: \n\n");
+    BOOST_TEST(encode(format, bytes) == "id: 9\ndata: \xEF\xBF\xBD\n\n");
+    bytes.content_type = "image/png";
     BOOST_TEST(
         encode(format, bytes) ==
         "id: 9\ndata: {\"@type\":\"xsd:base64Binary\",\"@value\":\"/w==\"}\n\n"
