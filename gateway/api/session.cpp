@@ -3,6 +3,7 @@
 #include "api/admission.hpp"
 #include "api/exchange/client_log.hpp"
 #include "api/exchange/problem.hpp"
+#include "api/exchange/unused_body.hpp"
 #include "api/fault_answer.hpp"
 
 #include <exception>
@@ -35,6 +36,8 @@ boost::asio::awaitable<bool> answer_request(exchange& request) {
         auto admitted = admit(request);
         answer = std::move(admitted.answer);
         if (admitted.row != nullptr) {
+            if (request.method == "DELETE")
+                co_await require_empty_body(request, "give the options in the query");
             auto given = co_await admitted.row->answer(request);
             answer = std::move(given);
         }

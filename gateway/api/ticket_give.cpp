@@ -1,10 +1,10 @@
 // POST /tickets
 
-#include "api/exchange/answers.hpp"
 #include "api/exchange/conditions.hpp"
 #include "api/exchange/credential.hpp"
 #include "api/exchange/handlers.hpp"
 #include "api/exchange/problem.hpp"
+#include "api/exchange/unused_body.hpp"
 #include "base/json_string.hpp"
 
 #include <string>
@@ -12,13 +12,12 @@
 namespace streamld::api {
 
 answer_t give_ticket(exchange& request) {
-    constexpr std::size_t body_bytes_max = 4096; // It has no meaning; clients send `{}`.
     request.rights = identify(request, ticket_rule::never);
     request.rights.require(auth::right::by_handler, {}); // Any token.
     refuse_conditions(request.request());
     std::string token; // Read here, since the head is gone behind the body.
     if (!request.here.who.is_open()) token = find_credential(request).text;
-    co_await read_body(request, body_bytes_max);
+    co_await require_empty_body(request, "a ticket always has the rights of your token");
     net::response answer(201);
     answer.set("Content-Type", "application/json");
     answer.set("Cache-Control", "no-store");

@@ -111,9 +111,9 @@ cloud_event read_cloud_event(std::string_view json) {
     return event;
 }
 
-std::vector<std::string_view> read_cloud_batch(std::string_view json) {
+std::vector<std::string_view> read_cloud_batch(std::string_view json, std::size_t count_max) {
     if (!trimmed(json, " \t\r\n").starts_with('[')) return {};
-    return read_elements(json);
+    return read_elements(json, count_max);
 }
 
 bool is_attribute_name(std::string_view name) noexcept {

@@ -27,8 +27,9 @@ struct cloud_event {
 /// `json` is valid (store::check_json), and outlives the result.
 [[nodiscard]] cloud_event read_cloud_event(std::string_view json);
 
-/// The elements of valid JSON; none if it is no list.
-[[nodiscard]] std::vector<std::string_view> read_cloud_batch(std::string_view json);
+/// The elements of valid JSON; none if it is not a list. Reading stops after `count_max` elements.
+[[nodiscard]] std::vector<std::string_view>
+read_cloud_batch(std::string_view json, std::size_t count_max = SIZE_MAX);
 
 [[nodiscard]] bool is_attribute_name(std::string_view name) noexcept;
 [[nodiscard]] bool is_uri_reference(std::string_view text);

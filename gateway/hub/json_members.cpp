@@ -54,11 +54,11 @@ std::optional<std::string> string_value(std::string_view raw) {
     return std::string{std::string_view{value.get_string()}};
 }
 
-std::optional<std::vector<json_member>> read_members(std::string_view text) {
+std::optional<std::vector<json_member>> read_members(std::string_view text, std::size_t count_max) {
     std::vector<json_member> members;
     const auto skip = [text](std::size_t from) { return text.find_first_not_of(white, from); };
     std::size_t at = skip(text.find('{') + 1);
-    while (text[at] != '}') {
+    while (text[at] != '}' && members.size() < count_max) {
         const std::size_t name_end = end_of_string(text, at);
         std::optional<std::string> name = string_value(text.substr(at, name_end - at));
         if (!name) return std::nullopt;
@@ -90,17 +90,33 @@ bool has_duplicate(const std::vector<json_member>& members) {
     return std::adjacent_find(names.begin(), names.end()) != names.end();
 }
 
-std::vector<std::string_view> read_elements(std::string_view text) {
+std::vector<std::string_view> read_elements(std::string_view text, std::size_t count_max) {
     std::vector<std::string_view> elements;
     const auto skip = [text](std::size_t from) { return text.find_first_not_of(white, from); };
     std::size_t at = skip(text.find('[') + 1);
-    while (text[at] != ']') {
+    while (text[at] != ']' && elements.size() < count_max) {
         const std::size_t end = end_of_value(text, at);
         elements.push_back(text.substr(at, end - at));
         at = skip(end);
         if (text[at] == ',') at = skip(at + 1);
     }
     return elements;
+}
+
+std::string blank_below_depth(std::string_view text, int depth) {
+    std::string shallow(text);
+    int level = 0;
+    bool is_in_string = false;
+    bool is_escaped = false;
+    for (char& c : shallow) {
+        const int level_before = level;
+        if (c == '"' && !is_escaped) is_in_string = !is_in_string;
+        is_escaped = is_in_string && !is_escaped && c == '\\';
+        if (!is_in_string && (c == '[' || c == '{')) ++level;
+        if (!is_in_string && (c == ']' || c == '}')) --level;
+        if (std::min(level, level_before) >= depth) c = ' ';
+    }
+    return shallow;
 }
 
 } // namespace streamld

@@ -2,6 +2,8 @@
 // The members of a JSON object as text: what a client sent stays as it was spelled, so that a
 // payload inside a message keeps its bytes and a number its digits. Pure.
 
+#include <cstddef>
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -18,13 +20,19 @@ struct json_member {
 };
 
 /// `text` must be a valid JSON object (store::check_json). Empty optional if a name stands
-/// twice.
-[[nodiscard]] std::optional<std::vector<json_member>> read_members(std::string_view text);
+/// twice. Reading stops after `count_max` members, which bounds the memory for untrusted text.
+[[nodiscard]] std::optional<std::vector<json_member>>
+read_members(std::string_view text, std::size_t count_max = SIZE_MAX);
 
 [[nodiscard]] bool has_duplicate(const std::vector<json_member>& members);
 
-/// The elements of a valid JSON array, each as its text.
-[[nodiscard]] std::vector<std::string_view> read_elements(std::string_view text);
+/// The elements of a valid JSON array, each as its text. Reading stops after `count_max` elements.
+[[nodiscard]] std::vector<std::string_view>
+read_elements(std::string_view text, std::size_t count_max = SIZE_MAX);
+
+/// Returns `text` with spaces in place of the contents of the arrays and objects at nesting level
+/// `depth`, so that nothing is nested deeper and no byte moves. `text` need not be valid JSON.
+[[nodiscard]] std::string blank_below_depth(std::string_view text, int depth);
 
 /// The value of a JSON string literal; empty optional if `raw` is not one, or holds an escaped lone
 /// surrogate.

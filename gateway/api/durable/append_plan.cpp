@@ -63,16 +63,15 @@ void append_plan::add(const append_order& order) {
 }
 
 net::response append_plan::judge(const append_order& order) {
-    const bool has_events = !order.append.events.empty();
     const bool has_producer = !order.producer.empty();
     const auto last = parse_mark(state_.attributes[order.producer]);
     if (last && order.mark.epoch == last->epoch && order.mark.seq <= last->seq)
         return producer_answer(204, *last);
     if (state_.bounds.is_closed) {
-        if (!has_events && !has_producer) return net::response(204);
+        if (order.append.events.empty() && !has_producer) return net::response(204);
         return problem(store::error(store::errc::stream_closed)).to_response();
     }
-    if (has_events && order.append.content_type != state_.type.essence)
+    if (order.has_body && order.append.content_type != state_.type.essence)
         return conflict("the stream's Content-Type is " + state_.type.essence).to_response();
     if (has_producer)
         if (auto refusal = refuse_producer(order.mark, last)) return std::move(*refusal);

@@ -22,8 +22,9 @@ struct producer_mark {
 /// One POST. Without events and without a close it only renews the stream's TTL.
 struct append_order {
     store::append_request append;
-    std::string seq;      // Stream-Seq; empty: none.
-    std::string producer; // The name of its attribute; empty: none.
+    bool has_body = false; // True also for `[]`, which has no events.
+    std::string seq;       // Stream-Seq; empty: none.
+    std::string producer;  // The name of its attribute; empty: none.
     producer_mark mark;
     std::unique_ptr<problem> refusal; // By the stream's schema; not for a producer's repeat.
 };

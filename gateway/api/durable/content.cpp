@@ -30,7 +30,8 @@ std::vector<store::new_event> messages_of(std::string_view body, const settings&
         throw problem(
             kind::invalid_payload, "the body is not valid JSON: " + describe_fault(body, check)
         );
-    const auto messages = is_array ? read_elements(json) : std::vector{json};
+    const auto messages =
+        is_array ? read_elements(json, limits.batch_events_max + 1) : std::vector{json};
     if (messages.size() > limits.batch_events_max)
         throw problem(
             kind::payload_too_large,
@@ -69,8 +70,9 @@ std::optional<content_type> read_content_type(const net::request& head) {
     return content_type{std::string(text), std::move(type->essence)};
 }
 
-boost::asio::awaitable<store::append_request> receive_append(exchange& request, content_type type) {
-    if (!equals_ignoring_case(request.header("Content-Encoding").value_or("identity"), "identity"))
+boost::asio::awaitable<std::string> receive_body(exchange& request, const content_type& type) {
+    const auto encoding = request.header("Content-Encoding").value_or("identity");
+    if (request.request().has_body && !equals_ignoring_case(encoding, "identity"))
         throw problem(kind::unsupported_media_type, "send the body without Content-Encoding");
     const auto& limits = request.here.limits;
     const auto bytes_max = type.is_json() ? limits.body_bytes_max : limits.payload_bytes_max;
@@ -78,20 +80,23 @@ boost::asio::awaitable<store::append_request> receive_append(exchange& request, 
     meter_publish(request);
     if (!has_arrived) co_await read_body(request, bytes_max);
     refuse_while_draining(request, "work");
+    co_return std::move(request.connection->body());
+}
 
+store::append_request
+make_append(const exchange& request, const content_type& type, std::string body) {
     store::append_request append;
     append.stream = request.names[0];
     append.content_type = type.essence;
     append.closes = asks_to_close(request.request());
-    std::string body = std::move(request.connection->body());
-    if (body.empty()) co_return append;
+    if (body.empty()) return append;
     if (type.is_json())
-        append.events = messages_of(body, limits);
+        append.events = messages_of(body, request.here.limits);
     else
         append.events.emplace_back(std::move(body));
     // Now, or it would fail the others of its commit.
     if (!append.events.empty()) store::require_valid(append);
-    co_return append;
+    return append;
 }
 
 /// As a line every payload is JSON, also one that was published with another type.

@@ -28,9 +28,12 @@ struct content_type {
 /// The request's, if it names one. Throws problem.
 [[nodiscard]] std::optional<content_type> read_content_type(const net::request& head);
 
-/// Waits for the body, within the limits of a publish. It has no events if it is empty, or `[]` in
-/// JSON. Throws problem.
-boost::asio::awaitable<store::append_request> receive_append(exchange& request, content_type type);
+/// Waits for the body, within the limits of a publish of this type. Throws problem.
+boost::asio::awaitable<std::string> receive_body(exchange& request, const content_type& type);
+
+/// The append has no events if `body` is empty, or `[]` in JSON. Throws problem.
+[[nodiscard]] store::append_request
+make_append(const exchange& request, const content_type& type, std::string body);
 
 /// Gathers frames into what a reader gets: one JSON array, or the bytes one behind the other.
 class read_content {

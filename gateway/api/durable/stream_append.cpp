@@ -42,14 +42,15 @@ answer_t post_append(exchange& request) {
     append_order order;
     order.seq = read_label(request.request(), "Stream-Seq");
     read_producer(request.request(), order);
-    const auto named_type = read_content_type(request.request());
-    const auto type = named_type.value_or(content_type_of("application/octet-stream"));
-    order.append = co_await receive_append(request, type);
-    const bool has_events = !order.append.events.empty();
-    if (!has_events && !order.append.closes)
-        throw problem(kind::invalid_payload, "there is nothing to append");
-    if (has_events && !named_type)
+    const auto type = content_type_of(request.header("Content-Type").value_or(""));
+    auto body = co_await receive_body(request, type);
+    // The protocol ignores the content type of an empty body, even a malformed one.
+    order.has_body = !body.empty();
+    if (order.has_body && !read_content_type(request.request()))
         throw problem(kind::invalid_request, "an append names its stream's Content-Type");
+    order.append = make_append(request, type, std::move(body));
+    if (order.append.events.empty() && !order.append.closes)
+        throw problem(kind::invalid_payload, "there is nothing to append");
 
     order.refusal = judge_by_schema(request.here, order.append);
     const auto began = std::chrono::steady_clock::now();

@@ -107,7 +107,8 @@ make_stream(exchange& request, const stream_wish& wish, const store::append_requ
 answer_t put_stream(exchange& request) {
     refuse_extensions(request);
     const auto wish = read_wish(request.request());
-    const auto first = co_await receive_append(request, wish.type);
+    auto body = co_await receive_body(request, wish.type);
+    const auto first = make_append(request, wish.type, std::move(body));
     for (const auto deadline = request.deadline();; require_time_left(deadline)) {
         const auto state = co_await look_up(request);
         if (state.bounds.exists) co_return confirm(state, wish);

@@ -92,7 +92,9 @@ void read_envelope(
     std::optional<std::string_view> payload;
     std::optional<std::string_view> key;
     std::optional<std::string_view> snapshot;
-    const auto members = read_members(line);
+    // More than an envelope can have, so a longer object has an unknown member among these.
+    constexpr std::size_t members_max = 32;
+    const auto members = read_members(line, members_max);
     if (!members) throw place.fault("a member is given twice");
     for (const auto& member : *members) {
         if (member.name == "payload")

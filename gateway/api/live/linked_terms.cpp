@@ -74,7 +74,7 @@ std::string linked_terms::plain_name(std::string name) const {
 
 std::string_view linked_terms::plain_value(std::string_view raw) const {
     if (raw.starts_with('[')) {
-        const auto elements = read_elements(raw);
+        const auto elements = read_elements(raw, 2);
         const bool is_sole_node = elements.size() == 1 && elements.front().starts_with('{');
         return is_sole_node ? plain_value(elements.front()) : raw;
     }

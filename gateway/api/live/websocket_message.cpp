@@ -1,7 +1,6 @@
 #include "api/live/websocket_message.hpp"
 
 #include "api/exchange/json_fault.hpp"
-#include "api/exchange/problem.hpp"
 #include "api/exchange/publication.hpp"
 #include "base/ascii.hpp"
 #include "base/text_file.hpp"
@@ -38,6 +37,13 @@ constexpr std::string_view publish_members[] = {
     "tombstone"};
 constexpr std::string_view offset_members[] = {"stream", "consumer", "offset"};
 constexpr std::string_view token_members[] = {"token"};
+
+constexpr std::string_view name_members[] = {"stream", "consumer", "key", "match"};
+
+// One level more than a payload's own: the message around it.
+constexpr int message_depth_max = store::json_depth_max + 1;
+// Bounds the memory for the members of a message, and for its types.
+constexpr std::size_t message_members_max = 1000;
 
 constexpr message_form forms[] = {
     {"SubscriptionRequest", subscription_members},
@@ -77,7 +83,7 @@ bool read_flag(std::string_view name, std::string_view raw) {
 std::string_view sole_object(std::string_view text) {
     const std::size_t begin = text.find_first_not_of(" \t\r\n");
     const auto elements =
-        text[begin] == '[' ? read_elements(text) : std::vector<std::string_view>{};
+        text[begin] == '[' ? read_elements(text, 2) : std::vector<std::string_view>{};
     if (elements.size() != 1 || !elements.front().starts_with('{'))
         throw problem(kind::invalid_request, std::string{"a message is one JSON object"} + example);
     return elements.front();
@@ -104,17 +110,20 @@ std::span<const message_form> client_messages() noexcept {
 websocket_message::websocket_message(std::string_view text) {
     text = without_byte_order_mark(text);
     if (is_ping_word(text)) throw problem(kind::invalid_request, no_ping_needed);
-    // One level more than a payload's own: the message around it.
-    const store::json_check check = store::check_json(text, store::json_depth_max + 1);
+    const store::json_check check = store::check_json(text, message_depth_max);
+    if (!check && std::string_view(check.fault).starts_with("nested")) refuse_too_deep(text);
     if (!check)
         throw problem(
             kind::invalid_request,
             "the message is not JSON: " + describe_fault(text, check) + "; send one object" +
                 example
         );
-    auto members = read_members(check.is_object ? text : sole_object(text));
+    auto members =
+        read_members(check.is_object ? text : sole_object(text), message_members_max + 1);
     if (!members)
         throw problem(kind::invalid_request, "a member's name stands twice, or is no text");
+    if (members->size() > message_members_max)
+        throw problem(kind::invalid_request, "the message has too many members");
     members_ = std::move(*members);
     if (const auto context = find("@context")) terms_ = linked_terms{*context};
     for (json_member& one : members_) {
@@ -131,6 +140,23 @@ websocket_message::websocket_message(std::string_view text) {
     read_type();
 }
 
+/// The ref may follow the deep value, so it is read from a copy without the deep levels.
+void websocket_message::refuse_too_deep(std::string_view text) {
+    const std::string shallow_text = blank_below_depth(text, message_depth_max);
+    const websocket_message shallow(shallow_text);
+    if (const auto payload = shallow.find("payload")) {
+        const auto at = static_cast<std::size_t>(payload->data() - shallow_text.data());
+        try {
+            check_payload(text.substr(at, payload->size()), publication());
+        } catch (const problem& cause) {
+            throw problem_with_ref(cause, shallow.ref_json());
+        }
+    }
+    throw problem_with_ref(
+        problem(kind::invalid_request, "the message is nested too deep"), shallow.ref_json()
+    );
+}
+
 /// Of several types the one that is ours.
 void websocket_message::read_type() {
     const auto raw = find("@type");
@@ -138,7 +164,8 @@ void websocket_message::read_type() {
         type_ = "SubscriptionRequest";
         return;
     }
-    const auto types = raw->starts_with('[') ? read_elements(*raw) : std::vector{*raw};
+    const auto types =
+        raw->starts_with('[') ? read_elements(*raw, message_members_max) : std::vector{*raw};
     for (const std::string_view one : types) {
         type_ = terms_.plain_name(string_value(one).value_or(""));
         if (find_form(type_) != nullptr) return;
@@ -175,8 +202,14 @@ std::optional<std::string> websocket_message::optional_text(std::string_view nam
     const auto raw = find(name);
     if (!raw) return std::nullopt;
     auto value = string_value(*raw);
-    if (!value) refuse(kind::invalid_parameter, name, "is a string");
-    return value;
+    if (value) return value;
+    if (!raw->starts_with('"')) refuse(kind::invalid_parameter, name, "is a string");
+    const bool is_name = std::ranges::count(name_members, name) > 0;
+    refuse(
+        is_name ? kind::invalid_name : kind::invalid_parameter,
+        name,
+        "is not valid Unicode: it has a lone surrogate"
+    );
 }
 
 std::string websocket_message::text(std::string_view name) const {

@@ -3,6 +3,7 @@
 // PROTOCOL.md section 6; the ref is read first, so that every answer can carry it. Views point into
 // the message's text.
 
+#include "api/exchange/problem.hpp"
 #include "api/exchange/subscribe_request.hpp"
 #include "api/live/linked_terms.hpp"
 #include "hub/json_members.hpp"
@@ -12,6 +13,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 namespace streamld::api {
@@ -37,10 +39,19 @@ inline constexpr const char* no_ping_needed =
     "a text ping is not needed: this server sends WebSocket pings, which your client answers by "
     "itself; to see a sign of life, open /replication?heartbeat=message";
 
+/// A problem with a message that cannot be constructed, but whose ref is known.
+struct problem_with_ref : problem {
+    problem_with_ref(problem cause, std::string_view ref)
+        : problem(std::move(cause)), ref_json(ref) {}
+
+    std::string ref_json;
+};
+
 class websocket_message {
 public:
     /// `text` must outlive the message. Throws problem (invalid-request) unless it is a JSON object
     /// with sound members. It may be written as JSON-LD; what this class gives is in plain words.
+    /// Throws problem_with_ref for a message that is nested too deep.
     explicit websocket_message(std::string_view text);
 
     [[nodiscard]] const std::string& type() const noexcept { return type_; }
@@ -69,6 +80,7 @@ public:
     void check_members() const;
 
 private:
+    [[noreturn]] static void refuse_too_deep(std::string_view text);
     void read_type();
     [[nodiscard]] store::new_event event(std::size_t payload_bytes_max) const;
     [[nodiscard]] std::optional<std::string_view> find(std::string_view name) const noexcept;

@@ -137,6 +137,8 @@ boost::asio::awaitable<void> websocket_session::take_message() {
         const websocket_message message{connection_->message()};
         ref_json = message.ref_json();
         co_await dispatch(message);
+    } catch (const problem_with_ref& refused) {
+        send(refused.to_message(refused.ref_json));
     } catch (const problem& refused) {
         fault = refused;
     } catch (const store::error& refused) {

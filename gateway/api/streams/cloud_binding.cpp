@@ -40,17 +40,37 @@ std::string attribute_value(const std::string& name, std::string_view header, bo
     return text;
 }
 
+/// Refuses a `ce-` header that cannot be stored as an attribute.
+void check_attribute_header(
+    const std::string& name, std::string_view value, std::string_view content_type
+) {
+    if (!is_attribute_name(name))
+        throw problem(
+            kind::invalid_payload,
+            quoted("ce-" + name) + " is not a valid attribute: a name has only lower-case letters "
+                                   "and digits, and is not `data`"
+        );
+    if (name != "datacontenttype") return;
+    if (content_type.empty()) content_type = store::default_content_type;
+    if (!equals_ignoring_case(take_until(value, ';'), take_until(content_type, ';')))
+        throw problem(
+            kind::invalid_payload,
+            "ce-datacontenttype differs from Content-Type; name the type in Content-Type only"
+        );
+}
+
 /// As a CloudEvent without data.
 std::string attributes_in(const net::request& head, const publication& wanted) {
     std::string json;
     json_object object(json);
+    const auto type = head.find("Content-Type").value_or("");
     for (const auto& field : head.headers) {
         if (!equals_ignoring_case(field.name.substr(0, 3), "ce-")) continue;
         const auto name = lower_case(field.name.substr(3));
+        if (wanted.wants_cloud_events) check_attribute_header(name, field.value, type);
         if (is_attribute_name(name) && name != "datacontenttype" && !name.starts_with("streamld"))
             object.text(name, attribute_value(name, field.value, wanted.wants_cloud_events));
     }
-    const auto type = head.find("Content-Type").value_or("");
     if (!type.empty() && wanted.body != body_kind::form)
         object.text("datacontenttype", latin1_as_utf8(type));
     object.close();
@@ -75,7 +95,7 @@ require_cloud_event(std::string_view json, const publication& wanted, const std:
 
 void add_batched(publication& wanted, std::string_view body, const settings& limits) {
     check_payload(body, wanted);
-    const auto elements = read_cloud_batch(body);
+    const auto elements = read_cloud_batch(body, limits.batch_events_max + 1);
     if (elements.empty())
         throw problem(
             kind::invalid_payload, "the batch holds no event; send a list of CloudEvents"

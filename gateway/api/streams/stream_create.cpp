@@ -3,6 +3,7 @@
 #include "api/exchange/answers.hpp"
 #include "api/exchange/conditions.hpp"
 #include "api/exchange/handlers.hpp"
+#include "api/exchange/unused_body.hpp"
 #include "base/percent_encoding.hpp"
 #include "retention/rule_book.hpp"
 #include "store/refusals.hpp"
@@ -12,6 +13,7 @@ namespace streamld::api {
 answer_t create_stream(exchange& request) {
     auto condition = read_head_condition(request.request());
     const bool must_be_new = request.header("If-None-Match").has_value();
+    co_await require_empty_body(request, "publish events with POST /streams/{name}/events");
     const auto expected = co_await choose_expected_head(request, std::move(condition));
     auto& engine = request.here.engine;
     if (expected.value_or(0) > 0) {
