@@ -56,6 +56,13 @@ groups:
           summary: "{{ $labels.consumer }} is {{ $value }} events behind in {{ $labels.stream }}"
           description: It has stopped, or is slower than the stream's publishers.
 
+      - alert: StreamldConsumerLostEvents
+        expr: max by (stream, consumer) (streamld_consumer_lost_events) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $value }} events of {{ $labels.stream }} were trimmed before {{ $labels.consumer }} handled them"
+          description: Repair the consumer's state, then move its offset with `streamld consumers --reset`.
+
       - alert: StreamldReadersLostEvents
         expr: increase(streamld_gaps_total{reason="trimmed"}[15m]) > 0
         labels: { severity: warning }

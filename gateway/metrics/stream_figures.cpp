@@ -13,6 +13,17 @@ std::uint64_t not_negative(std::int64_t value) noexcept {
     return static_cast<std::uint64_t>(std::max<std::int64_t>(value, 0));
 }
 
+void sample_consumers(
+    metric_writer& out, const chosen_streams& chosen, std::int64_t consumer_lag::*field
+) {
+    for (const stream_figures& stream : chosen.streams)
+        for (const consumer_lag& status : stream.consumers)
+            out.sample(
+                label("stream", stream.stream) + ',' + label("consumer", status.consumer),
+                not_negative(status.*field)
+            );
+}
+
 } // namespace
 
 std::string exposition(const chosen_streams& chosen, std::int64_t now) {
@@ -24,12 +35,11 @@ std::string exposition(const chosen_streams& chosen, std::int64_t now) {
     out.family(
         "consumer_lag_events", "gauge", "Events that wait behind the consumer's saved offset."
     );
-    for (const stream_figures& one : chosen.streams)
-        for (const consumer_lag& behind : one.consumers)
-            out.sample(
-                label("stream", one.stream) + ',' + label("consumer", behind.consumer),
-                not_negative(behind.events)
-            );
+    sample_consumers(out, chosen, &consumer_lag::events);
+    out.family(
+        "consumer_lost_events", "gauge", "Trimmed events after the consumer's saved offset."
+    );
+    sample_consumers(out, chosen, &consumer_lag::lost);
     out.gauge(
         "metrics_streams_cut",
         "1 while --metrics-stream chooses more streams or consumers than are told.",

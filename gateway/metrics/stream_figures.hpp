@@ -12,6 +12,7 @@ namespace streamld {
 struct consumer_lag {
     std::string consumer;
     std::int64_t events = 0; // That are there, and behind its saved offset.
+    std::int64_t lost = 0;   // Trimmed events after its saved offset.
 };
 
 struct stream_figures {

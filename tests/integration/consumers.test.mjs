@@ -16,8 +16,8 @@ describe("consumers", () => {
     const answer = await call(gateway, "GET", consumer("cons-new", "nobody yet"));
 
     assert.equal(answer.status, 200);
-    assert.deepEqual(answer.json, { consumer: "nobody yet", stream: "cons-new", offset: 0, head: 20, lag: 20 });
-    assert.deepEqual(Object.keys(answer.json), ["consumer", "stream", "offset", "head", "lag"]);
+    assert.deepEqual(answer.json, { consumer: "nobody yet", stream: "cons-new", offset: 0, head: 20, lag: 20, lost: 0 });
+    assert.deepEqual(Object.keys(answer.json), ["consumer", "stream", "offset", "head", "lag", "lost"]);
     assert.deepEqual((await call(gateway, "GET", at("cons-new", "/consumers"))).json, { stream: "cons-new", consumers: [] });
   });
 

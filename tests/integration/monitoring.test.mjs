@@ -22,15 +22,16 @@ test("a consumer's lag is the events that are there, of the streams that were ch
     await fill(gateway, stream, consumer === "mailer" ? 10 : 0, trim);
     await call(gateway, "PUT", at(stream, `/consumers/${consumer}`), { body: JSON.stringify({ offset }) });
   }
-  const lags = async (role) => {
+  const lags = async (role, metric = "streamld_consumer_lag_events") => {
     const answer = await call(gateway, "GET", "/metrics", { headers: as(role) });
     const { samples } = parseMetrics(answer.text);
-    return samples
-      .filter(({ name }) => name === "streamld_consumer_lag_events")
-      .map(({ labels, value }) => `${labels.stream} ${labels.consumer} ${value}`);
+    return samples.filter(({ name }) => name === metric).map(({ labels, value }) => `${labels.stream} ${labels.consumer} ${value}`);
   };
 
   const all = ["news mailer 0", "news search 9", "orders.eu mailer 8", "orders.us mailer 5", "orders.us search 3"];
   assert.deepEqual(await lags("tester"), all);
   assert.deepEqual(await lags("guest"), ["news mailer 0"]);
+  const lost = ["news mailer 0", "news search 0", "orders.eu mailer 0", "orders.us mailer 3", "orders.us search 0"];
+  assert.deepEqual(await lags("tester", "streamld_consumer_lost_events"), lost);
+  assert.deepEqual(await lags("guest", "streamld_consumer_lost_events"), ["news mailer 0"]);
 });

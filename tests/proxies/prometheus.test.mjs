@@ -29,6 +29,7 @@ const cases = {
   StreamldPublishesSlowly: slowTimes("streamld_publish_duration_seconds"),
   StreamldDeliversSlowly: slowTimes("streamld_commit_to_wire_seconds"),
   StreamldConsumerIsBehind: { 'streamld_consumer_lag_events{stream="orders",consumer="%"}': ["10x40", "0+1000x40"] },
+  StreamldConsumerLostEvents: { 'streamld_consumer_lost_events{stream="orders",consumer="%"}': ["0x40", "0x25 3x15"] },
   StreamldReadersLostEvents: { 'streamld_gaps_total{reason="trimmed"}': ["3x40", "0x25 1x15"] },
   StreamldRefusesAtALimit: { 'streamld_refused_total{limit="connections"}': ["3x40", "0+1x40"] },
   StreamldIsNearlyFull: { streamld_connections: ["80x40", "95x40"], streamld_connections_max: ["100x40", "100x40"] },
@@ -86,7 +87,7 @@ describe("alerts", { skip: needsCommand("promtool", "--version") }, () => {
   });
 });
 
-const whose = (alertname) => (alertname === "StreamldConsumerIsBehind" ? "consumer" : "instance");
+const whose = (alertname) => (alertname.startsWith("StreamldConsumer") ? "consumer" : "instance");
 
 /** Every query of the board, with Grafana's variables filled in, and what each alert compares with its bound. */
 async function allQueries() {

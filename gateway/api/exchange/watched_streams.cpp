@@ -83,7 +83,9 @@ boost::asio::awaitable<watched_streams::figures_ptr> watched_streams::read() con
             // What was trimmed before it was read is not waited for.
             const auto from = std::max(each.offset, info.bounds.horizon);
             if (consumers++ < consumers_max) {
-                told.consumers.push_back({each.consumer, info.bounds.head - from});
+                told.consumers.push_back(
+                    {each.consumer, info.bounds.head - from, from - each.offset}
+                );
             } else {
                 chosen->is_cut = true;
             }

@@ -10,6 +10,8 @@ export interface Consumer {
   readonly consumer: string;
   readonly offset: number;
   readonly lag: number;
+  /** Trimmed events after the offset. `lag` includes them. */
+  readonly lost: number;
 }
 
 export interface Line extends Consumer {
@@ -45,9 +47,8 @@ export function movementOf(line: Line): {
   readonly movement: Movement | "lost";
   readonly words: string;
 } {
-  const lost = line.oldest - 1 - line.offset;
-  return lost > 0
-    ? { movement: "lost", words: `Missed ${plural(lost, "event")}, trimmed` }
+  return line.lost > 0
+    ? { movement: "lost", words: `Missed ${plural(line.lost, "event")}, trimmed` }
     : progressOf(line.lag, line.pace, line.headPace);
 }
 

@@ -87,10 +87,11 @@ function factsOf(
     return place;
   };
   const link = element("a", "", { title: "Show the event" });
-  const [lag, movement] = [add("Lag"), add("Movement")];
+  const [lag, lost, movement] = [add("Lag"), add("Lost"), add("Movement")];
   add("Handled up to", link);
   shown.watch((line) => {
     setText(lag, line ? count(line.lag) : "–");
+    setText(lost, line ? count(line.lost) : "–");
     setText(movement, line ? movementOf(line).words : "Forgotten");
     setText(link, line ? count(line.offset) : "–");
     link.href = linkToStream(stream, { at: Math.max(1, line?.offset ?? 1) });
