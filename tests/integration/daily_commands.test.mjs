@@ -227,10 +227,10 @@ describe("tail", () => {
 test("consumers are listed, reset in either direction, and deleted", async () => {
   await fill(gateway, "c", 10);
   await call(gateway, "PUT", at("c", "/consumers/billing"), { body: '{"offset":6}' });
-  assert.match(await succeed(["consumers", "c"]), /^CONSUMER +HANDLED +BEHIND\nbilling +6 +4\n$/);
+  assert.match(await succeed(["consumers", "c"]), /^CONSUMER +HANDLED +BEHIND +LOST\nbilling +6 +4 +0\n$/);
 
   for (const offset of [2, 9, 0])
-    assert.match(await succeed(["consumers", "c", "billing", "--reset", `${offset}`]), new RegExp(`billing +${offset} +${10 - offset}\n`));
+    assert.match(await succeed(["consumers", "c", "billing", "--reset", `${offset}`]), new RegExp(`billing +${offset} +${10 - offset} +0\n`));
   const beyond = await run(program, ["consumers", "c", "billing", "--reset", "11"]);
   assert.equal(beyond.code, 1);
   assert.match(beyond.stderr, /newest event is 10/);

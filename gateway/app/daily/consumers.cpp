@@ -17,8 +17,9 @@ namespace {
 constexpr std::string_view consumers_help =
     "usage: streamld consumers STREAM [CONSUMER] [options]\n"
     "\n"
-    "Prints the number of the last event that each consumer has handled, and how many came behind\n"
-    "it. Stop a consumer before you reset it: a running one saves its own place again.\n"
+    "Prints the last event that each consumer has handled (HANDLED), how many events follow it\n"
+    "(BEHIND), and how many of those were deleted (LOST). Stop a consumer before you reset it: a\n"
+    "running one saves its own offset again.\n"
     "\n"
     "examples:\n"
     "  streamld consumers orders\n"
@@ -31,13 +32,15 @@ constexpr std::string_view consumers_help =
 
 void print_consumers(const boost::json::array& consumers, bool is_json) {
     output out;
-    table_rows rows{{"CONSUMER", "HANDLED", "BEHIND"}};
+    table_rows rows{{"CONSUMER", "HANDLED", "BEHIND", "LOST"}};
     for (const boost::json::value& each : consumers) {
         if (is_json) out.write(boost::json::serialize(each) + "\n");
+        const auto* const lost = each.as_object().if_contains("lost"); // Older gateways omit it.
         rows.push_back({
             std::string{std::string_view{each.as_object().at("consumer").as_string()}},
             std::to_string(each.as_object().at("offset").as_int64()),
             std::to_string(each.as_object().at("lag").as_int64()),
+            lost == nullptr ? "-" : std::to_string(lost->as_int64()),
         });
     }
     if (!is_json) out.write(in_columns(rows));

@@ -1,6 +1,7 @@
 #include "app/daily/event_request.hpp"
 
 #include "app/daily/event_text.hpp"
+#include "base/percent_encoding.hpp"
 
 #include <boost/program_options/value_semantic.hpp>
 
@@ -58,6 +59,29 @@ remote::request request_events(const daily_words& words, bool is_first, query_pa
     asked.path = is_pattern ? "/events" : stream_path(words.words.front(), "/events");
     asked.path += query_of(others);
     return asked;
+}
+
+std::int64_t fetch_saved_offset(remote::connection& gateway, const daily_words& words) {
+    remote::request status;
+    status.path =
+        stream_path(words.words.front(), "/consumers/" + percent_encode(words.text("consumer")));
+    return ask(gateway, status).at("offset").as_int64();
+}
+
+std::int64_t trimmed_through(const boost::json::object& bounds) {
+    const auto* const oldest = bounds.if_contains("oldestAvailable");
+    return oldest == nullptr ? bounds.at("head").as_int64() : oldest->as_int64() - 1;
+}
+
+std::string lost_events_message(std::int64_t after, std::int64_t through) {
+    return "events " + std::to_string(after + 1) + " to " + std::to_string(through) +
+           " were deleted before they were read here";
+}
+
+std::string
+cursor_ahead_message(const std::string& stream, std::int64_t cursor, std::int64_t head) {
+    return stream + " has no event " + std::to_string(cursor) + " yet; its newest is " +
+           std::to_string(head);
 }
 
 } // namespace streamld::app

@@ -4,6 +4,8 @@
 #include "app/daily/answer.hpp"
 #include "app/daily/command.hpp"
 
+#include <cstdint>
+#include <string>
 #include <string_view>
 
 namespace streamld::app {
@@ -24,5 +26,19 @@ void add_event_options(boost::program_options::options_description& to);
 /// the command knows its place, and has it in `others` or in a header.
 [[nodiscard]] remote::request
 request_events(const daily_words& words, bool is_first, query_parameters others);
+
+/// Fetches the saved offset of the consumer that --consumer names.
+[[nodiscard]] std::int64_t
+fetch_saved_offset(remote::connection& gateway, const daily_words& words);
+
+/// The sequence number before the oldest available event, from a stream description or a GapSignal.
+[[nodiscard]] std::int64_t trimmed_through(const boost::json::object& bounds);
+
+/// Reports that the events after `after`, up to and including `through`, were deleted.
+[[nodiscard]] std::string lost_events_message(std::int64_t after, std::int64_t through);
+
+/// Reports that `cursor` is greater than the stream's head.
+[[nodiscard]] std::string
+cursor_ahead_message(const std::string& stream, std::int64_t cursor, std::int64_t head);
 
 } // namespace streamld::app

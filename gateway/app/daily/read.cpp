@@ -1,11 +1,15 @@
 // streamld read: events of a stream up to its head. A connection that breaks is no end: it goes on
-// behind the last event that arrived whole, in the same log (epoch).
+// behind the last event that arrived whole, in the same log (epoch). The gateway starts a range at
+// the oldest available event without reporting a gap, so this command checks for gaps itself.
 
 #include "app/daily/event_request.hpp"
 #include "app/daily/event_text.hpp"
 #include "app/daily/output.hpp"
 #include "app/daily/retry.hpp"
 #include "app/stop_signal.hpp"
+
+#include <iostream>
+#include <utility>
 
 namespace streamld::app {
 
@@ -17,6 +21,8 @@ constexpr std::string_view read_help =
     "usage: streamld read STREAM [options]\n"
     "\n"
     "Prints the events that a stream has now, oldest first. To wait for more: streamld tail.\n"
+    "If events after --after or --consumer were deleted, it names them on standard error, prints\n"
+    "the remaining events and exits with status 1 (with --after 0, status 0).\n"
     "\n"
     "examples:\n"
     "  streamld read orders --last 10\n"
@@ -25,21 +31,40 @@ constexpr std::string_view read_help =
     "\n"
     "  --after N          begin behind event N\n";
 
+constexpr int gap_status = 409;
+
+void require_single_start(const daily_words& words) {
+    int starts = words.has("latest") ? 1 : 0;
+    for (const char* const option : {"after", "last", "since", "consumer"})
+        if (!words.text(option).empty()) ++starts;
+    if (starts > 1)
+        throw wrong_call("use only one of --after, --last, --since, --consumer and --latest");
+}
+
 class range_reading {
 public:
     explicit range_reading(const daily_words& words)
         : words_(words), format_(read_format(words)),
           has_all_keys_(words.text("key").empty() && !words.has("latest")),
-          left_(words.number("limit")), gateway_(words.gateway()) {}
+          left_(words.number("limit")), gateway_(words.gateway()) {
+        if (!words.text("after").empty()) cursor_ = words.number("after");
+    }
 
-    void run() {
+    /// Returns the exit status.
+    int run() {
+        // --after 0 is the usual way to ask for all available events, so its gap is only a warning.
+        const bool accepts_gap = cursor_ == 0;
+        if (!words_.text("consumer").empty()) cursor_ = fetch_saved_offset(gateway_, words_);
         const boost::json::object stream = describe_stream();
         epoch_ = stream.at("epoch").as_string();
         if (words_.has("latest") && words_.text("key").empty())
             latest_through_ = std::to_string(stream.at("head").as_int64());
+        check_not_ahead(stream.at("head").as_int64());
+        check_gap(trimmed_through(stream));
         while (!is_done_)
             read_on();
         out_.flush();
+        return has_gap_ && !accepts_gap ? exit_failed : exit_done;
     }
 
 private:
@@ -53,9 +78,14 @@ private:
         line_.clear();
         const auto take = [this](std::string_view bytes) { return take_bytes(bytes); };
         try {
-            if (seen_ > 0) look_for_trim();
+            if (std::exchange(is_retry_, true)) look_for_trim();
             const remote::response answer = gateway_.stream(next_request(), take);
+            if (answer.status == gap_status)
+                throw std::runtime_error(
+                    "the stream was restored, or deleted and created again, while it was being read"
+                );
             require_success(answer, gateway_.where());
+            if (!has_printed_) look_for_trim(); // A trim may be the reason for the empty range.
             is_done_ = true;
         } catch (const std::exception& fault) {
             out_.flush(); // What arrived is printed, whatever comes next.
@@ -68,28 +98,42 @@ private:
 
     /// A range that is asked for anew begins at the oldest event that is left.
     void look_for_trim() {
+        if (!cursor_) return;
         const boost::json::object now = describe_stream();
         if (now.at("epoch").as_string() != epoch_) return; // The range itself is refused then.
-        const auto* const oldest = now.if_contains("oldestAvailable");
-        require_unbroken(oldest == nullptr ? now.at("head").as_int64() + 1 : oldest->as_int64());
+        check_gap(trimmed_through(now));
     }
 
-    void require_unbroken(std::int64_t next) const {
-        if (seen_ == 0 || next <= seen_ + 1) return;
-        throw std::runtime_error(
-            "events " + std::to_string(seen_ + 1) + " to " + std::to_string(next - 1) +
-            " were deleted before they were read here; go on with --after " +
-            std::to_string(next - 1)
+    /// A mirror may only be lagging, so a long-poll lets the gateway decide whether this is a gap.
+    void check_not_ahead(std::int64_t head) {
+        if (!cursor_ || *cursor_ <= head) return;
+        const remote::request poll = request_events(
+            words_, false, {{"after", std::to_string(*cursor_)}, {"wait", "0"}, {"limit", "1"}}
         );
+        if (gateway_.send(poll).status == gap_status)
+            throw std::runtime_error(cursor_ahead_message(words_.words.front(), *cursor_, head));
+    }
+
+    /// Reports a gap if events up to `deleted_through` are missing after the cursor. A gap at the
+    /// start is skipped. A later one ends the command, so that the output never has a hole.
+    void check_gap(std::int64_t deleted_through) {
+        if (!cursor_ || deleted_through <= *cursor_) return;
+        const std::string lost = lost_events_message(*cursor_, deleted_through);
+        if (has_printed_)
+            throw std::runtime_error(
+                lost + "; go on with --after " + std::to_string(deleted_through)
+            );
+        std::cerr << "streamld: " << lost << "; going on with " << deleted_through + 1 << "\n";
+        cursor_ = deleted_through;
+        has_gap_ = true;
     }
 
     [[nodiscard]] remote::request next_request() const {
-        const bool is_first = seen_ == 0;
         remote::request next = request_events(
             words_,
-            is_first,
-            {{"after", is_first ? "" : std::to_string(seen_)},
-             {"latestThrough", is_first ? "" : latest_through_},
+            !cursor_,
+            {{"after", cursor_ ? std::to_string(*cursor_) : ""},
+             {"latestThrough", cursor_ ? latest_through_ : ""},
              {"limit", left_ ? std::to_string(*left_) : ""},
              {"epoch", epoch_}}
         );
@@ -105,9 +149,10 @@ private:
             bytes.remove_prefix(end + 1);
             const event_line event = describe_event(line_, format_, out_.has_colour());
             line_.clear();
-            if (has_all_keys_) require_unbroken(event.sequence);
+            if (has_all_keys_) check_gap(event.sequence - 1);
             out_.write(event.text);
-            seen_ = event.sequence;
+            cursor_ = event.sequence;
+            has_printed_ = true;
             tries_.succeeded();
             if (left_ && --*left_ == 0) return false;
         }
@@ -123,16 +168,19 @@ private:
     output out_;
     retry tries_{read_patience};
     bool is_done_ = false;
+    bool is_retry_ = false;
+    bool has_printed_ = false;
+    bool has_gap_ = false;
     std::string epoch_;
-    std::string latest_through_; // Of --latest, to go on after a broken connection.
-    std::string line_;           // One that has no end yet.
-    std::int64_t seen_ = 0;
+    std::string latest_through_;         // Of --latest, to go on after a broken connection.
+    std::string line_;                   // One that has no end yet.
+    std::optional<std::int64_t> cursor_; // Empty while only the gateway knows the start.
 };
 
 int run_read(const daily_words& words) {
+    require_single_start(words);
     catch_stop_signals();
-    range_reading(words).run();
-    return exit_done;
+    return range_reading(words).run();
 }
 
 } // namespace

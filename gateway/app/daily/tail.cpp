@@ -73,6 +73,7 @@ public:
 private:
     /// Until the connection ends, which a gateway that shuts down does in order.
     void follow_on() {
+        gap_.reset();
         remote::event_stream parts([this](const remote::stream_message& one) { take(one); });
         const auto take_bytes = [this, &parts](std::string_view bytes) {
             parts.add(bytes);
@@ -83,11 +84,13 @@ private:
             const remote::response answer = gateway_.stream(next_request(), take_bytes);
             require_success(answer, gateway_.where());
             has_ended_ |= answer.status == 204; // The end was lost with the last connection.
-            if (!has_ended_ && answer.is_whole && !is_after_gap_) throw ended_early();
+            if (gap_)
+                pass_gap(*gap_);
+            else if (!has_ended_ && answer.is_whole)
+                throw ended_early();
         } catch (const std::exception& fault) {
             if (!tries_.waits_after(fault) && !is_tail_over()) throw;
         }
-        is_after_gap_ = false;
     }
 
     [[nodiscard]] remote::no_answer ended_early() const {
@@ -108,7 +111,12 @@ private:
     void take(const remote::stream_message& one) {
         if (left_ == 0) return; // The rest of what came with the last one.
         tries_.succeeded();
-        if (one.name == "gap" && !is_pattern_) return pass_gap(one.data);
+        if (one.name == "gap" && !is_pattern_) {
+            gap_ = boost::json::parse(one.data).as_object();
+            return;
+        }
+        if (one.name == "position" && !is_pattern_)
+            seen_ = boost::json::parse(one.data).at("cursor").as_int64();
         if (one.name == "gap") tell_pattern_gap(one.data);
         if (one.name == "message") print(one.data);
         has_ended_ |= one.name == "end" && !is_pattern_;
@@ -135,23 +143,21 @@ private:
     }
 
     /// Says what is missing, and goes on behind it.
-    void pass_gap(const std::string& signal) {
-        const boost::json::object gap = boost::json::parse(signal).as_object();
-        const std::int64_t head = gap.at("head").as_int64();
-        const auto* const oldest = gap.if_contains("oldestAvailable");
-        const std::int64_t next = oldest == nullptr ? head : oldest->as_int64() - 1;
-        const std::string_view reason = gap.at("reason").as_string();
-        if (reason == "ahead")
-            throw std::runtime_error(
-                stream_ + " has no event " + std::to_string(seen_) + " yet; its newest is " +
-                std::to_string(head)
+    void pass_gap(const boost::json::object& gap) {
+        // A GapSignal does not contain the cursor, and a gap at the start precedes any position.
+        if (place_.empty() && !words_.text("consumer").empty() && !gap.contains("deleted"))
+            seen_ = fetch_saved_offset(gateway_, words_);
+        const std::int64_t next = trimmed_through(gap);
+        if (gap.at("reason") == "ahead")
+            throw std::runtime_error(cursor_ahead_message(stream_, seen_, gap.at("head").as_int64())
             );
+        // Another process has moved the consumer past the gap, so the request can be repeated.
+        if (gap.at("reason") == "trimmed" && seen_ >= next) return;
         std::cerr << "streamld: " << text_of_gap(gap, next) << "\n";
         place_ = std::to_string(next);
         if (const auto* const epoch = gap.if_contains("epoch"))
             place_ += "." + std::string{epoch->as_string()};
         seen_ = next;
-        is_after_gap_ = true;
     }
 
     [[nodiscard]] std::string text_of_gap(const boost::json::object& gap, std::int64_t next) const {
@@ -165,8 +171,7 @@ private:
             return "the store was put back to an earlier state, and numbers are given anew; going "
                    "on with event " +
                    from;
-        return "events " + std::to_string(seen_ + 1) + " to " + std::to_string(next) +
-               " were deleted before they were read here; going on with " + from;
+        return lost_events_message(seen_, next) + "; going on with " + from;
     }
 
     const daily_words& words_;
@@ -174,13 +179,13 @@ private:
     bool is_pattern_;
     event_format format_;
     std::optional<std::int64_t> left_; // Of --limit.
-    std::int64_t seen_;                // The last event's number.
+    std::int64_t seen_;                // The cursor in the stream.
     remote::connection gateway_;
     output out_;
     retry tries_{std::nullopt};
     std::string place_; // The id to go on behind; empty before the gateway has told one.
-    bool is_after_gap_ = false;
-    bool has_ended_ = false; // The stream was closed, and there is no more of it.
+    std::optional<boost::json::object> gap_; // The GapSignal that ended the current response.
+    bool has_ended_ = false;                 // The stream was closed, and there is no more of it.
 };
 
 int run_tail(const daily_words& words) {
