@@ -50,10 +50,13 @@ describe("the README of the client", () => {
     await writeFile(join(folder, "typed.cts"), `import { createClient } from "@streamld/client";\nconst client = createClient();\n${status}`);
     await cp(new URL("support/typed.ts", import.meta.url), join(folder, "all.ts"));
     await cp(new URL("support/typed.ts", import.meta.url), join(folder, "all.cts"));
+    await cp(new URL("support/compatible.ts", import.meta.url), join(folder, "compatible.ts"));
     const compiler = join(web, "node_modules/typescript/bin/tsc");
     const options = ["--noEmit", "--strict", "--module", "nodenext", "--target", "es2022", "--lib", "es2022,dom"];
 
-    await assert.doesNotReject(run(process.execPath, [compiler, ...options, "typed.ts", "typed.cts", "all.ts", "all.cts"], { cwd: folder }));
+    await assert.doesNotReject(
+      run(process.execPath, [compiler, ...options, "typed.ts", "typed.cts", "all.ts", "all.cts", "compatible.ts"], { cwd: folder }),
+    );
   });
 
   it("has a collection whose types TanStack DB takes", async () => {

@@ -9,8 +9,12 @@ export interface StreamEvent<Payload = unknown> {
   readonly key?: string;
   /** Unix seconds of the store's clock. */
   readonly createdAt: number;
-  /** The same instant in milliseconds, as `new Date()` takes it; a whole second from an older gateway. */
-  readonly createdAtMs: number;
+  /**
+   * The same instant in milliseconds, as `new Date()` takes it; a whole second from an older gateway. The client always sets
+   * it to a number. An event that you construct yourself may omit it.
+   */
+  // biome-ignore lint/suspicious/noExplicitAny: no other type can be both omitted and read without a check for undefined.
+  readonly createdAtMs?: any;
   /** Where it is not `application/json`. */
   readonly contentType?: string;
   /** A tombstone: its key was deleted, and `payload` is null whatever its type says. */
@@ -76,7 +80,7 @@ export interface SubscribeOptions<Payload = unknown> {
    * uncaught error, and the subscription goes on.
    */
   readonly onEvent?: (event: StreamEvent<Payload>) => void;
-  /** Called between the last event before the gap and the first one behind it. */
+  /** Called between the last event before a gap and the first one after it. Without it and `gap`, the client logs a warning. */
   readonly onGap?: (gap: Gap) => void;
   readonly onState?: (state: SubscriptionState) => void;
 }
