@@ -60,6 +60,20 @@ describe("React's hook", () => {
     for (const stream of ["a", "b", "c"]) await isReadBy(1, gateway, stream);
   });
 
+  it("shows a long stream from its start with after: 0 or max: Infinity", async (t) => {
+    const gateway = await startGateway(t);
+    for (const stream of ["whole", "unlimited"]) await fill(gateway, stream, 1200);
+    const page = await begin(t, gateway);
+
+    await show(page, [
+      { id: 1, stream: "whole", options: { after: 0 } },
+      { id: 2, stream: "unlimited", options: { after: 1, max: Infinity } },
+    ]);
+
+    await shows(page, "whole", range(1, 1200));
+    await shows(page, "unlimited", range(2, 1200));
+  });
+
   it("follows the name that it is given, and ends with its component", async (t) => {
     const gateway = await startGateway(t);
     await fill(gateway, "first", 3);

@@ -88,6 +88,37 @@ describe("a store", () => {
     assert.deepEqual(client.asked, [{ last: 50 }]);
   });
 
+  it("keeps the whole stream with after: 0, and as many events as last asks for", (t) => {
+    const clock = new Clock(t);
+    for (const start of [{ after: 0 }, { last: 2500 }]) {
+      const client = fedClient();
+      const { last } = listen(t, createStreamStore("s", { client, ...start }));
+
+      client.events(1, 2500);
+      clock.advance(20);
+
+      assertDense(numbers(last()), 1, 2500);
+      assert.equal(last().isTruncated, undefined);
+    }
+  });
+
+  it("is truncated from when it drops an event until that event is loaded again", async (t) => {
+    const client = fedClient([Promise.resolve(range(1, 15))]);
+    const store = createStreamStore("s", { client, after: 10, max: 5 });
+    const { last } = listen(t, store);
+    const startsAt = (sequence) => until(() => last().events[0]?.sequence === sequence, `a list from ${sequence}`);
+
+    client.events(11, 15);
+    await startsAt(11);
+    assert.equal(last().isTruncated, undefined);
+    client.events(16, 20);
+    await startsAt(16);
+    assert.equal(last().isTruncated, true);
+    await store.loadOlder();
+    await startsAt(1);
+    assert.equal(last().isTruncated, undefined);
+  });
+
   it("begins a new list behind a gap, which older events of the former one do not join", async (t) => {
     let give;
     const client = fedClient([new Promise((resolve) => (give = resolve))]);
@@ -181,6 +212,24 @@ describe("a store of a gateway's stream", () => {
 
     await until(() => !last().hasOlder, "the end of the past");
     assert.deepEqual(numbers(last()), [31, 33, 3035]);
+  });
+
+  it("shows the gap of a trimmed or deleted stream, and none for a stream that does not exist yet", async (t) => {
+    await fill(gateway, "trimmed", 5, 3);
+    await fill(gateway, "deleted", 2);
+    await call(gateway, "DELETE", at("deleted"));
+    const client = connect(t, gateway);
+    const liveView = async (stream) => {
+      const { last } = listen(t, createStreamStore(stream, { client, after: 0 }));
+      await until(() => last().state === "live", `${stream} is live`);
+      return last();
+    };
+
+    const [trimmed, deleted, future] = await Promise.all(["trimmed", "deleted", "future"].map(liveView));
+
+    assert.deepEqual([numbers(trimmed), trimmed.gap.reason, trimmed.gap.oldestAvailable, trimmed.isTruncated], [[4, 5], "trimmed", 4, undefined]);
+    assert.deepEqual([numbers(deleted), deleted.gap.deleted], [[], true]);
+    assert.deepEqual([numbers(future), future.gap], [[], undefined]);
   });
 
   it("says why older events do not come", async (t) => {

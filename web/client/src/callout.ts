@@ -1,3 +1,5 @@
+import type { Gap, SubscribeOptions } from "./types.js";
+
 export interface Deferred<Value> {
   readonly promise: Promise<Value>;
   readonly resolve: (value: Value) => void;
@@ -23,6 +25,12 @@ export function callOut<Value>(listener: ((value: Value) => void) | undefined, v
       throw error;
     });
   }
+}
+
+/** Calls `onGap`. If the program has neither that nor a gap policy, logs a warning so that the gap does not go unnoticed. */
+export function reportGap(options: Pick<SubscribeOptions, "gap" | "onGap">, gap: Gap): void {
+  if (options.onGap || options.gap) callOut(options.onGap, gap);
+  else console.warn("streamld: gap", gap);
 }
 
 let reported: unknown;

@@ -1,4 +1,4 @@
-import { callOut } from "./callout.js";
+import { callOut, reportGap } from "./callout.js";
 import { GapError } from "./errors.js";
 import { type Carrier, Reader } from "./reader.js";
 import { admit, begin, canJoin, type Progress, standAt } from "./subscription_state.js";
@@ -45,13 +45,13 @@ export class PatternReader extends Reader<string> implements PatternSubscription
 
   protected bridge(signal: GapSignal): Progress {
     const gap = toGap(signal);
-    callOut(this.#options.onGap, gap);
+    reportGap(this.#options, gap);
     if (this.#options.gap === "stop") throw new GapError(gap);
     return standAt(this.progress, 0);
   }
 
   #tell(news: PatternNews): void {
-    if (news["@type"] === "GapSignal") callOut(this.#options.onGap, toGap(news));
+    if (news["@type"] === "GapSignal") reportGap(this.#options, toGap(news));
     if (news["@type"] === "StreamEnded") callOut(this.#options.onEnd, toEnd(news));
   }
 }

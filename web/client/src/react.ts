@@ -27,13 +27,14 @@ export type StreamHook<Payload> = StreamView<Payload> &
  */
 export function useStream<Payload = unknown>(
   stream: string,
-  { client, ...options }: StoreOptions = {},
+  { client, max, ...options }: StoreOptions = {},
 ): StreamHook<Payload> {
-  // Options are written anew with each rendering; what they say is what counts.
+  // Options are written anew with each rendering; what they say is what counts. JSON cannot represent `max: Infinity`.
   const said = JSON.stringify(options);
   const store = useMemo(
-    () => createStreamStore<Payload>(stream, { ...JSON.parse(said), ...(client && { client }) }),
-    [stream, client, said],
+    () =>
+      createStreamStore<Payload>(stream, { ...JSON.parse(said), max, ...(client && { client }) }),
+    [stream, client, max, said],
   );
   const view = useSyncExternalStore(store.subscribe, store.getSnapshot, store.getSnapshot);
   return { ...view, loadOlder: store.loadOlder, publish: store.publish };

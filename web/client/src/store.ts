@@ -5,6 +5,7 @@ import { createClient } from "./index.js";
 import { lingering, noticeEvery } from "./pace.js";
 import type {
   Client,
+  Gap,
   Published,
   PublishOptions,
   StreamEvent,
@@ -24,6 +25,10 @@ export interface StreamView<Payload = unknown> {
   readonly hasOlder: boolean;
   /** The stream was closed: no event will follow the last one here. */
   readonly hasEnded?: boolean;
+  /** The most recent gap: events were trimmed, or the stream was deleted or restored. `events` has only what followed it. */
+  readonly gap?: Gap;
+  /** The store has dropped the oldest events that it received, to stay within `max`. */
+  readonly isTruncated?: boolean;
 }
 
 type Starts = "after" | "last" | "since" | "from" | "consumer" | "key" | "epoch";
@@ -33,7 +38,10 @@ export interface StoreOptions extends Pick<SubscribeOptions, Starts> {
   /** That of the page by default: it is of the page's origin, and shares a connection with all tabs. */
   readonly client?: Pick<Client, "subscribe" | "read" | "publish">;
   readonly gap?: "oldest" | "recover" | "latest" | "stop";
-  /** The newest so many events are kept (1000), and as many more as `loadOlder` brought. */
+  /**
+   * The maximum number of events to keep, not counting those from `loadOlder`. The default is 1000, or `last` if that is
+   * greater. With `after: 0`, which asks for the whole stream, there is no default limit.
+   */
   readonly max?: number;
 }
 
@@ -80,6 +88,9 @@ class Store<Payload> implements StreamStore<Payload> {
   /** Ends the search for older events with the list that they are for. */
   #list = new AbortController();
   #error: Error | undefined;
+  #gap: Gap | undefined;
+  /** The sequence of the first event received since the start or the last gap. */
+  #firstReceived: number | undefined;
   #max: number;
   /** No event is left before this one. */
   #begin = 1;
@@ -90,7 +101,7 @@ class Store<Payload> implements StreamStore<Payload> {
   constructor(stream: string, options: StoreOptions) {
     this.#stream = stream;
     this.#options = options;
-    this.#max = options.max ?? 1000;
+    this.#max = options.max ?? (options.after === 0 ? Infinity : Math.max(1000, options.last ?? 0));
   }
 
   get #client() {
@@ -134,14 +145,17 @@ class Store<Payload> implements StreamStore<Payload> {
     const { client: _, max: __, ...asked } = this.#options;
     const { after, since, from, consumer, last = Math.min(100, this.#max) } = asked;
     const hasStart = after !== undefined || since || from || consumer !== undefined;
-    this.#beginAnew();
+    this.#restart(undefined);
     if (this.#error) this.#setError(undefined);
     try {
       const subscription = this.#client.subscribe<Payload>(this.#stream, {
         ...asked,
         ...(!hasStart && { last }),
         onEvent: (event) => this.#take(event),
-        onGap: () => this.#beginAnew(),
+        onGap: (gap) => {
+          this.#restart(gap);
+          this.#noticeSoon();
+        },
         onState: () => this.#noticeSoon(),
       });
       this.#subscription = subscription;
@@ -161,8 +175,14 @@ class Store<Payload> implements StreamStore<Payload> {
     this.#noticeSoon();
   }
 
+  #restart(gap: Gap | undefined): void {
+    this.#gap = gap;
+    this.#firstReceived = undefined;
+    this.#beginAnew([]);
+  }
+
   /** The view is told when there is something to show, so that a list which comes back does not flicker. */
-  #beginAnew(events: StreamEvent<Payload>[] = []): void {
+  #beginAnew(events: StreamEvent<Payload>[]): void {
     this.#isAnew = true;
     this.#older = [];
     this.#fresh = events;
@@ -172,6 +192,7 @@ class Store<Payload> implements StreamStore<Payload> {
   }
 
   #take(event: StreamEvent<Payload>): void {
+    this.#firstReceived ??= event.sequence;
     this.#fresh.push(event);
     // What the view has is further back than the newest of these: a hidden page is seldom told.
     if (this.#fresh.length >= 2 * this.#max) this.#beginAnew(this.#fresh.slice(-this.#max));
@@ -222,6 +243,8 @@ class Store<Payload> implements StreamStore<Payload> {
       error: this.#error,
       hasOlder: this.#options.from !== "latest" && this.#before(events) > this.#begin,
       ...(this.#subscription?.hasEnded && { hasEnded: true }),
+      ...(this.#gap && { gap: this.#gap }),
+      ...(this.#before(events) > (this.#firstReceived ?? Infinity) && { isTruncated: true }),
     };
   }
 

@@ -1,4 +1,4 @@
-import { callOut } from "./callout.js";
+import { reportGap } from "./callout.js";
 import { GapError } from "./errors.js";
 import { type Carrier, Reader } from "./reader.js";
 import {
@@ -73,12 +73,12 @@ export class StreamReader extends Reader<number> implements Subscription {
   }
 
   protected async bridge(signal: GapSignal): Promise<Progress> {
-    const { from, latestThrough, onGap } = this.#options;
+    const { from, latestThrough } = this.#options;
     const { gap: policy = from === "latest" || latestThrough ? "latest" : "oldest" } =
       this.#options;
     const gap = toGap(signal, this.progress.cursor ?? Number(this.progress.start.after ?? 0));
     this.#isUnsure = false;
-    callOut(onGap, gap);
+    reportGap(this.#options, gap);
     const decision = typeof policy === "function" ? await policy(gap) : policy;
     if (decision === "stop") throw new GapError(gap);
     if (decision === "latest") this.position = undefined; // With the next `latestThrough` it would skip keys.
