@@ -98,6 +98,23 @@ describe("daily work", () => {
     assert.equal(taken.json.last, 3, taken.text);
   });
 
+  test("a download is named after the events that it contains, even if a trim precedes it", async (t) => {
+    const gateway = await startGateway(t);
+    await fill(gateway, "orders", 1000);
+    const page = await open(t, linkTo(gateway, "orders", "/range"));
+    await page.getByText("1,000", { exact: true }).first().waitFor();
+    await page.route(/\/events\?after=0$/, async (route) => {
+      await call(gateway, "DELETE", at("orders", "/events?through=400"));
+      await route.continue();
+    });
+
+    const download = page.waitForEvent("download");
+    await page.getByRole("button", { name: "Download" }).click();
+
+    assert.equal((await download).suggestedFilename(), "orders-401-1000.ndjson");
+    await page.getByText("Events 401 to 1,000").waitFor();
+  });
+
   test("a trim says first what it does", async (t) => {
     const gateway = await startGateway(t);
     await fill(gateway, "orders", 100);

@@ -40,6 +40,12 @@ export async function readRange(
   return new Blob(parts, { type: "application/x-ndjson" });
 }
 
+/** The sequence of the first event in a result of `readRange`. Throws if the whole range was trimmed. */
+export async function firstSequence(file: Blob): Promise<number> {
+  if (file.size === 0) throw new Error("These events have been trimmed.");
+  return numberOf(await file.slice(0, 4096).text());
+}
+
 // The number stands before all that an event's publisher has chosen but its stream's name, whose quotes are escaped.
 const numberOf = (line: string): number => Number(/"sequence":(\d+)/.exec(line)?.[1] ?? 0);
 

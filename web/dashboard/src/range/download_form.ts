@@ -6,7 +6,7 @@ import { bytes, count } from "../dom/format.js";
 import { saveFile } from "../dom/save_file.js";
 import { placeField } from "../events/place_field.js";
 import type { StreamInfo } from "../gateway/stream_info.js";
-import { readRange } from "./download.js";
+import { firstSequence, readRange } from "./download.js";
 
 export function downloadForm(
   stream: string,
@@ -33,8 +33,10 @@ export function downloadForm(
     const ending = AbortSignal.any([signal, under.signal]);
     try {
       const file = await readRange({ stream, from, to, key: key.value }, told, ending);
-      saveFile(`${stream}-${from}-${to}.ndjson`, file);
-      outcome.succeed(`Events ${count(from)} to ${count(to)}: ${bytes(file.size)}`);
+      // The range starts later than requested if the stream was trimmed since the last refresh.
+      const start = key.value ? from : await firstSequence(file);
+      saveFile(`${stream}-${start}-${to}.ndjson`, file);
+      outcome.succeed(`Events ${count(start)} to ${count(to)}: ${bytes(file.size)}`);
     } catch (error) {
       if (!under.signal.aborted) throw error;
       outcome.say("Stopped. Nothing was saved.");
