@@ -7,6 +7,7 @@ import { describe, test } from "node:test";
 import { fileURLToPath } from "node:url";
 import { sharedBrowser } from "../browser/support/browser.mjs";
 import { startGateway } from "../integration/support/gateway.mjs";
+import { at, call, publish } from "../integration/support/http.mjs";
 import { until } from "../integration/support/wait.mjs";
 
 const program = fileURLToPath(new URL("../../web/examples/model.mjs", import.meta.url));
@@ -47,6 +48,16 @@ describe("a model's answer", () => {
     await assertCompletes(page);
 
     await assertCompletes(await open(t, page.url()));
+  });
+
+  test("is reported as unavailable after its stream was deleted", async (t) => {
+    const gateway = await startGateway(t);
+    await publish(gateway, "answer-1", '"Hello"', { query: "?close=true" });
+    await call(gateway, "DELETE", at("answer-1"));
+
+    const page = await open(t, `${gateway.base}/examples/answer.html#1`);
+
+    await until(async () => (await page.locator("output").textContent()) === "This answer is no longer available", "the notice");
   });
 
   test("goes on when the gateway was away, and when the model was", async (t) => {

@@ -6,6 +6,7 @@
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/io_context.hpp>
 
+#include <chrono>
 #include <iostream>
 #include <stdexcept>
 
@@ -36,7 +37,9 @@ asio::awaitable<bool> sell(event_store& store) {
     auto paid = [](tx_handle& tx) { return place_order(tx, true); };
     co_await store.transaction(std::move(paid));
     auto orders = store.stream_named("orders");
-    const auto events = co_await orders.read_since(0, 10);
+    // A subscription throws at a gap, whereas read_since() skips trimmed events.
+    auto subscription = co_await orders.subscribe(0);
+    const auto events = co_await subscription.next(std::chrono::milliseconds::zero());
     co_await store.close();
     co_return events.size() == 1 && events.front().offset == 1;
 }
@@ -46,9 +49,14 @@ int main() {
     asio::io_context loop;
     const auto store = event_store::open("sqlite:outbox.db");
     asio::co_spawn(loop, sell(*store), [&](std::exception_ptr fault, bool right) {
-        is_right = !fault && right;
+        if (fault) std::rethrow_exception(fault);
+        is_right = right;
     });
-    loop.run();
+    try {
+        loop.run();
+    } catch (const std::exception& error) {
+        std::cerr << error.what() << "\n";
+    }
     std::cout << (is_right ? "one order, one event\n" : "something is wrong\n");
     return is_right ? 0 : 1;
 }

@@ -2,17 +2,21 @@
 
 import { test } from "node:test";
 import { startGateway } from "../integration/support/gateway.mjs";
-import { assertEachOrderCountsOnce, assertStreamFollowsModel, example } from "./support/outbox.mjs";
+import { assertEachOrderCountsOnce, assertStopsAtGap, assertStreamFollowsModel, example } from "./support/outbox.mjs";
 
-test("outbox_sqlite.py: each order counts once", async (t) => {
+test("outbox_sqlite.py: each order counts once, and a gap is an error", async (t) => {
   const gateway = await startGateway(t);
-  await assertEachOrderCountsOnce(gateway, ["python3", example("outbox_sqlite.py"), gateway.path, gateway.base]);
+  const command = ["python3", example("outbox_sqlite.py"), gateway.path, gateway.base];
+  await assertEachOrderCountsOnce(gateway, command);
+  await assertStopsAtGap(gateway, command);
 });
 
-test("outbox_sqlite.mjs: each order counts once", async (t) => {
+test("outbox_sqlite.mjs: each order counts once, and a gap is an error", async (t) => {
   const gateway = await startGateway(t);
   const driver = ["--import", example("support/node_sqlite.mjs")];
-  await assertEachOrderCountsOnce(gateway, [process.execPath, ...driver, example("outbox_sqlite.mjs"), gateway.path, gateway.base]);
+  const command = [process.execPath, ...driver, example("outbox_sqlite.mjs"), gateway.path, gateway.base];
+  await assertEachOrderCountsOnce(gateway, command);
+  await assertStopsAtGap(gateway, command);
 });
 
 test("outbox_django.py: the stream has what the table has", async (t) => {

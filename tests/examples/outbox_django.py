@@ -1,6 +1,7 @@
 """Outbox with Django, on SQLite or Postgres: a model's row and its event in one transaction.
 
 The event's key is the row's, so from=latest gives readers the table as it is, and then each change.
+Do not trim the stream: from=latest omits a row whose newest event was trimmed.
 QuerySet.update() and bulk_create() call no save(): publish beside them yourself.
 
     python3 outbox_django.py sqlite:data/streamld.db

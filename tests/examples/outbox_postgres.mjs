@@ -3,6 +3,9 @@
 // And a consumer whose effect and saved offset are one transaction, too. So each event counts
 // exactly once, whatever breaks off, and however many processes of it run.
 //
+// It stops with an error if events were trimmed before it handled them, or if the stream was deleted
+// or restored. To recover, rebuild the revenue table and store the current position and epoch.
+//
 //   npm install pg
 //   node outbox_postgres.mjs postgres://streamld@127.0.0.1/streamld
 
@@ -13,6 +16,7 @@ await db.connect();
 await db.query(`
   CREATE TABLE IF NOT EXISTS orders (id SERIAL PRIMARY KEY, customer TEXT, total INTEGER);
   CREATE TABLE IF NOT EXISTS revenue (customer TEXT PRIMARY KEY, total INTEGER);
+  CREATE TABLE IF NOT EXISTS consumer_epoch (consumer TEXT PRIMARY KEY, epoch TEXT);
 `);
 
 /** All that `work` writes is committed, or nothing of it. */
@@ -36,19 +40,32 @@ function placeOrder(customer, total) {
   });
 }
 
+/** streamld.events omits trimmed events, so its reader must check for a gap after each read. */
+async function requireNoGap(position, events) {
+  const stream = await db.query("SELECT epoch, horizon FROM streamld.stream WHERE name = 'orders'");
+  const { epoch, horizon } = stream.rows[0];
+  await db.query("INSERT INTO consumer_epoch VALUES ('revenue', $1) ON CONFLICT DO NOTHING", [epoch]);
+  const saved = await db.query("SELECT epoch FROM consumer_epoch WHERE consumer = 'revenue'");
+  if (saved.rows[0].epoch !== epoch) throw new Error("gap: the stream was deleted or restored; rebuild the revenue table");
+  const trimmed = events.length > 0 ? Number(events[0].sequence) - 1 : Number(horizon);
+  if (trimmed > position) throw new Error(`gap: events ${position + 1} to ${trimmed} were deleted; rebuild the revenue table`);
+}
+
 /** Handles up to 100 events that came since the last call, and says how many there were. */
 function countRevenue() {
   return inTransaction(async () => {
     // Saving 0 moves nothing: it says where we are, and lets other processes wait for our commit.
     const place = await db.query("SELECT streamld.save_offset('orders', 'revenue', 0) AS position");
+    const position = Number(place.rows[0].position); // pg returns bigint as a string.
     const { rows: events } = await db.query(
       `SELECT sequence, payload_text::json AS payload
        FROM streamld.events
        WHERE stream = 'orders' AND sequence > $1
        ORDER BY sequence
        LIMIT 100`,
-      [place.rows[0].position],
+      [position],
     );
+    await requireNoGap(position, events);
     for (const { payload } of events) {
       await db.query(
         `INSERT INTO revenue VALUES ($1, $2)

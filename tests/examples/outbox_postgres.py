@@ -3,6 +3,9 @@
 And a consumer whose effect and saved offset are one transaction, too. So each event counts exactly
 once, whatever breaks off, and however many processes of it run.
 
+It stops with an error if events were trimmed before it handled them, or if the stream was deleted
+or restored. To recover, rebuild the revenue table and store the current position and epoch.
+
     python3 outbox_postgres.py postgres://streamld@127.0.0.1/streamld
 """
 
@@ -16,6 +19,7 @@ with db, db.cursor() as sql:
     sql.execute("""
         CREATE TABLE IF NOT EXISTS orders (id SERIAL PRIMARY KEY, customer TEXT, total INTEGER);
         CREATE TABLE IF NOT EXISTS revenue (customer TEXT PRIMARY KEY, total INTEGER);
+        CREATE TABLE IF NOT EXISTS consumer_epoch (consumer TEXT PRIMARY KEY, epoch TEXT);
     """)
 
 
@@ -25,6 +29,19 @@ def place_order(customer, total):
         sql.execute("INSERT INTO orders (customer, total) VALUES (%s, %s)", [customer, total])
         # Last, since the stream's other publishers wait from here to the commit.
         sql.execute("SELECT streamld.publish('orders', %s)", [event])
+
+
+def require_no_gap(sql: psycopg2.extensions.cursor, position: int, events: list) -> None:
+    """streamld.events omits trimmed events, so its reader must check for a gap after each read."""
+    sql.execute("SELECT epoch, horizon FROM streamld.stream WHERE name = 'orders'")
+    epoch, horizon = sql.fetchone()
+    sql.execute("INSERT INTO consumer_epoch VALUES ('revenue', %s) ON CONFLICT DO NOTHING", [epoch])
+    sql.execute("SELECT epoch FROM consumer_epoch WHERE consumer = 'revenue'")
+    if sql.fetchone()[0] != epoch:
+        sys.exit("gap: the stream was deleted or restored; rebuild the revenue table")
+    trimmed = events[0][0] - 1 if events else horizon
+    if trimmed > position:
+        sys.exit(f"gap: events {position + 1} to {trimmed} were deleted; rebuild the revenue table")
 
 
 def count_revenue():
@@ -39,6 +56,7 @@ def count_revenue():
             [position],
         )
         events = sql.fetchall()
+        require_no_gap(sql, position, events)
         for _, payload in events:
             sql.execute(
                 "INSERT INTO revenue VALUES (%(customer)s, %(total)s)"

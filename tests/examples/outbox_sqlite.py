@@ -3,6 +3,9 @@
 And a consumer whose effect and position are one transaction, too. So each event counts exactly
 once, whatever breaks off, and however many processes of it run.
 
+It stops with an error if events were trimmed before it handled them, or if the stream was deleted
+or restored. To recover, rebuild the revenue table and store the current position and epoch.
+
     python3 outbox_sqlite.py data/streamld.db http://127.0.0.1:8080
 """
 
@@ -16,8 +19,8 @@ db = sqlite3.connect(database, timeout=10)  # Seconds to wait while somebody els
 db.executescript("""
     CREATE TABLE IF NOT EXISTS orders (id INTEGER PRIMARY KEY, customer TEXT, total INTEGER);
     CREATE TABLE IF NOT EXISTS revenue (customer TEXT PRIMARY KEY, total INTEGER);
-    CREATE TABLE IF NOT EXISTS progress (consumer TEXT PRIMARY KEY, position INTEGER);
-    INSERT OR IGNORE INTO progress VALUES ('revenue', 0);
+    CREATE TABLE IF NOT EXISTS progress (consumer TEXT PRIMARY KEY, position INTEGER, epoch TEXT);
+    INSERT OR IGNORE INTO progress VALUES ('revenue', 0, NULL);
 """)
 
 
@@ -28,24 +31,38 @@ def place_order(customer, total):
         db.execute("INSERT INTO streamld_publish (stream, payload) VALUES ('orders', ?)", [event])
 
 
-def count_revenue():
-    """Handles what came since the last call, and says how many events that were."""
-    [position] = db.execute("SELECT position FROM progress WHERE consumer = 'revenue'").fetchone()
-    with urlopen(f"{gateway}/streams/orders/events?after={position}") as page:
-        events = json.load(page)["events"]
-    for event in events:
-        with db:
-            moved = db.execute(
-                "UPDATE progress SET position = :n WHERE consumer = 'revenue' AND position < :n",
-                {"n": event["sequence"]},
-            )
-            if moved.rowcount == 1:  # Else another process has handled it.
-                db.execute(
-                    "INSERT INTO revenue VALUES (:customer, :total)"
-                    " ON CONFLICT DO UPDATE SET total = total + excluded.total",
-                    event["payload"],
-                )
-    return len(events)
+def read_progress() -> tuple[int, str]:
+    return db.execute("SELECT position, epoch FROM progress WHERE consumer = 'revenue'").fetchone()
+
+
+def require_no_gap(page: dict, position: int, epoch: str) -> None:
+    """A page starts at the oldest available event, so its reader must check for a gap."""
+    if (epoch and page["epoch"] != epoch) or page["after"] > page["head"]:
+        sys.exit("gap: the stream was deleted or restored; rebuild the revenue table")
+    trimmed = page.get("oldestAvailable", page["head"] + 1) - 1
+    if trimmed > position:
+        sys.exit(f"gap: events {position + 1} to {trimmed} were deleted; rebuild the revenue table")
+
+
+def count_revenue() -> int:
+    """Handles the next page of events, and returns how many there were."""
+    position, _ = read_progress()
+    with urlopen(f"{gateway}/streams/orders/events?after={position}") as response:
+        page = json.load(response)
+    with db:
+        db.execute("BEGIN IMMEDIATE")
+        position, epoch = read_progress()  # Another process may have advanced it.
+        require_no_gap(page, position, epoch)
+        db.executemany(
+            "INSERT INTO revenue VALUES (:customer, :total)"
+            " ON CONFLICT DO UPDATE SET total = total + excluded.total",
+            [event["payload"] for event in page["events"] if event["sequence"] > position],
+        )
+        db.execute(
+            "UPDATE progress SET position = max(position, ?), epoch = ? WHERE consumer = 'revenue'",
+            [page["next"], page["epoch"]],
+        )
+    return len(page["events"])
 
 
 place_order("ada", 20)

@@ -9,6 +9,7 @@ import { describe, test } from "node:test";
 import { sharedBrowser } from "../browser/support/browser.mjs";
 import { startGateway } from "../integration/support/gateway.mjs";
 import { call, publish, publishBatch } from "../integration/support/http.mjs";
+import { renewEpochs } from "../integration/support/restore.mjs";
 import { until } from "../integration/support/wait.mjs";
 
 const pages = ["eventsource.html", "websocket.html", "client.html"];
@@ -59,6 +60,22 @@ describe("example pages", () => {
       await gateway.start("--listen", `127.0.0.1:${port}`);
 
       await assertShows(page, lines(1, 4));
+      assert.equal(await page.locator("output").textContent(), "Gap (trimmed): continuing with event 4");
+    });
+
+    test(`${name} reports a restore that happened while it was disconnected`, async (t) => {
+      const gateway = await startGateway(t);
+      await publish(gateway, "demo", { n: 1 });
+      const page = await open(t, `${gateway.base}/examples/${name}`);
+      await assertShows(page, lines(1));
+
+      const { port } = gateway;
+      await gateway.stop();
+      await renewEpochs(gateway);
+      await gateway.start("--listen", `127.0.0.1:${port}`);
+
+      await assertShows(page, lines(1, 1));
+      assert.equal(await page.locator("output").textContent(), "Gap (epoch): continuing with event 1");
     });
 
     test(`${name} works as a copy on a site that --allow-origin names`, async (t) => {
@@ -83,6 +100,18 @@ describe("example pages", () => {
       await assertShows(await open(t, origin), lines(1));
     });
   }
+
+  test("websocket.html learns the epoch of a stream that is created later, and shows each event once", async (t) => {
+    const gateway = await startGateway(t);
+    const page = await open(t, `${gateway.base}/examples/websocket.html`);
+    await until(() => page.evaluate("start.after === 0"), "the subscription");
+
+    await publishBatch(gateway, "demo", [{ n: 1 }, { n: 2 }]);
+    await until(() => page.evaluate("start.epoch"), "the epoch");
+    await publish(gateway, "demo", { n: 3 });
+
+    await assertShows(page, lines(1, 2, 3));
+  });
 
   test("client.html publishes, and every tab shows it", async (t) => {
     const gateway = await startGateway(t);

@@ -19,7 +19,11 @@ async function* think(question) {
   }
 }
 
-for await (const { sequence, payload } of client.subscribe("questions", { consumer: "model" })) {
+const questions = client.subscribe("questions", {
+  consumer: "model",
+  onGap: ({ reason }) => console.error(`Gap (${reason}): some questions may remain unanswered.`),
+});
+for await (const { sequence, payload } of questions) {
   const answer = `answer-${sequence}`;
   let count = 0;
   // Killed and started again it begins anew, and what it says a second time is not stored twice. That needs the same words

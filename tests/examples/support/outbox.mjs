@@ -1,8 +1,9 @@
 // What holds for every outbox example, on each engine and in each language.
 
 import assert from "node:assert/strict";
-import { call, readAll } from "../../integration/support/http.mjs";
+import { call, publishBatch, readAll } from "../../integration/support/http.mjs";
 import { run } from "../../integration/support/process.mjs";
+import { renewEpochs } from "../../integration/support/restore.mjs";
 import { python } from "../../integration/support/tools.mjs";
 
 /** `command`: the program and its arguments. Each run places one order of 20 and counts what has come. */
@@ -22,6 +23,29 @@ export async function assertEachOrderCountsOnce(gateway, [program, ...args]) {
     events.map(({ payload }) => payload),
     Array(5).fill({ customer: "ada", total: 20 }),
   );
+}
+
+/** Continues after `assertEachOrderCountsOnce`, which has handled events 1 to 5. */
+export async function assertStopsAtGap(gateway, [program, ...args]) {
+  const trim = (through) => call(gateway, "DELETE", `/streams/orders/events?through=${through}`);
+  const assertFails = async (message) => {
+    const { code, stdout, stderr } = await run(program, args);
+    assert.deepEqual([code, stdout], [1, ""], stderr);
+    assert.match(stderr, message);
+  };
+
+  await trim(5);
+  assert.equal((await run(program, args)).stdout, "ada has paid 120\n", "trimming handled events is not a gap");
+
+  await publishBatch(gateway, "orders", Array(3).fill({ customer: "ada", total: 100 }));
+  await trim(8);
+  await assertFails(/gap: events 7 to 8 were deleted/);
+
+  await renewEpochs(gateway);
+  await assertFails(/gap: the stream was deleted or restored/);
+
+  await call(gateway, "DELETE", "/streams/orders");
+  await assertFails(/gap: the stream was deleted or restored/);
 }
 
 /** outbox_django.py creates, changes, deletes and rolls back, and prints its table. */
