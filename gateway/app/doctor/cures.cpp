@@ -26,9 +26,30 @@ constexpr std::string_view in_labels = "in the labels, NAME being yours";
 constexpr std::string_view to_remove = "remove"; // It does the right thing by itself.
 
 constexpr remedy remedies[] = {
-    {cause::no_gateway, "nginx", in_location, "proxy_pass http://127.0.0.1:8080;"},
-    {cause::no_gateway, "Caddy", in_site, "reverse_proxy 127.0.0.1:8080"},
-    {cause::no_gateway, "HAProxy", in_backend, "server gateway 127.0.0.1:8080"},
+    // A gateway believes the forwarding headers of a trusted proxy, so a client's must not pass.
+    {cause::no_gateway,
+     "nginx",
+     in_location,
+     "proxy_pass http://127.0.0.1:8080;\n"
+     "proxy_set_header X-Forwarded-For $remote_addr;\n"
+     "proxy_set_header X-Forwarded-Proto $scheme;\n"
+     "proxy_set_header X-Forwarded-Host \"\";\n"
+     "proxy_set_header X-Forwarded-Prefix \"\";\n"
+     "proxy_set_header Forwarded \"\";"},
+    {cause::no_gateway,
+     "Caddy",
+     in_site,
+     "reverse_proxy 127.0.0.1:8080 {\n"
+     "    header_up -Forwarded\n"
+     "    header_up -X-Forwarded-Prefix\n"
+     "}"},
+    {cause::no_gateway,
+     "HAProxy",
+     in_backend,
+     "server gateway 127.0.0.1:8080\n"
+     "http-request del-header Forwarded\n"
+     "http-request del-header x-forwarded- -m beg\n"
+     "option forwardfor"},
     {cause::no_gateway,
      "Traefik",
      in_labels,
