@@ -65,6 +65,10 @@ describe("the Debian package", () => {
     assert.ok(all.length > 30);
   });
 
+  it("keeps the service's runtime directory across a restart", async () => {
+    assert.match(await readFile(join(here, "../../gateway/package/debian/streamld.service"), "utf8"), /^RuntimeDirectoryPreserve=yes$/m);
+  });
+
   it("has no fault that lintian knows", { skip: needsRight("lintian", "--version") }, async () => {
     await runOk("bash", "-c", `lintian --fail-on error,warning ${folder}/old/*.deb`);
   });
