@@ -94,6 +94,7 @@ private:
         // Whoever reads it may hang, and then signals must be heard all the same.
         pollfd output{STDOUT_FILENO, POLLOUT, 0};
         if (::poll(&output, 1, 0) > 0) std::cout << greeting(facts()) << std::flush;
+        std::cout.clear(); // A lost greeting does not make the gateway's exit a failure.
     }
 
     [[nodiscard]] greeting_facts facts() {

@@ -5,12 +5,15 @@
 #include "app/doctor/doctor.hpp"
 #include "app/maintenance/command.hpp"
 #include "app/nearest_word.hpp"
+#include "app/standard_streams.hpp"
+#include "base/printable.hpp"
 #include "store/open_store.hpp"
 
 #include <algorithm>
 #include <array>
 #include <iomanip>
 #include <iostream>
+#include <stdexcept>
 #include <vector>
 
 namespace streamld::app {
@@ -78,15 +81,7 @@ int refuse_unknown(const std::string& word) {
     );
 }
 
-} // namespace
-
-int refuse_call(std::string_view command, const std::string& fault) {
-    std::cerr << "streamld: " << fault << "\nstreamld: see streamld " << command
-              << (command.empty() ? "" : " ") << "--help\n";
-    return exit_wrong_call;
-}
-
-int run_command(std::span<const char* const> arguments) {
+int dispatch(std::span<const char* const> arguments) {
     if (arguments.empty()) {
         print_usage(std::cerr);
         return exit_wrong_call;
@@ -104,6 +99,28 @@ int run_command(std::span<const char* const> arguments) {
     }
     const command* const found = find_command(name);
     return found != nullptr ? found->run(arguments.subspan(1)) : refuse_unknown(name);
+}
+
+} // namespace
+
+int refuse_call(std::string_view command, const std::string& fault) {
+    std::cerr << "streamld: " << printable(fault) << "\nstreamld: see streamld " << command
+              << (command.empty() ? "" : " ") << "--help\n";
+    return exit_wrong_call;
+}
+
+int run_command(std::span<const char* const> arguments) {
+    install_standard_streams();
+    const int status = dispatch(arguments);
+    std::cout.flush();
+    if (status != exit_done) return status; // The command has reported its own error.
+    try {
+        require_output_written();
+        return exit_done;
+    } catch (const std::runtime_error& fault) {
+        std::cerr << "streamld: " << fault.what() << "\n";
+        return exit_failed;
+    }
 }
 
 } // namespace streamld::app

@@ -2,6 +2,7 @@
 
 #include "base/line_writer.hpp"
 #include "base/log_line.hpp"
+#include "base/printable.hpp"
 
 #include <array>
 #include <atomic>
@@ -109,7 +110,8 @@ void write_last_words(const std::string& reason) noexcept {
     if (chosen_format.load(std::memory_order_relaxed) == format::json)
         return write(level::error, "app", reason);
     try {
-        standard_error().push(with_priority(level::error, "streamld: " + reason + "\n"));
+        const std::string line = "streamld: " + printable(reason, layout_characters) + "\n";
+        standard_error().push(with_priority(level::error, line));
     } catch (...) {
         // As above.
     }

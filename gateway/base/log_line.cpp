@@ -1,7 +1,7 @@
 #include "base/log_line.hpp"
 
-#include "base/ascii.hpp"
 #include "base/json_string.hpp"
+#include "base/printable.hpp"
 #include "base/utc_time.hpp"
 #include "base/utf8_checker.hpp"
 
@@ -38,40 +38,24 @@ std::string timestamp(std::chrono::system_clock::time_point at) {
     return text + fraction;
 }
 
-bool is_plain(std::string_view value) noexcept {
-    for (const char c : value) {
-        if (c == ' ' || c == '"' || c == '=' || c == '\\' || is_control(c)) return false;
-    }
-    return !value.empty();
-}
-
 void append_escaped(std::string& line, std::string_view text) {
+    std::string quoted;
     for (const char c : text) {
-        if (c == '"' || c == '\\') {
-            line.push_back('\\');
-            line.push_back(c);
-        } else if (c == '\n') {
-            line += "\\n";
-        } else if (is_control(c)) {
-            char code[8];
-            std::snprintf(code, sizeof code, "\\x%02x", static_cast<unsigned char>(c));
-            line += code;
-        } else {
-            line.push_back(c);
-        }
+        if (c == '"' || c == '\\' || c == '\n') quoted.push_back('\\');
+        quoted.push_back(c == '\n' ? 'n' : c);
     }
+    line += printable(quoted);
 }
 
 void append_field(std::string& line, const field& each) {
     line.push_back(' ');
     append_escaped(line, each.name);
     line.push_back('=');
-    if (is_plain(each.value)) {
-        line += each.value;
-        return;
-    }
-    line.push_back('"');
+    const std::size_t begin = line.size();
     append_escaped(line, each.value);
+    // Every escape has a backslash.
+    if (!each.value.empty() && line.find_first_of(" =\\", begin) == std::string::npos) return;
+    line.insert(begin, 1, '"');
     line.push_back('"');
 }
 
@@ -111,7 +95,7 @@ std::string json_line(const entry& told) {
         }
     }
     object.close();
-    return line;
+    return printable(line);
 }
 
 } // namespace

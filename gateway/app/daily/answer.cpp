@@ -2,13 +2,14 @@
 
 #include "app/remote/json_body.hpp"
 #include "base/percent_encoding.hpp"
+#include "base/printable.hpp"
 
 namespace streamld::app {
 
 namespace {
 
 std::string explain_refusal(const remote::response& answer, const remote::target& from) {
-    const std::string detail = remote::detail_in(answer);
+    const std::string detail = printable(remote::detail_in(answer));
     if (answer.status == 401 && from.token.empty())
         return "the gateway at " + from.name() +
                " wants a token; give it one with --token-file FILE or STREAMLD_TOKEN";
@@ -25,6 +26,13 @@ std::string explain_refusal(const remote::response& answer, const remote::target
     return detail;
 }
 
+bool is_idempotency_conflict(const remote::response& answer) {
+    const auto problem = remote::object_in(answer);
+    const boost::json::value* const type = problem ? problem->if_contains("type") : nullptr;
+    return type != nullptr && type->is_string() &&
+           type->get_string().ends_with("/idempotency-conflict");
+}
+
 } // namespace
 
 bool is_temporary(int status) noexcept {
@@ -32,7 +40,8 @@ bool is_temporary(int status) noexcept {
 }
 
 void require_success(const remote::response& answer, const remote::target& from) {
-    if (!answer.is_success()) throw refusal(answer.status, explain_refusal(answer, from));
+    if (answer.is_success()) return;
+    throw refusal(answer.status, explain_refusal(answer, from), is_idempotency_conflict(answer));
 }
 
 boost::json::object object_of(const remote::response& answer, const remote::target& from) {

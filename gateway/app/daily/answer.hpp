@@ -16,12 +16,18 @@ namespace streamld::app {
 /// The gateway answered, but not with what was asked for. The text names the way out.
 class refusal : public std::runtime_error {
 public:
-    refusal(int status, const std::string& text) : std::runtime_error(text), status_(status) {}
+    refusal(int status, const std::string& text, bool is_idempotency_conflict = false)
+        : std::runtime_error(text), status_(status),
+          is_idempotency_conflict_(is_idempotency_conflict) {}
 
     [[nodiscard]] int status() const noexcept { return status_; }
 
+    /// Whether the idempotency key was already used for a different request.
+    [[nodiscard]] bool is_idempotency_conflict() const noexcept { return is_idempotency_conflict_; }
+
 private:
     int status_;
+    bool is_idempotency_conflict_;
 };
 
 /// Does it help to try again in a moment?

@@ -5,6 +5,7 @@
 #include "app/daily/output.hpp"
 #include "app/daily/private_gateway.hpp"
 #include "app/daily/token.hpp"
+#include "app/standard_streams.hpp"
 
 #include <boost/program_options.hpp>
 
@@ -62,6 +63,11 @@ std::unique_ptr<private_gateway> serve_store(daily_words& read) {
     set("url", own->url());
     set("token-file", own->token_file());
     return own;
+}
+
+bool is_for_programs(const daily_words& read) {
+    if (const std::string format = read.text("format"); !format.empty()) return format != "text";
+    return read.options.count("json") > 0 && read.has("json");
 }
 
 void print_help(const daily_command& command) {
@@ -124,6 +130,7 @@ int run_daily_command(const daily_command& which, command_arguments arguments) {
             return exit_done;
         }
         check_words(which, read);
+        if (is_for_programs(read)) set_machine_readable_output();
         const auto own = serve_store(read);
         return which.run(read);
     } catch (const options::error& fault) {

@@ -2,6 +2,7 @@
 
 #include "api/exchange/parameters.hpp"
 #include "base/ascii.hpp"
+#include "base/printable.hpp"
 #include "base/utc_time.hpp"
 #include "hub/json_members.hpp"
 #include "store/encoding.hpp"
@@ -58,13 +59,15 @@ std::string for_people(const std::string& payload, const std::string& type) {
            (type.empty() ? "JSON with control characters" : type) + ")";
 }
 
-std::string line_for_people(const envelope_members& event, bool has_colour) {
+std::string number_and_time(const envelope_members& event, std::int64_t sequence, bool has_colour) {
+    const std::string text = std::to_string(sequence) + "  " +
+                             utc_time(api::parse_offset(event.raw("createdAt")).value_or(0));
+    return has_colour ? "\x1b[2m" + text + "\x1b[0m" : text;
+}
+
+std::string line_for_people(const envelope_members& event) {
     const std::string key = event.text("key");
-    std::string line = has_colour ? "\x1b[2m" : "";
-    line += event.raw("sequence");
-    line += "  " + utc_time(api::parse_offset(event.raw("createdAt")).value_or(0));
-    if (has_colour) line += "\x1b[0m";
-    if (!key.empty()) line += "  key=" + key;
+    std::string line = key.empty() ? "" : "  key=" + key;
     if (event.raw("isSnapshot") == "true") line += "  snapshot";
     if (event.raw("deleted") == "true") return line + "  deleted";
     return line + "  " + for_people(payload_of(event), event.text("contentType"));
@@ -105,16 +108,17 @@ event_line describe_event(std::string_view envelope, event_format format, bool h
     line.sequence = api::parse_offset(event.raw("sequence")).value_or(0);
     switch (format) {
     case event_format::text:
-        line.text = line_for_people(event, has_colour);
+        line.text.prefix = number_and_time(event, line.sequence, has_colour);
+        line.text.text = printable(line_for_people(event));
         break;
     case event_format::json:
-        line.text = without_type(envelope);
+        line.text.text = without_type(envelope);
         break;
     case event_format::payload:
-        line.text = payload_of(event);
+        line.text.text = payload_of(event);
         break;
     }
-    line.text += '\n';
+    line.text.text += '\n';
     return line;
 }
 

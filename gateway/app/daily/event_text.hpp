@@ -2,6 +2,7 @@
 // An event that was read, as `read` and `tail` print it.
 
 #include "app/daily/command.hpp"
+#include "app/daily/output.hpp"
 
 #include <cstdint>
 #include <string>
@@ -23,7 +24,7 @@ extern const std::string_view format_help;
 struct event_line {
     std::string stream;
     std::int64_t sequence = 0;
-    std::string text; // With its line break.
+    styled_text text; // With its line break.
 };
 
 /// `envelope`: the JSON of one event. Throws std::runtime_error if it is none.

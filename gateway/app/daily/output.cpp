@@ -1,19 +1,20 @@
 #include "app/daily/output.hpp"
 
-#include "app/stop_signal.hpp"
+#include "app/standard_streams.hpp"
 
-#include <cerrno>
 #include <cstdlib>
+#include <iostream>
 #include <poll.h>
-#include <stdexcept>
-#include <system_error>
 #include <unistd.h>
 
 namespace streamld::app {
 
 namespace {
 
-constexpr std::size_t waiting_bytes_max = 64 * 1024;
+void check_output() {
+    if (is_output_abandoned()) throw output_closed();
+    require_output_written();
+}
 
 bool wants_colour() {
     const char* const refusal = std::getenv("NO_COLOR");
@@ -28,24 +29,18 @@ bool wants_colour() {
 output::output() : has_colour_(wants_colour()) {}
 
 void output::write(std::string_view text) {
-    waiting_ += text;
-    if (waiting_.size() >= waiting_bytes_max) flush();
+    std::cout << text;
+    check_output();
+}
+
+void output::write(const styled_text& styled) {
+    write_unescaped(standard_stream::output, styled.prefix);
+    write(styled.text);
 }
 
 void output::flush() {
-    std::string_view rest = waiting_;
-    while (!rest.empty()) {
-        const ssize_t written = ::write(STDOUT_FILENO, rest.data(), rest.size());
-        if (written >= 0) {
-            rest.remove_prefix(static_cast<std::size_t>(written));
-        } else if (errno == EPIPE || (errno == EINTR && is_stop_wanted())) {
-            throw output_closed(); // Or Ctrl-C, while a pager does not read on.
-        } else if (errno != EINTR) {
-            const std::string cause = std::generic_category().message(errno);
-            throw std::runtime_error("the output cannot be written: " + cause);
-        }
-    }
-    waiting_.clear();
+    std::cout.flush();
+    check_output();
 }
 
 bool output::is_closed() noexcept {

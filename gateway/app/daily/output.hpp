@@ -1,6 +1,6 @@
 #pragma once
 // Standard output of commands that print much or go on for long: whole lines, few system calls, and
-// an end when nobody reads any more. One thread.
+// an end when nobody reads any more. It writes through app/standard_streams.hpp. One thread.
 
 #include <string>
 #include <string_view>
@@ -9,6 +9,12 @@ namespace streamld::app {
 
 /// Who read the output has gone, as `head` does when it has enough. No failure.
 class output_closed {};
+
+/// Text after a prefix with the program's own colour sequences. Only `text` may hold user input.
+struct styled_text {
+    std::string prefix;
+    std::string text;
+};
 
 class output {
 public:
@@ -20,13 +26,13 @@ public:
     /// Kept until there is much of it, or flush(). Both throw output_closed, and
     /// std::runtime_error where it cannot be written.
     void write(std::string_view text);
+    void write(const styled_text& styled);
     void flush();
 
     /// Notices who has gone while there is nothing to write.
     [[nodiscard]] static bool is_closed() noexcept;
 
 private:
-    std::string waiting_;
     bool has_colour_;
 };
 

@@ -1,5 +1,7 @@
 #include "app/daily/table.hpp"
 
+#include "base/printable.hpp"
+
 #include <algorithm>
 #include <string_view>
 
@@ -29,10 +31,10 @@ std::string in_columns(const table_rows& rows) {
     for (std::size_t column = 0; column < rows.front().size(); ++column) {
         std::size_t width = 0;
         for (const auto& row : rows)
-            width = std::max(width, columns_of(row[column]));
+            width = std::max(width, columns_of(printable(row[column])));
         const bool is_flush_right = is_numbers(rows, column);
         for (std::size_t i = 0; i < rows.size(); ++i) {
-            const std::string& cell = rows[i][column];
+            const std::string cell = printable(rows[i][column]);
             const std::string space(width - columns_of(cell), ' ');
             if (column > 0) lines[i] += column_gap;
             lines[i] += is_flush_right ? space + cell : cell + space;

@@ -3,8 +3,10 @@
 #include "app/config.hpp"
 #include "app/daily/grant_words.hpp"
 #include "app/daily/token.hpp"
+#include "app/standard_streams.hpp"
 #include "auth/credentials.hpp"
 #include "base/json_string.hpp"
+#include "base/text_file.hpp"
 #include "base/utc_time.hpp"
 
 #include <boost/json/array.hpp>
@@ -42,7 +44,8 @@ std::string read_shown_token() {
     std::string token;
     if (::isatty(STDIN_FILENO) != 1) std::cin >> token;
     const char* const variable = std::getenv("STREAMLD_TOKEN");
-    return token.empty() && variable != nullptr ? variable : token;
+    return token.empty() && variable != nullptr ? variable
+                                                : std::string{without_byte_order_mark(token)};
 }
 
 int report_grant(const auth::grant& allowed, bool is_json) {
@@ -88,6 +91,7 @@ bool take_json_flag(std::vector<const char*>& arguments) {
 int explain_token(command_arguments arguments) {
     std::vector<const char*> of_gateway(arguments.begin(), arguments.end());
     const bool is_json = take_json_flag(of_gateway);
+    if (is_json) set_machine_readable_output();
     const config_result settings = read_settings(of_gateway);
     if (settings.wants_help) {
         std::cout << explain_help;

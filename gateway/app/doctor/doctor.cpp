@@ -4,6 +4,7 @@
 #include "app/doctor/checks.hpp"
 #include "app/doctor/report.hpp"
 #include "app/remote/connection.hpp"
+#include "app/standard_streams.hpp"
 
 #include <boost/program_options/errors.hpp>
 #include <boost/program_options/value_semantic.hpp>
@@ -91,10 +92,14 @@ int examine_and_report(const remote::target& at, bool is_json) {
     if (::isatty(STDERR_FILENO) == 1)
         std::cerr << "Asking " << at.name() << "; this takes 17 seconds ...\n";
     const examination result = examine(at);
-    if (is_json)
+    if (is_json) {
+        set_machine_readable_output();
         std::cout << doctor::json_report(at.name(), result.proxy, result.findings);
-    else
-        std::cout << doctor::text_report(result.findings, ::isatty(STDOUT_FILENO) == 1);
+    } else {
+        // The report has colours, so it escapes the findings itself.
+        const bool has_colours = ::isatty(STDOUT_FILENO) == 1;
+        write_unescaped(standard_stream::output, doctor::text_report(result.findings, has_colours));
+    }
     const bool has_fault =
         std::ranges::count(result.findings, doctor::verdict::fault, &doctor::finding::is) > 0;
     return has_fault ? exit_failed : exit_done;

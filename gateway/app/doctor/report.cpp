@@ -1,6 +1,7 @@
 #include "app/doctor/report.hpp"
 
 #include "base/json_string.hpp"
+#include "base/printable.hpp"
 
 #include <boost/algorithm/string/replace.hpp>
 
@@ -26,7 +27,7 @@ verdict_words words_of(verdict is) {
 }
 
 std::string text_of(const cure& one) {
-    std::string lines = "\n" + one.lines;
+    std::string lines = "\n" + printable(one.lines, layout_characters);
     boost::replace_all(lines, "\n", "\n            ");
     return "        " + std::string{one.program} + ", " + std::string{one.place} + ":" + lines +
            "\n";
@@ -54,7 +55,7 @@ std::string text_report(std::span<const finding> findings, bool has_colours) {
         if (has_colours) report += words.colour;
         report += words.name;
         if (has_colours) report += "\x1b[0m";
-        report.append(8 - words.name.size(), ' ').append(one.text).append("\n");
+        report.append(8 - words.name.size(), ' ').append(printable(one.text)).append("\n");
         for (const cure& mends : one.cures)
             report += text_of(mends);
     }

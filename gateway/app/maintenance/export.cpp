@@ -1,11 +1,14 @@
 #include "app/maintenance/command.hpp"
 #include "app/maintenance/progress_line.hpp"
+#include "app/standard_streams.hpp"
 #include "store/maintenance.hpp"
 
 #include <boost/program_options/value_semantic.hpp>
 
+#include <cerrno>
 #include <cstdlib>
 #include <iostream>
+#include <system_error>
 #include <unistd.h>
 
 namespace streamld::app {
@@ -32,13 +35,15 @@ int run_export(const command_words& words) {
                      "STORE > FILE\n";
         return 2;
     }
-    std::ios::sync_with_stdio(false);
+    set_machine_readable_output();
     progress_line line("exporting", progress_unit::events);
     store::export_options options;
     options.prefix = words.text("stream");
     options.watch = line.watch();
     store::export_store(words.store, std::cout, options);
-    ::fsync(STDOUT_FILENO); // A pipe has none, and needs none.
+    // Some file systems report a full disk only here. Pipes and devices cannot be synchronized.
+    if (::fsync(STDOUT_FILENO) != 0 && errno != EINVAL && errno != EROFS)
+        throw std::system_error(errno, std::generic_category(), "the output cannot be written");
     return EXIT_SUCCESS;
 }
 

@@ -33,7 +33,6 @@ int run_import(const command_words& words) {
         std::cerr << "streamld: say what to import: streamld import STORE < FILE\n";
         return 2;
     }
-    std::ios::sync_with_stdio(false);
     store::move_report report;
     {
         progress_line line("importing", progress_unit::events);

@@ -1,5 +1,6 @@
 #include "app/maintenance/progress_line.hpp"
 
+#include "app/standard_streams.hpp"
 #include "app/stop_signal.hpp"
 
 #include <algorithm>
@@ -86,7 +87,9 @@ progress_line::progress_line(std::string_view doing, progress_unit unit)
 }
 
 progress_line::~progress_line() {
-    if (shown_ != clock::time_point{}) std::cerr << clear_line << std::flush;
+    if (shown_ == clock::time_point{}) return;
+    write_unescaped(standard_stream::error, clear_line);
+    std::cerr.flush();
 }
 
 store::job_watch progress_line::watch() {
@@ -99,7 +102,8 @@ store::job_watch progress_line::watch() {
 
 void progress_line::show(const store::job_progress& now, std::chrono::duration<double> since) {
     shown_ = clock::now();
-    std::cerr << clear_line << doing_ << " " << progress_text(unit_, now, since) << std::flush;
+    write_unescaped(standard_stream::error, clear_line);
+    std::cerr << doing_ << " " << progress_text(unit_, now, since) << std::flush;
 }
 
 } // namespace streamld::app

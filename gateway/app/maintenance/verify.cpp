@@ -1,5 +1,6 @@
 #include "app/maintenance/command.hpp"
 #include "app/maintenance/progress_line.hpp"
+#include "base/printable.hpp"
 #include "store/maintenance.hpp"
 #include "store/open_store.hpp"
 
@@ -39,7 +40,7 @@ int run_verify(const command_words& words) {
         report = store::verify(words.store, options);
     }
     for (const std::string& fault : report.faults())
-        std::cout << fault << "\n";
+        std::cout << printable(fault) << "\n";
     if (report.fault_count() > report.faults().size())
         std::cout << "... and " << report.fault_count() - report.faults().size() << " more\n";
     std::cout << store::printable_store_url(words.store) << " is "
