@@ -127,21 +127,21 @@ std::unique_ptr<const credentials::impl> credentials::read(
     if (files.tokens.empty()) now->tokens = impl{}.tokens;
     if (files.jwt_keys.empty()) now->keys.clear();
     now->unusable_keys.clear();
-    const auto take = [&faults](const char* option, const std::string& path, const auto& parse) {
+    const auto take = [&faults](const char* option, const std::string& path, const auto& load) {
         if (path.empty()) return;
         try {
-            parse(read_text_file(path));
+            load(path);
         } catch (const std::exception& fault) {
             faults.push_back(describe_option(option, path) + ": " + fault.what());
         }
     };
-    take("--tokens", files.tokens, [&](std::string_view text) {
-        token_table tokens = read_tokens(text);
+    take("--tokens", files.tokens, [&](const std::string& path) {
+        token_table tokens = read_tokens(read_text_file(path));
         keep_grants(*before.tokens, tokens);
         now->tokens = std::make_shared<const token_table>(std::move(tokens));
     });
-    take("--jwt-keys", files.jwt_keys, [&](std::string_view text) {
-        now->keys = read_jwt_keys(text, &now->unusable_keys);
+    take("--jwt-keys", files.jwt_keys, [&](const std::string& path) {
+        now->keys = read_jwt_keys(read_key_file(path), &now->unusable_keys);
     });
     return now;
 }

@@ -5,6 +5,7 @@
 #include "auth/jwt_key.hpp"
 #include "auth/shared_secret.hpp"
 #include "base/base64.hpp"
+#include "base/text_file.hpp"
 
 #include <boost/json/array.hpp>
 #include <boost/json/value.hpp>
@@ -73,7 +74,7 @@ std::vector<jwt_key> read_pem(std::string_view text) {
     // OpenSSL passes over a block that does not begin a line.
     if (blocks != count_blocks(text) || keys.empty())
         throw std::invalid_argument("the PEM text is damaged; -----BEGIN and -----END must begin a "
-                                    "line each, and lines end in LF or CRLF");
+                                    "line each");
     return keys;
 }
 
@@ -233,7 +234,8 @@ std::vector<jwt_key> read_jwt_keys(std::string_view text, std::vector<std::strin
     // Random bytes may begin with any of them.
     if (begin != std::string_view::npos && text[begin] == '{' && is_text(text))
         return read_jwks(text, unusable);
-    if (text.find("-----BEGIN ") != std::string_view::npos) return read_pem(text);
+    if (text.find("-----BEGIN ") != std::string_view::npos)
+        return read_pem(with_line_feeds(std::string{text}));
     std::vector<jwt_key> keys;
     for (const std::string_view secret : read_shared_secret(text))
         if (keys.empty() || secret.size() >= jwt_key::secret_bytes_min)

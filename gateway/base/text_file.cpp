@@ -25,7 +25,13 @@ bool is_utf16(std::string_view bytes) {
 
 } // namespace
 
-std::string read_text_file(const std::string& path) {
+std::string with_line_feeds(std::string text) {
+    for (std::size_t at = 0; (at = text.find('\r', at)) != std::string::npos; ++at)
+        if (text[at + 1] != '\n') text[at] = '\n';
+    return text;
+}
+
+std::string read_key_file(const std::string& path) {
     // Read again on SIGHUP, so it cannot be a pipe.
     std::error_code fault;
     if (!std::filesystem::is_regular_file(path, fault))
@@ -38,6 +44,10 @@ std::string read_text_file(const std::string& path) {
     if (!file) throw std::invalid_argument(std::generic_category().message(errno));
     if (is_utf16(text)) throw std::invalid_argument("it is UTF-16, or zeros; save it as UTF-8");
     return std::string{without_byte_order_mark(text)};
+}
+
+std::string read_text_file(const std::string& path) {
+    return with_line_feeds(read_key_file(path));
 }
 
 } // namespace streamld

@@ -13,8 +13,15 @@ namespace streamld {
     return text.starts_with(mark) ? text.substr(mark.size()) : text;
 }
 
-/// Without a byte-order mark. Throws std::invalid_argument with the cause, which does not name the
-/// file: there is none, it may not be read, it is no regular file, too large, or UTF-16.
+/// Replaces each CR that ends a line by itself with LF. CRLF is kept.
+[[nodiscard]] std::string with_line_feeds(std::string text);
+
+/// The file without a byte-order mark, and otherwise unchanged, because a key may be binary. Throws
+/// std::invalid_argument with the cause, which does not name the file: it is missing, unreadable,
+/// not a regular file, too large, or UTF-16.
+[[nodiscard]] std::string read_key_file(const std::string& path);
+
+/// Like read_key_file(), but every line ends with LF or CRLF.
 [[nodiscard]] std::string read_text_file(const std::string& path);
 
 } // namespace streamld

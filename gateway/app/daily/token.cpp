@@ -5,6 +5,7 @@
 #include "app/daily/command.hpp"
 #include "app/daily/grant_words.hpp"
 #include "app/duration.hpp"
+#include "app/standard_streams.hpp"
 #include "auth/jwt.hpp"
 #include "base/json_string.hpp"
 #include "base/text_file.hpp"
@@ -79,6 +80,7 @@ std::string token_json(
 int run_make(const daily_words& words) {
     const std::string grant = read_grant_words(words);
     const std::string token = new_token();
+    set_machine_readable_output();
     std::cout << (words.has("json") ? token_json(token, grant) : token + " " + grant) << "\n";
     return exit_done;
 }
@@ -104,7 +106,7 @@ int run_sign(const daily_words& words) {
     if (!words.text("audience").empty()) claims["aud"] = words.text("audience");
     if (!words.text("issuer").empty()) claims["iss"] = words.text("issuer");
     try {
-        const auto keys = auth::read_jwt_keys(read_text_file(file));
+        const auto keys = auth::read_jwt_keys(read_key_file(file));
         const std::string token = auth::sign_jwt(boost::json::serialize(claims), keys.front());
         std::cout << (words.has("json") ? token_json(token, grant, until) : token) << "\n";
         return exit_done;

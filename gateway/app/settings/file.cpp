@@ -125,6 +125,8 @@ private:
     void tell_of_unknown(const file_line& line) {
         if (lower_case(line.name) == "config")
             throw std::invalid_argument("a file cannot name another one");
+        if (line.name.find("\xC2\xA0") != std::string::npos)
+            throw std::invalid_argument("the line has a no-break space; type a plain one");
         if (!is_like_a_name(line)) throw std::invalid_argument("there is no such setting");
         throw std::invalid_argument(
             line.name + " is not a setting" + did_you_mean(nearest_setting(line.name))
