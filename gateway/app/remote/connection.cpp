@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cerrno>
 #include <charconv>
 #include <csignal>
 #include <curl/curl.h>
@@ -64,7 +65,25 @@ std::optional<certificate_time> certificate_of(CURL* curl) {
     return certificate_time{clock::from_time_t(from), clock::from_time_t(until)};
 }
 
-trouble trouble_of(CURLcode code, bool is_silent) {
+/// libcurl has one code for all failed handshakes. Only its message tells whether the peer closed
+/// the connection, as a TCP proxy does while its gateway restarts.
+bool is_handshake_cut(std::string_view cause) {
+    constexpr std::array<std::string_view, 5> signs{
+        "SSL_ERROR_SYSCALL",
+        "SSL_ERROR_ZERO_RETURN",
+        "unexpected eof",
+        "reset by peer",
+        "Broken pipe"};
+    return std::ranges::any_of(signs, [cause](std::string_view sign) {
+        return cause.find(sign) != std::string_view::npos;
+    });
+}
+
+trouble trouble_of(CURL* curl, CURLcode code, std::string_view cause, bool is_silent) {
+    long os_error = 0;
+    curl_easy_getinfo(curl, CURLINFO_OS_ERRNO, &os_error);
+    // The peer accepted the connection, and reset it before libcurl saw that it was established.
+    if (code == CURLE_COULDNT_CONNECT && os_error == ECONNRESET) return trouble::cut;
     switch (code) {
     case CURLE_COULDNT_RESOLVE_PROXY:
     case CURLE_COULDNT_RESOLVE_HOST:
@@ -72,6 +91,7 @@ trouble trouble_of(CURLcode code, bool is_silent) {
     case CURLE_OPERATION_TIMEDOUT: // Only connecting has a time of libcurl's own.
         return trouble::unreachable;
     case CURLE_SSL_CONNECT_ERROR:
+        return is_handshake_cut(cause) ? trouble::cut : trouble::no_tls;
     case CURLE_PEER_FAILED_VERIFICATION:
     case CURLE_SSL_CACERT_BADFILE:
     case CURLE_SSL_ISSUER_ERROR:
@@ -90,6 +110,9 @@ std::string text_of(trouble why, const target& to, const std::string& cause) {
     case trouble::untrusted:
         return "no safe connection to " + where + " (" + cause +
                "); --ca FILE names the certificate to trust";
+    case trouble::no_tls:
+        return "the TLS handshake with " + where + " failed (" + cause +
+               "); if the gateway does not use TLS, its URL begins with http://";
     case trouble::silent:
         return "the gateway at " + where + " stopped answering; is there a proxy that waits?";
     case trouble::cut:
@@ -259,8 +282,8 @@ response connection::perform(const request& what, const take_bytes* take) {
 
     if (one.thrown) std::rethrow_exception(one.thrown);
     if (code == CURLE_OK || !one.got.is_whole) return std::move(one.got);
-    const trouble why = trouble_of(code, one.is_silent);
     const std::string cause = detail.front() != 0 ? detail.data() : curl_easy_strerror(code);
+    const trouble why = trouble_of(curl, code, cause, one.is_silent);
     throw no_answer(why, text_of(why, target_, cause));
 }
 

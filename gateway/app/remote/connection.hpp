@@ -54,7 +54,8 @@ struct response {
 
 enum class trouble {
     unreachable, // Nobody answers there. Nothing was sent.
-    untrusted,   // TLS failed. Nothing was sent.
+    untrusted,   // The certificate was rejected. Nothing was sent.
+    no_tls,      // The peers have no TLS protocol in common. Nothing was sent.
     cut,         // The connection broke. The request may have been carried out.
     silent,      // The same; nothing came within silence_max.
 };
