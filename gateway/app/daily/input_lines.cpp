@@ -1,7 +1,10 @@
 #include "app/daily/input_lines.hpp"
 
 #include "app/stop_signal.hpp"
+#include "base/ascii.hpp"
+#include "base/text_file.hpp"
 
+#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <poll.h>
@@ -15,7 +18,6 @@ namespace streamld::app {
 namespace {
 
 // A gateway takes bodies of 16 MiB, and no larger event by any setting.
-constexpr std::size_t batch_bytes_max = std::size_t{1} << 20;
 constexpr std::size_t event_bytes_max = std::size_t{16} << 20;
 
 /// Appends a piece; false at the end of the input, or when a signal wants the end.
@@ -35,53 +37,53 @@ bool read_piece(std::string& to) {
     }
 }
 
-bool has_input_now() {
+bool is_readable_before(input_lines::clock::time_point deadline) {
+    if (deadline == input_lines::no_deadline) return true; // The read itself waits.
+    const auto left =
+        std::chrono::ceil<std::chrono::milliseconds>(deadline - input_lines::clock::now());
     pollfd in{STDIN_FILENO, POLLIN, 0};
-    return ::poll(&in, 1, 0) > 0;
+    return ::poll(&in, 1, std::max(static_cast<int>(left.count()), 0)) > 0;
 }
 
 } // namespace
 
-std::optional<line_batch> input_lines::next() {
-    line_batch batch;
-    batch.first = lines_ + 1;
-    while (batch.events < events_max_ && batch.text.size() < batch_bytes_max) {
-        if (take_line(batch)) continue;
-        const bool is_pause = batch.events > 0 && !waits_for_full_ && !has_input_now();
-        if (is_pause || is_ended_ || is_stop_wanted()) break;
-        is_ended_ = !read_more();
-    }
-    lines_ += batch.lines;
-    // A part of a full batch would divide the rest in another way when the command is repeated.
-    const bool is_cut = is_stop_wanted() && waits_for_full_;
-    if (batch.events == 0 || is_cut) return std::nullopt;
-    return batch;
+bool input_lines::wait_for(std::size_t count, clock::time_point deadline) {
+    while (queue_.size() < count && !is_ended_ && !is_stop_wanted() && is_readable_before(deadline))
+        read_more();
+    return queue_.size() >= count;
 }
 
-bool input_lines::read_more() {
-    read_.erase(0, taken_);
-    taken_ = 0;
-    if (read_.size() > event_bytes_max)
+void input_lines::pop(std::size_t count) {
+    queue_.erase(queue_.begin(), queue_.begin() + static_cast<std::ptrdiff_t>(count));
+}
+
+void input_lines::read_more() {
+    if (partial_.size() > event_bytes_max)
         throw std::runtime_error(
-            "line " + std::to_string(lines_ + 1) +
-            " or one soon behind it has more than 16 MiB, "
-            "which no gateway takes"
+            "line " + std::to_string(lines_read_ + 1) +
+            " has more than 16 MiB, which no gateway accepts; lines must end with LF, and jq -c "
+            "'.[]' splits a JSON array into lines"
         );
-    return read_piece(read_);
+    std::string piece;
+    // The last line may lack its line feed. After a stop signal, however, it may be truncated.
+    if (!read_piece(piece) && !is_stop_wanted()) {
+        is_ended_ = true;
+        end_line();
+    }
+    std::string_view rest = piece;
+    for (std::size_t end = 0; (end = rest.find('\n')) != std::string_view::npos;) {
+        partial_ += rest.substr(0, end);
+        rest.remove_prefix(end + 1);
+        end_line();
+    }
+    partial_ += rest;
 }
 
-bool input_lines::take_line(line_batch& to) {
-    const std::string_view rest = std::string_view{read_}.substr(taken_);
-    if (rest.empty()) return false;
-    const std::size_t end = rest.find('\n');
-    if (end == std::string_view::npos && !is_ended_) return false;
-    const std::string_view line = rest.substr(0, end); // The last one may lack its line break.
-    taken_ += line.size() + (end == std::string_view::npos ? 0 : 1);
-    to.text += line;
-    to.text += '\n';
-    ++to.lines;
-    if (line.find_first_not_of(" \t\r") != std::string_view::npos) ++to.events;
-    return true;
+void input_lines::end_line() {
+    ++lines_read_;
+    const std::string_view text = without_byte_order_mark(partial_);
+    if (!trimmed(text, " \t\r").empty()) queue_.push_back({std::string{text}, lines_read_});
+    partial_.clear();
 }
 
 std::string read_whole_input() {

@@ -1,41 +1,44 @@
 #pragma once
-// Standard input in bounded batches of whole lines. One thread.
+// Standard input as a queue of numbered lines, without blank lines and byte-order marks. It reads
+// only when a caller asks for a line that has not arrived yet. One thread.
 
+#include <chrono>
 #include <cstddef>
-#include <optional>
+#include <deque>
 #include <string>
 
 namespace streamld::app {
 
-struct line_batch {
-    std::string text;       // Each line with its line break.
-    std::size_t first = 1;  // Number of the first line in the input, from 1.
-    std::size_t lines = 0;  // With the empty ones.
-    std::size_t events = 0; // Without them.
+struct input_line {
+    std::string text;       // Without its line feed.
+    std::size_t number = 0; // In the input, from 1. Blank lines count.
 };
 
 class input_lines {
 public:
-    /// `waits_for_full`: the same input is always divided in the same way. Else a batch ends where
-    /// the input pauses, so that what a program writes now and then is not held back.
-    input_lines(std::size_t events_max, bool waits_for_full)
-        : events_max_(events_max), waits_for_full_(waits_for_full) {}
+    using clock = std::chrono::steady_clock;
+    static constexpr clock::time_point no_deadline = clock::time_point::max();
 
-    /// Empty at the end of the input, or when a signal wants the end. Throws std::runtime_error.
-    [[nodiscard]] std::optional<line_batch> next();
+    /// Reads until the queue has `count` lines. Returns false if the input ends, the deadline
+    /// passes or a stop signal arrives first. Throws std::runtime_error.
+    [[nodiscard]] bool wait_for(std::size_t count, clock::time_point deadline = no_deadline);
+
+    /// Whether the queue holds all remaining lines of the input.
+    [[nodiscard]] bool is_ended() const noexcept { return is_ended_; }
+
+    [[nodiscard]] const input_line& operator[](std::size_t index) const { return queue_[index]; }
+
+    /// Removes lines from the front of the queue.
+    void pop(std::size_t count);
 
 private:
-    /// False at the end of the input.
-    bool read_more();
-    /// From what was read; false if no whole line is left there.
-    bool take_line(line_batch& to);
+    void read_more();
+    void end_line();
 
-    std::size_t events_max_;
-    bool waits_for_full_;
+    std::deque<input_line> queue_;
+    std::string partial_; // The line whose end has not arrived yet.
+    std::size_t lines_read_ = 0;
     bool is_ended_ = false;
-    std::string read_; // Not handed out yet, from taken_ on.
-    std::size_t taken_ = 0;
-    std::size_t lines_ = 0; // Handed out.
 };
 
 /// All of standard input, as one document.

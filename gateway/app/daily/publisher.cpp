@@ -45,37 +45,40 @@ publisher::publisher(remote::target to, publish_wish wish)
 }
 
 published_range publisher::publish_event(std::string payload, std::string_view part, bool is_last) {
-    const std::string type =
-        wish_.content_type.empty() ? std::string{store::default_content_type} : wish_.content_type;
-    return publish(std::move(payload), type, part, wish_.closes && is_last);
+    return publish({std::move(payload), wish_.content_type}, part, wish_.closes && is_last);
+}
+
+published_range publisher::publish_single(single_event event, std::string_view part) {
+    return publish(std::move(event), part, false);
 }
 
 published_range
 publisher::publish_lines(std::string lines, std::string_view content_type, std::string_view part) {
-    return publish(std::move(lines), content_type, part, false);
+    return publish({std::move(lines), std::string{content_type}}, part, false);
 }
 
 published_range publisher::close(std::string_view part) {
-    return publish({}, store::default_content_type, part, true);
+    return publish({}, part, true);
 }
 
-published_range
-publisher::publish(std::string body, std::string_view type, std::string_view part, bool closes) {
+published_range publisher::publish(single_event body, std::string_view part, bool closes) {
     query_parameters query{{"close", closes ? "true" : ""}};
-    if (!body.empty()) {
-        query.emplace_back("key", wish_.key);
-        query.emplace_back("snapshot", wish_.is_snapshot ? "true" : "");
-    }
+    if (body.is_tombstone || !body.payload.empty())
+        query.emplace_back("key", body.key.empty() ? wish_.key : body.key);
+    if (body.is_tombstone) query.emplace_back("tombstone", "true");
+    if (!body.payload.empty() && (body.is_snapshot || wish_.is_snapshot))
+        query.emplace_back("snapshot", "true");
+    if (body.content_type.empty()) body.content_type = store::default_content_type;
     remote::request what;
     what.method = "POST";
     what.path = stream_path(wish_.stream, "/events") + query_of(query);
-    what.headers = {"Content-Type: " + std::string{type}};
+    what.headers = {"Content-Type: " + body.content_type};
     what.headers.push_back(
         "Idempotency-Key: " + wish_.idempotency_key + (part.empty() ? "" : ".") + std::string{part}
     );
     if (wish_.expected_head)
         what.headers.push_back("If-Match: \"" + std::to_string(*wish_.expected_head) + "\"");
-    what.body = std::move(body);
+    what.body = std::move(body.payload);
     for (;;) {
         try {
             const boost::json::object answer = ask(gateway_, what);

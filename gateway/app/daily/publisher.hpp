@@ -3,6 +3,7 @@
 // it is stored once. Blocks; one thread.
 
 #include "app/daily/retry.hpp"
+#include "app/daily/single_event.hpp"
 #include "app/remote/connection.hpp"
 
 #include <cstdint>
@@ -40,6 +41,8 @@ public:
     /// `part` tells requests of one command apart, and is the same when the command is repeated.
     /// Empty: there is one only. Throws refusal and remote::no_answer.
     published_range publish_event(std::string payload, std::string_view part, bool is_last = true);
+    /// An event with its own content type, key and flags.
+    published_range publish_single(single_event event, std::string_view part);
     /// One event a line; `content_type` is a kind of application/x-ndjson.
     published_range
     publish_lines(std::string lines, std::string_view content_type, std::string_view part);
@@ -48,8 +51,7 @@ public:
     published_range close(std::string_view part);
 
 private:
-    published_range
-    publish(std::string body, std::string_view type, std::string_view part, bool closes);
+    published_range publish(single_event body, std::string_view part, bool closes);
 
     remote::connection gateway_;
     publish_wish wish_;
