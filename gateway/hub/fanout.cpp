@@ -141,26 +141,26 @@ void fanout::forget(std::size_t shard, const std::string& stream, wire_format fo
     if (of_stream->second.empty()) followed_.erase(of_stream);
 }
 
-void fanout::follow_prefix(hub& shard, const std::string& prefix) {
+void fanout::follow_pattern(hub& shard, const name_pattern& pattern) {
     const std::lock_guard lock{mutex_};
-    prefixes_.add(prefix, &shard);
+    patterns_.add(pattern, &shard);
 }
 
-void fanout::forget_prefix(hub& shard, const std::string& prefix) {
+void fanout::forget_pattern(hub& shard, const name_pattern& pattern) {
     const std::lock_guard lock{mutex_};
-    prefixes_.remove(prefix, &shard);
+    patterns_.remove(pattern, &shard);
 }
 
 template <class Change>
 void fanout::wake_feeds(std::span<const Change> changes) {
     const std::lock_guard lock{mutex_};
-    if (prefixes_.empty()) return;
+    if (patterns_.empty()) return;
     changes_since_all_looked_ += changes.size();
     const bool is_for_all = changes_since_all_looked_ >= passed_changes_max;
     if (is_for_all) changes_since_all_looked_ = 0;
     std::set<hub*> concerned;
     for (const Change& one : changes)
-        prefixes_.visit(one.stream, [&concerned](hub* shard) { concerned.insert(shard); });
+        patterns_.visit(one.stream, [&concerned](hub* shard) { concerned.insert(shard); });
     for (hub* const shard : shards_)
         if (is_for_all || concerned.contains(shard))
             boost::asio::post(shard->shard_turn().loop(), [shard] { shard->feeds().look(); });

@@ -4,7 +4,7 @@
 // on. One per process; called from the store's threads (store_observer) and from the shards
 // (follow, forget).
 
-#include "base/prefix_index.hpp"
+#include "base/pattern_index.hpp"
 #include "hub/frame.hpp"
 #include "store/engine.hpp"
 
@@ -33,9 +33,9 @@ public:
     void follow(std::size_t shard, const std::string& stream, wire_format format);
     void forget(std::size_t shard, const std::string& stream, wire_format format);
 
-    /// The shard's pattern_feeds are told to look when a stream whose name begins so has news.
-    void follow_prefix(hub& shard, const std::string& prefix);
-    void forget_prefix(hub& shard, const std::string& prefix);
+    /// The shard's pattern_feeds are told to look when a stream that matches has news.
+    void follow_pattern(hub& shard, const name_pattern& pattern);
+    void forget_pattern(hub& shard, const name_pattern& pattern);
 
     /// A trim by this process, for every shard.
     void trimmed(const std::string& stream, offset_t horizon);
@@ -60,7 +60,7 @@ private:
 
     std::mutex mutex_; // Guards what follows; held for a look-up only.
     std::map<std::string, std::vector<followed>, std::less<>> followed_;
-    prefix_index<hub*> prefixes_;
+    pattern_index<hub*> patterns_;
     std::size_t changes_since_all_looked_ = 0;
     std::vector<hub*> shards_;
     trouble_handler on_trouble_;

@@ -4,14 +4,14 @@
 
 namespace streamld {
 
-journal_watch::journal_watch(pattern_feeds& feeds, std::string prefix, wakeup& waiting)
-    : feeds_(feeds), prefix_(std::move(prefix)),
+journal_watch::journal_watch(pattern_feeds& feeds, const std::string& prefix, wakeup& waiting)
+    : feeds_(feeds), pattern_(name_pattern::under(prefix)),
       place_(feeds.watches_.insert(feeds.watches_.end(), &waiting)) {
-    feeds_.fanout_.follow_prefix(feeds_.hub_, prefix_);
+    feeds_.fanout_.follow_pattern(feeds_.hub_, pattern_);
 }
 
 journal_watch::~journal_watch() {
-    feeds_.fanout_.forget_prefix(feeds_.hub_, prefix_);
+    feeds_.fanout_.forget_pattern(feeds_.hub_, pattern_);
     feeds_.watches_.erase(place_);
 }
 

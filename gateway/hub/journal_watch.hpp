@@ -8,14 +8,14 @@ namespace streamld {
 
 class journal_watch {
 public:
-    journal_watch(pattern_feeds& feeds, std::string prefix, wakeup& waiting);
+    journal_watch(pattern_feeds& feeds, const std::string& prefix, wakeup& waiting);
     ~journal_watch();
     journal_watch(const journal_watch&) = delete;
     journal_watch& operator=(const journal_watch&) = delete;
 
 private:
     pattern_feeds& feeds_;
-    std::string prefix_;
+    name_pattern pattern_;
     std::list<wakeup*>::iterator place_;
 };
 

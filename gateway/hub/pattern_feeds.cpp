@@ -36,16 +36,16 @@ feed_ptr pattern_feeds::attach(const feed_key& key) {
     feed_ptr feed{new pattern_feed, [this](pattern_feed* left) { detach(left); }};
     feed->key = key;
     feeds_.emplace(key, feed.get());
-    by_prefix_.add(key.pattern.prefix, feed.get());
+    by_pattern_.add(key.pattern, feed.get());
     new_feeds_.push_back(feed);
-    fanout_.follow_prefix(hub_, key.pattern.prefix);
+    fanout_.follow_pattern(hub_, key.pattern);
     return feed;
 }
 
 void pattern_feeds::detach(pattern_feed* feed) noexcept {
     const std::unique_ptr<pattern_feed> owned{feed};
-    fanout_.forget_prefix(hub_, feed->key.pattern.prefix);
-    by_prefix_.remove(feed->key.pattern.prefix, feed);
+    fanout_.forget_pattern(hub_, feed->key.pattern);
+    by_pattern_.remove(feed->key.pattern, feed);
     feeds_.erase(feed->key);
     // Nobody needs what happens until the next feed comes: the follower begins at the head then.
     if (feeds_.empty()) position_ = {};
@@ -143,8 +143,8 @@ void pattern_feeds::begin_anew(const journal_position& head) {
 
 template <class Visit>
 void pattern_feeds::visit_feeds_of(std::string_view stream, Visit call) const {
-    by_prefix_.visit(stream, [&](pattern_feed* feed) {
-        if (feed->begin && feed->key.pattern.has(stream)) call(*feed);
+    by_pattern_.visit(stream, [&](pattern_feed* feed) {
+        if (feed->begin) call(*feed);
     });
 }
 

@@ -5,7 +5,7 @@
 // Owned by the hub. Single thread.
 
 #include "base/nursery.hpp"
-#include "base/prefix_index.hpp"
+#include "base/pattern_index.hpp"
 #include "hub/feed_block.hpp"
 #include "hub/shared_reading.hpp"
 
@@ -102,7 +102,7 @@ private:
     fanout& fanout_;
     shared_reads& reads_;
     std::map<feed_key, pattern_feed*> feeds_;
-    prefix_index<pattern_feed*> by_prefix_;
+    pattern_index<pattern_feed*> by_pattern_;
     std::vector<std::weak_ptr<pattern_feed>> new_feeds_; // They have no `begin`.
     std::deque<kept_block> kept_;                        // Of all feeds, the oldest first.
     std::size_t kept_bytes_ = 0;
