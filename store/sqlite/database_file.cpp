@@ -64,11 +64,13 @@ void refuse_network(const std::string& path) {
     );
 }
 
-// SQLite opens such a file without a word, and every publish would fail.
+// SQLite silently opens a database, -wal or -shm read-only if it may not write it, and every
+// publish would then fail. It reports this only for the database.
 void refuse_read_only(connection& db, const std::string& path) {
-    if (sqlite3_db_readonly(db.raw(), "main") == 0) return;
-    const std::string cause = missing_right(path);
-    throw error(errc::unavailable, cause.empty() ? path + " cannot be written" : cause);
+    const std::string causes = missing_file_rights(path);
+    if (!causes.empty()) throw error(errc::unavailable, causes);
+    if (sqlite3_db_readonly(db.raw(), "main") != 0)
+        throw error(errc::unavailable, path + " cannot be written");
 }
 
 void refuse_other_encoding(connection& db, const std::string& path) {

@@ -24,6 +24,26 @@ std::string name_of_user(uid_t id) {
     return result == 0 && found != nullptr ? found->pw_name : std::to_string(id);
 }
 
+/// Returns an empty string if this process may write the file, or if the file does not exist.
+std::string write_denial(const std::string& file) {
+    struct stat info {};
+
+    if (!is_write_forbidden(file) || ::stat(file.c_str(), &info) != 0) return {};
+    const std::string owner = name_of_user(info.st_uid);
+    const std::string self = name_of_user(::geteuid());
+    const std::string remedy = info.st_uid == ::geteuid() ? "chmod u+w " : "chown " + self + " ";
+    return file + " cannot be written by " + self + ", who runs this program, and belongs to " +
+           owner + "; as root, " + remedy + file + " gives the right";
+}
+
+/// SQLite keeps the -wal and the -shm beside the target of a symbolic link.
+std::string link_target(const std::string& path) {
+    std::error_code failed;
+    if (!std::filesystem::is_symlink(path, failed)) return path;
+    const auto target = std::filesystem::canonical(path, failed);
+    return failed ? path : target.string();
+}
+
 } // namespace
 
 std::string folder_of_file(const std::string& path) {
@@ -37,19 +57,20 @@ void make_shareable_file(const std::string& path) noexcept {
     static_cast<void>(::mknod(path.c_str(), S_IFREG | 0664, 0));
 }
 
-std::string missing_right(const std::string& path) {
-    for (const std::string& file : {path, path + "-wal", path + "-shm", folder_of_file(path)}) {
-        struct stat info {};
-
-        if (!is_write_forbidden(file) || ::stat(file.c_str(), &info) != 0) continue;
-        const std::string owner = name_of_user(info.st_uid);
-        const std::string self = name_of_user(::geteuid());
-        const std::string remedy =
-            info.st_uid == ::geteuid() ? "chmod u+w " : "chown " + self + " ";
-        return file + " cannot be written by " + self + ", who runs this program, and belongs to " +
-               owner + "; as root, " + remedy + file + " gives the right";
+std::string missing_file_rights(const std::string& path) {
+    const std::string database = link_target(path);
+    std::string causes;
+    for (const char* const suffix : {"", "-wal", "-shm"}) {
+        const std::string cause = write_denial(database + suffix);
+        if (!causes.empty() && !cause.empty()) causes += ". ";
+        causes += cause;
     }
-    return {};
+    return causes;
+}
+
+std::string missing_right(const std::string& path) {
+    const std::string causes = missing_file_rights(path);
+    return causes.empty() ? write_denial(folder_of_file(link_target(path))) : causes;
 }
 
 } // namespace streamld::store::sqlite

@@ -14,8 +14,11 @@ namespace streamld::store::sqlite {
 /// is left to SQLite, which fails for the same reason.
 void make_shareable_file(const std::string& path) noexcept;
 
-/// Says which file or folder of the database this process may not write, whose it is, and what
-/// gives the right. Empty where nothing is forbidden.
+/// Names each of the database, its -wal and its -shm that this process may not write, with its
+/// owner and the command that gives the right. Empty if none is forbidden.
+[[nodiscard]] std::string missing_file_rights(const std::string& path);
+
+/// The same, or else for the database's folder.
 [[nodiscard]] std::string missing_right(const std::string& path);
 
 } // namespace streamld::store::sqlite

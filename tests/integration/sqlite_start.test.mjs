@@ -2,12 +2,12 @@
 // What a gateway says at its start about a file that it cannot serve well.
 
 import assert from "node:assert/strict";
-import { chmod, copyFile, mkdtemp, rm } from "node:fs/promises";
+import { chmod, copyFile, mkdtemp, rm, symlink } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, test } from "node:test";
 import { program, startGateway } from "./support/gateway.mjs";
-import { call } from "./support/http.mjs";
+import { call, publish } from "./support/http.mjs";
 import { run, sqliteOk } from "./support/process.mjs";
 import { needsCommand } from "./support/tools.mjs";
 
@@ -27,6 +27,29 @@ describe("the start on a SQLite file", () => {
 
     assert.notEqual(end.code, 0);
     assert.match(end.stdout + end.stderr, /events\.db cannot be written by nobody, .* belongs to root/);
+  });
+
+  test("a -wal or -shm of another user is named, also through a link", { skip: needsCommand("setpriv", ...nobody, "true") }, async (t) => {
+    const killed = await startGateway(t);
+    await publish(killed, "s", 1);
+    await killed.kill9();
+    const [link, copy] = [join(killed.dir, "link.db"), join(killed.dir, "streamld")];
+    await Promise.all([copyFile(program, copy), symlink(killed.path, link)]);
+    await Promise.all([chmod(killed.dir, 0o777), chmod(killed.path, 0o666), chmod(copy, 0o755)]);
+
+    for (const [store, forbidden] of [
+      [killed.path, ["-wal"]],
+      [killed.path, ["-shm"]],
+      [link, ["-wal", "-shm"]],
+    ]) {
+      for (const suffix of ["-wal", "-shm"]) await chmod(killed.path + suffix, forbidden.includes(suffix) ? 0o644 : 0o666);
+
+      const end = await run("setpriv", [...nobody, copy, "serve", "--listen", "127.0.0.1:0", "--store", `sqlite:${store}`]);
+
+      const named = (end.stdout + end.stderr).match(/(?<=events\.db)-\w+(?= cannot be written by nobody)/g);
+      assert.notEqual(end.code, 0);
+      assert.deepEqual(named, forbidden);
+    }
   });
 
   test("without watches it says that it polls", { skip: needsCommand("unshare", "-Ur", "bash", "-c", no_watches) }, async (t) => {
