@@ -1,7 +1,5 @@
 #include "store/sqlite/held_files.hpp"
 
-#include "store/sqlite/log_pages.hpp"
-
 #include <sqlite3.h>
 
 #include <fcntl.h>
@@ -144,7 +142,19 @@ void held_files::make_durable(std::int64_t change) {
 #endif
     if (result != 0)
         throw storage_fault(errc::unavailable, "the store's file cannot be read or written now");
+    sync_checkpoint(true);
     note_durable(change);
+}
+
+void held_files::sync_checkpoint(bool has_foreign_commit) {
+    const std::lock_guard lock(mutex_);
+    if (!holder_) return;
+    const log_pages log = pages_in_log(*holder_);
+    const bool has_restarted = !synced_at_ || synced_at_->salt != log.salt;
+    const bool is_due = log.are_copied() ? synced_at_ != log : has_foreign_commit && has_restarted;
+    if (!is_due) return;
+    sync_database(*holder_);
+    synced_at_ = log;
 }
 
 } // namespace streamld::store::sqlite

@@ -4,11 +4,13 @@
 // between, so where it is gone, somebody else removed it. Any thread.
 
 #include "store/sqlite/database_file.hpp"
+#include "store/sqlite/log_pages.hpp"
 
 #include <atomic>
 #include <cstdint>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <sys/types.h>
 
@@ -40,6 +42,11 @@ public:
     /// anybody sees such a change, it is brought to the disk. Costs nothing where it is there.
     void make_durable(std::int64_t change);
 
+    /// Syncs the database once after each complete checkpoint, which may have been another
+    /// program's (see sync_database). Call it before a commit. If another program has committed, it
+    /// may have restarted the log already, and that is a reason to sync, too.
+    void sync_checkpoint(bool has_foreign_commit);
+
     /// The last one who needs the files is gone.
     void release() noexcept;
 
@@ -65,7 +72,8 @@ private:
     int database_descriptor_ = -1; // Only to count its names.
     std::atomic<std::int64_t> durable_{-1};
     std::atomic<bool> is_replaced_{false};
-    std::mutex mutex_; // Guards the holder, and what follows.
+    std::mutex mutex_;                   // Guards the holder, and what follows.
+    std::optional<log_pages> synced_at_; // The log when the database was last synced here.
     bool is_database_lost_ = false;
     bool is_log_saved_ = false;
 };

@@ -110,9 +110,11 @@ void writer::begin() {
     files_.check();
     const bool has_foreign = books().begin();
     board_.begin_writing();
-    if (!has_foreign) return;
-    foreign_at_ = clock::now();
-    tell_.foreign_commit();
+    if (has_foreign) {
+        foreign_at_ = clock::now();
+        tell_.foreign_commit();
+    }
+    files_.sync_checkpoint(has_foreign);
 }
 
 void writer::commit() {
