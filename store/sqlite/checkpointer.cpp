@@ -2,6 +2,7 @@
 
 #include "store/sqlite/log_pages.hpp"
 #include "store/sqlite/queries.hpp"
+#include "store/sqlite/statistics.hpp"
 
 #include <sqlite3.h>
 
@@ -86,12 +87,16 @@ void checkpointer::serve() {
         try {
             if (is_closed) {
                 open();
+                files_.sync_checkpoint(true); // The last connection to close deletes the log.
+                check_statistics();
                 if (!pages_in_log(*db_).are_copied()) checkpoint(checkpoint_kind::truncate);
                 db_.reset();
                 return;
             }
             look_after_log(!is_due);
+            files_.sync_checkpoint(false); // So that the next publish need not do it.
             look_after_space();
+            check_statistics();
             trouble_.clear();
         } catch (const error& fault) {
             db_.reset();
@@ -135,6 +140,14 @@ void checkpointer::look_after_space() {
     space_.look(free_pages * page_bytes_);
 }
 
+// Costs no system call while nobody commits.
+void checkpointer::check_statistics() {
+    if (files_.is_replaced() || (db_ && pages_in_log(*db_) == statistics_checked_at_)) return;
+    open();
+    const log_pages log = pages_in_log(*db_);
+    if (remove_statistics(*db_)) statistics_checked_at_ = log;
+}
+
 void checkpointer::open() {
     // Never by a path that leads to somebody else's file by now.
     files_.check();
@@ -175,6 +188,7 @@ bool checkpointer::has_news_for(checkpoint_kind kind) {
         std::this_thread::sleep_for(std::chrono::milliseconds(1));
         if (!pages_in_log(*db_).are_copied()) return true;
     }
+    files_.sync_checkpoint(false);
     try {
         statement touch(*db_, queries::touch_probe);
         touch.bind(1, std::int64_t{std::time(nullptr)}).run();

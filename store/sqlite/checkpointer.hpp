@@ -3,6 +3,7 @@
 // database each few MiB (PASSIVE, which disturbs nobody), and makes it start over when it has grown
 // past its share even so, as overlapping readers can cause (RESTART waits for them while new
 // readers no longer need the log; so it ends). None begins on a log that is already copied.
+// The same thread removes planner statistics of the store's tables (see statistics.hpp).
 
 #include "store/sqlite/held_files.hpp"
 #include "store/sqlite/next_checkpoint.hpp"
@@ -46,6 +47,7 @@ private:
     void look_after_log(bool is_idle);
     void open();
     void look_after_space();
+    void check_statistics();
     progress checkpoint(checkpoint_kind kind);
     bool has_news_for(checkpoint_kind kind);
 
@@ -59,6 +61,7 @@ private:
     std::uint64_t page_bytes_ = 4096;
     std::uint64_t settled_size_ = 0;        // The log's size when there was nothing left to do.
     std::chrono::milliseconds hold_off_{0}; // After a reader kept us from starting the log over.
+    log_pages statistics_checked_at_;       // The log when the file last had no statistics of ours.
 
     std::mutex mutex_;
     std::condition_variable changed_;

@@ -141,9 +141,9 @@ public:
     /// Rolls back what is open. False where even that failed: then the connection must be replaced.
     bool roll_back() noexcept;
 
-    /// How long BEGIN and COMMIT wait for others from now on.
-    void be_patient(std::chrono::milliseconds busy_timeout) noexcept {
-        patience_.busy_timeout = busy_timeout;
+    /// How long BEGIN and COMMIT wait for others from now on. Returns the previous timeout.
+    std::chrono::milliseconds be_patient(std::chrono::milliseconds busy_timeout) noexcept {
+        return std::exchange(patience_.busy_timeout, busy_timeout);
     }
 
     [[noreturn]] void fail(int result) const;

@@ -3,6 +3,7 @@
 #include "store/sqlite/database_file.hpp"
 #include "store/sqlite/file_rights.hpp"
 #include "store/sqlite/schema.hpp"
+#include "store/sqlite/statistics.hpp"
 
 #include <sqlite3.h>
 
@@ -43,6 +44,7 @@ std::unique_ptr<connection> open_writable_to_read(const std::string& path) {
     const bool has_log = file_size(path + "-wal") > 0;
     auto db = std::make_unique<connection>(path, patience{}, false);
     if (has_log) sqlite3_db_config(db->raw(), SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1, nullptr);
+    ignore_statistics(*db);
     db->execute("PRAGMA query_only = 1");
     return db;
 }

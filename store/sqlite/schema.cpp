@@ -4,6 +4,7 @@
 #include "store/sqlite/journal_queries.hpp"
 #include "store/sqlite/migrations.hpp"
 #include "store/sqlite/queries.hpp"
+#include "store/sqlite/statistics.hpp"
 
 #include <sqlite3.h>
 
@@ -234,6 +235,7 @@ private:
 
 std::string complete_schema(connection& db, const std::string& path) {
     refuse_newer(db, path);
+    remove_statistics(db);
     schema_repair repair(db, path);
     const bool can_serve = repair.has_tables();
     if (can_serve && repair.has_additions()) return {};
