@@ -5,6 +5,7 @@
 #include "store/sqlite/database_file.hpp"
 #include "store/sqlite/end_mark.hpp"
 #include "store/sqlite/life_tables.hpp"
+#include "store/sqlite/log_pages.hpp"
 #include "store/sqlite/outside.hpp"
 #include "store/sqlite/page_builder.hpp"
 #include "store/sqlite/queries.hpp"
@@ -165,6 +166,7 @@ private:
         explained([&] {
             db_->execute("BEGIN IMMEDIATE");
             try {
+                if (pages_in_log(*db_).are_copied()) sync_database(*db_);
                 if (!has_added_tables(*db_)) make_additions(*db_, path_);
                 for (const Item& item : items)
                     write(item);

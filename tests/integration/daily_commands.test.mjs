@@ -140,7 +140,7 @@ describe("publish", () => {
 
     const first = await repeat(faulty);
     assert.equal(first.code, 1);
-    assert.match(first.stderr, /from 101 on: .*\n.*100 events before that are stored/);
+    assert.match(first.stderr, /line 150: .*\n.*stored through line 100 /);
     const key = /--idempotency-key \S+/.exec(first.stderr)[0];
     assert.equal((await repeat(lines(250), key)).stdout, "1-250\n");
 
