@@ -91,6 +91,10 @@ engine::schemas(std::optional<std::int64_t>, deadline_t) {
     throw error(errc::unavailable, "this engine cannot keep schemas");
 }
 
+boost::asio::awaitable<std::optional<schema_rules>> engine::schema_of(retention_scope, deadline_t) {
+    co_return std::nullopt;
+}
+
 boost::asio::awaitable<void> engine::set_schema(schema_rule, deadline_t) {
     throw error(errc::unavailable, "this engine cannot keep schemas");
 }

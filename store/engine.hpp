@@ -405,6 +405,10 @@ public:
     /// All of them; nothing, and at little cost, while their version is still `known_version`.
     virtual boost::asio::awaitable<std::optional<schema_rules>>
     schemas(std::optional<std::int64_t> known_version, deadline_t deadline);
+    /// Reads only the schema of this scope: the result has one rule or none. Returns nothing if the
+    /// engine can only read all schemas at once.
+    virtual boost::asio::awaitable<std::optional<schema_rules>>
+    schema_of(retention_scope scope, deadline_t deadline);
     /// Replaces the schema of that scope. The stream need not exist.
     virtual boost::asio::awaitable<void> set_schema(schema_rule rule, deadline_t deadline);
     /// Also if there is none.

@@ -2,88 +2,170 @@
 
 #include "base/log.hpp"
 
+#include <mutex>
+
 namespace streamld::schemas {
 
-/// What has not changed is not prepared again, and keeps its count.
-schema_book::shelf_ptr
-schema_book::make_shelf(store::schema_rules read, retention::source from, const shelf& before) {
-    const auto made = std::make_shared<shelf>();
-    made->version = read.version;
-    for (auto& rule : read.rules) {
-        const auto old = before.schemas.find({!rule.scope.is_prefix, rule.scope.name});
-        if (old != before.schemas.end() && old->second->rule == rule) {
-            made->schemas.insert(*old);
-            continue;
-        }
-        const auto held = std::make_shared<const held_schema>(std::move(rule), from);
-        const auto& scope = held->rule.scope;
-        made->schemas[{!scope.is_prefix, scope.name}] = held;
-        if (!held->usable)
-            log::write(
-                log::level::error,
-                "schemas",
-                "a schema cannot be used",
-                {{scope.is_prefix ? "prefix" : "stream", scope.name},
-                 {"reason", held->why_unusable}}
-            );
+namespace {
+
+/// Increments a counter for as long as it exists.
+class counted_scope {
+public:
+    explicit counted_scope(std::atomic<int>& counter) noexcept : counter_(counter) { ++counter_; }
+
+    counted_scope(const counted_scope&) = delete;
+    counted_scope& operator=(const counted_scope&) = delete;
+
+    ~counted_scope() { --counter_; }
+
+private:
+    std::atomic<int>& counter_;
+};
+
+} // namespace
+
+void schema_book::table::update(scope_key scope, entry changed) {
+    if (const auto old = entries.extract(scope)) *version -= old.mapped().stamp;
+    if (!changed.schema) return;
+    *version += changed.stamp;
+    scope.second = changed.schema->rule.scope.name;
+    entries.emplace(scope, std::move(changed));
+}
+
+/// An unchanged rule is not compiled again, and keeps its count of misfits.
+held_ptr schema_book::compile(store::schema_rule rule, retention::source from) const {
+    {
+        const std::shared_lock lock{mutex_};
+        const auto& known = (from == retention::source::store ? stored_ : configured_).entries;
+        const auto old = known.find({!rule.scope.is_prefix, rule.scope.name});
+        if (old != known.end() && old->second.schema->rule == rule) return old->second.schema;
     }
-    return made;
+    auto held = std::make_shared<const held_schema>(std::move(rule), from);
+    const auto& scope = held->rule.scope;
+    if (!held->usable)
+        log::write(
+            log::level::error,
+            "schemas",
+            "a schema cannot be used",
+            {{scope.is_prefix ? "prefix" : "stream", scope.name}, {"reason", held->why_unusable}}
+        );
+    return held;
+}
+
+schema_book::table schema_book::load(store::schema_rules read, retention::source from) const {
+    table loaded;
+    loaded.version = read.version;
+    read.stamps.resize(read.rules.size());
+    for (std::size_t i = 0; i < read.rules.size(); ++i) {
+        const auto held = compile(std::move(read.rules[i]), from);
+        const auto& scope = held->rule.scope;
+        loaded.entries.emplace(
+            scope_key{!scope.is_prefix, scope.name}, entry{held, read.stamps[i]}
+        );
+    }
+    return loaded;
 }
 
 void schema_book::configure(const std::vector<schema_file>& files) {
     store::schema_rules read;
     for (const auto& file : files)
         read.rules.push_back(file.rule);
-    auto made = make_shelf(std::move(read), retention::source::configuration, *shelves().second);
+    auto loaded = load(std::move(read), retention::source::configuration);
     const std::lock_guard lock{mutex_};
-    configured_.swap(made);
+    std::swap(configured_, loaded);
     note_change();
 }
 
-// Versions have no order, so of refreshes that overlap the one that began last counts.
 boost::asio::awaitable<void>
 schema_book::refresh(store::engine& engine, store::deadline_t deadline) {
-    const auto number = ++refreshes_begun_;
-    shelf_ptr known = shelves().first;
-    auto changed = co_await engine.schemas(known->version, deadline);
-    if (changed)
-        known = make_shelf(std::move(*changed), retention::source::store, *shelves().first);
+    const auto ticket = ++tickets_;
+    const auto known_version = stored_version();
+    auto changed = co_await engine.schemas(known_version, deadline);
+    table loaded; // Declared before the lock, so that the old table is freed after unlocking.
+    if (changed) loaded = load(std::move(*changed), retention::source::store);
+
     const std::lock_guard lock{mutex_};
-    if (number < newest_refresh_) co_return;
-    newest_refresh_ = number;
-    stored_.swap(known);
+    if (ticket < full_refresh_ticket_) co_return;
+    full_refresh_ticket_ = ticket;
+    std::erase_if(scope_refreshes_, [&](const auto& each) { return each.second.ticket < ticket; });
+    if (!changed) co_return;
+    std::swap(stored_, loaded);
+    for (const auto& [scope, newer] : scope_refreshes_)
+        stored_.update(scope, newer.found);
     note_change();
+}
+
+boost::asio::awaitable<void>
+schema_book::set(store::engine& engine, store::schema_rule rule, store::deadline_t deadline) {
+    const counted_scope change(changes_in_progress_);
+    const auto scope = rule.scope;
+    co_await engine.set_schema(std::move(rule), deadline);
+    co_await refresh_scope(engine, scope, deadline);
+}
+
+boost::asio::awaitable<void> schema_book::remove(
+    store::engine& engine, store::retention_scope scope, store::deadline_t deadline
+) {
+    const counted_scope change(changes_in_progress_);
+    co_await engine.remove_schema(scope, deadline);
+    co_await refresh_scope(engine, scope, deadline);
+}
+
+// The version remains the sum of the stamps in the table. So the next refresh() reads all schemas
+// only if another process has changed one.
+boost::asio::awaitable<void> schema_book::refresh_scope(
+    store::engine& engine, store::retention_scope scope, store::deadline_t deadline
+) {
+    const auto ticket = ++tickets_;
+    auto read = co_await engine.schema_of(scope, deadline);
+    if (!read || !stored_version()) {
+        co_await refresh(engine, deadline);
+        co_return;
+    }
+    entry found;
+    if (!read->rules.empty())
+        found = {compile(std::move(read->rules.front()), retention::source::store), read->version};
+
+    const std::lock_guard lock{mutex_};
+    if (ticket < full_refresh_ticket_) co_return;
+    scope_refresh& newest = scope_refreshes_[{!scope.is_prefix, scope.name}];
+    if (ticket < newest.ticket) co_return;
+    newest = {ticket, found};
+    stored_.update({!scope.is_prefix, scope.name}, std::move(found));
+    note_change();
+}
+
+std::optional<std::int64_t> schema_book::stored_version() const {
+    const std::shared_lock lock{mutex_};
+    return stored_.version;
 }
 
 void schema_book::note_change() {
-    may_have_any_ = !stored_->version || !stored_->schemas.empty() || !configured_->schemas.empty();
-}
-
-std::pair<schema_book::shelf_ptr, schema_book::shelf_ptr> schema_book::shelves() const {
-    const std::lock_guard lock{mutex_};
-    return {stored_, configured_};
+    may_have_any_ = !stored_.version || !stored_.entries.empty() || !configured_.entries.empty();
 }
 
 held_ptr schema_book::schema_for(std::string_view stream) const {
-    const auto [stored, configured] = shelves();
-    if (!stored->version)
+    const std::shared_lock lock{mutex_};
+    if (!stored_.version)
         throw store::error(store::errc::unavailable, "its schemas have not been read yet");
-    for (place at{true, stream};; at.first = false) {
-        for (const shelf* const each : {stored.get(), configured.get()})
-            if (const auto found = each->schemas.find(at); found != each->schemas.end())
-                return found->second;
+    for (scope_key at{true, stream};; at.first = false) {
+        for (const table* const each : {&stored_, &configured_})
+            if (const auto found = each->entries.find(at); found != each->entries.end())
+                return found->second.schema;
         if (at.second.empty()) return nullptr;
         if (!at.first) at.second.remove_suffix(1);
     }
 }
 
 std::vector<held_ptr> schema_book::all() const {
-    const auto [stored, configured] = shelves();
-    auto holding = stored->schemas;
-    holding.insert(configured->schemas.begin(), configured->schemas.end());
+    std::shared_lock lock{mutex_};
+    auto entries = stored_.entries;
+    entries.insert(configured_.entries.begin(), configured_.entries.end());
+    lock.unlock();
     std::vector<held_ptr> list;
-    for (const auto& each : holding)
-        list.push_back(each.second);
+    list.reserve(entries.size());
+    for (const auto& each : entries)
+        list.push_back(each.second.schema);
     return list;
 }
 

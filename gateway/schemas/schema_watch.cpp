@@ -10,6 +10,8 @@ namespace {
 
 constexpr std::chrono::seconds watch_pause{1};
 constexpr std::chrono::seconds watch_patience{5};
+constexpr std::chrono::milliseconds change_pause{2};
+constexpr int change_pauses_max = 100;
 constexpr int quiet_failures_max = 10; // The store tells of a short outage by itself.
 
 } // namespace
@@ -31,6 +33,11 @@ void schema_watch::stop() {
 
 boost::asio::awaitable<void> schema_watch::run() {
     for (int failures = 0; !is_stopped_;) {
+        // A local change that is stored but not yet in the book would cause a full reload.
+        for (int i = 0; i < change_pauses_max && book_.is_changing() && !is_stopped_; ++i) {
+            pause_.expires_after(change_pause);
+            co_await pause_.async_wait(nothrow);
+        }
         try {
             co_await book_.refresh(engine_, std::chrono::steady_clock::now() + watch_patience);
             failures = 0;

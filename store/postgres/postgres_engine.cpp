@@ -224,6 +224,15 @@ public:
         return lane_.look_up<std::optional<schema_rules>>(std::move(work), deadline);
     }
 
+    awaitable<std::optional<schema_rules>>
+    schema_of(retention_scope scope, deadline_t deadline) override {
+        require_valid(scope);
+        auto work = [scope = std::move(scope), deadline](connection& db) {
+            return read_schema_of(db, scope, deadline);
+        };
+        return lane_.look_up<std::optional<schema_rules>>(std::move(work), deadline);
+    }
+
     awaitable<void> set_schema(schema_rule rule, deadline_t deadline) override {
         require_valid(rule);
         return change_schema(set_schema_query(rule), deadline);

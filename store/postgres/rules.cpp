@@ -24,6 +24,24 @@ SELECT name, is_prefix, schema, is_enforced, stamp
 FROM streamld.schema_rule
 ORDER BY name, is_prefix)";
 
+constexpr const char* schema_of_scope_statement = R"(
+SELECT name, is_prefix, schema, is_enforced, stamp
+FROM streamld.schema_rule
+WHERE is_prefix = $1 AND name = $2)";
+
+schema_rules schemas_in(const result& rows) {
+    schema_rules found;
+    for (int row = 0; row < rows.rows(); ++row) {
+        schema_rule& rule = found.rules.emplace_back();
+        rule.scope.name = rows.text(row, 0);
+        rule.scope.is_prefix = rows.boolean(row, 1);
+        rule.schema = rows.text(row, 2);
+        rule.is_enforced = rows.boolean(row, 3);
+        found.version += found.stamps.emplace_back(rows.integer(row, 4));
+    }
+    return found;
+}
+
 boost::asio::awaitable<bool> has_schema_table(connection& db, deadline_t deadline) {
     query what("SELECT to_regclass('streamld.schema_rule') IS NOT NULL");
     const result rows = co_await ask(db, std::move(what), deadline);
@@ -113,17 +131,20 @@ read_schemas(connection& db, std::optional<std::int64_t> known_version, deadline
         if (known_version == version.integer(0, 0)) co_return std::nullopt;
         query all(schemas_statement);
         const result rows = co_await ask(db, std::move(all), deadline);
-        for (int row = 0; row < rows.rows(); ++row) {
-            schema_rule& rule = found.rules.emplace_back();
-            rule.scope.name = rows.text(row, 0);
-            rule.scope.is_prefix = rows.boolean(row, 1);
-            rule.schema = rows.text(row, 2);
-            rule.is_enforced = rows.boolean(row, 3);
-            found.version += rows.integer(row, 4);
-        }
+        found = schemas_in(rows);
     }
     if (known_version == found.version) co_return std::nullopt;
     co_return found;
+}
+
+boost::asio::awaitable<std::optional<schema_rules>>
+read_schema_of(connection& db, retention_scope scope, deadline_t deadline) {
+    const bool has_table = co_await has_schema_table(db, deadline);
+    if (!has_table) co_return schema_rules();
+    query one(schema_of_scope_statement);
+    one.boolean(scope.is_prefix).text(scope.name);
+    const result rows = co_await ask(db, std::move(one), deadline);
+    co_return schemas_in(rows);
 }
 
 } // namespace streamld::store::postgres

@@ -34,4 +34,8 @@ boost::asio::awaitable<void> require_schema_table(connection& db, deadline_t dea
 boost::asio::awaitable<std::optional<schema_rules>>
 read_schemas(connection& db, std::optional<std::int64_t> known_version, deadline_t deadline);
 
+/// As engine::schema_of().
+boost::asio::awaitable<std::optional<schema_rules>>
+read_schema_of(connection& db, retention_scope scope, deadline_t deadline);
+
 } // namespace streamld::store::postgres

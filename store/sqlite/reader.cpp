@@ -230,6 +230,13 @@ std::optional<schema_rules> reader::schemas(std::optional<std::int64_t> known_ve
     });
 }
 
+schema_rules reader::schema_of(const retention_scope& scope) {
+    return in_snapshot([&](opened& open) {
+        open.look_at_whole_store();
+        return read_schema_of(*open.db, scope);
+    });
+}
+
 std::optional<offset_t>
 reader::opened::consumer_offset_of(const found_stream& stream, const std::string& consumer) {
     find_consumer.bind(1, stream.id).bind_text(2, consumer);

@@ -30,6 +30,7 @@ public:
     std::optional<journal_page> read_journal(const journal_request& request);
     std::vector<retention_rule> rules(bool of_prefixes, const std::string& from, std::size_t limit);
     std::optional<schema_rules> schemas(std::optional<std::int64_t> known_version);
+    schema_rules schema_of(const retention_scope& scope);
     described_stream
     describe(const std::string& stream, const std::vector<std::string>& attributes);
     std::optional<stream_info> info(const std::string& stream);

@@ -2,6 +2,7 @@
 
 #include "store/sqlite/life_queries.hpp"
 #include "store/sqlite/schema.hpp"
+#include "store/sqlite/schema_queries.hpp"
 
 namespace streamld::store::sqlite {
 
@@ -11,24 +12,36 @@ bool keeps_schemas(connection& db) {
     return db.integer_of(queries::has_schema_table) != 0;
 }
 
-} // namespace
-
-std::optional<schema_rules>
-read_schemas(connection& db, std::optional<std::int64_t> known_version) {
+schema_rules schemas_in(statement& query) {
     schema_rules found;
-    const bool has_table = keeps_schemas(db);
-    if (has_table) found.version = db.integer_of(queries::schemas_version);
-    if (known_version == found.version) return std::nullopt;
-    if (!has_table) return found;
-    statement query(db, queries::list_schemas);
     while (query.step()) {
         schema_rule& rule = found.rules.emplace_back();
         rule.scope.name = query.bytes(0);
         rule.scope.is_prefix = query.integer(1) != 0;
         rule.schema = query.bytes(2);
         rule.is_enforced = query.integer(3) != 0;
+        found.version += found.stamps.emplace_back(query.integer(4));
     }
     return found;
+}
+
+} // namespace
+
+std::optional<schema_rules>
+read_schemas(connection& db, std::optional<std::int64_t> known_version) {
+    const bool has_table = keeps_schemas(db);
+    if (known_version == (has_table ? db.integer_of(queries::schemas_version) : 0))
+        return std::nullopt;
+    if (!has_table) return schema_rules{};
+    statement query(db, queries::all_schemas);
+    return schemas_in(query);
+}
+
+schema_rules read_schema_of(connection& db, const retention_scope& scope) {
+    if (!keeps_schemas(db)) return {};
+    statement query(db, queries::schema_of_scope);
+    query.bind(1, std::int64_t{scope.is_prefix}).bind_text(2, scope.name);
+    return schemas_in(query);
 }
 
 void save_schema(connection& db, const std::string& path, const schema_rule& rule) {

@@ -10,6 +10,8 @@ namespace streamld::store::sqlite {
 /// As engine::schemas().
 [[nodiscard]] std::optional<schema_rules>
 read_schemas(connection& db, std::optional<std::int64_t> known_version);
+/// As engine::schema_of().
+[[nodiscard]] schema_rules read_schema_of(connection& db, const retention_scope& scope);
 void save_schema(connection& db, const std::string& path, const schema_rule& rule);
 void delete_schema(connection& db, const retention_scope& scope);
 

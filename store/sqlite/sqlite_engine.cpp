@@ -211,6 +211,14 @@ public:
         co_return found;
     }
 
+    awaitable<std::optional<schema_rules>>
+    schema_of(retention_scope scope, deadline_t deadline) override {
+        require_valid(scope);
+        auto work = [scope = std::move(scope)](reader& from) { return from.schema_of(scope); };
+        auto found = co_await readers_.run(std::move(work), deadline);
+        co_return found;
+    }
+
     awaitable<void> set_schema(schema_rule rule, deadline_t deadline) override {
         require_valid(rule);
         const std::size_t bytes = write_bytes + rule.schema.size();

@@ -36,6 +36,22 @@ CONTRACT_CASE(each_change_gives_another_version) {
     BOOST_TEST(schemas(store, version).value().rules.empty());
 }
 
+CONTRACT_CASE(one_schema_is_read_with_its_stamp) {
+    const auto schema_of = [&store](const streamld::store::retention_scope& scope) {
+        return store.loop.await(store.engine().schema_of(scope, in_time())).value();
+    };
+    const schema_rule own{{"a", false}, "true"};
+    set_schema(store, own);
+    set_schema(store, {{"a", true}, "false"});
+
+    const auto all = schemas(store).value();
+
+    BOOST_CHECK(schema_of(own.scope).rules == std::vector{own});
+    BOOST_TEST(schema_of(own.scope).version == all.stamps.at(0));
+    BOOST_TEST(all.stamps.at(0) + schema_of({"a", true}).version == all.version);
+    BOOST_TEST(schema_of({"b", false}).rules.empty());
+}
+
 CONTRACT_CASE(schema_outlives_its_stream) {
     store.publish("a", "1");
     set_schema(store, {{"a", false}, "false"});

@@ -92,6 +92,21 @@ describe("a schema", () => {
     await comesToAnswer(gateway, "sql", 201);
   });
 
+  test("applies as soon as it is set or removed, while others change", async () => {
+    await Promise.all(
+      Array.from({ length: 8 }, async (_, n) => {
+        const stream = `own.${n}`;
+        for (const name of ["a", "b"]) {
+          await setSchema(gateway, stream, { required: [name] });
+          assert.deepEqual(pointersOf(await post(gateway, stream, "{}")), [`/${name}`]);
+          await call(gateway, "GET", "/schemas");
+        }
+        await call(gateway, "DELETE", at(stream, "/schema"));
+        assert.deepEqual(pointersOf(await post(gateway, stream, "{}")), []);
+      }),
+    );
+  });
+
   test("is set, shown and removed by the command", async (t) => {
     const command = async (words, input) => (await run(program, ["schema", ...words, "--url", `http://127.0.0.1:${gateway.port}`], { input })).stdout;
     assert.match(await command(["c.*", operatorFile("\uFEFFfalse\r\n", t), "--mode", "count"]), /c\.\* +count +store +0/);

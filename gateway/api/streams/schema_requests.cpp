@@ -1,5 +1,5 @@
-// /streams/{s}/schema and /schemas. Each request brings the book up to date, so that what it
-// answers holds at this gateway.
+// /streams/{s}/schema and /schemas. Each request refreshes the schemas that it reads or
+// changes, so that its response applies at this gateway.
 
 #include "api/exchange/answers.hpp"
 #include "api/exchange/conditions.hpp"
@@ -52,8 +52,9 @@ answer_t set_schema(exchange& request) {
     const schemas::held_schema tried(rule, retention::source::store);
     if (!tried.usable)
         throw problem(kind::invalid_payload, "the schema cannot be used: " + tried.why_unusable);
-    co_await request.here.engine.set_schema(std::move(rule), request.deadline());
-    co_await refresh_schemas(request);
+    co_await request.here.schema_rules.set(
+        request.here.engine, std::move(rule), request.deadline()
+    );
 
     auto answer = json_answer(200);
     append_schema(answer.body, tried);
@@ -61,10 +62,9 @@ answer_t set_schema(exchange& request) {
 }
 
 answer_t remove_schema(exchange& request) {
-    auto scope = granted_scope(request);
+    const auto scope = granted_scope(request);
     refuse_conditions(request.request());
-    co_await request.here.engine.remove_schema(std::move(scope), request.deadline());
-    co_await refresh_schemas(request);
+    co_await request.here.schema_rules.remove(request.here.engine, scope, request.deadline());
     co_return net::response(204);
 }
 
