@@ -148,6 +148,9 @@ config_result interpret(const source_result& given) {
     result.warnings = given.warnings;
     result.wants_help = given.wants_help;
     read_rows(given.values, result);
+    for (const auto& file : result.value.schema_files)
+        for (const std::string& warning : file.warnings)
+            result.warnings.push_back(file.path + ": " + warning);
     take_audience_from_url(given.values, result.value);
     take_inherited_sockets(result);
     auto& mirrored = result.value.hub.mirrored.patterns;

@@ -7,13 +7,15 @@
 #include "store/schema_rule.hpp"
 
 #include <string>
+#include <vector>
 
 namespace streamld::schemas {
 
 /// One --schema.
 struct schema_file {
     std::string path;
-    store::schema_rule rule; // With what the file held when the settings were read.
+    store::schema_rule rule;                // With what the file held when the settings were read.
+    std::vector<std::string> warnings = {}; // What the schema does not check.
 };
 
 } // namespace streamld::schemas

@@ -16,6 +16,15 @@ namespace {
 
 constexpr std::size_t schema_page_bytes = std::size_t{1} << 20;
 
+std::string json_array_of(const std::vector<std::string>& texts) {
+    std::string list = "[";
+    for (const std::string& text : texts) {
+        if (list.size() > 1) list += ',';
+        append_json_string(list, text);
+    }
+    return list + ']';
+}
+
 void append_schema(std::string& out, const schemas::held_schema& held) {
     json_object object(out);
     object.text(scope_member(held.rule.scope), held.rule.scope.name)
@@ -26,6 +35,8 @@ void append_schema(std::string& out, const schemas::held_schema& held) {
         object.raw("schema", without_byte_order_mark(held.rule.schema));
     else
         object.text("fault", held.why_unusable);
+    if (held.usable && !held.usable->warnings().empty())
+        object.raw("warnings", json_array_of(held.usable->warnings()));
     object.close();
 }
 

@@ -7,6 +7,8 @@
 
 #include <boost/json/serialize.hpp>
 
+#include <iostream>
+
 namespace streamld::app {
 
 namespace {
@@ -55,6 +57,14 @@ boost::json::array fetch_rules(
     }
 }
 
+void print_warnings(const boost::json::object& rule) {
+    const boost::json::value* const warnings = rule.if_contains("warnings");
+    if (warnings == nullptr) return;
+    for (const boost::json::value& each : warnings->as_array())
+        std::cerr << "streamld: warning: " << scope_text(scope_in(rule)) << ": "
+                  << std::string_view(each.as_string()) << "\n";
+}
+
 } // namespace
 
 store::retention_scope scope_in(const boost::json::object& answer) {
@@ -89,6 +99,8 @@ int run_rule_command(
         out.write(kind.for_people(rules));
     }
     out.flush();
+    for (const boost::json::value& each : rules)
+        print_warnings(each.as_object());
     return exit_done;
 }
 

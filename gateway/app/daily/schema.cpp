@@ -20,6 +20,7 @@ constexpr std::string_view schema_help =
     "Lists the JSON Schemas that published events must fit. STREAMS is a name, or a prefix with\n"
     "a * behind it: alone it shows their schema, and with a FILE (- for standard input) it\n"
     "replaces that schema. A stream has its own, else that of the longest prefix.\n"
+    "Warnings on standard error name the keywords and formats that are not checked.\n"
     "\n"
     "examples:\n"
     "  streamld schema 'orders.*' order.json --mode count\n"

@@ -24,7 +24,7 @@ schemas::schema_file read_schema_file(std::string_view text) {
     if (file.path.empty()) throw std::invalid_argument("behind a ? it needs file=");
     try {
         file.rule.schema = read_text_file(file.path);
-        const schemas::json_schema tried(file.rule.schema);
+        file.warnings = schemas::json_schema(file.rule.schema).warnings();
     } catch (const std::invalid_argument& fault) {
         throw std::invalid_argument(file.path + ": " + fault.what());
     }

@@ -1,7 +1,7 @@
 #include "schemas/checker/json_schema.hpp"
 
-#include "schemas/checker/schema_reader.hpp"
-#include "schemas/checker/values.hpp"
+#include "schemas/checker/json_parser.hpp"
+#include "schemas/checker/schema_compiler.hpp"
 #include "store/json_text.hpp"
 #include "store/schema_rule.hpp"
 
@@ -15,17 +15,21 @@ json_schema::json_schema(std::string_view text) {
     if (text.size() > store::schema_bytes_max)
         throw std::invalid_argument("a schema is at most 256 KiB");
     if (!store::is_utf8(text)) throw std::invalid_argument("it is not UTF-8; save it as that");
-    graph_ = std::make_shared<const schema_graph>(schema_reader(read_value(text)).take_graph());
+    compiled_ = std::make_shared<const compiled_schema>(schema_compiler::compile(parse_json(text)));
 }
 
 bool json_schema::takes_anything() const noexcept {
-    return graph_->nodes.front().empty();
+    return compiled_->subschemas.front().keywords.empty();
 }
 
-std::vector<fault> json_schema::check(std::string_view json, std::int64_t& steps_left) const {
+const std::vector<std::string>& json_schema::warnings() const noexcept {
+    return compiled_->warnings;
+}
+
+std::vector<fault> json_schema::check(std::string_view payload, std::int64_t& steps_left) const {
     boost::json::monotonic_resource memory;
     try {
-        return walk(*graph_, steps_left).faults_of(read_value(json, &memory));
+        return evaluator(*compiled_, steps_left).validate(parse_json(payload, &memory));
     } catch (const std::invalid_argument& unreadable) {
         return {{"", unreadable.what()}};
     }

@@ -1,9 +1,8 @@
 #pragma once
-// checker/ says whether JSON fits a JSON Schema (PROTOCOL.md, "Schemas"). valijson judges the
-// keywords, one at a time. Every step into a subschema comes back here, where work and depth are
-// bounded, references are followed, and faults get their pointers.
+// checker/ validates JSON against a JSON Schema (PROTOCOL.md, "Schemas"). The compiler turns a
+// schema into a graph of keywords, and the evaluator runs them with bounded work and depth.
 //
-// A schema that is ready for use. Immutable; any thread.
+// json_schema is a compiled schema, and the only interface of the folder. Immutable; any thread.
 
 #include <cstddef>
 #include <cstdint>
@@ -21,7 +20,7 @@ struct fault {
     std::string detail;
 };
 
-struct schema_graph;
+struct compiled_schema;
 
 class json_schema {
 public:
@@ -31,12 +30,16 @@ public:
     /// As `true` and `{}` do.
     [[nodiscard]] bool takes_anything() const noexcept;
 
+    /// Describes the parts of the schema that are not checked, each with its location.
+    [[nodiscard]] const std::vector<std::string>& warnings() const noexcept;
+
     /// Empty if it fits, else at most faults_max. Takes its work from `steps_left`; what needs more
     /// does not fit.
-    [[nodiscard]] std::vector<fault> check(std::string_view json, std::int64_t& steps_left) const;
+    [[nodiscard]] std::vector<fault>
+    check(std::string_view payload, std::int64_t& steps_left) const;
 
 private:
-    std::shared_ptr<const schema_graph> graph_;
+    std::shared_ptr<const compiled_schema> compiled_;
 };
 
 } // namespace streamld::schemas

@@ -1,72 +1,39 @@
 #include "schemas/checker/values.hpp"
 
-#include "store/event.hpp"
 #include "store/json_text.hpp"
 
-#include <boost/json/parse.hpp>
 #include <boost/json/serialize.hpp>
 
-#include <algorithm>
 #include <array>
 #include <charconv>
 #include <cmath>
 #include <map>
-#include <stdexcept>
 
 namespace streamld::schemas {
 
 namespace {
 
-constexpr std::size_t shown_bytes_max = 120;
+constexpr std::size_t excerpt_bytes_max = 120;
 
-void normalise(boost::json::value& value) {
-    if (auto* const items = value.if_array()) {
-        for (auto& item : *items)
-            normalise(item);
-    } else if (auto* const members = value.if_object()) {
-        for (auto& member : *members)
-            normalise(member.value());
-    } else if (auto* const text = value.if_string()) {
-        std::ranges::replace(*text, '\0', nul_stand_in);
-    } else if (value.is_double() || value.is_uint64()) {
-        const auto number = value.to_number<double>();
-        if (std::abs(number) < 0x1p63 && number == std::trunc(number))
-            value = static_cast<std::int64_t>(number);
-        else
-            value = number;
-    }
+std::uint64_t magnitude_of(const json& integer) {
+    if (integer.is_uint64()) return integer.get_uint64();
+    const auto bits = static_cast<std::uint64_t>(integer.get_int64());
+    return integer.get_int64() < 0 ? 0 - bits : bits;
 }
 
-} // namespace
-
-boost::json::value read_value(std::string_view json, boost::json::storage_ptr memory) {
-    boost::json::parse_options options;
-    options.max_depth = store::json_depth_max;
-    boost::system::error_code failed;
-    auto value = boost::json::parse(json, failed, std::move(memory), options);
-    if (failed) {
-        const auto check = store::check_json(json, store::json_depth_max);
-        const std::string why =
-            check ? failed.message() : check.fault + (" at byte " + std::to_string(check.at));
-        throw std::invalid_argument("cannot be read as JSON: " + why);
-    }
-    normalise(value);
-    return value;
-}
-
-void append_identity(std::string& out, const boost::json::value& value) {
+void append_canonical(std::string& out, const json& value) {
     if (const auto* const items = value.if_array()) {
         out += '[';
         for (const auto& item : *items)
-            append_identity(out, item);
+            append_canonical(out, item);
     } else if (const auto* const members = value.if_object()) {
-        std::map<std::string_view, const boost::json::value*> sorted;
+        std::map<std::string_view, const json*> sorted;
         for (const auto& member : *members)
             sorted[member.key()] = &member.value();
         out += '{';
         for (const auto& [name, member] : sorted) {
             out.append(std::to_string(name.size())).append(":").append(name);
-            append_identity(out, *member);
+            append_canonical(out, *member);
         }
     } else {
         out += boost::json::serialize(value);
@@ -74,35 +41,67 @@ void append_identity(std::string& out, const boost::json::value& value) {
     out += ';';
 }
 
-std::size_t bulk_of(const boost::json::value& value) {
+} // namespace
+
+bool is_integer(const json& value) {
+    return value.is_double() ? value.get_double() == std::trunc(value.get_double())
+                             : value.is_number();
+}
+
+std::partial_ordering compare_numbers(const json& left, const json& right) {
+    const auto rounded = left.to_number<double>();
+    const auto order = rounded <=> right.to_number<double>();
+    if (std::is_neq(order) || (left.is_double() && right.is_double())) return order;
+    // Both round to the same double, so they have the same sign. If only one is stored as a double,
+    // it lies just outside the range of the integers.
+    const auto by_magnitude = left.is_double() || right.is_double()
+                                  ? left.is_double() <=> right.is_double()
+                                  : magnitude_of(left) <=> magnitude_of(right);
+    return rounded < 0 ? 0 <=> by_magnitude : by_magnitude;
+}
+
+bool is_multiple_of(const json& number, const json& divisor) {
+    if (!number.is_double() && !divisor.is_double())
+        return magnitude_of(number) % magnitude_of(divisor) == 0;
+    const double quotient = number.to_number<double>() / divisor.to_number<double>();
+    return std::abs(quotient - std::round(quotient)) <= std::abs(quotient) * 1e-15;
+}
+
+std::string canonical_form(const json& value) {
+    std::string form;
+    append_canonical(form, value);
+    return form;
+}
+
+std::size_t memory_size(const json& value) {
     std::size_t bytes = sizeof value;
     if (const auto* const text = value.if_string()) bytes += text->size();
     if (const auto* const items = value.if_array())
         for (const auto& item : *items)
-            bytes += bulk_of(item);
+            bytes += memory_size(item);
     if (const auto* const members = value.if_object())
         for (const auto& member : *members)
-            bytes += member.key().size() + bulk_of(member.value());
+            bytes += member.key().size() + memory_size(member.value());
     return bytes;
 }
 
-std::string shown(const boost::json::value& value) {
+std::string excerpt(const json& value) {
     if (const auto* const number = value.if_double()) { // Boost.JSON would write 1.5E0.
         std::array<char, 32> digits{};
         return {digits.data(), std::to_chars(digits.begin(), digits.end(), *number).ptr};
     }
     const std::string whole = boost::json::serialize(value);
-    std::string text = whole.substr(0, shown_bytes_max);
+    std::string text = whole.substr(0, excerpt_bytes_max);
     while (!store::is_utf8(text))
         text.pop_back();
     return text.size() < whole.size() ? text + "..." : text;
 }
 
-std::string pointer_step(std::string_view name) {
-    std::string step = "/";
+std::string pointer_segment(std::string_view name) {
+    std::string segment = "/";
     for (const char c : name)
-        step += c == '~' ? "~0" : c == '/' ? "~1" : std::string_view(&c, 1);
-    return step;
+        segment += c == '~' ? "~0" : c == '/' ? "~1" : std::string_view(&c, 1);
+    return segment;
 }
 
 } // namespace streamld::schemas

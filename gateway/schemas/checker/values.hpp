@@ -1,31 +1,34 @@
 #pragma once
-// JSON values as the checker holds them. Pure; any thread.
+// Compares, measures and prints the JSON values that parse_json() returns. Pure; any thread.
 
 #include <boost/json/value.hpp>
 
+#include <compare>
 #include <string>
 #include <string_view>
 
 namespace streamld::schemas {
 
-/// Stands for U+0000 in strings, at which valijson 1.0 would end them. UTF-8 has no such byte.
-inline constexpr char nul_stand_in = '\xFF';
+using json = boost::json::value;
 
-/// Whole numbers become int64 where they fit, so that 1.0 is an integer, and all others double.
-/// Throws std::invalid_argument.
-[[nodiscard]] boost::json::value
-read_value(std::string_view json, boost::json::storage_ptr memory = {});
+[[nodiscard]] bool is_integer(const json& value);
 
-/// Appends a text that is the same for equal values only.
-void append_identity(std::string& out, const boost::json::value& value);
+/// Exact for all integers of 64 bits, signed or unsigned.
+[[nodiscard]] std::partial_ordering compare_numbers(const json& left, const json& right);
 
-/// About how many bytes it holds.
-[[nodiscard]] std::size_t bulk_of(const boost::json::value& value);
+/// Exact for integers. Otherwise it allows for rounding, so that 19.99 is a multiple of 0.01.
+[[nodiscard]] bool is_multiple_of(const json& number, const json& divisor);
 
-/// For a message: as JSON, shortened.
-[[nodiscard]] std::string shown(const boost::json::value& value);
+/// Returns a text that is the same for two values exactly if they are equal.
+[[nodiscard]] std::string canonical_form(const json& value);
 
-/// A slash and the name, as in a JSON pointer.
-[[nodiscard]] std::string pointer_step(std::string_view name);
+/// The approximate size in memory, in bytes.
+[[nodiscard]] std::size_t memory_size(const json& value);
+
+/// The value as JSON, shortened for a message.
+[[nodiscard]] std::string excerpt(const json& value);
+
+/// A slash and the escaped name, as in a JSON pointer.
+[[nodiscard]] std::string pointer_segment(std::string_view name);
 
 } // namespace streamld::schemas

@@ -3,9 +3,10 @@
 import assert from "node:assert/strict";
 import { assertProblem, at, call } from "./http.mjs";
 
+/** A string is sent as it is, so that large integers stay exact. */
 export const putSchema = (gateway, scope, schema, mode = "enforce") =>
   call(gateway, "PUT", `${scope.endsWith("*") ? `/schemas?prefix=${scope.slice(0, -1)}&` : at(scope, "/schema?")}mode=${mode}`, {
-    body: JSON.stringify(schema),
+    body: typeof schema === "string" ? schema : JSON.stringify(schema),
   });
 
 export async function setSchema(...given) {
