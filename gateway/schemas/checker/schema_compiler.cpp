@@ -202,8 +202,8 @@ void schema_compiler::warn_unchecked(const std::string& subject, const json& at)
     if (!unchecked_.insert(subject).second || unchecked_.size() > unchecked_warnings_max) return;
     // The message is repeated in every listing, so a very long location is left out.
     const std::string message = subject + " is not checked";
-    std::string warning = located(at, root_, message);
-    result_.warnings.push_back(warning.size() <= 512 ? std::move(warning) : message);
+    const std::string warning = located(at, root_, message);
+    result_.warnings.push_back(warning.size() <= 512 ? warning : message);
 }
 
 void schema_compiler::finish_warnings() {

@@ -54,10 +54,10 @@ std::partial_ordering compare_numbers(const json& left, const json& right) {
     if (std::is_neq(order) || (left.is_double() && right.is_double())) return order;
     // Both round to the same double, so they have the same sign. If only one is stored as a double,
     // it lies just outside the range of the integers.
-    const auto by_magnitude = left.is_double() || right.is_double()
-                                  ? left.is_double() <=> right.is_double()
-                                  : magnitude_of(left) <=> magnitude_of(right);
-    return rounded < 0 ? 0 <=> by_magnitude : by_magnitude;
+    const json& first = rounded < 0 ? right : left;
+    const json& second = rounded < 0 ? left : right;
+    if (first.is_double() || second.is_double()) return first.is_double() <=> second.is_double();
+    return magnitude_of(first) <=> magnitude_of(second);
 }
 
 bool is_multiple_of(const json& number, const json& divisor) {
