@@ -54,11 +54,6 @@ inline constexpr const char* schemas_version = R"(
 SELECT coalesce(sum(stamp), 0)
 FROM streamld_schema_rule)";
 
-inline constexpr const char* list_schemas = R"(
-SELECT name, is_prefix, schema, is_enforced
-FROM streamld_schema_rule
-ORDER BY name, is_prefix)";
-
 inline constexpr const char* save_schema = R"(
 INSERT OR REPLACE INTO streamld_schema_rule (is_prefix, name, stamp, is_enforced, schema)
 VALUES (?1, ?2, random() >> 24, ?3, ?4))";
