@@ -56,6 +56,11 @@ engine::read_many(std::vector<read_request> requests, std::size_t bytes_max, dea
     co_return pages;
 }
 
+boost::asio::awaitable<found_moments>
+engine::find_moments(std::string, std::vector<std::int64_t>, deadline_t) {
+    throw error(errc::unavailable, "this engine cannot find events by time");
+}
+
 boost::asio::awaitable<latest_offsets> engine::find_latest(latest_request, deadline_t) {
     throw error(errc::unavailable, "this engine cannot find the newest event of each key");
 }

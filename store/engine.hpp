@@ -324,7 +324,7 @@ public:
     /// one; any of them may be the answer. It is never older than its moment, a later moment never
     /// has an earlier answer, and every engine gives the same.
     virtual boost::asio::awaitable<found_moments>
-    find_moments(std::string stream, std::vector<std::int64_t> moments, deadline_t deadline) = 0;
+    find_moments(std::string stream, std::vector<std::int64_t> moments, deadline_t deadline);
 
     /// In byte order of names; `after` exclusive, at most `limit`.
     virtual boost::asio::awaitable<std::vector<stream_info>>
