@@ -292,6 +292,9 @@ public:
 
     /// Background trouble and its end, for the log; an empty code means that all is well again.
     virtual void trouble(boost::system::error_code code, std::string_view what) noexcept = 0;
+
+    /// For the log: the store works, but a safeguard is disabled.
+    virtual void warning(std::string_view /*what*/) noexcept {}
 };
 
 /// Sizes for the metrics; read from the engine without touching its files' contents.

@@ -1,5 +1,6 @@
 #include "hub/fanout.hpp"
 
+#include "base/log.hpp"
 #include "hub/hub.hpp"
 #include "hub/pattern_feeds.hpp"
 
@@ -250,6 +251,10 @@ void fanout::trimmed(const std::string& stream, offset_t horizon) {
 
 void fanout::trouble(boost::system::error_code code, std::string_view what) noexcept {
     on_trouble_(code, what);
+}
+
+void fanout::warning(std::string_view what) noexcept {
+    log::write(log::level::warning, "store", std::string{what});
 }
 
 } // namespace streamld

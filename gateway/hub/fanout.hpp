@@ -46,6 +46,7 @@ public:
     void look_at_all() noexcept override;
     void restored() noexcept override;
     void trouble(boost::system::error_code code, std::string_view what) noexcept override;
+    void warning(std::string_view what) noexcept override;
 
 private:
     struct followed {

@@ -42,6 +42,8 @@ public:
         readers_.trouble(code, what);
     }
 
+    void warning(std::string_view what) noexcept override { readers_.warning(what); }
+
 private:
     store::store_observer& readers_;
     rule_book& book_;

@@ -164,13 +164,12 @@ awaitable<std::string> restore_detector::read_timeline(connection& db, deadline_
         const bool is_transient = fault.ends_connection() || fault.sqlstate().starts_with("57");
         if (is_transient) throw;
         if (!std::exchange(has_warned_, true))
-            observer_.trouble(
-                errc::foreign,
+            observer_.warning(
                 "cannot read the server's timeline (" + fault.words() +
-                    "), so a failover or point-in-time recovery is not detected if no gateway is "
-                    "running at the time. Grant EXECUTE on pg_control_system(), "
-                    "pg_current_wal_lsn() and pg_walfile_name(pg_lsn), or run `streamld restore` "
-                    "after each one"
+                "), so a failover or point-in-time recovery is not detected if no gateway is "
+                "running at the time. Grant EXECUTE on pg_control_system(), "
+                "pg_current_wal_lsn() and pg_walfile_name(pg_lsn), or run `streamld restore` "
+                "after each one"
             );
     }
     co_return std::string();

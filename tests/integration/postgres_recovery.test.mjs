@@ -134,7 +134,7 @@ const gap = {
   async "failover with loss; SQL publishes reuse the numbers before the gateway reconnects"(d) {
     await failOver(d, { isLossless: false, before() {}, after: () => publishBySql(d, 5) });
   },
-  async "the same, for a gateway that has seen no publish"(d) {
+  async "failover with loss and reused numbers, for a gateway that has seen no publish"(d) {
     await failOver(d, { isLossless: false, before: () => restartGateway(d), after: () => publishBySql(d, 5) });
   },
   async "failover with loss while no gateway runs"(d) {
