@@ -73,4 +73,12 @@ std::vector<schema_rule> carrier::schemas() {
     return {};
 }
 
+std::string carrier::note(const std::string&) {
+    return {};
+}
+
+void carrier::write_note(const std::string&, const std::string&) {
+    throw error(errc::unavailable, "this engine cannot keep notes");
+}
+
 } // namespace streamld::store

@@ -3,6 +3,7 @@
 // store without its engine. Blocking; one thread. Throws store::error with a detail for the
 // operator.
 
+#include "store/copy_marks.hpp"
 #include "store/engine.hpp"
 
 #include <memory>
@@ -43,9 +44,6 @@ struct carried_event {
 /// again when it is delivered.
 [[nodiscard]] bool is_as_promised(const carried_event& event);
 
-/// Marks a stream that a mirror has written, and may therefore delete. It is not exported.
-inline constexpr char mirrored_attribute[] = "streamld.mirrored";
-
 /// 16 lower-case hex digits.
 [[nodiscard]] bool is_epoch(std::string_view text) noexcept;
 
@@ -53,6 +51,14 @@ inline constexpr char mirrored_attribute[] = "streamld.mirrored";
 struct deleted_stream {
     std::string stream;
     offset_t head = 0;
+};
+
+/// How a mirror's copy moves to the epoch of a piece, after upstream was restored.
+struct epoch_change {
+    stream_bounds before; // errc::precondition unless the epoch and the head are still these.
+    // False: the copy is deleted, and its numbers start again at 0. If the piece's stream does not
+    // exist, the copy stays deleted, at the piece's head.
+    bool keeps_events = false;
 };
 
 /// A part of one stream, to be stored behind what is there, and named in the journal. A deleted
@@ -65,7 +71,8 @@ struct stream_piece {
     std::vector<carried_event> events;
     std::vector<consumer_offset> consumers;
     std::vector<idempotency_record> idempotency_keys;
-    stream_attributes attributes; // These are set, the others stay.
+    stream_attributes attributes;       // These are set, the others stay.
+    std::optional<epoch_change> change; // Applied before the rest.
 };
 
 class carrier {
@@ -84,7 +91,7 @@ public:
     idempotency_keys(const std::string& stream, const std::string& after) = 0;
 
     /// All pieces in one durable transaction, which running gateways notice like any other.
-    /// errc::precondition where a head is not the expected one.
+    /// errc::precondition if a head or an epoch is not the expected one.
     virtual void write(std::span<const stream_piece> pieces) = 0;
 
     // The following have defaults for an engine without deletions, rules and attributes. A store
@@ -108,6 +115,10 @@ public:
 
     /// All of them, in byte order of names.
     virtual std::vector<schema_rule> schemas();
+
+    /// Notes are a mirror's records about the whole store. Empty if the key has none.
+    virtual std::string note(const std::string& key);
+    virtual void write_note(const std::string& key, const std::string& value);
 };
 
 enum class carrier_use {

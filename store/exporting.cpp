@@ -62,6 +62,7 @@ stream_attributes
 exported_attributes(carrier& from, const std::string& stream, const std::string& first) {
     auto part = from.attributes(stream, first);
     part.erase(mirrored_attribute);
+    part.erase(previous_epoch_attribute);
     return part;
 }
 

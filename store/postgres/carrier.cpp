@@ -4,6 +4,7 @@
 #include "store/postgres/append_group.hpp"
 #include "store/postgres/attributes.hpp"
 #include "store/postgres/blocking_connection.hpp"
+#include "store/postgres/carried_copies.hpp"
 #include "store/postgres/carried_lives.hpp"
 #include "store/postgres/deletion.hpp"
 #include "store/postgres/pages.hpp"
@@ -273,6 +274,12 @@ public:
         write_each(rules, set_schema_query);
     }
 
+    std::string note(const std::string& key) override { return read_note(db_, key); }
+
+    void write_note(const std::string& key, const std::string& value) override {
+        save_note(db_, key, value);
+    }
+
 private:
     bool has_additions() { return db_.wait_for(additions_.are_there(db_.raw(), db_.deadline())); }
 
@@ -290,6 +297,13 @@ private:
 
     void write(const stream_piece& piece, bool is_among_many) {
         const stream_info& stream = piece.stream;
+        if (piece.change) {
+            change_epoch(db_, stream, *piece.change);
+            query notify(notify_gateways);
+            notify.text("*");
+            db_.ask(std::move(notify));
+            if (!stream.bounds.exists) return;
+        }
         std::vector<query> begin;
         begin.emplace_back(queries::create_stream).text(stream.stream);
         begin.emplace_back(take_identity)
@@ -305,6 +319,8 @@ private:
         const offset_t horizon = answers[0].integer(0, 3);
         stream_info there;
         fill_info(there, answers[3], 0, 0);
+        if (there.last_event_at && there.bounds.epoch != stream.bounds.epoch)
+            throw somebody_else_publishes(stream.stream);
 
         std::vector<query> changes;
         const bool is_growing = stream.bounds.head > piece.expected_head;

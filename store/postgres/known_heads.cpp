@@ -34,7 +34,7 @@ bool known_heads::add_deletion(const std::string& stream, offset_t head, std::in
     known& found = at(stream).first;
     if (id <= found.deleted_id) return false;
     found.deleted_id = id;
-    found.head = std::max(found.head, head);
+    found.head = head; // Lower than before if a mirror has rewound its copy.
     found.end = -1;
     return true;
 }

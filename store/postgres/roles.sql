@@ -61,6 +61,8 @@ GRANT EXECUTE ON FUNCTION
     streamld.gateway_trim(text, bigint, boolean, boolean, int),
     streamld.gateway_delete(text, bigint, text, boolean),
     streamld.gateway_carry_deletion(text, bigint),
+    streamld.gateway_rewind(text, text, bigint, bigint),
+    streamld.promote_copy(bigint),
     streamld.gateway_place(bigint, boolean),
     streamld.gateway_journal(bigint, text, bigint, bigint),
     streamld.gateway_sweep(bigint, bigint),

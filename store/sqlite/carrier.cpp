@@ -2,6 +2,7 @@
 
 #include "store/refusals.hpp"
 #include "store/sqlite/carrier_queries.hpp"
+#include "store/sqlite/copy_tables.hpp"
 #include "store/sqlite/database_file.hpp"
 #include "store/sqlite/end_mark.hpp"
 #include "store/sqlite/life_tables.hpp"
@@ -44,7 +45,8 @@ class sqlite_carrier final : public carrier {
 public:
     sqlite_carrier(std::string path, std::unique_ptr<connection> db, bool is_snapshot)
         : path_(std::move(path)), db_(std::move(db)), find_(*db_, queries::find_stream),
-          list_(*db_, queries::list_streams), read_(*db_, queries::read_events), lives_(*db_) {
+          list_(*db_, queries::list_streams), read_(*db_, queries::read_events), lives_(*db_),
+          copies_(*db_, lives_) {
         if (is_snapshot) snapshot_.emplace(*db_);
     }
 
@@ -160,6 +162,14 @@ public:
 
     void write_schemas(std::span<const schema_rule> rules) override { write_all(rules); }
 
+    std::string note(const std::string& key) override {
+        return explained([&] { return copies_.note(key); });
+    }
+
+    void write_note(const std::string& key, const std::string& value) override {
+        explained([&] { copies_.write_note(key, value); });
+    }
+
 private:
     template <class Item>
     void write_all(std::span<const Item> items) {
@@ -241,10 +251,29 @@ private:
         if (rule) write(*rule);
     }
 
+    void change_epoch(const stream_info& stream, const epoch_change& change) {
+        const auto there = known(stream.stream);
+        const bool is_as_expected = there ? there->info.bounds.epoch == change.before.epoch &&
+                                                there->info.bounds.head == change.before.head
+                                          : !change.before.exists;
+        if (!is_as_expected) throw somebody_else_publishes(stream.stream);
+        if (there && change.keeps_events)
+            return copies_.adopt(there->id, change.before, stream.bounds.epoch);
+        // Gateways learn of the lower head from a deletion, so a deleted copy is deleted again.
+        if (!there) make(stream);
+        copies_.rewind(stream.stream, stream.bounds.exists ? 0 : stream.bounds.head);
+    }
+
     void write(const stream_piece& piece) {
         const stream_info& stream = piece.stream;
         if (stream.bounds.head > stream_offset_max) throw no_numbers_left();
+        if (piece.change) {
+            change_epoch(stream, *piece.change);
+            if (!stream.bounds.exists) return;
+        }
         auto there = known(stream.stream);
+        if (there && there->info.last_event_at && there->info.bounds.epoch != stream.bounds.epoch)
+            throw somebody_else_publishes(stream.stream);
         if (!there) {
             there = make(stream);
             // It was deleted while it was being imported.
@@ -316,6 +345,7 @@ private:
     statement find_, list_, read_;
     std::map<const char*, statement> writes_;
     life_tables lives_;
+    copy_tables copies_;
     std::string last_name_; // No stream has an empty name.
     std::int64_t last_id_ = 0;
 };

@@ -1,5 +1,6 @@
 #include "store/sqlite/known_past.hpp"
 
+#include "store/copy_marks.hpp"
 #include "store/sqlite/epochs.hpp"
 #include "store/sqlite/queries.hpp"
 
@@ -9,7 +10,7 @@ namespace streamld::store::sqlite {
 
 past_queries::past_queries(connection& db)
     : newest_stream(db, queries::newest_publish), known_event(db, queries::known_publish),
-      last_change(db, queries::newest_change), lives(db) {}
+      last_change(db, queries::newest_change), lives(db), copies(db, lives) {}
 
 std::int64_t past_queries::newest_change() {
     const row_scope scope(last_change);
@@ -38,9 +39,15 @@ bool past_queries::has(const newest_publish& publish) {
     if (publish.head == 0) return true;
     known_event.bind(1, publish.stream_id).bind(2, packed_id(publish.stream_id, publish.head));
     const row_scope scope(known_event);
-    if (!known_event.step() || known_event.bytes(0) != publish.epoch) {
+    const bool is_same_stream =
+        known_event.step() && (known_event.bytes(0) == publish.epoch ||
+                               copies.had_epoch(publish.stream_id, publish.epoch));
+    if (!is_same_stream) {
         const auto deleted = lives.deletion_of(publish.stream);
-        return deleted.change > publish.change && deleted.head >= publish.head;
+        if (deleted.change <= publish.change) return false;
+        // A mirror that rewinds a copy lowers the head of its deletion.
+        return deleted.head >= publish.head ||
+               !copies.note(deleted_copy_note + publish.stream).empty();
     }
     if (known_event.integer(1) < publish.head) return false;
     const bool is_trimmed = known_event.integer(2) >= publish.head;

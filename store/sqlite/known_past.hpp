@@ -4,7 +4,7 @@
 // that was known, which is missing then. Any thread.
 
 #include "store/engine.hpp"
-#include "store/sqlite/life_tables.hpp"
+#include "store/sqlite/copy_tables.hpp"
 
 #include <cstdint>
 #include <mutex>
@@ -33,6 +33,7 @@ struct past_queries {
 
     statement newest_stream, known_event, last_change;
     life_tables lives;
+    copy_tables copies;
 };
 
 class known_past {

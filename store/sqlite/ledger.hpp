@@ -113,6 +113,7 @@ private:
         std::int64_t created_at = 0;
         std::optional<std::int64_t> last_event_at;
         bool is_closed = false;
+        bool may_be_copy = true; // Until the first write has checked.
         bool has_new_head = false;
         bool has_new_horizon = false;
         bool has_new_end = false;
@@ -136,6 +137,7 @@ private:
     void save_idempotency(
         const row& stream, const checked_append& publish, const append_outcome& outcome
     );
+    void promote(row& stream);
     void grow(row& stream, const append_request& request);
     void end(row& stream);
     void write_back();

@@ -15,8 +15,10 @@ append_outcome ledger::append(const checked_append& publish) {
     if (count > stream_offset_max - head) throw no_numbers_left();
 
     row& stream = found == nullptr ? obtain(request.stream) : *found;
+    const bool ends = request.closes && !stream.is_closed;
+    if (found != nullptr && (count > 0 || ends)) promote(stream);
     if (count > 0) grow(stream, request);
-    if (request.closes && !stream.is_closed) end(stream);
+    if (ends) end(stream);
 
     append_outcome outcome;
     outcome.first = head + 1;
@@ -43,6 +45,12 @@ stream_info ledger::amend(const checked_append& publish, const amend_request& re
     lives_.set_attributes(stream.id, request.attributes);
     if (request.rule) lives_.set_rule({name, false}, *request.rule);
     return info_of(stream);
+}
+
+void ledger::promote(row& stream) {
+    if (!std::exchange(stream.may_be_copy, false)) return;
+    if (auto epoch = sql_->past.copies.promote(stream.id, stream.epoch))
+        stream.epoch = std::move(*epoch);
 }
 
 void ledger::grow(row& stream, const append_request& request) {

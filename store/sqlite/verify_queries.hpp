@@ -4,12 +4,14 @@
 
 namespace streamld::store::sqlite::queries {
 
-// Without GROUP BY, which would sort the whole journal in memory.
+// Without GROUP BY, which would sort the whole journal in memory. Entries from before a deletion
+// can be above the horizon if a mirror has rewound the stream.
 inline constexpr const char* journal_of_kept_events = R"(
 SELECT s.id, max(j.previous, s.horizon), j.head, s.horizon
 FROM streamld_journal AS j
 CROSS JOIN streamld_stream AS s ON s.name = j.stream
 WHERE j.kind = 0 AND j.head > s.horizon
+    AND j.position > coalesce((SELECT d.position FROM streamld_deleted AS d WHERE d.name = j.stream), 0)
 ORDER BY j.position)";
 
 inline constexpr const char* streams_with_events = R"(
