@@ -50,6 +50,8 @@ answer_t tell_health(exchange&) {
 
 answer_t tell_readiness(exchange& request) {
     if (request.here.is_leaving) throw problem(kind::shutting_down, "the server is about to stop");
+    if (request.here.mirroring != nullptr && !request.here.mirroring->has_copied)
+        throw problem(kind::store_unavailable, "this mirror has not completed its first copy");
     const auto deadline = std::chrono::steady_clock::now() + probe_timeout;
     co_await request.here.engine.probe(deadline);
     const bool is_polling = request.here.engine.figures().is_woken_by_polling;

@@ -2,6 +2,7 @@
 
 #include "api/session.hpp"
 #include "base/job_log.hpp"
+#include "mirror/status.hpp"
 
 #include <boost/asio/post.hpp>
 
@@ -14,13 +15,27 @@ namespace {
 // Between two steps in which a crowded gateway makes room. In one step it would take milliseconds.
 constexpr std::chrono::milliseconds crowd_period{10};
 
+hub_limits linked_to_mirror(hub_limits limits, const mirror::status* mirroring) {
+    if (mirroring != nullptr)
+        limits.mirrored.find_state = [mirroring](const std::string& stream) {
+            return mirroring->state_of(stream);
+        };
+    return limits;
+}
+
 } // namespace
 
 shard::shard(const config& settings, const shard_links& links)
     : api_settings_(settings.api), connection_limits_(settings.connections),
       work_(loop_.get_executor()), turn_(loop_), watchdog_(loop_),
       sender_(turn_, probes_, settings.is_batching_sends),
-      hub_(links.engine, links.all_shards, turn_, probes_, settings.hub),
+      hub_(
+          links.engine,
+          links.all_shards,
+          turn_,
+          probes_,
+          linked_to_mirror(settings.hub, links.mirroring)
+      ),
       publisher_(
           links.engine, probes_, links.limits.waiting, links.is_draining, settings.api.store_timeout
       ),

@@ -32,4 +32,16 @@ bool any_covers(std::span<const std::string> patterns, std::string_view name) no
     return std::ranges::any_of(patterns, [name](const auto& one) { return covers(one, name); });
 }
 
+// If both have a star, a name can contain all their inner parts, so only the ends must agree.
+bool any_overlaps(std::span<const std::string> patterns, std::string_view other) noexcept {
+    const auto start = [](std::string_view text) { return text.substr(0, text.find('*')); };
+    const auto end = [](std::string_view text) { return text.substr(text.rfind('*') + 1); };
+    return std::ranges::any_of(patterns, [&](std::string_view one) {
+        if (start(one) == one) return covers(other, one);
+        if (start(other) == other) return covers(one, other);
+        return (one.starts_with(start(other)) || other.starts_with(start(one))) &&
+               (one.ends_with(end(other)) || other.ends_with(end(one)));
+    });
+}
+
 } // namespace streamld

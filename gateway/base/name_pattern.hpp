@@ -13,6 +13,10 @@ namespace streamld {
 [[nodiscard]] bool
 any_covers(std::span<const std::string> patterns, std::string_view name) noexcept;
 
+/// Is there a name that both `other` and one of the patterns cover?
+[[nodiscard]] bool
+any_overlaps(std::span<const std::string> patterns, std::string_view other) noexcept;
+
 struct name_pattern {
     std::string text;
     std::string prefix; // All names of the set begin so.

@@ -4,6 +4,7 @@
 #include "base/nothrow.hpp"
 #include "hub/fanout.hpp"
 #include "hub/pattern_feeds.hpp"
+#include "store/copy_marks.hpp"
 
 #include <boost/asio/steady_timer.hpp>
 #include <boost/assert.hpp>
@@ -63,7 +64,7 @@ void tail_lease::release() noexcept {
 }
 
 hub::hub(store::engine& log, fanout& group, turn& owner, probes& counters, hub_limits limits)
-    : fanout_(group), turn_(owner), probes_(counters), limits_(limits),
+    : log_(log), fanout_(group), turn_(owner), probes_(counters), limits_(limits),
       reads_(log, owner, counters, limits_),
       feeds_(std::make_unique<pattern_feeds>(*this, log, group, reads_)),
       jobs_(owner, log::failed_jobs_of("hub")) {}
@@ -143,6 +144,7 @@ boost::asio::awaitable<opening> hub::open(
     std::string key,
     wire_format format
 ) {
+    refuse_diverged(stream);
     opening found;
     found.tail = attach(stream, format);
     stream_tail& tail = *found.tail;
@@ -167,7 +169,8 @@ boost::asio::awaitable<opening> hub::open(
         found.bounds = std::move(place.info.bounds);
         found.after = place.after;
     }
-    if (found.after > found.bounds.head) co_await wait_for_copy(found, found.after);
+    if (found.after > found.bounds.head)
+        found.bounds = co_await wait_for_copy(tail.stream(), found.bounds, found.after, epoch);
     judge(found, epoch);
     co_return found;
 }
@@ -175,29 +178,58 @@ boost::asio::awaitable<opening> hub::open(
 boost::asio::awaitable<opening> hub::open_latest(
     std::string stream, offset_t after, offset_t through, std::string epoch, wire_format format
 ) {
+    refuse_diverged(stream);
     opening found;
     found.tail = attach(stream, format);
     found.bounds = co_await reads_.bounds(std::move(stream));
     const bool is_new = through == store::offset_max;
     found.after = is_new ? found.bounds.horizon : after;
     found.latest_through = is_new ? found.bounds.head : through;
-    if (found.latest_through > found.bounds.head) co_await wait_for_copy(found, through);
+    if (found.latest_through > found.bounds.head)
+        found.bounds = co_await wait_for_copy(found.tail->stream(), found.bounds, through, epoch);
     judge(found, epoch);
     co_return found;
 }
 
-/// A reader that comes from upstream, or from another mirror, may know a number that is on its way.
-boost::asio::awaitable<void> hub::wait_for_copy(opening& found, offset_t number) {
+boost::asio::awaitable<store::stream_bounds> hub::wait_for_copy(
+    std::string stream, store::stream_bounds bounds, offset_t number, std::string epoch
+) {
     using namespace std::chrono_literals;
-    if (!limits_.mirrored.has(found.tail->stream())) co_return;
+    if (!limits_.mirrored.has(stream)) co_return bounds;
     const auto until = std::chrono::steady_clock::now() + limits_.mirrored.ahead_wait;
-    for (auto time = 5ms; found.bounds.head < number && !found.bounds.is_closed;
+    for (auto time = 5ms; bounds.head < number && !bounds.is_closed;
          time = std::min(2 * time, 250ms)) {
-        if (std::chrono::steady_clock::now() >= until) break;
+        const bool is_late = std::chrono::steady_clock::now() >= until;
         if (is_draining_) throw store::error(store::errc::closed); // It may ask another gateway.
-        co_await pause(time);
-        found.bounds = co_await reads_.bounds(found.tail->stream());
+        if (!is_late) co_await pause(time);
+        // The state is read first, because the mirror stores the events before it updates it.
+        const bool is_current = limits_.mirrored.state_of(stream) == copy_state::current;
+        bounds = co_await reads_.bounds(stream);
+        if (!is_late) continue;
+        const bool is_foreign = bounds.exists && !epoch.empty() && epoch != bounds.epoch;
+        if (is_current || is_foreign || bounds.head >= number) break;
+        throw store::error(
+            store::errc::unavailable, "this mirror has not caught up with its upstream"
+        );
     }
+    co_return bounds;
+}
+
+void hub::refuse_diverged(const std::string& stream) const {
+    if (limits_.mirrored.state_of(stream) != copy_state::diverged) return;
+    throw store::error(store::errc::unavailable, "this mirror's copy contradicts its upstream");
+}
+
+boost::asio::awaitable<std::string>
+hub::continued_epoch(std::string stream, std::string epoch, offset_t position) {
+    if (!limits_.mirrored.has(stream)) co_return epoch;
+    std::vector<std::string> names(1, store::previous_epoch_attribute);
+    const auto deadline = std::chrono::steady_clock::now() + limits_.read_timeout;
+    const auto found = co_await log_.describe(std::move(stream), std::move(names), deadline);
+    const auto record = found.attributes.find(store::previous_epoch_attribute);
+    const bool is_continued = record != found.attributes.end() &&
+                              store::is_shared_history(record->second, epoch, position);
+    co_return is_continued ? found.info.bounds.epoch : epoch;
 }
 
 /// Its bounds were just read.

@@ -94,6 +94,18 @@ public:
     /// store::error.
     boost::asio::awaitable<store::stream_bounds> look(std::string stream);
 
+    /// A reader that comes from upstream, or from another mirror, may know a number that is on its
+    /// way. If the stream is a copy, this waits for it and returns newer bounds. It throws
+    /// errc::unavailable if the number has not arrived and the mirror is lagging.
+    boost::asio::awaitable<store::stream_bounds> wait_for_copy(
+        std::string stream, store::stream_bounds bounds, offset_t number, std::string epoch
+    );
+
+    /// If the stream is a copy that has adopted a new epoch and kept the events that `epoch` had up
+    /// to `position`, returns the new epoch. Otherwise returns `epoch`. Throws store::error.
+    boost::asio::awaitable<std::string>
+    continued_epoch(std::string stream, std::string epoch, offset_t position);
+
     /// The tail alone.
     [[nodiscard]] tail_lease attach(const std::string& stream, wire_format format);
 
@@ -152,7 +164,7 @@ private:
 
     [[nodiscard]] std::ranges::subrange<tail_map::const_iterator> tails_of(const std::string& stream
     ) const;
-    boost::asio::awaitable<void> wait_for_copy(opening& found, offset_t number);
+    void refuse_diverged(const std::string& stream) const;
     void judge(opening& found, const std::string& epoch);
     void detach(stream_tail& tail) noexcept;
     [[nodiscard]] bool is_same_log(const stream_tail& tail, const std::string& epoch);
@@ -168,6 +180,7 @@ private:
     boost::asio::awaitable<void> follow(std::shared_ptr<stream_tail> tail);
     boost::asio::awaitable<void> follow_once(std::shared_ptr<stream_tail> tail);
 
+    store::engine& log_;
     fanout& fanout_;
     turn& turn_;
     probes& probes_;

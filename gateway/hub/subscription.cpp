@@ -152,6 +152,8 @@ void subscription::move_to(tail_lease successor) {
 }
 
 boost::asio::awaitable<std::optional<ending>> subscription::take_page() {
+    if (!options_.is_read && hub_.limits().mirrored.state_of(stream()) == copy_state::diverged)
+        co_return ending::store_failed;
     // A reader that began before its stream belongs to the log whose frames it has passed.
     if (options_.epoch.empty() && cursor_.position() != began_at_)
         options_.epoch = tail_->bounds.epoch;
@@ -168,6 +170,12 @@ boost::asio::awaitable<std::optional<ending>> subscription::take_page() {
             // A shared page may have been read before this reader's epoch began.
             const store::stream_bounds now = co_await hub_.look(tail.stream());
             if (now.epoch == options_.epoch) co_return std::nullopt;
+            const offset_t known = std::max(cursor_.position(), cursor_.latest_through());
+            std::string epoch = co_await hub_.continued_epoch(stream(), options_.epoch, known);
+            if (epoch != options_.epoch) {
+                options_.epoch = std::move(epoch);
+                co_return std::nullopt;
+            }
         }
     } catch (const store::error& caught) {
         fault = caught.which(); // Not logged here: the store's trouble is, once.

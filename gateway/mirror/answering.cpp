@@ -2,6 +2,7 @@
 
 #include "base/name_pattern.hpp"
 #include "hub/journal_slice.hpp"
+#include "mirror/digest.hpp"
 
 #include <algorithm>
 
@@ -14,24 +15,28 @@ using boost::asio::awaitable;
 // Once for news and once for cursors, so that neither can starve the other.
 constexpr std::size_t events_a_reading = 4000;
 constexpr std::size_t bytes_a_reading = std::size_t{2} << 20;
+constexpr std::size_t digest_pages_max = 200;
 
 class answer_builder {
 public:
     answer_builder(const source& from, const question& asked) : from_(from), asked_(asked) {}
 
     /// The journal comes first: what changes behind that reading is in the next answer.
-    awaitable<found_answer> build() {
+    awaitable<answer> build() {
         const cursor_map changed = co_await read_changes();
         cursor_map named = asked_.cursors;
         std::erase_if(named, [this](const auto& one) { return !is_wanted(one.first); });
         co_await add_events(changed);
         co_await add_events(named);
         co_await add_states();
-        if (asked_.list) co_await add_list();
-        for (const auto& [stream, after] : asked_.cursors)
+        if (asked_.list) co_await add_list(*asked_.list);
+        if (asked_.compare) co_await add_digest(*asked_.compare);
+        for (const auto& [stream, after] : asked_.cursors) {
             given_.streams.try_emplace(stream);
-        found_answer found{std::move(given_), is_at_head_};
-        co_return found;
+            if (!named.contains(stream)) given_.unreadable.insert(stream);
+        }
+        given_.store_id = store_id(from_.log.secret());
+        co_return std::move(given_);
     }
 
 private:
@@ -47,7 +52,7 @@ private:
         request.after = position.place.entry;
         if (asked_.patterns.size() == 1)
             request.prefix = name_pattern::of(asked_.patterns[0]).prefix;
-        request.entries_max = position.epoch.empty() ? 0 : streams_max;
+        request.entries_max = position.epoch.empty() ? 0 : asked_.share_of(streams_max);
         const auto page = co_await from_.log.read_journal(std::move(request), from_.deadline);
 
         const bool is_served =
@@ -55,7 +60,7 @@ private:
         const journal_place reached{is_served ? page.scanned : page.head};
         given_.position = position_text({page.epoch, reached});
         given_.is_position_lost = !is_served && !position.epoch.empty();
-        is_at_head_ = reached.entry >= page.head;
+        given_.has_more = reached.entry < page.head;
         cursor_map changed;
         for (const store::journal_entry& entry : page.entries)
             if (is_served && is_wanted(entry.stream) && !asked_.cursors.contains(entry.stream))
@@ -66,16 +71,17 @@ private:
     /// The streams share one reading. Those that get nothing of it are told without events.
     awaitable<void> add_events(const cursor_map& cursors) {
         if (cursors.empty()) co_return;
+        const std::size_t bytes_max = asked_.share_of(bytes_a_reading);
         std::vector<store::read_request> reads;
         for (const auto& [stream, after] : cursors) {
             given_.streams.try_emplace(stream);
             store::read_request& read = reads.emplace_back();
             read.stream = stream;
             read.after = after;
-            read.events_max = events_a_reading / cursors.size();
-            read.bytes_max = bytes_a_reading / cursors.size();
+            read.events_max = asked_.share_of(events_a_reading / cursors.size());
+            read.bytes_max = bytes_max / cursors.size();
         }
-        const auto pages = co_await from_.log.read_many(reads, bytes_a_reading, from_.deadline);
+        const auto pages = co_await from_.log.read_many(reads, bytes_max, from_.deadline);
         for (std::size_t i = 0; i < pages.size(); ++i) {
             stream_news& news = given_.streams[reads[i].stream];
             news.info.bounds = pages[i].bounds;
@@ -115,36 +121,63 @@ private:
         co_return std::move(found.info);
     }
 
-    awaitable<void> add_list() {
-        // Where the list goes on is a name, so it must be one that the token may read.
-        std::string after = asked_.list->after;
-        while (given_.listed_through.empty()) {
-            const auto page =
-                co_await from_.log.streams(asked_.list->prefix, after, streams_max, from_.deadline);
-            const bool is_last = page.size() < streams_max;
+    /// The range has more streams only if the page is full.
+    awaitable<std::vector<store::stream_info>> read_page(const name_range& range) {
+        auto page =
+            co_await from_.log.streams(range.prefix, range.after, streams_max, from_.deadline);
+        std::erase_if(page, [&range](const auto& info) { return !range.reaches(info.stream); });
+        co_return page;
+    }
+
+    awaitable<void> add_list(name_range range) {
+        std::size_t room = asked_.share_of(streams_max);
+        for (;;) {
+            const auto page = co_await read_page(range);
             for (const store::stream_info& info : page) {
+                // The list continues after a name, so the token must be allowed to read that name.
+                if (!store::is_valid_name(info.stream) || !from_.may_read(info.stream)) continue;
                 if (is_wanted(info.stream))
                     given_.streams.try_emplace(info.stream, stream_news{info, {}});
-                if (!is_last && store::is_valid_name(info.stream) && from_.may_read(info.stream))
-                    given_.listed_through = info.stream;
+                given_.listed_through = info.stream;
+                if (--room == 0) co_return;
             }
-            if (is_last) break;
-            after = page.back().stream;
+            if (page.size() < streams_max) co_return given_.listed_through.clear();
+            if (!given_.listed_through.empty()) co_return;
+            range.after = page.back().stream;
+        }
+    }
+
+    awaitable<void> add_digest(name_range range) {
+        range_digest digest(range);
+        for (std::size_t pages = 0; pages < digest_pages_max; ++pages) {
+            const auto page = co_await read_page(range);
+            for (const store::stream_info& info : page)
+                if (is_wanted(info.stream)) digest.add(info);
+            if (page.size() < streams_max) {
+                given_.digest = digest.finish();
+                co_return;
+            }
+            range.after = page.back().stream;
         }
     }
 
     const source& from_;
     const question& asked_;
     answer given_;
-    bool is_at_head_ = false;
 };
 
 } // namespace
 
-awaitable<found_answer> find_answer(const source& from, const question& asked) {
+awaitable<answer> find_answer(const source& from, const question& asked) {
     answer_builder builder(from, asked);
-    found_answer found = co_await builder.build();
-    co_return found;
+    answer given = co_await builder.build();
+    co_return given;
+}
+
+void add_access(answer& given, const question& asked, std::span<const std::string> granted) {
+    for (const std::string& pattern : asked.patterns)
+        if (!any_covers(granted, pattern))
+            (any_overlaps(granted, pattern) ? given.restricted : given.denied).insert(pattern);
 }
 
 } // namespace streamld::mirror

@@ -14,12 +14,10 @@ struct source {
     store::deadline_t deadline;
 };
 
-struct found_answer {
-    answer given;
-    bool is_at_head = false; // Of the journal.
-};
-
 /// Both outlive the call. Throws store::error.
-boost::asio::awaitable<found_answer> find_answer(const source& from, const question& asked);
+boost::asio::awaitable<answer> find_answer(const source& from, const question& asked);
+
+/// Tells the mirror which of its patterns the token's `granted` patterns do not cover.
+void add_access(answer& given, const question& asked, std::span<const std::string> granted);
 
 } // namespace streamld::mirror

@@ -7,91 +7,110 @@
 
 namespace streamld::mirror {
 
+namespace {
+
+std::string mark_for(const answer& given) {
+    return given.store_id.empty() ? "true" : given.store_id;
+}
+
+/// A lower head is no contradiction if upstream is a mirror, because it may be catching up.
+copy_state state_after(refusal why, const store::stream_info& copy, const answer& given) {
+    if (why == refusal::bad_event) return copy_state::lagging;
+    const bool is_diverged = why == refusal::other_event || why == refusal::other_end ||
+                             (why == refusal::lower_head && given.hops.empty());
+    return is_diverged && copy.bounds.exists ? copy_state::diverged : copy_state::current;
+}
+
+} // namespace
+
 copier::copier(
     local_store& here,
     status& shown,
     std::vector<std::string> patterns,
-    std::chrono::milliseconds survey
+    std::chrono::milliseconds survey_period
 )
-    : here_(here), shown_(shown), survey_period_(survey) {
+    : here_(here), shown_(shown), backlog_(shown), survey_(here, patterns, survey_period),
+      first_copy_(here, shown) {
     asked_.patterns = std::move(patterns);
+    asked_.known_progress = progress::current;
 }
 
-void copier::begin_anew() {
-    asked_.position.clear();
-    survey_.clear();
-    next_survey_ = {};
-    for (auto& [stream, wanted] : wishes_)
-        wanted.is_doubted = true;
+void copier::resume(bool was_cut) {
+    is_resuming_ = true;
+    survey_.request();
+    if (!was_cut) backlog_.doubt_requested();
+}
+
+void copier::ask_for_less() noexcept {
+    asked_.divisor = std::min(4 * asked_.divisor, divisor_max);
 }
 
 const question& copier::next_question() {
-    if (survey_.empty() && clock::now() >= next_survey_) {
-        for (const std::string& pattern : asked_.patterns)
-            survey_.push_back({name_pattern::of(pattern).prefix, {}});
-        for (const auto& [stream, why] : refused_)
-            wishes_[stream].is_doubted = true;
-    }
-    asked_.list.reset();
-    if (!survey_.empty()) asked_.list = survey_.front();
-    const auto left = std::chrono::ceil<std::chrono::milliseconds>(next_survey_ - clock::now());
-    asked_.wait = std::clamp(left, {}, wait_max);
+    first_copy_.load(asked_.patterns);
+    if (survey_.start_if_due()) backlog_.doubt_refused();
+    survey_.prepare(asked_);
     add_cursors();
     return asked_;
 }
 
 void copier::add_cursors() {
-    std::vector<std::string> names;
-    for (auto at = wishes_.upper_bound(last_wish_);
-         names.size() < std::min(wishes_.size(), streams_max);
-         ++at) {
-        if (at == wishes_.end()) at = wishes_.begin();
-        names.push_back(last_wish_ = at->first);
-    }
-    asked_copies_ = here_.find(names);
+    asked_copies_ = here_.find(backlog_.next(asked_.share_of(streams_max)));
     asked_.cursors.clear();
     for (const auto& [stream, copy] : asked_copies_) {
-        const bool overlaps = wishes_[stream].is_doubted && copy.bounds.oldest_available();
+        const bool overlaps = backlog_.is_doubted(stream) && copy.bounds.oldest_available();
         asked_.cursors[stream] = copy.bounds.head - (overlaps ? 1 : 0);
     }
 }
 
 void copier::take(answer given) {
-    if (given.is_position_lost) return begin_anew();
+    if (given.is_position_lost) {
+        shown_.may_lack_news = true;
+        asked_.position.clear();
+        survey_.restart();
+        return backlog_.doubt_requested();
+    }
+    if (given.has_more) shown_.may_lack_news = true;
+    std::vector<planned_change> changes = plan_changes(given);
+    std::size_t events = 0;
+    for (const planned_change& change : changes)
+        if (change.next.piece) events += change.next.piece->events.size();
+    here_.apply(changes);
+
+    for (const planned_change& change : changes)
+        note_done(change, given.streams.at(change.before.stream).info.bounds);
+    shown_.events += events;
+    // Copies that upstream has not listed were probably deleted there.
+    for (const std::string& stream : survey_.take(asked_, given))
+        backlog_.doubt(stream);
+    note_progress(given);
+}
+
+/// Takes the events out of the answer.
+std::vector<planned_change> copier::plan_changes(answer& given) {
     std::vector<std::string> names;
     for (const auto& [stream, news] : given.streams)
         if (any_covers(asked_.patterns, stream)) names.push_back(stream);
     std::vector<planned_change> changes;
-    std::size_t events = 0;
-    for (const auto& [stream, copy] : here_.find(names)) {
-        auto next = decide(copy, std::move(given.streams.at(stream)));
-        if (!next) continue;
-        if (next->piece) events += next->piece->events.size();
-        changes.push_back({copy, std::move(*next)});
-    }
-    here_.apply(changes);
-
-    for (const planned_change& change : changes)
-        note_done(change);
-    if (asked_.list) continue_survey(given);
-    asked_.position = given.position;
-    std::uint64_t lag = 0;
-    for (const auto& [stream, wanted] : wishes_)
-        lag += static_cast<std::uint64_t>(wanted.lag);
-    shown_.lag = lag;
-    shown_.events += events;
-    shown_.refused = refused_.size();
+    for (const auto& [stream, copy] : here_.find(names))
+        if (auto next = decide(copy, given)) changes.push_back({copy, std::move(*next)});
+    return changes;
 }
 
-/// Copies that upstream has not listed were probably deleted there.
-void copier::continue_survey(const answer& given) {
-    for (const std::string& stream : here_.names(survey_.front(), given.listed_through))
-        if (!given.streams.contains(stream) && any_covers(asked_.patterns, stream) &&
-            store::is_valid_name(stream))
-            wishes_[stream].is_doubted = true;
-    survey_.front().after = given.listed_through;
-    if (given.listed_through.empty()) survey_.pop_front();
-    if (survey_.empty()) next_survey_ = clock::now() + survey_period_;
+void copier::note_progress(const answer& given) {
+    asked_.position = given.position;
+    // After a long outage, a survey finds what is missing faster than the journal does.
+    if (std::exchange(is_resuming_, false) && (given.has_more || given.version < 2)) {
+        asked_.position.clear();
+        survey_.request();
+    }
+    if (!given.is_cut) asked_.divisor = std::max<std::size_t>(1, asked_.divisor / 2);
+
+    const bool is_incomplete = given.upstream == progress::incomplete;
+    if (asked_.known_progress == progress::incomplete && !is_incomplete) survey_.restart();
+    asked_.known_progress = given.upstream;
+    shown_.may_lack_news =
+        survey_.is_pending() || given.has_more || given.upstream != progress::current;
+    first_copy_.update(survey_.is_complete() && !is_incomplete, backlog_);
 }
 
 /// Only then is the answer surely newer than the copy: other gateways of this store may copy, too.
@@ -103,43 +122,92 @@ bool copier::was_asked_for(const store::stream_info& copy) const {
            bounds.is_closed == copy.bounds.is_closed;
 }
 
-/// Nothing: the copy stays as it is, and is refused or asked for.
-std::optional<plan> copier::decide(const store::stream_info& copy, stream_news news) {
-    const store::stream_bounds theirs = news.info.bounds;
-    const bool is_asked = was_asked_for(copy);
-    const auto wanted = wishes_.find(copy.stream);
-    const bool is_doubted = wanted != wishes_.end() && wanted->second.is_doubted;
-    if (!is_asked && (is_doubted || refused_.contains(copy.stream))) return std::nullopt;
+/// Reads from the store only what the plan will need.
+held_stream copier::describe(const store::stream_info& copy, const answer& given) {
+    const store::stream_bounds& theirs = given.streams.at(copy.stream).info.bounds;
+    held_stream held;
+    held.info = copy;
+    held.mark = mark_for(given);
+    if (!copy.bounds.exists) {
+        if (theirs.exists && theirs.horizon < copy.bounds.head)
+            held.deleted_epoch = here_.note(store::deleted_copy_note + copy.stream);
+        return held;
+    }
+    const bool has_other_epoch = copy.bounds.epoch != theirs.epoch;
+    if (has_other_epoch) {
+        const auto source = here_.source_of(copy.stream);
+        held.is_own = !source;
+        held.is_absence_certain =
+            source == given.store_id && !given.unreadable.contains(copy.stream);
+    }
+    if (theirs.exists && (has_other_epoch || backlog_.is_doubted(copy.stream)))
+        held.last = here_.last_event(copy);
+    return held;
+}
 
-    const bool is_same_life = copy.bounds.exists && copy.bounds.epoch == theirs.epoch;
-    held_stream held{copy, copy.bounds.exists && !is_same_life && !here_.is_copy(copy.stream), {}};
-    if (is_doubted && is_same_life) held.last = here_.last_event(copy);
+/// Returns nothing if the copy stays as it is, and is refused or requested by name.
+std::optional<plan> copier::decide(const store::stream_info& copy, answer& given) {
+    stream_news& news = given.streams.at(copy.stream);
+    const store::stream_bounds& ours = copy.bounds;
+    const store::stream_bounds& theirs = news.info.bounds;
+    const bool is_asked = was_asked_for(copy);
+    if (!is_asked && (backlog_.is_doubted(copy.stream) || backlog_.is_refused(copy.stream)))
+        return std::nullopt;
+
+    const bool has_other_time =
+        theirs.head == ours.head && news.info.last_event_at != copy.last_event_at;
+    // Until a survey has checked the copies, upstream may have another history in the same epoch.
+    const bool is_unchecked = survey_.is_pending() && theirs.head > ours.head;
+    if (!is_asked && ours.exists &&
+        (ours.epoch != theirs.epoch || has_other_time || is_unchecked)) {
+        doubt(copy, theirs);
+        return std::nullopt;
+    }
+    const held_stream held = describe(copy, given);
+    const bool has_overlap =
+        is_asked && asked_.cursors.at(copy.stream) < ours.head && !news.events.empty();
     const bool lacks_overlap =
-        held.last && news.events.empty() && theirs.horizon < copy.bounds.head;
-    const bool has_other_time = is_same_life && theirs.head == copy.bounds.head &&
-                                news.info.last_event_at != copy.last_event_at;
+        held.last && !has_overlap && theirs.horizon < ours.head && theirs.head >= ours.head;
     const bool skips = !news.events.empty() &&
-                       news.events.front().offset > std::max(copy.bounds.head, theirs.horizon) + 1;
-    plan next = make_plan(held, std::move(news));
+                       news.events.front().offset > std::max(ours.head, theirs.horizon) + 1;
+    plan next = make_plan(held, {news.info, std::move(news.events)});
     if (is_asked && skips && next.refused == refusal::none) next.refused = refusal::bad_event;
 
     const bool is_refused = next.refused != refusal::none;
-    const bool is_unsure =
-        is_refused || next.deletes || has_other_time || (next.lag > 0 && !next.piece);
-    if (is_asked && is_refused)
-        refuse(copy, theirs, next.refused);
-    else if (is_asked ? lacks_overlap : is_unsure)
-        wishes_[copy.stream] = {next.lag, true};
-    else
+    const bool is_unsure = is_refused || next.changes_epoch() || (next.lag > 0 && !next.piece);
+    if (is_asked && is_refused) {
+        refuse(copy, given, next.refused);
+    } else if (is_asked ? lacks_overlap : is_unsure) {
+        doubt(copy, theirs);
+    } else {
+        if (survey_.is_first_pass()) mark_as_copy(copy, given, next);
         return next;
+    }
     return std::nullopt;
 }
 
-void copier::refuse(
-    const store::stream_info& copy, const store::stream_bounds& theirs, refusal why
-) {
-    wishes_.erase(copy.stream);
-    if (std::exchange(refused_[copy.stream], why) == why) return;
+/// Marks an idle copy that came from a backup, an older release or another upstream. An unmarked
+/// stream stays so if upstream is a mirror, which might have copied it from this store.
+void copier::mark_as_copy(const store::stream_info& copy, const answer& given, plan& next) {
+    if (next.piece || next.deletes || !copy.bounds.exists) return;
+    const auto source = here_.source_of(copy.stream);
+    if (source ? source == mark_for(given) : !given.hops.empty()) return;
+    store::stream_piece& piece = next.piece.emplace();
+    piece.stream = copy;
+    piece.expected_head = copy.bounds.head;
+    piece.attributes.emplace(store::mirrored_attribute, mark_for(given));
+}
+
+void copier::doubt(const store::stream_info& copy, const store::stream_bounds& theirs) {
+    const store::offset_t copied = std::max(copy.bounds.head, theirs.horizon);
+    backlog_.add(
+        copy.stream, {theirs.head, std::max<store::offset_t>(0, theirs.head - copied), true}
+    );
+}
+
+void copier::refuse(const store::stream_info& copy, const answer& given, refusal why) {
+    if (!backlog_.refuse(copy.stream, why, state_after(why, copy, given))) return;
+    const store::stream_bounds& theirs = given.streams.at(copy.stream).info.bounds;
     log::write(
         log::level::error,
         "mirror",
@@ -150,23 +218,26 @@ void copier::refuse(
          {"upstream_epoch", theirs.epoch},
          {"upstream_head", theirs.head}}
     );
+    if (shown_.state_of(copy.stream) == copy_state::diverged) here_.wake_readers(copy);
 }
 
-void copier::note_done(const planned_change& change) {
+void copier::note_done(const planned_change& change, const store::stream_bounds& theirs) {
     const std::string& stream = change.before.stream;
-    if (change.next.lag > 0)
-        wishes_[stream] = {change.next.lag, false};
+    const plan& next = change.next;
+    if (next.lag > 0)
+        backlog_.add(stream, {theirs.head, next.lag, false});
     else
-        wishes_.erase(stream);
-    const bool has_moved_on = change.next.lag == 0 || change.next.piece;
-    if (has_moved_on && refused_.erase(stream) > 0)
+        backlog_.remove(stream);
+    if ((next.lag == 0 || next.piece) && backlog_.accept(stream))
         log::write(log::level::info, "mirror", "stream no longer refused", {{"stream", stream}});
-    if (!change.next.has_gap) return;
+    if (!next.has_gap) return;
     ++shown_.gaps;
     log::write(
         log::level::warning,
         "mirror",
-        "gap: upstream has trimmed events that were not copied; going on with what it has",
+        next.changes_epoch()
+            ? "gap: upstream no longer has the history that was copied; rewinding the copy"
+            : "gap: upstream has trimmed events that were not copied; going on with what it has",
         {{"stream", stream}, {"after", change.before.bounds.head}}
     );
 }

@@ -1,13 +1,11 @@
 #pragma once
 // A mirror without its connection: what to ask next, and what to do with the answer. The journal
 // brings news. A survey compares all streams, at first and from time to time, and finds what has no
-// entry there: trims, empty streams, and all that happened before. Whatever then does not fit its
-// copy is asked for by name. Nothing here needs to outlive the process. Blocking; one thread.
+// entry there: trims, empty streams, new epochs, and all that happened before. A stream that then
+// does not match its copy is requested by name. Blocking; one thread.
 
-#include "mirror/local_store.hpp"
-#include "mirror/status.hpp"
-
-#include <deque>
+#include "mirror/first_copy.hpp"
+#include "mirror/survey.hpp"
 
 namespace streamld::mirror {
 
@@ -17,41 +15,42 @@ public:
         local_store& here,
         status& shown,
         std::vector<std::string> patterns,
-        std::chrono::milliseconds survey
+        std::chrono::milliseconds survey_period
     );
 
     // Both throw store::error; the next question then asks for the same again.
     [[nodiscard]] const question& next_question();
     void take(answer given);
 
-    /// After a break, behind which upstream may be another.
-    void begin_anew();
+    /// Called after every failure, because upstream may have been replaced meanwhile. `was_cut`:
+    /// upstream was answering a moment ago, so copies that were just compared are still trusted.
+    void resume(bool was_cut);
+
+    /// Requests smaller answers, because the last one did not arrive. They grow back by themselves.
+    void ask_for_less() noexcept;
+
+    [[nodiscard]] bool has_surveyed() const noexcept { return !survey_.is_first_pass(); }
 
 private:
-    using clock = std::chrono::steady_clock;
-
-    struct wish {
-        store::offset_t lag = 0;
-        bool is_doubted = false; // Nothing is added before the copy's last event was compared.
-    };
-
     void add_cursors();
-    void continue_survey(const answer& given);
+    [[nodiscard]] std::vector<planned_change> plan_changes(answer& given);
     [[nodiscard]] bool was_asked_for(const store::stream_info& copy) const;
-    [[nodiscard]] std::optional<plan> decide(const store::stream_info& copy, stream_news news);
-    void refuse(const store::stream_info& copy, const store::stream_bounds& theirs, refusal why);
-    void note_done(const planned_change& change);
+    [[nodiscard]] held_stream describe(const store::stream_info& copy, const answer& given);
+    [[nodiscard]] std::optional<plan> decide(const store::stream_info& copy, answer& given);
+    void mark_as_copy(const store::stream_info& copy, const answer& given, plan& next);
+    void doubt(const store::stream_info& copy, const store::stream_bounds& theirs);
+    void refuse(const store::stream_info& copy, const answer& given, refusal why);
+    void note_done(const planned_change& change, const store::stream_bounds& theirs);
+    void note_progress(const answer& given);
 
     local_store& here_;
     status& shown_;
-    const std::chrono::milliseconds survey_period_;
+    backlog backlog_;
+    survey survey_;
+    first_copy first_copy_;
     question asked_;
-    info_map asked_copies_; // Those with a cursor in the question, as they were then.
-    std::map<std::string, wish> wishes_;
-    std::string last_wish_; // They take turns.
-    std::map<std::string, refusal> refused_;
-    std::deque<list_place> survey_; // What is left of it.
-    clock::time_point next_survey_;
+    info_map asked_copies_;    // Those with a cursor in the question, as they were then.
+    bool is_resuming_ = false; // No answer was stored since the last failure.
 };
 
 } // namespace streamld::mirror

@@ -43,23 +43,32 @@ info_map local_store::find(const std::vector<std::string>& names) {
     return found;
 }
 
-std::vector<std::string> local_store::names(list_place from, const std::string& through) {
-    std::vector<std::string> found;
-    for (;; from.after = found.back()) {
-        const auto page =
-            wait_for(links_.engine.streams(from.prefix, from.after, streams_max, call_deadline()));
-        for (const store::stream_info& info : page) {
-            if (!through.empty() && info.stream > through) return found;
-            found.push_back(info.stream);
+std::vector<store::stream_info> local_store::streams(name_range range, std::size_t limit) {
+    std::vector<store::stream_info> found;
+    while (found.size() < limit) {
+        const std::size_t wanted = std::min(streams_max, limit - found.size());
+        auto page =
+            wait_for(links_.engine.streams(range.prefix, range.after, wanted, call_deadline()));
+        for (store::stream_info& info : page) {
+            if (!range.reaches(info.stream)) return found;
+            found.push_back(std::move(info));
         }
-        if (page.size() < streams_max) return found;
+        if (page.size() < wanted) break;
+        range.after = found.back().stream;
     }
+    return found;
 }
 
-bool local_store::is_copy(const std::string& stream) {
-    return carrier()
-        .attributes(stream, store::mirrored_attribute)
-        .contains(store::mirrored_attribute);
+std::optional<std::string> local_store::source_of(const std::string& stream) {
+    const auto attributes = carrier().attributes(stream, store::mirrored_attribute);
+    const auto found = attributes.find(store::mirrored_attribute);
+    if (found == attributes.end()) return std::nullopt;
+    return found->second;
+}
+
+// The hint of a deletion discards what the gateway has cached of the stream.
+void local_store::wake_readers(const store::stream_info& copy) {
+    links_.readers.grown({{copy.stream, copy.bounds.head, false, nullptr, true}});
 }
 
 std::optional<store::carried_event> local_store::last_event(const store::stream_info& of) {
@@ -110,6 +119,8 @@ void local_store::apply(std::span<planned_change> changes) {
     if (!deleted.empty()) carrier().write_deleted(deleted);
     if (pieces.empty()) return;
     carrier().write(pieces);
+    for (const store::stream_piece& piece : pieces)
+        if (piece.change) wake_readers(piece.stream);
     // The engine notices this commit as it does another program's, which may be late.
     if (!links_.engine.figures().is_woken_by_polling) return;
     std::vector<store::store_observer::grown_stream> grown;

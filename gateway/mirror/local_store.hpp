@@ -33,10 +33,20 @@ public:
 
     /// One for each name; a stream that does not exist has the head of its deletion.
     [[nodiscard]] info_map find(const std::vector<std::string>& names);
-    /// Up to and with `through`; all if that is empty.
-    [[nodiscard]] std::vector<std::string> names(list_place from, const std::string& through);
-    [[nodiscard]] bool is_copy(const std::string& stream);
+    /// The first `limit` streams of the range.
+    [[nodiscard]] std::vector<store::stream_info> streams(name_range range, std::size_t limit);
+    /// The value of store::mirrored_attribute. Nothing if the stream is not a copy.
+    [[nodiscard]] std::optional<std::string> source_of(const std::string& stream);
     [[nodiscard]] std::optional<store::carried_event> last_event(const store::stream_info& of);
+
+    [[nodiscard]] std::string note(const std::string& key) { return carrier().note(key); }
+
+    void write_note(const std::string& key, const std::string& value) {
+        carrier().write_note(key, value);
+    }
+
+    /// Makes this gateway's readers of the stream check their positions against the store.
+    void wake_readers(const store::stream_info& copy);
 
     /// Takes their pieces, and stores them in one transaction.
     void apply(std::span<planned_change> changes);

@@ -3,7 +3,9 @@
 #include "hub/journal_position.hpp"
 #include "mirror/settings.hpp"
 
+#include <boost/json/parser.hpp>
 #include <boost/json/serialize.hpp>
+#include <boost/json/static_resource.hpp>
 #include <boost/json/value_from.hpp>
 
 #include <algorithm>
@@ -30,6 +32,32 @@ bool is_offset(store::offset_t number) {
     return number >= 0 && number <= store::offset_max;
 }
 
+progress read_progress(const json::value& of, const char* name) {
+    const auto number = member<unsigned>(of, name);
+    return static_cast<progress>(std::min(number, static_cast<unsigned>(progress::incomplete)));
+}
+
+json::object range_json(const name_range& range) {
+    return {{"prefix", range.prefix}, {"after", range.after}, {"through", range.through}};
+}
+
+std::optional<name_range> read_range(const json::value& of, const char* name) {
+    const json::value* const from = of.as_object().if_contains(name);
+    if (from == nullptr) return std::nullopt;
+    const auto read_bound = [from](const char* bound) {
+        auto text = member<std::string>(*from, bound);
+        require(text.empty() || store::is_valid_key(text));
+        return text;
+    };
+    return name_range{read_bound("prefix"), read_bound("after"), read_bound("through")};
+}
+
+/// The bytes after an answer's first line.
+struct payload_bytes {
+    std::string_view rest;
+    bool is_exhausted = false; // An event needed more than was left.
+};
+
 json::object event_json(const store::carried_event& event) {
     json::object out;
     out["createdAtMs"] = event.created_at * 1000 + event.millisecond;
@@ -40,20 +68,22 @@ json::object event_json(const store::carried_event& event) {
     return out;
 }
 
-store::carried_event read_event(const json::value& from, std::string_view& payloads) {
+std::optional<store::carried_event> read_event(const json::value& from, payload_bytes& payloads) {
     store::carried_event event;
     const auto moment = member<std::int64_t>(from, "createdAtMs");
     const auto bytes = member<std::size_t>(from, "bytes");
-    require(moment >= 0 && bytes <= payloads.size());
+    require(moment >= 0);
+    if (bytes > payloads.rest.size()) payloads.is_exhausted = true;
+    if (payloads.is_exhausted) return std::nullopt;
     event.created_at = moment / 1000;
     event.millisecond = static_cast<std::int16_t>(moment % 1000);
     event.key = member<std::string>(from, "key");
     event.is_snapshot = member<bool>(from, "isSnapshot");
     if (auto type = member<std::string>(from, "contentType"); !type.empty())
         event.content_type = std::move(type);
-    event.payload = payloads.substr(0, bytes);
+    event.payload = payloads.rest.substr(0, bytes);
     event.is_checked = store::is_as_promised(event);
-    payloads.remove_prefix(bytes);
+    payloads.rest.remove_prefix(bytes);
     return event;
 }
 
@@ -92,14 +122,16 @@ store::stream_info read_info(const json::value& from) {
     return info;
 }
 
-stream_news read_stream(const json::value& from, std::string_view& payloads) {
+stream_news read_stream(const json::value& from, payload_bytes& payloads) {
     stream_news news{read_info(from), {}};
     if (!from.as_object().contains("events")) return news;
     require(news.info.bounds.exists);
     auto last = member<store::offset_t>(from, "after");
     for (const json::value& event : from.at("events").as_array()) {
         require(last >= 0 && last < news.info.bounds.head);
-        news.events.emplace_back(read_event(event, payloads)).offset = ++last;
+        auto read = read_event(event, payloads);
+        if (!read) break;
+        news.events.emplace_back(std::move(*read)).offset = ++last;
     }
     return news;
 }
@@ -111,24 +143,34 @@ std::string encode(const question& asked) {
     out["match"] = json::value_from(asked.patterns);
     out["position"] = asked.position;
     out["cursors"] = json::value_from(asked.cursors);
-    if (asked.list) out["list"] = {{"prefix", asked.list->prefix}, {"after", asked.list->after}};
+    if (asked.list) out["list"] = range_json(*asked.list);
+    if (asked.compare) out["compare"] = range_json(*asked.compare);
+    if (asked.known_progress) out["progress"] = static_cast<unsigned>(*asked.known_progress);
+    if (asked.divisor > 1) out["divisor"] = asked.divisor;
     out["waitMs"] = asked.wait.count();
     return json::serialize(out);
 }
 
 std::optional<question> parse_question(std::string_view text) try {
-    const json::value from = json::parse(text);
+    // A valid question needs little more memory than its text. A long list of numbers would need
+    // many times as much.
+    std::vector<unsigned char> memory(2 * text.size() + 256 * streams_max);
+    json::static_resource bounded(memory.data(), memory.size());
+    json::parser parser(&bounded);
+    parser.reset(&bounded);
+    parser.write(text);
+    const json::value from = parser.release();
     question asked;
     asked.patterns = member<std::vector<std::string>>(from, "match");
     asked.position = member<std::string>(from, "position");
     asked.cursors = member<cursor_map>(from, "cursors");
     asked.wait =
         std::min(wait_max, std::chrono::milliseconds(member<std::uint32_t>(from, "waitMs")));
-    if (const json::value* const list = from.as_object().if_contains("list")) {
-        asked.list = {member<std::string>(*list, "prefix"), member<std::string>(*list, "after")};
-        for (const std::string& name : {asked.list->prefix, asked.list->after})
-            require(name.empty() || store::is_valid_key(name));
-    }
+    asked.list = read_range(from, "list");
+    asked.compare = read_range(from, "compare");
+    if (from.as_object().contains("progress"))
+        asked.known_progress = read_progress(from, "progress");
+    asked.divisor = std::clamp<std::size_t>(member<std::size_t>(from, "divisor"), 1, divisor_max);
     require(!asked.patterns.empty() && asked.patterns.size() <= patterns_max);
     require(std::ranges::all_of(asked.patterns, store::is_valid_key));
     require(asked.position.empty() || parse_position(asked.position));
@@ -144,7 +186,16 @@ std::optional<question> parse_question(std::string_view text) try {
 
 std::string encode(const answer& given) {
     json::object head;
+    head["version"] = given.version;
+    head["store"] = given.store_id;
     head["position"] = given.position;
+    if (given.has_more) head["hasMore"] = true;
+    if (!given.digest.empty()) head["digest"] = given.digest;
+    if (given.upstream != progress::current)
+        head["progress"] = static_cast<unsigned>(given.upstream);
+    if (!given.denied.empty()) head["denied"] = json::value_from(given.denied);
+    if (!given.restricted.empty()) head["restricted"] = json::value_from(given.restricted);
+    if (!given.unreadable.empty()) head["unreadable"] = json::value_from(given.unreadable);
     if (given.is_position_lost) head["positionLost"] = true;
     if (!given.listed_through.empty()) head["listedThrough"] = given.listed_through;
     json::array& hops = head["hops"].emplace_array();
@@ -160,14 +211,28 @@ std::string encode(const answer& given) {
     return out;
 }
 
-std::optional<answer> parse_answer(std::string_view text) try {
+std::optional<answer> parse_answer(std::string_view text) {
+    auto given = parse_cut_answer(text);
+    if (given && given->is_cut) return std::nullopt;
+    return given;
+}
+
+std::optional<answer> parse_cut_answer(std::string_view text) try {
     const std::size_t end = text.find('\n');
     require(end != std::string_view::npos);
     json::parse_options options;
     options.allow_invalid_utf8 = true; // Such a key, by plain SQL, stops its own stream only.
     const json::value head = json::parse(text.substr(0, end), {}, options);
-    std::string_view payloads = text.substr(end + 1);
+    payload_bytes payloads{text.substr(end + 1)};
     answer given;
+    given.version = std::max(1, member<int>(head, "version"));
+    given.store_id = member<std::string>(head, "store");
+    given.has_more = member<bool>(head, "hasMore");
+    given.digest = member<std::string>(head, "digest");
+    given.upstream = read_progress(head, "progress");
+    given.denied = member<std::set<std::string>>(head, "denied");
+    given.restricted = member<std::set<std::string>>(head, "restricted");
+    given.unreadable = member<std::set<std::string>>(head, "unreadable");
     given.position = member<std::string>(head, "position");
     given.is_position_lost = member<bool>(head, "positionLost");
     given.listed_through = member<std::string>(head, "listedThrough");
@@ -175,7 +240,9 @@ std::optional<answer> parse_answer(std::string_view text) try {
         given.hops.emplace(member<std::string>(hop, "id"), member<std::string>(hop, "match"));
     for (const json::value& stream : head.at("streams").as_array())
         given.streams.emplace(member<std::string>(stream, "stream"), read_stream(stream, payloads));
-    require(payloads.empty() && !given.position.empty());
+    given.is_cut = payloads.is_exhausted;
+    require((given.is_cut || payloads.rest.empty()) && !given.position.empty());
+    require(given.store_id.empty() || store::is_valid_key(given.store_id));
     return given;
 
 } catch (const std::exception&) {

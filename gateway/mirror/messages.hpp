@@ -6,6 +6,7 @@
 
 #include "store/carrier.hpp"
 
+#include <algorithm>
 #include <map>
 #include <optional>
 #include <set>
@@ -18,22 +19,41 @@ namespace streamld::mirror {
 inline constexpr std::string_view answer_type = "application/vnd.streamld.mirror";
 inline constexpr std::size_t streams_max = 500; // Of cursors, of a list, and of news.
 inline constexpr std::chrono::milliseconds wait_max{10'000};
+inline constexpr std::size_t divisor_max = 512;
+/// Version 1 has only `position`, `is_position_lost`, `listed_through`, `hops` and `streams` in its
+/// answers, and ignores `compare`, `divisor`, `known_progress` and the end of a range.
+inline constexpr int answer_version = 2;
 
 using cursor_map = std::map<std::string, store::offset_t>;
 /// The mirrors that streams have come through: the id of a process, and a pattern.
 using hop_set = std::set<std::pair<std::string, std::string>>;
 
-struct list_place {
+struct name_range {
     std::string prefix;
     std::string after;
+    std::string through; // Inclusive. Empty: the range has no end.
+
+    [[nodiscard]] bool reaches(const std::string& name) const noexcept {
+        return through.empty() || name <= through;
+    }
 };
+
+/// How far a gateway has copied the requested streams. An origin is always current.
+enum class progress : std::uint8_t { current, lagging, incomplete };
 
 struct question {
     std::vector<std::string> patterns;
     std::string position; // In upstream's journal: what has changed since? Empty: begin now.
     cursor_map cursors;   // These streams, with the events behind these numbers.
-    std::optional<list_place> list;    // The next streams by name, without events.
-    std::chrono::milliseconds wait{0}; // For a change, if there is nothing else to say.
+    std::optional<name_range> list;         // The first streams of the range, without events.
+    std::optional<name_range> compare;      // The digest of the range (digest.hpp).
+    std::chrono::milliseconds wait{0};      // For a change, if there is nothing else to say.
+    std::optional<progress> known_progress; // Any other one ends the wait.
+    std::size_t divisor = 1;                // Divides the limits on the size of the answer.
+
+    [[nodiscard]] std::size_t share_of(std::size_t limit) const noexcept {
+        return std::max<std::size_t>(1, limit / divisor);
+    }
 };
 
 struct stream_news {
@@ -42,9 +62,18 @@ struct stream_news {
 };
 
 struct answer {
+    int version = answer_version;
+    std::string store_id; // Of upstream's store; a restore keeps it. Empty: unknown.
     std::string position;
     bool is_position_lost = false; // Upstream was restored: changes were missed.
     std::string listed_through;    // Empty: the list is at its end.
+    std::string digest;            // Empty if the range is too large, or none was requested.
+    bool has_more = false;         // The journal has entries after `position`.
+    progress upstream = progress::current;
+    std::set<std::string> denied;     // Patterns of which the token may read no name.
+    std::set<std::string> restricted; // Patterns of which it may read only some names.
+    std::set<std::string> unreadable; // Cursors that it may not read; they appear as missing.
+    bool is_cut = false;              // The connection broke, and some events did not arrive.
     hop_set hops;
     std::map<std::string, stream_news> streams;
 };
@@ -55,5 +84,8 @@ struct answer {
 /// Nothing: the text is no such message, or is beyond a limit.
 [[nodiscard]] std::optional<question> parse_question(std::string_view text);
 [[nodiscard]] std::optional<answer> parse_answer(std::string_view text);
+
+/// Parses the start of an answer, and keeps the events that arrived completely.
+[[nodiscard]] std::optional<answer> parse_cut_answer(std::string_view text);
 
 } // namespace streamld::mirror

@@ -1,10 +1,16 @@
 #include "mirror/plan.hpp"
 
+#include "store/epoch.hpp"
+
 #include <algorithm>
 
 namespace streamld::mirror {
 
 namespace {
+
+bool has_other_end(const store::stream_bounds& ours, const store::stream_bounds& theirs) {
+    return ours.is_closed && (!theirs.is_closed || theirs.head > ours.head);
+}
 
 bool has_other_event(const held_stream& held, const stream_news& news) {
     return held.last && std::ranges::any_of(news.events, [&](const store::carried_event& event) {
@@ -12,20 +18,40 @@ bool has_other_event(const held_stream& held, const stream_news& news) {
            });
 }
 
+/// True if upstream has every event of the copy under a new epoch. Events are only ever lost from
+/// the end, so the last one decides. Its time tells it from an equal event published again.
+bool has_same_history(const held_stream& held, const stream_news& news) {
+    const store::stream_bounds& ours = held.info.bounds;
+    const store::stream_bounds& theirs = news.info.bounds;
+    if (!ours.exists || !theirs.exists || held.is_own || has_other_end(ours, theirs)) return false;
+    if (ours.head == 0) return store::is_renewed(theirs.epoch);
+    return held.last && std::ranges::any_of(news.events, [&](const store::carried_event& event) {
+               return store::is_same(event, *held.last) &&
+                      event.millisecond == held.last->millisecond;
+           });
+}
+
+/// True if upstream uses, or will use, numbers that the copy has used in another epoch. After a
+/// mere deletion the numbers continue, so its horizon is not below the copy's head.
+bool reuses_numbers(const held_stream& held, const store::stream_bounds& theirs) {
+    const store::stream_bounds& ours = held.info.bounds;
+    if (theirs.horizon >= ours.head) return false;
+    if (ours.exists) return ours.epoch != theirs.epoch;
+    if (!theirs.exists) return false;
+    if (!held.deleted_epoch.empty()) return held.deleted_epoch != theirs.epoch;
+    return theirs.head < ours.head || store::is_renewed(theirs.epoch);
+}
+
 refusal find_contradiction(const held_stream& held, const stream_news& news) {
     const store::stream_bounds& ours = held.info.bounds;
     const store::stream_bounds& theirs = news.info.bounds;
     if (!std::ranges::all_of(news.events, store::can_be_stored)) return refusal::bad_event;
-    if (!ours.exists)
-        return theirs.exists && theirs.head < ours.head ? refusal::used_numbers : refusal::none;
-    if (ours.epoch != theirs.epoch) {
-        if (held.is_own && ours.head > 0) return refusal::own_stream;
-        // Behind a deletion the numbers go on; after a restore they are given again.
-        if (theirs.horizon >= ours.head) return refusal::none;
-        return theirs.exists ? refusal::other_epoch : refusal::missing;
-    }
+    if (held.is_own && ours.head > 0) return refusal::own_stream;
+    if (reuses_numbers(held, theirs))
+        return theirs.exists || held.is_absence_certain ? refusal::none : refusal::missing;
+    if (!theirs.exists || (ours.exists && ours.epoch != theirs.epoch)) return refusal::none;
     if (theirs.head < ours.head) return refusal::lower_head;
-    if (ours.is_closed && (!theirs.is_closed || theirs.head > ours.head)) return refusal::other_end;
+    if (has_other_end(ours, theirs)) return refusal::other_end;
     return has_other_event(held, news) ? refusal::other_event : refusal::none;
 }
 
@@ -33,7 +59,6 @@ refusal find_contradiction(const held_stream& held, const stream_news& news) {
 store::stream_piece continuation(const store::stream_bounds& ours, stream_news news) {
     store::stream_piece piece;
     piece.expected_head = ours.head;
-    piece.attributes.emplace(store::mirrored_attribute, "true");
     piece.stream = news.info;
     store::stream_bounds& bounds = piece.stream.bounds;
     bounds.horizon = std::max(bounds.horizon, ours.horizon);
@@ -45,6 +70,7 @@ store::stream_piece continuation(const store::stream_bounds& ours, stream_news n
     }
     if (bounds.head < news.info.bounds.head) {
         bounds.is_closed = false;
+        piece.stream.last_event_at.reset();
         if (!piece.events.empty()) piece.stream.last_event_at = piece.events.back().created_at;
     }
     return piece;
@@ -58,10 +84,13 @@ plan make_plan(const held_stream& held, stream_news news) {
     if (next.refused != refusal::none) return next;
     const store::stream_bounds theirs = news.info.bounds;
     store::stream_bounds ours = held.info.bounds;
-    next.deletes = ours.exists && ours.epoch != theirs.epoch;
+    const bool adopts = ours.epoch != theirs.epoch && has_same_history(held, news);
+    const bool rewinds = !adopts && reuses_numbers(held, theirs);
+    next.deletes = !adopts && !rewinds && ours.exists && ours.epoch != theirs.epoch;
     if (next.deletes)
         ours = {.exists = false, .epoch = {}, .head = ours.head, .horizon = ours.head};
-    if (!theirs.exists) {
+    if (rewinds) ours = {};
+    if (!theirs.exists && !rewinds) {
         if (theirs.head > ours.head) next.deleted_head = theirs.head;
         return next;
     }
@@ -73,17 +102,19 @@ plan make_plan(const held_stream& held, stream_news news) {
     store::stream_piece piece = continuation(ours, std::move(news));
     const store::stream_bounds& then = piece.stream.bounds;
     next.lag = theirs.head - then.head;
+    if (adopts || rewinds) piece.change = store::epoch_change{held.info.bounds, adopts};
     const bool is_change =
         !ours.exists || then.head > ours.head || then.is_closed != ours.is_closed;
-    if (!is_change || (next.lag > 0 && piece.events.empty())) return next;
-    next.has_gap = ours.exists && theirs.horizon > ours.head;
+    if (!piece.change && (!is_change || (next.lag > 0 && piece.events.empty()))) return next;
+    next.has_gap = rewinds || (ours.exists && theirs.horizon > ours.head);
+    piece.attributes.emplace(store::mirrored_attribute, held.mark);
     next.piece = std::move(piece);
     return next;
 }
 
 std::string explain(refusal why) {
-    const std::string anew = "; start this mirror with an empty store, or delete the stream here "
-                             "to go on behind its head";
+    const std::string advice = "; if the origin was put back to an earlier state, run `streamld "
+                               "restore` there to give its streams new epochs";
     switch (why) {
     case refusal::own_stream:
         return "this store has a stream of its own with that name; leave it out of "
@@ -91,17 +122,12 @@ std::string explain(refusal why) {
     case refusal::missing:
         return "upstream has no such stream, or the token may not read it; mend that, or delete it "
                "here";
-    case refusal::other_epoch:
-        return "upstream has another epoch, as after a restore" + anew;
     case refusal::lower_head:
-        return "upstream has fewer events than the copy" + anew;
+        return "upstream has fewer events than the copy" + advice;
     case refusal::other_event:
-        return "upstream has another event under the copy's last number" + anew;
+        return "upstream has another event under the copy's last number" + advice;
     case refusal::other_end:
-        return "the copy has ended where upstream has not" + anew;
-    case refusal::used_numbers:
-        return "its numbers were used here by a deleted stream; it goes on when upstream has "
-               "passed them, or with an empty store";
+        return "the copy has ended where upstream has not" + advice;
     case refusal::bad_event:
         return "upstream lacks an event, or has one that cannot be stored; trim past it there";
     case refusal::none:

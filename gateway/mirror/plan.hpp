@@ -1,22 +1,12 @@
 #pragma once
-// What becomes of one copy, given upstream's news of its stream. A store never gives a number to a
-// second event, and a mirror removes only what upstream has removed. Pure.
+// What becomes of one copy, given upstream's news of its stream. Within one epoch a store never
+// gives a number to a second event, and a mirror removes only what upstream no longer has. Pure.
 
 #include "mirror/messages.hpp"
 
 namespace streamld::mirror {
 
-enum class refusal {
-    none,
-    own_stream,
-    missing,
-    other_epoch,
-    lower_head,
-    other_event,
-    other_end,
-    used_numbers,
-    bad_event
-};
+enum class refusal { none, own_stream, missing, lower_head, other_event, other_end, bad_event };
 
 /// For the operator: the cause, and what mends it.
 [[nodiscard]] std::string explain(refusal why);
@@ -24,6 +14,11 @@ enum class refusal {
 struct held_stream {
     store::stream_info info;
     bool is_own = false; // No mirror has written it. Looked at only where the epochs differ.
+    // Upstream is the store that it was copied from, and the token may read it. So if upstream does
+    // not have the stream, it has lost it.
+    bool is_absence_certain = false;
+    std::string mark;          // The value of store::mirrored_attribute to be written.
+    std::string deleted_epoch; // Of a copy that was deleted here. Empty: unknown.
     std::optional<store::carried_event> last; // The event at its head, if that is to be compared.
 };
 
@@ -34,8 +29,12 @@ struct plan {
     store::offset_t deleted_head = 0; // To be noted for a stream that upstream has deleted.
     store::offset_t trim_through = 0;
     std::optional<store::stream_piece> piece;
-    bool has_gap = false;    // Events that were never copied are gone.
+    bool has_gap = false;    // Events that were never copied are gone, or the copy is rewound.
     store::offset_t lag = 0; // Events that are still to be fetched afterwards.
+
+    [[nodiscard]] bool changes_epoch() const noexcept {
+        return deletes || (piece && piece->change);
+    }
 };
 
 [[nodiscard]] plan make_plan(const held_stream& held, stream_news news);

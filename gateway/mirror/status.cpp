@@ -36,6 +36,30 @@ hop_set status::hops() const {
     return hops_;
 }
 
+void status::set_state(const std::string& stream, copy_state state) {
+    const std::lock_guard lock(mutex_);
+    if (state == copy_state::current)
+        states_.erase(stream);
+    else
+        states_[stream] = state;
+}
+
+// The writer enters a stream before it clears these flags, so they are read first.
+copy_state status::state_of(const std::string& stream) const {
+    const bool may_lag = !is_connected || is_receiving || may_lack_news;
+    const std::lock_guard lock(mutex_);
+    if (const auto found = states_.find(stream); found != states_.end()) return found->second;
+    return may_lag ? copy_state::lagging : copy_state::current;
+}
+
+// Two gateways that mirror each other's own streams must not wait for each other.
+progress status::progress_for(const std::vector<std::string>& patterns) const {
+    const auto is_copied = [this](const std::string& one) { return any_overlaps(patterns_, one); };
+    if (std::ranges::none_of(patterns, is_copied)) return progress::current;
+    if (!has_copied) return progress::incomplete;
+    return !is_connected || may_lack_news || lag > 0 ? progress::lagging : progress::current;
+}
+
 std::string status::metrics() const {
     metric_writer out;
     out.gauge(
@@ -51,7 +75,9 @@ std::string status::metrics() const {
     );
     out.counter("mirror_events_total", "Events copied from upstream.", events);
     out.counter(
-        "mirror_gaps_total", "Times that upstream had trimmed events before they were copied.", gaps
+        "mirror_gaps_total",
+        "Times that upstream had trimmed uncopied events, or lost copied ones.",
+        gaps
     );
     out.counter(
         "mirror_failures_total",

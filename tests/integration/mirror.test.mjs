@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { startGateway } from "./support/gateway.mjs";
 import { assertProblem, assertSequences, at, call, fill, publish, readAll } from "./support/http.mjs";
-import { exported, level, onceSurveyed, shows, startMirror } from "./support/mirrors.mjs";
+import { exported, level, onceSurveyed, ready, shows, startMirror } from "./support/mirrors.mjs";
 import { bySql, deleteStream, saveOffset, setRule, trimmedTo } from "./support/retention.mjs";
 import { openSse } from "./support/sse.mjs";
 import { withWs } from "./support/websocket.mjs";
@@ -104,6 +104,7 @@ test("a reader that is ahead of the copy waits for it, but not for ever", async 
   const patient = await startMirror(t, origin, ["--mirror-ahead-wait", "60s"]);
   const hasty = await startMirror(t, origin, ["--mirror-ahead-wait", "200ms"]);
 
+  await ready(hasty);
   const opening = openSse(patient, at("s", "/events?after=2"));
   assert.equal((await call(hasty, "GET", at("s", "/events?after=2&wait=1"))).json.reason, "ahead");
   await fill(origin, "s", 3);

@@ -10,7 +10,7 @@ import { startClosedGateway } from "./support/closed_gateway.mjs";
 import { as, operatorFile, tokenOf } from "./support/credentials.mjs";
 import { runToEnd, startGateway } from "./support/gateway.mjs";
 import { assertProblem, at, call, fill, publish } from "./support/http.mjs";
-import { level, logs, oftenSurveyed, shows, startAgain, startMirror } from "./support/mirrors.mjs";
+import { level, logs, oftenSurveyed, ready, shows, startAgain, startMirror } from "./support/mirrors.mjs";
 import { CutProxy } from "./support/proxy.mjs";
 
 test("it starts without its upstream, and gives up a connection that has gone silent", async (t) => {
@@ -19,8 +19,9 @@ test("it starts without its upstream, and gives up a connection that has gone si
   await origin.stop();
   const edge = await startMirror(t, proxy, [...oftenSurveyed, "--mirror-timeout", "1s"]);
   await logs(edge, /not copying/);
-  assert.equal((await call(edge, "GET", "/readyz")).status, 200);
+  assertProblem(await call(edge, "GET", "/readyz"), 503, "store-unavailable");
   await startAgain(origin);
+  await ready(edge);
   await shows(edge, "connected", 1);
 
   proxy.goSilent();
@@ -48,6 +49,27 @@ test("it takes a new token from its file, and gets only what that may read", asy
   assert.deepEqual(JSON.parse((await ask({ match: ["*"], cursors: { secret: 0 } })).text).streams, [{ stream: "secret", head: 0 }]);
   for (const wrong of [[], { match: [] }, { match: ["*"], cursors: { s: -1 } }, { match: ["*"], position: "x" }, { match: ["*"], list: 1 }])
     assertProblem(await ask(wrong), 400, "invalid-payload");
+});
+
+test("it warns about a token that matches nothing, and keeps what the token no longer covers", async (t) => {
+  const origin = await startClosedGateway(t, { news: { subscribe: ["news.*"] }, europe: { subscribe: ["*.eu"] }, all: { subscribe: ["*"] } });
+  for (const stream of ["orders.eu", "orders.us", "bills.us"]) await fill(origin, stream, 2);
+  const file = operatorFile(tokenOf("news"), t);
+  const patterns = ["--mirror-stream", "orders.*", "--mirror-stream", "bills.*"];
+  const edge = await startMirror(t, origin, [...oftenSurveyed, ...patterns, "--mirror-token-file", file]);
+  await logs(edge, /not copying.*the token may not read any stream/);
+  assert.equal((await call(edge, "GET", "/readyz")).status, 503);
+
+  writeFileSync(file, tokenOf("all"));
+  await level(edge, origin);
+  await edge.stop();
+  writeFileSync(file, tokenOf("europe"));
+  await edge.start();
+
+  await logs(edge, /no matching stream that the token may read.*pattern=\S*bills/);
+  await shows(edge, "refused_streams", 2);
+  assert.doesNotMatch(edge.stderr, /pattern=\S*orders/);
+  await level(edge, origin);
 });
 
 test("`streamld mirror wss://...` trusts the certificate that it is given", async (t) => {

@@ -1,48 +1,71 @@
 // An upstream that contradicts what a mirror holds.
 
 import assert from "node:assert/strict";
+import { copyFileSync, rmSync } from "node:fs";
 import { test } from "node:test";
 import { startGateway } from "./support/gateway.mjs";
-import { assertSequences, fill, publish, readAll } from "./support/http.mjs";
-import { exported, level, logs, shows, startMirror } from "./support/mirrors.mjs";
-import { renewEpochs } from "./support/restore.mjs";
+import { assertProblem, assertSequences, at, call, fill, publish, readAll, subscriptionCount } from "./support/http.mjs";
+import { exported, level, logs, shows, startAgain, startMirror, succeeds } from "./support/mirrors.mjs";
 import { bySql, deleteStream } from "./support/retention.mjs";
 import { publishBySql } from "./support/sql_publisher.mjs";
+import { until } from "./support/wait.mjs";
 
-test("after a restore the copy is refused until it is deleted, and other streams go on", async (t) => {
-  const origin = await startGateway(t);
+test("an origin that reuses numbers in the same epoch is refused until it renews its epochs", async (t) => {
+  const origin = await startGateway(t, { engine: "sqlite" });
   await fill(origin, "s", 3);
+  await succeeds("backup", origin.path, `${origin.path}.backup`);
+  await publish(origin, "s", '"lost"');
   const edge = await startMirror(t, origin);
   await level(edge, origin);
+  const waiting = call(edge, "GET", at("s", "/events?after=4&wait=50"), { fresh: true });
+  await until(async () => (await subscriptionCount(edge, "s")) === 1, "a reader");
 
-  await renewEpochs(origin);
-  await publish(origin, "s", 4);
-  await logs(edge, /stream refused: upstream has another epoch.*empty store.*stream=s /);
-  await publish(origin, "new", 1);
-
-  await level(edge, origin, "new");
-  await shows(edge, "refused_streams", 1);
-  assertSequences(await readAll(edge, "s"), 1, 3);
-  await deleteStream(edge, "s");
-  await shows(edge, "refused_streams", 0);
-  assertSequences(await readAll(edge, "s"), 4, 4);
-});
-
-test("a copy with other events stays refused when upstream passes its head", async (t) => {
-  const origin = await startGateway(t);
+  await origin.stop();
+  for (const suffix of ["-wal", "-shm"]) rmSync(origin.path + suffix, { force: true });
+  copyFileSync(`${origin.path}.backup`, origin.path);
+  await startAgain(origin);
+  await logs(edge, /upstream has fewer events.*streamld restore/);
+  assertProblem(await waiting, 503, "store-unavailable");
   await fill(origin, "s", 3);
-  const edge = await startMirror(t, origin);
-  await level(edge, origin);
-
-  await publishBySql(edge, "s", '"here"');
-  await logs(edge, /upstream has fewer events/);
-  await fill(origin, "s", 3);
-
   await logs(edge, /upstream has another event/);
   await edge.kill9();
   await edge.start();
   await logs(edge, /upstream has another event/);
   assertSequences(await readAll(edge, "s"), 1, 4);
+  assertProblem(await call(edge, "GET", at("s", "/events?wait=1")), 503, "store-unavailable");
+
+  await origin.stop();
+  await succeeds("restore", origin.path);
+  await startAgain(origin);
+  await level(edge, origin);
+  await shows(edge, "refused_streams", 0);
+  assert.deepEqual(await exported(edge), await exported(origin));
+});
+
+test("copies are kept if upstream is replaced by an empty store", async (t) => {
+  const origin = await startGateway(t, { engine: "sqlite" });
+  await fill(origin, "s", 3);
+  const edge = await startMirror(t, origin);
+  await level(edge, origin);
+  await origin.stop();
+
+  await startGateway(t, { engine: "sqlite", args: ["--listen", `127.0.0.1:${origin.port}`] });
+
+  await logs(edge, /stream refused: upstream has no such stream/);
+  assertSequences(await readAll(edge, "s"), 1, 3);
+});
+
+test("a copy that was published to by SQL becomes the store's own stream", async (t) => {
+  const origin = await startGateway(t, { engine: "sqlite" });
+  await fill(origin, "s", 3);
+  const edge = await startMirror(t, origin);
+  await level(edge, origin);
+
+  await publishBySql(edge, "s", '"here"');
+  await fill(origin, "s", 3);
+
+  await logs(edge, /a stream of its own/);
+  assert.equal((await readAll(edge, "s")).at(-1).payload, "here");
 });
 
 test("a store's own streams are never replaced or deleted", async (t) => {

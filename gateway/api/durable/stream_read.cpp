@@ -51,6 +51,19 @@ resolve(exchange& request, std::string_view offset, const store::stream_bounds& 
     return place->after;
 }
 
+/// At a mirror, the reader's offset may still be on its way.
+boost::asio::awaitable<stream_state> look_up_for(exchange& request, std::string_view offset) {
+    stream_state state = co_await look_up(request);
+    hub& shard_hub = request.here.shard_hub;
+    const std::string& stream = request.names[0];
+    const auto place = parse_place(offset);
+    if (place && place->after > state.bounds.head && shard_hub.limits().mirrored.has(stream)) {
+        co_await shard_hub.wait_for_copy(stream, state.bounds, place->after, place->epoch);
+        state = co_await look_up(request);
+    }
+    co_return state;
+}
+
 std::string time_with_milliseconds(std::int64_t moment) {
     auto text = utc_time(moment / 1000);
     return text.insert(text.size() - 1, '.' + std::to_string(1000 + moment % 1000).substr(1));
@@ -132,11 +145,11 @@ answer_t read_stream(exchange& request) {
     const auto mode = mode_of(request.query);
     if (mode != read_mode::at_once) refuse_while_draining(request, "readers");
     read_start start;
-    start.state = co_await look_up(request);
+    const auto offset = value_or(request.query.find("offset"), "-1");
+    start.state = co_await look_up_for(request, offset);
     const auto& bounds = start.state.bounds;
     if (!bounds.exists) throw no_such_stream();
     if (request.is_head) co_return metadata_of(start.state);
-    const auto offset = value_or(request.query.find("offset"), "-1");
     start.after = resolve(request, offset, bounds);
     if (mode != read_mode::at_once)
         start.cursor = next_cursor(value_or(request.query.find("cursor"), ""));

@@ -19,8 +19,13 @@ constexpr std::size_t question_bytes_max = std::size_t{1} << 20;
 boost::asio::awaitable<mirror::answer> wait_for_news(exchange& request, mirror::question asked) {
     services& here = request.here;
     const auto until = watchdog::clock::now() + asked.wait;
+    const auto progress = [&] {
+        return here.mirroring != nullptr ? here.mirroring->progress_for(asked.patterns)
+                                         : mirror::progress::current;
+    };
     const auto is_over = [&] {
-        return watchdog::clock::now() >= until || here.is_draining || request.rights.over();
+        return watchdog::clock::now() >= until || here.is_draining || request.rights.over() ||
+               (asked.known_progress && asked.known_progress != progress());
     };
     wakeup news(here.shard_turn);
     std::list<journal_watch> watches;
@@ -34,11 +39,15 @@ boost::asio::awaitable<mirror::answer> wait_for_news(exchange& request, mirror::
     };
     for (;;) {
         const mirror::source from{here.engine, may_read, request.deadline()};
-        mirror::found_answer found = co_await mirror::find_answer(from, asked);
-        const bool has_news = !found.given.streams.empty() || found.given.is_position_lost;
-        if (has_news || asked.list || is_over()) co_return std::move(found.given);
-        asked.position = found.given.position;
-        if (found.is_at_head) co_await news.wait();
+        const mirror::progress before = progress(); // The answer has at least that much.
+        mirror::answer given = co_await mirror::find_answer(from, asked);
+        given.upstream = before;
+        if (const auto& token = request.rights.allowed())
+            mirror::add_access(given, asked, token->subscribe);
+        const bool has_news = !given.streams.empty() || given.is_position_lost;
+        if (has_news || asked.list || asked.compare || is_over()) co_return given;
+        asked.position = given.position;
+        if (!given.has_more) co_await news.wait();
     }
 }
 

@@ -60,8 +60,8 @@ mirror::answer ask_upstream(
     remote::connection& upstream,
     const mirror::question& asked,
     std::chrono::milliseconds timeout,
-    std::function<bool()> is_stopped
-) try {
+    const transfer_watch& watch
+) {
     remote::request request;
     request.method = "POST";
     request.path = "/streamld/mirror";
@@ -69,11 +69,19 @@ mirror::answer ask_upstream(
     request.body = mirror::encode(asked);
     request.connect_timeout = timeout;
     request.silence_max = asked.wait + timeout;
-    request.is_stopped = std::move(is_stopped);
+    request.is_stopped = watch.is_stopped;
     std::string body;
-    const remote::response got = upstream.stream(request, [&body](std::string_view bytes) {
-        return body.append(bytes).size() <= answer_bytes_max;
-    });
+    remote::response got;
+    try {
+        got = upstream.stream(request, [&](std::string_view bytes) {
+            watch.on_received(body.append(bytes).size());
+            return body.size() <= answer_bytes_max;
+        });
+    } catch (const remote::no_answer& fault) {
+        if (fault.why() == remote::trouble::cut || fault.why() == remote::trouble::silent)
+            throw broken_link(silence_text(fault), std::move(body));
+        throw std::runtime_error(silence_text(fault));
+    }
     if (!got.is_success()) throw std::runtime_error(refusal_text(got));
     auto given = mirror::parse_answer(body);
     if (!given)
@@ -81,10 +89,6 @@ mirror::answer ask_upstream(
             "upstream's answer to POST /streamld/mirror is not that of a streamld"
         );
     return std::move(*given);
-
-} catch (const remote::no_answer& fault) {
-
-    throw std::runtime_error(silence_text(fault));
 }
 
 } // namespace streamld::app

@@ -21,6 +21,20 @@ export const shows = (mirror, name, value) => until(async () => (await metric(mi
 
 export const logs = (gateway, words) => until(() => words.test(gateway.stderr), `${words} in the log`);
 
+export const ready = (mirror) => until(async () => (await call(mirror, "GET", "/readyz")).status === 200, "the mirror is ready");
+
+/** Backs up a SQLite store, and resolves to a function that restores it while its gateway runs. */
+export async function backUp(gateway) {
+  const copy = `${gateway.path}.backup`;
+  await succeeds("backup", gateway.path, copy);
+  return () => succeeds("restore", gateway.path, copy);
+}
+
+export async function succeeds(...args) {
+  const { code, stdout, stderr } = await runToEnd(args);
+  assert.equal(code, 0, stdout + stderr);
+}
+
 /** Waits until both list the same streams, with the same epochs, numbers and times. */
 export async function level(mirror, upstream, prefix = "") {
   const list = async (gateway) => (await call(gateway, "GET", `/streams?limit=1000&prefix=${prefix}`)).json.streams;

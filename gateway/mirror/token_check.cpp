@@ -1,0 +1,45 @@
+#include "mirror/token_check.hpp"
+
+#include "base/log.hpp"
+#include "base/name_pattern.hpp"
+
+#include <algorithm>
+#include <stdexcept>
+
+namespace streamld::mirror {
+
+token_check::token_check(std::vector<std::string> patterns, bool has_token)
+    : patterns_(std::move(patterns)), has_token_(has_token),
+      unmatched_(patterns_.begin(), patterns_.end()) {}
+
+void token_check::take(const answer& given) {
+    const auto is_denied = [&given](const std::string& one) { return given.denied.contains(one); };
+    if (std::ranges::all_of(patterns_, is_denied))
+        throw std::runtime_error("the token may not read any stream that --mirror-stream names; "
+                                 "--mirror-token-file must hold one with `subscribe` for them");
+    std::erase_if(unmatched_, [&given](const std::string& pattern) {
+        return std::ranges::any_of(given.streams, [&pattern](const auto& one) {
+            return one.second.info.bounds.exists && covers(pattern, one.first);
+        });
+    });
+    // An older upstream does not say what the token covers.
+    const bool is_unknown = has_token_ && given.version < 2;
+    suspected_.clear();
+    for (const std::string& pattern : unmatched_)
+        if (is_unknown || is_denied(pattern) || given.restricted.contains(pattern))
+            suspected_.insert(pattern);
+}
+
+void token_check::warn() {
+    for (const std::string& pattern : std::exchange(suspected_, {})) {
+        unmatched_.erase(pattern);
+        log::write(
+            log::level::warning,
+            "mirror",
+            "upstream has no matching stream that the token may read; check its `subscribe` grant",
+            {{"pattern", pattern}}
+        );
+    }
+}
+
+} // namespace streamld::mirror
