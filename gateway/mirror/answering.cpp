@@ -24,6 +24,7 @@ public:
     /// The journal comes first: what changes behind that reading is in the next answer.
     awaitable<answer> build() {
         const cursor_map changed = co_await read_changes();
+        co_await add_store_id();
         cursor_map named = asked_.cursors;
         std::erase_if(named, [this](const auto& one) { return !is_wanted(one.first); });
         co_await add_events(changed);
@@ -35,7 +36,6 @@ public:
             given_.streams.try_emplace(stream);
             if (!named.contains(stream)) given_.unreadable.insert(stream);
         }
-        given_.store_id = store_id(from_.log.secret());
         co_return std::move(given_);
     }
 
@@ -43,6 +43,16 @@ private:
     [[nodiscard]] bool is_wanted(const std::string& stream) const {
         return any_covers(asked_.patterns, stream) && store::is_valid_name(stream) &&
                from_.may_read(stream);
+    }
+
+    /// With the id, a mirror deletes its copy of a stream that is missing here. A database server
+    /// has no streams while it loads a dump, so the id is withheld then.
+    awaitable<void> add_store_id() {
+        if (!asked_.cursors.empty() && from_.log.figures().connections > 0) {
+            const auto first = co_await from_.log.streams("", "", 1, from_.deadline);
+            if (first.empty()) co_return;
+        }
+        given_.store_id = store_id(from_.log.secret());
     }
 
     /// For each stream with news, the number behind which they begin.

@@ -206,7 +206,14 @@ void copier::doubt(const store::stream_info& copy, const store::stream_bounds& t
 }
 
 void copier::refuse(const store::stream_info& copy, const answer& given, refusal why) {
-    if (!backlog_.refuse(copy.stream, why, state_after(why, copy, given))) return;
+    copy_state state = state_after(why, copy, given);
+    // Readers stay until the next survey, because a restored origin may be about to renew its
+    // epochs.
+    if (state == copy_state::diverged && !backlog_.is_refused(copy.stream))
+        state = copy_state::lagging;
+    const bool is_new = backlog_.refuse(copy.stream, why, state);
+    if (state == copy_state::diverged) here_.wake_readers(copy);
+    if (!is_new) return;
     const store::stream_bounds& theirs = given.streams.at(copy.stream).info.bounds;
     log::write(
         log::level::error,
@@ -218,7 +225,6 @@ void copier::refuse(const store::stream_info& copy, const answer& given, refusal
          {"upstream_epoch", theirs.epoch},
          {"upstream_head", theirs.head}}
     );
-    if (shown_.state_of(copy.stream) == copy_state::diverged) here_.wake_readers(copy);
 }
 
 void copier::note_done(const planned_change& change, const store::stream_bounds& theirs) {

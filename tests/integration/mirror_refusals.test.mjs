@@ -32,7 +32,7 @@ test("an origin that reuses numbers in the same epoch is refused until it renews
   await edge.start();
   await logs(edge, /upstream has another event/);
   assertSequences(await readAll(edge, "s"), 1, 4);
-  assertProblem(await call(edge, "GET", at("s", "/events?wait=1")), 503, "store-unavailable");
+  assertProblem(await call(edge, "GET", at("s", "/events?wait=50")), 503, "store-unavailable");
 
   await origin.stop();
   await succeeds("restore", origin.path);

@@ -84,8 +84,14 @@ test("readers of a pattern, and of another gateway of the store, learn of a rewi
   for (const { next } of readers) assert.equal((await next).reason, "epoch");
   await level(other, origin);
   const { signals, events } = (await call(other, "GET", `/events?match=s.*&limit=100&after=${position}`)).json;
-  assert.deepEqual(signals.map(({ stream, reason, head }) => [stream, reason, head]), [["s.shortened", "epoch", 0]]);
-  assert.deepEqual(events.map(({ sequence }) => sequence), [1, 2]);
+  assert.deepEqual(
+    signals.map(({ stream, reason, head }) => [stream, reason, head]),
+    [["s.shortened", "epoch", 0]],
+  );
+  assert.deepEqual(
+    events.map(({ sequence }) => sequence),
+    [1, 2],
+  );
   const live = call(other, "GET", at("s.shortened", "/events?after=2&wait=50"), { fresh: true });
   await publish(origin, "s.shortened", 3);
   assert.equal((await live).json.events.length, 1);

@@ -32,7 +32,10 @@ test("surveys list only what has changed, also if the mirror keeps less than its
 
   const idle = { bytes: link.bytes, answers: link.answered.length };
   await surveys(link, 3);
-  assert.deepEqual(link.answered.slice(idle.answers).filter(({ list }) => list), []);
+  assert.deepEqual(
+    link.answered.slice(idle.answers).filter(({ list }) => list),
+    [],
+  );
   assert.ok(link.bytes - idle.bytes < 300 * (link.answered.length - idle.answers));
 
   const before = link.answered.length;
