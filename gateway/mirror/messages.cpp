@@ -152,9 +152,9 @@ std::string encode(const question& asked) {
 }
 
 std::optional<question> parse_question(std::string_view text) try {
-    // A valid question needs little more memory than its text. A long list of numbers would need
-    // many times as much.
-    std::vector<unsigned char> memory(2 * text.size() + 256 * streams_max);
+    // The parser copies each name twice. The bound refuses a long list of numbers, which would
+    // need many times the size of its text.
+    std::vector<unsigned char> memory(3 * text.size() + 512 * streams_max);
     json::static_resource bounded(memory.data(), memory.size());
     json::parser parser(&bounded);
     parser.reset(&bounded);

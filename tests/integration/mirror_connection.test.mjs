@@ -47,6 +47,11 @@ test("it takes a new token from its file, and gets only what that may read", asy
   assert.equal((await call(edge, "GET", at("secret"))).status, 404);
   const ask = (question) => call(origin, "POST", "/streamld/mirror", { headers: as("edge"), body: JSON.stringify(question) });
   assert.deepEqual(JSON.parse((await ask({ match: ["*"], cursors: { secret: 0 } })).text).streams, [{ stream: "secret", head: 0 }]);
+  for (const length of [3, 512]) {
+    const names = Array.from({ length: 500 }, (_, i) => `${i}`.padStart(length, "s"));
+    assert.equal((await ask({ match: names.slice(0, 100), cursors: Object.fromEntries(names.map((name) => [name, 0])) })).status, 200);
+  }
+  assertProblem(await ask({ match: ["*"], unknown: Array(400_000).fill(0) }), 400, "invalid-payload");
   for (const wrong of [[], { match: [] }, { match: ["*"], cursors: { s: -1 } }, { match: ["*"], position: "x" }, { match: ["*"], list: 1 }])
     assertProblem(await ask(wrong), 400, "invalid-payload");
 });
