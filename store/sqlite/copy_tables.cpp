@@ -9,7 +9,7 @@ namespace streamld::store::sqlite {
 copy_tables::copy_tables(connection& db, life_tables& lives) noexcept
     : db_(db), lives_(lives), find_note_(db, queries::find_note) {}
 
-// additions/0012_copies.sql does the same for plain SQL.
+// additions/0013_copies.sql does the same for plain SQL.
 std::optional<std::string> copy_tables::promote(std::int64_t stream_id, const std::string& epoch) {
     if (lives_.attributes(stream_id, {mirrored_attribute}).empty()) return std::nullopt;
     statement(db_, queries::remove_attribute)
