@@ -37,6 +37,10 @@ SELECT
 constexpr const char* select_journal_head =
     ", coalesce((SELECT head FROM streamld.journal_head ORDER BY head DESC LIMIT 1), -1)";
 
+constexpr const char* from_meta = R"(
+FROM streamld.meta
+WHERE key IN ('epochs_renewed', 'journal_epoch', 'timeline', 'schema_version'))";
+
 // The name of a WAL file begins with its timeline. pg_control_checkpoint() reports a new timeline
 // only after the next checkpoint.
 constexpr const char* select_timeline = R"(
@@ -134,9 +138,7 @@ awaitable<bool> restore_detector::check(connection& db, deadline_t until) {
 awaitable<restore_detector::database_state>
 restore_detector::read_state(connection& db, deadline_t until) {
     const bool has_journal = co_await additions_.are_there(db, until);
-    query select(
-        std::string(select_state) + (has_journal ? select_journal_head : "") + " FROM streamld.meta"
-    );
+    query select(std::string(select_state) + (has_journal ? select_journal_head : "") + from_meta);
     database_state state;
     state.requested_at = std::chrono::steady_clock::now();
     const result row = co_await ask(db, std::move(select), until);
