@@ -79,6 +79,7 @@ awaitable<journal_page> journal_reader::read(journal_request request, deadline_t
     auto work = [&](connection& db) { return read_placed(db, request, deadline); };
     auto page =
         co_await lane_.run_on<journal_page>(callers_, work, deadline, caller_lane::read_tries);
+    restores_.observe_journal(page.head);
     co_return page;
 }
 

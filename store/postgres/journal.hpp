@@ -4,6 +4,7 @@
 
 #include "store/postgres/caller_lane.hpp"
 #include "store/postgres/known_additions.hpp"
+#include "store/postgres/restore_detector.hpp"
 
 #include <cstdint>
 
@@ -22,8 +23,15 @@ boost::asio::awaitable<placing> place_entries(connection& db, bool waits, deadli
 /// step, and hold no connection while they wait.
 class journal_reader {
 public:
-    journal_reader(engine_loop& loop, caller_lane& lane, pool& callers, known_additions& additions)
-        : lane_(lane), callers_(callers), additions_(additions), step_ended_(loop.executor()) {}
+    journal_reader(
+        engine_loop& loop,
+        caller_lane& lane,
+        pool& callers,
+        known_additions& additions,
+        restore_detector& restores
+    )
+        : lane_(lane), callers_(callers), additions_(additions), restores_(restores),
+          step_ended_(loop.executor()) {}
 
     boost::asio::awaitable<journal_page> read(journal_request request, deadline_t deadline);
 
@@ -33,6 +41,7 @@ private:
     caller_lane& lane_;
     pool& callers_;
     known_additions& additions_;
+    restore_detector& restores_;
     std::uint64_t steps_begun_ = 0;
     std::uint64_t step_done_ = 0; // The newest one that left nothing.
     bool is_placing_ = false;

@@ -71,8 +71,10 @@ public:
           notifier_(loop_, background_),
           watcher_(loop_, listen_at_, background_, additions_, observer_, options_),
           upkeep_(loop_, background_, additions_, watcher_.restores()),
-          lane_(loop_, callers_, [this] { renew_pools(); }), reader_(lane_, additions_),
-          journal_(loop_, lane_, callers_, additions_), measuring_(loop_.executor()) {
+          lane_(loop_, callers_, [this] { renew_pools(); }),
+          reader_(lane_, additions_, watcher_.restores()),
+          journal_(loop_, lane_, callers_, additions_, watcher_.restores()),
+          measuring_(loop_.executor()) {
         for (pool* one : {&waiters_, &callers_, &background_})
             one->join_group_of(writers_);
         for (pool* one : {&writers_, &waiters_, &callers_, &background_})

@@ -14,7 +14,7 @@ namespace {
 
 using boost::asio::awaitable;
 
-// Bounds memory and the comparison. The journal covers further streams a second later.
+// Bounds memory and the comparison. The newest observations are kept.
 constexpr std::size_t observed_streams_max = 16384;
 
 // Allows for a clock that is being adjusted. A failover takes longer than this.
@@ -32,6 +32,7 @@ SELECT
     count(*) FILTER (WHERE key = 'schema_version') > 0,
     (SELECT min(id) FROM streamld.stream_identity) IS NOT NULL,
     NOT current_setting('transaction_read_only')::boolean AND has_table_privilege('streamld.meta', 'UPDATE'),
+    current_setting('synchronous_standby_names') <> '' AND current_setting('synchronous_commit') NOT IN ('off', 'local'),
     (extract(epoch FROM clock_timestamp()) * 1000)::bigint)";
 
 constexpr const char* select_journal_head =
@@ -53,26 +54,31 @@ VALUES ('timeline', $1)
 ON CONFLICT (key) DO UPDATE
 SET value = excluded.value)";
 
-// Finds a stream in $1 that lacks its event in $2, or whose event was written after the time $3.
-// The latter is a different event with the same number.
+// Finds a stream in $1 that lacks its event in $2 or its end in $3, or whose event was written
+// after the time $4. The latter is a different event with the same number. A mirror rewinds its
+// copies on purpose, and leaves a row in `meta` when it does.
 constexpr const char* find_missing_event = R"(
 SELECT 1
-FROM unnest($1, $2) AS k (name, head)
+FROM unnest($1, $2, $3) AS k (name, head, has_ended)
 LEFT JOIN streamld.stream AS s ON s.name = k.name
-WHERE (coalesce(s.head, 0) < k.head
-        AND NOT EXISTS (SELECT 1 FROM streamld.deleted_stream AS d WHERE d.name = k.name AND d.head >= k.head))
-    OR (SELECT e.created_at * 1000 + coalesce(e.millisecond, 0)
-        FROM streamld.event AS e
-        WHERE e.stream_id = s.id AND e.sequence = k.head) > $3
+WHERE NOT EXISTS (SELECT 1 FROM streamld.deleted_stream AS d WHERE d.name = k.name AND d.head >= k.head)
+    AND NOT EXISTS (SELECT 1 FROM streamld.meta WHERE key = 'deleted_copy:' || k.name)
+    AND (coalesce(s.head, 0) < k.head
+        OR (k.has_ended AND k.head > 0 AND NOT EXISTS (
+            SELECT 1 FROM streamld.stream_head AS h WHERE h.stream_id = s.id AND h.head = k.head AND h.is_closed))
+        OR (SELECT e.created_at * 1000 + coalesce(e.millisecond, 0)
+            FROM streamld.event AS e
+            WHERE e.stream_id = s.id AND e.sequence = k.head) > $4)
 LIMIT 1)";
 
-// The same for a schema without the additions, which has no deletions and may lack milliseconds.
+// The same for a schema without the additions, which has no deletions and may lack ends and
+// milliseconds.
 constexpr const char* find_missing_event_without_additions = R"(
 SELECT 1
-FROM unnest($1, $2) AS k (name, head)
+FROM unnest($1, $2, $3) AS k (name, head, has_ended)
 LEFT JOIN streamld.stream AS s ON s.name = k.name
 WHERE coalesce(s.head, 0) < k.head
-    OR (SELECT e.created_at * 1000 FROM streamld.event AS e WHERE e.stream_id = s.id AND e.sequence = k.head) > $3
+    OR (SELECT e.created_at * 1000 FROM streamld.event AS e WHERE e.stream_id = s.id AND e.sequence = k.head) > $4
 LIMIT 1)";
 
 /// Timelines of different clusters, as before and after pg_upgrade, cannot be compared.
@@ -95,22 +101,29 @@ awaitable<void> record_timeline(connection& db, std::string timeline, deadline_t
 
 } // namespace
 
-void restore_detector::observe(const std::string& stream, offset_t head) {
+void restore_detector::observe(const std::string& stream, offset_t head, bool has_ended) {
     // After an outage the head may come from the server that has yet to be checked.
     if (!is_verified()) return;
-    if (recent_heads_.size() == observed_streams_max && !recent_heads_.contains(stream)) return;
-    recent_heads_[stream] = head;
+    if (recent_heads_.size() == observed_streams_max)
+        older_heads_ = std::exchange(recent_heads_, {});
+    auto& state = recent_heads_[stream];
+    state = std::max(state, {head, has_ended});
     observed_at_ = std::chrono::steady_clock::now();
+}
+
+void restore_detector::observe_journal(std::int64_t position) noexcept {
+    if (is_verified()) journal_head_ = std::max(journal_head_, position);
 }
 
 awaitable<bool> restore_detector::check(connection& db, deadline_t until) {
     auto outages = outages_;
+    const auto journal_head = journal_head_; // A later one may be newer than `now`.
     database_state now = co_await read_state(db, until);
     // A connection pooler hides an outage, and a table rewrite causes none.
     if (is_verified() && now.instance != known_->instance) outages = ++outages_;
 
     if (!is_verified() && !now.is_standby) now.timeline = co_await read_timeline(db, until);
-    bool has_lost = has_lost_commits_ || has_moved_back(now);
+    bool has_lost = has_lost_commits_ || has_moved_back(now, journal_head);
     if (!is_verified() && !has_lost) has_lost = co_await lacks_observed_events(db, now, until);
 
     // A standby may still catch up, unless its primary has already renewed the epochs.
@@ -127,8 +140,9 @@ awaitable<bool> restore_detector::check(connection& db, deadline_t until) {
     }
     if (!now.is_standby && now.is_complete) {
         if (!is_verified() && now.journal_head) co_await repair_sequences(db, until);
-        if (now.is_writable && !now.timeline.empty() && now.timeline != now.recorded_timeline)
-            co_await record_timeline(db, now.timeline, until);
+        const std::string timeline = now.is_synchronous ? "" : now.timeline;
+        if (now.is_writable && !now.timeline.empty() && timeline != now.recorded_timeline)
+            co_await record_timeline(db, timeline, until);
     }
     verified_outages_ = outages;
     const bool has_new_epochs = accept(std::move(now));
@@ -151,8 +165,9 @@ restore_detector::read_state(connection& db, deadline_t until) {
     state.is_complete = row.boolean(0, 6);
     state.has_streams = row.boolean(0, 7);
     state.is_writable = row.boolean(0, 8);
-    state.server_time_ms = row.integer(0, 9);
-    if (has_journal) state.journal_head = row.integer(0, 10);
+    state.is_synchronous = row.boolean(0, 9);
+    state.server_time_ms = row.integer(0, 10);
+    if (has_journal) state.journal_head = row.integer(0, 11);
     if (known_) state.timeline = known_->timeline;
     co_return state;
 }
@@ -177,7 +192,7 @@ awaitable<std::string> restore_detector::read_timeline(connection& db, deadline_
     co_return std::string();
 }
 
-bool restore_detector::has_moved_back(const database_state& now) const {
+bool restore_detector::has_moved_back(const database_state& now, std::int64_t journal_head) const {
     // What was observed on a standby says nothing about what readers saw on its primary.
     const bool has_seen_primary = known_ && !known_->timeline.empty();
     if (!has_seen_primary && is_other_timeline_of_same_cluster(now.recorded_timeline, now.timeline))
@@ -187,7 +202,7 @@ bool restore_detector::has_moved_back(const database_state& now) const {
     // case.
     if (now.renewal != known_->renewal) return true;
     const bool has_journal = now.journal_head && known_->journal_head;
-    if (has_journal && *now.journal_head < *known_->journal_head) return true;
+    if (has_journal && *now.journal_head < journal_head) return true;
     const bool is_same_journal = has_journal && now.journal_epoch == known_->journal_epoch;
     return now.table_id != known_->table_id && !is_same_journal;
 }
@@ -197,12 +212,15 @@ awaitable<bool> restore_detector::lacks_observed_events(
 ) {
     if (recent_heads_.empty() && older_heads_.empty()) co_return false;
     head_map observed = recent_heads_;
-    observed.insert(older_heads_.begin(), older_heads_.end());
+    for (const auto& [stream, state] : older_heads_)
+        observed[stream] = std::max(observed[stream], state);
     array_builder streams(type_oid::text);
     array_builder heads(type_oid::int8);
-    for (const auto& [stream, head] : observed) {
+    array_builder ends(type_oid::boolean);
+    for (const auto& [stream, state] : observed) {
         streams.add(stream);
-        heads.add(std::int64_t{head});
+        heads.add(std::int64_t{state.first});
+        ends.add(state.second);
     }
 
     // Timestamps are compared only if the history may have forked, because a mirror or an import
@@ -215,7 +233,8 @@ awaitable<bool> restore_detector::lacks_observed_events(
                         std::chrono::ceil<std::chrono::milliseconds>(elapsed).count();
     }
     query find(now.journal_head ? find_missing_event : find_missing_event_without_additions);
-    find.array(std::move(streams)).array(std::move(heads)).integer(written_by_ms);
+    find.array(std::move(streams)).array(std::move(heads)).array(std::move(ends));
+    find.integer(written_by_ms);
     const result missing = co_await ask(db, std::move(find), until);
     co_return missing.rows() > 0;
 }
@@ -238,10 +257,12 @@ bool restore_detector::accept(database_state now) {
     if (has_new_epochs || has_lost_commits_ || (known_ && now.renewal != known_->renewal)) {
         recent_heads_.clear();
         older_heads_.clear();
+        journal_head_ = 0;
     } else if (has_journal_advanced && !recent_heads_.empty()) {
         // The journal advanced after the older heads were observed, so it now vouches for them.
         older_heads_ = std::exchange(recent_heads_, {});
     }
+    journal_head_ = std::max(journal_head_, now.journal_head.value_or(0));
     has_lost_commits_ = false;
     is_standby_behind_ = false;
     known_ = std::move(now);

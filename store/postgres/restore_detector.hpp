@@ -13,7 +13,8 @@
 //
 // An engine that has just started has observed nothing. It compares the server's timeline with the
 // one recorded in `streamld.meta`: Postgres starts a new timeline at every promotion and
-// point-in-time recovery, and either may have lost commits.
+// point-in-time recovery, and either may have lost commits. A primary with synchronous replication
+// records no timeline, because its failover loses nothing.
 
 #include "store/postgres/known_additions.hpp"
 #include "store/postgres/libpq/connection.hpp"
@@ -25,6 +26,7 @@
 #include <optional>
 #include <string>
 #include <unordered_map>
+#include <utility>
 
 namespace streamld::store::postgres {
 
@@ -37,8 +39,11 @@ public:
     /// process changed them. Throws store::error; the next call then repeats the check.
     boost::asio::awaitable<bool> check(connection& db, deadline_t until);
 
-    /// Records that `stream` has a committed event with the sequence number `head`.
-    void observe(const std::string& stream, offset_t head);
+    /// Records that `stream` has reached `head`, and whether it was closed or deleted there.
+    void observe(const std::string& stream, offset_t head, bool has_ended = false);
+
+    /// Records that a reader was given this position in the journal.
+    void observe_journal(std::int64_t position) noexcept;
 
     /// Records that a connection was lost, so the next one may reach a different server.
     void note_outage() noexcept { ++outages_; }
@@ -53,7 +58,7 @@ public:
     [[nodiscard]] bool is_standby_behind() const noexcept { return is_standby_behind_; }
 
 private:
-    using head_map = std::unordered_map<std::string, offset_t>;
+    using head_map = std::unordered_map<std::string, std::pair<offset_t, bool>>; // As in observe().
 
     struct database_state {
         std::string instance; // Changes with a restart, a promotion or a table rewrite.
@@ -67,13 +72,14 @@ private:
         bool is_complete = false; // False while a dump is being loaded.
         bool has_streams = false;
         bool is_writable = false;
+        bool is_synchronous = false; // Commits wait for a standby.
         std::int64_t server_time_ms = 0;
         std::chrono::steady_clock::time_point requested_at;
     };
 
     boost::asio::awaitable<database_state> read_state(connection& db, deadline_t until);
     boost::asio::awaitable<std::string> read_timeline(connection& db, deadline_t until);
-    [[nodiscard]] bool has_moved_back(const database_state& now) const;
+    [[nodiscard]] bool has_moved_back(const database_state& now, std::int64_t journal_head) const;
     boost::asio::awaitable<bool>
     lacks_observed_events(connection& db, const database_state& now, deadline_t until);
     boost::asio::awaitable<void> renew(connection& db, database_state& now, deadline_t until);
@@ -87,6 +93,7 @@ private:
     head_map recent_heads_;
     head_map older_heads_;
     std::chrono::steady_clock::time_point observed_at_;
+    std::int64_t journal_head_ = 0; // The highest position observed.
 
     std::uint64_t outages_ = 1; // The start counts as one.
     std::uint64_t verified_outages_ = 0;

@@ -19,26 +19,32 @@ void require_readable(const read_request& request) {
     if (!request.key.empty()) require_key(request.key);
 }
 
-awaitable<std::vector<event_page>> read_pages_if_able(
-    connection& db,
-    known_additions& additions,
-    std::vector<read_request> requests,
-    std::size_t bytes_max,
-    deadline_t deadline
-) {
-    std::vector<event_page> pages;
-    const bool is_able = co_await additions.are_there(db, deadline);
-    if (is_able) pages = co_await read_pages(db, std::move(requests), bytes_max, deadline);
-    co_return pages;
+} // namespace
+
+awaitable<event_page>
+stream_reader::read_one(connection& db, read_request request, deadline_t deadline) {
+    const std::string stream = request.stream;
+    event_page page = co_await read_page(db, std::move(request), deadline);
+    restores_.observe(stream, page.bounds.head, page.bounds.is_closed);
+    co_return page;
 }
 
-} // namespace
+awaitable<std::vector<event_page>> stream_reader::read_several(
+    connection& db, std::vector<read_request> requests, std::size_t bytes_max, deadline_t deadline
+) {
+    std::vector<event_page> pages;
+    const bool is_able = co_await additions_.are_there(db, deadline);
+    if (is_able) pages = co_await read_pages(db, requests, bytes_max, deadline);
+    for (std::size_t i = 0; i < pages.size(); ++i)
+        restores_.observe(requests[i].stream, pages[i].bounds.head, pages[i].bounds.is_closed);
+    co_return pages;
+}
 
 awaitable<event_page> stream_reader::read(read_request request, deadline_t deadline) {
     require_readable(request);
     const std::string stream = request.stream;
-    auto work = [request = std::move(request), deadline](connection& db) {
-        return read_page(db, request, deadline);
+    auto work = [this, request = std::move(request), deadline](connection& db) {
+        return read_one(db, request, deadline);
     };
     event_page page = co_await lane_.look_up<event_page>(std::move(work), deadline);
     if (!page.bounds.exists) page.bounds = co_await missing(stream, deadline);
@@ -55,7 +61,7 @@ awaitable<std::vector<event_page>> stream_reader::read_together(
     }
     if (requests.empty()) co_return pages;
     auto work = [this, requests = std::move(requests), bytes_max, deadline](connection& db) {
-        return read_pages_if_able(db, additions_, requests, bytes_max, deadline);
+        return read_several(db, requests, bytes_max, deadline);
     };
     pages = co_await lane_.look_up<std::vector<event_page>>(std::move(work), deadline);
     co_return pages;

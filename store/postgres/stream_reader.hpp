@@ -4,6 +4,7 @@
 
 #include "store/postgres/caller_lane.hpp"
 #include "store/postgres/known_additions.hpp"
+#include "store/postgres/restore_detector.hpp"
 
 #include <string>
 #include <vector>
@@ -12,8 +13,8 @@ namespace streamld::store::postgres {
 
 class stream_reader {
 public:
-    stream_reader(caller_lane& lane, known_additions& additions)
-        : lane_(lane), additions_(additions) {}
+    stream_reader(caller_lane& lane, known_additions& additions, restore_detector& restores)
+        : lane_(lane), additions_(additions), restores_(restores) {}
 
     boost::asio::awaitable<event_page> read(read_request request, deadline_t deadline);
 
@@ -31,10 +32,21 @@ public:
     boost::asio::awaitable<latest_offsets> find_latest(latest_request request, deadline_t deadline);
 
 private:
+    // These two run on the engine's loop, and tell the restore detector what the readers get.
+    boost::asio::awaitable<event_page>
+    read_one(connection& db, read_request request, deadline_t deadline);
+    boost::asio::awaitable<std::vector<event_page>> read_several(
+        connection& db,
+        std::vector<read_request> requests,
+        std::size_t bytes_max,
+        deadline_t deadline
+    );
+
     boost::asio::awaitable<stream_bounds> missing(std::string stream, deadline_t deadline);
 
     caller_lane& lane_;
     known_additions& additions_;
+    restore_detector& restores_;
 };
 
 } // namespace streamld::store::postgres

@@ -78,13 +78,15 @@ void watcher::saw_own(commit_report appends, bool is_in_order) {
 }
 
 void watcher::saw_own(const ended_streams& ended) {
-    for (const store_observer::grown_stream& end : ended)
+    for (const store_observer::grown_stream& end : ended) {
         heads_.add(end.stream, end.head, true);
+        restores_.observe(end.stream, end.head, true);
+    }
 }
 
 void watcher::tell_deleted(const deleted_life& gone) {
     if (!heads_.add_deletion(gone.info.stream, gone.info.bounds.head, gone.id)) return;
-    restores_.observe(gone.info.stream, gone.info.bounds.head);
+    restores_.observe(gone.info.stream, gone.info.bounds.head, true);
     std::vector<store_observer::grown_stream> told(1);
     told[0].stream = gone.info.stream;
     told[0].head = gone.info.bounds.head;
@@ -97,7 +99,7 @@ void watcher::tell(std::vector<store_observer::grown_stream> streams) {
         return !heads_.add(grown.stream, grown.head, grown.is_closed);
     });
     for (const store_observer::grown_stream& grown : streams)
-        restores_.observe(grown.stream, grown.head);
+        restores_.observe(grown.stream, grown.head, grown.is_closed);
     if (!streams.empty()) observer_.grown(std::move(streams));
 }
 
@@ -203,7 +205,7 @@ void watcher::tell_changes(const result& rows) {
         if (!change.is_deleted) {
             grown.push_back(std::move(change));
         } else if (heads_.add_deletion(change.stream, change.head, rows.integer(row, 4))) {
-            restores_.observe(change.stream, change.head);
+            restores_.observe(change.stream, change.head, true);
             deleted.push_back(std::move(change));
         }
     }

@@ -54,7 +54,7 @@ public:
     /// also ends the wait. Throws error(errc::busy) at the deadline.
     boost::asio::awaitable<void> look_after_outage(deadline_t until, bool is_new_connection);
 
-    [[nodiscard]] const restore_detector& restores() const noexcept { return restores_; }
+    [[nodiscard]] restore_detector& restores() noexcept { return restores_; }
 
     void close() noexcept;
 

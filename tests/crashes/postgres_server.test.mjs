@@ -71,7 +71,7 @@ describe("Postgres is killed", () => {
     t.diagnostic(`${amounts.serverKills} kills; ${report(load.tallies)}`);
   });
 
-  // A gateway that lived on might know of log that only the dead server had, and would then give new epochs to be safe.
+  // No gateway survives to compare the servers, so the epochs stay only because replication was synchronous.
   test("with its gateway, and a synchronous standby takes over: nothing is lost, and subscribers resume", async (t) => {
     const chance = generator(seed);
     const server = await startServer(t);

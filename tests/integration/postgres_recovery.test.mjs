@@ -6,7 +6,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { describe, test } from "node:test";
 import { program, runToEnd, startGateway } from "./support/gateway.mjs";
-import { at, call, publish, streamInfo } from "./support/http.mjs";
+import { at, call, publish, readAll, streamInfo } from "./support/http.mjs";
 import { binaries, PostgresServer, psqlOk } from "./support/postgres.mjs";
 import { run } from "./support/process.mjs";
 import { Deployment, postgresTool } from "./support/recovery.mjs";
@@ -181,6 +181,42 @@ for (const [expected, rows] of Object.entries({ kept, gap })) {
     }
   });
 }
+
+describe("a failover between two polls", () => {
+  /** Returns the epoch of `s` before and after a failover that loses only what `change` does. */
+  async function epochsAround(t, change) {
+    const d = await Deployment.start(t, ["--postgres-notify", "off", "--poll-interval", "1m"]);
+    await d.readPattern(); // The standby gets the whole journal.
+    const before = (await streamInfo(d.gateway, "s")).epoch;
+    const standby = d.server.standby(t);
+    await change(d);
+    await d.replaceServer(standby, () => standby.promote());
+    await d.gatewayRecovers();
+    return [before, (await streamInfo(d.gateway, "s")).epoch];
+  }
+
+  const changes = {
+    async "SQL events that the gateway knows only from a read"(d) {
+      await publishBySql(d, 2);
+      assert.equal((await readAll(d.gateway, "s")).length, 10);
+    },
+    async "a close"(d) {
+      assert.ok((await call(d.gateway, "POST", at("s", "/events?close=true"))).status < 300);
+    },
+    async "a deletion"(d) {
+      assert.equal((await call(d.gateway, "DELETE", at("s"))).status, 204);
+    },
+  };
+  for (const [name, change] of Object.entries(changes)) {
+    test(`renews the epochs if it loses ${name}`, async (t) => assert.notEqual(...(await epochsAround(t, change))));
+  }
+
+  test("keeps the epochs if it loses only the application's own writes", async (t) => {
+    assert.equal(
+      ...(await epochsAround(t, (d) => d.sql("CREATE TABLE own AS SELECT generate_series(1, 1000);").then(() => readAll(d.gateway, "s")))),
+    );
+  });
+});
 
 test("an import into the oldest, empty stream keeps all epochs", async (t) => {
   const source = await startGateway(t, { engine: "sqlite" });

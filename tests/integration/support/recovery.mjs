@@ -28,11 +28,11 @@ export async function postgresTool(name, ...args) {
 
 export class Deployment {
   /** The stream `s` has the events 1 to 8. */
-  static async start(t) {
+  static async start(t, args = ["--poll-interval", "100ms"]) {
     const deployment = new Deployment();
     deployment.t = t;
     deployment.server = await createServer(t);
-    deployment.gateway = await startGateway(t, { store: deployment.server.url("postgres", "app"), args: ["--poll-interval", "100ms"] });
+    deployment.gateway = await startGateway(t, { store: deployment.server.url("postgres", "app"), args });
     for (let n = 1; n <= 8; n += 1) await publish(deployment.gateway, "s", n);
     return deployment;
   }
