@@ -60,7 +60,7 @@ int run_into(std::string& out, std::size_t room, z_stream& stream, Run run) {
     stream.next_out = reinterpret_cast<Bytef*>(out.data() + before);
     stream.avail_out = static_cast<uInt>(room);
     const int outcome = run();
-    out.resize(out.size() - stream.avail_out);
+    out.erase(before + room - stream.avail_out);
     return outcome;
 }
 

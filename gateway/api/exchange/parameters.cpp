@@ -51,9 +51,8 @@ std::string unknown_name(std::string_view name, std::span<const std::string_view
 
 parameters::parameters(std::string_view query, std::span<const std::string_view> known) {
     while (!query.empty()) {
-        const auto end = std::min(query.find('&'), query.size());
-        const auto pair = query.substr(0, end);
-        query.remove_prefix(std::min(end + 1, query.size()));
+        const auto pair = query.substr(0, query.find('&'));
+        query.remove_prefix(std::min(pair.size() + 1, query.size()));
         if (pair.empty()) continue;
         const auto equals = std::min(pair.find('='), pair.size());
         auto name = decode_or_refuse(pair.substr(0, equals), "name");
