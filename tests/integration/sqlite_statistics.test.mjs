@@ -91,7 +91,7 @@ describe("query plans", { concurrency: true }, () => {
 
     const atStartOrRestore = ["complete_journal", "renew_epochs", "unfinished_trims"];
     const inVerify = ["journal_of_kept_events", "streams_below_deletion", "streams_with_events", "streams_with_spare_id"];
-    const overAllSchemas = ["list_schemas", "schemas_version"];
+    const overAllSchemas = ["all_schemas", "schemas_version"];
     const oneRowOfAnIndex = ["newest_publish"];
     assert.deepEqual(scanning, new Set([...atStartOrRestore, ...inVerify, ...overAllSchemas, ...oneRowOfAnIndex]));
   });

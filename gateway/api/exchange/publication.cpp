@@ -113,8 +113,8 @@ void check_text(std::string_view text, const publication& wanted) {
     if (is_utf8 && !checker.is_complete())
         throw problem(
             kind::invalid_payload,
-            "the text ends within a UTF-8 character; split text between characters, or send bytes "
-            "as application/octet-stream"
+            "the text ends within a UTF-8 character; encode text as UTF-8 and split it only "
+            "between characters, or send bytes as application/octet-stream"
         );
     if (!is_utf8 && wanted.declares_utf8)
         throw problem(
