@@ -17,7 +17,8 @@ export const envelope = {
       "deleted",
       {
         const: true,
-        description: "A tombstone: the key is deleted, and the payload is null. Else absent.",
+        description:
+          "Present on a tombstone, which marks its key as deleted and has a null payload.",
       },
     ],
     "payload",
@@ -39,15 +40,15 @@ export const messages = {
         {
           oneOf: [value("Offset"), value("Position")],
           description:
-            "Begin behind the last event you have seen: its number, or with `match` its position or 0.",
+            "Start after this sequence number or, with `match`, after this position. Use 0 to start at the first event.",
         },
       ],
       "last",
       "since",
       "from",
       "latestThrough",
-      ["consumer", value("Name", "Begin behind the offset that this consumer has saved.")],
-      ["epoch", value("Epoch", "The identity of the log that your position is from.")],
+      ["consumer", value("Name", "Start after this consumer's saved offset.")],
+      ["epoch", value("Epoch", "The epoch that your cursor belongs to.")],
       ["key", value("Key", "Only events with this key.")],
       "ref",
     ],
@@ -69,7 +70,11 @@ export const messages = {
       "key",
       [
         "isSnapshot",
-        { type: "boolean", default: false, description: "It stands for all events before it." },
+        {
+          type: "boolean",
+          default: false,
+          description: "Mark the event as a snapshot, which summarizes all earlier events.",
+        },
       ],
       [
         "contentType",
@@ -77,7 +82,7 @@ export const messages = {
           type: "string",
           default: "application/json",
           description:
-            "`application/json`, or one that ends in `+json`. Publish other types over HTTP.",
+            "`application/json`, or a type that ends in `+json`. Publish other types over HTTP.",
         },
       ],
       "idempotencyKey",
@@ -126,14 +131,18 @@ export const messages = {
     type: "StreamEnded",
     members: [
       "stream",
-      ["cursor", value("Offset", "The last event's number; 0 if there was none.")],
+      [
+        "cursor",
+        value("Offset", "The sequence number of the last event, or 0 if the stream had none."),
+      ],
       "match",
       "position",
       [
         "event",
         {
           type: "object",
-          description: "Empty, in event streams only: for clients that know no ends.",
+          description:
+            "An empty object, in SSE only. It protects clients that read `event` from every message.",
         },
       ],
       "ref",
@@ -160,7 +169,7 @@ export const messages = {
         "head",
         value(
           "Offset",
-          "With `gap=event`, in the first one: who gets there has all that there was.",
+          "In the first `position` event, with `gap=event`. A client that reaches this sequence number has caught up.",
         ),
       ],
       "latestThrough",
@@ -211,7 +220,7 @@ export const messages = {
         "sequence",
         value(
           "Offset",
-          "The event's number; where the stream was only closed, that of its last one.",
+          "The event's sequence number. For a close without a payload, the stream's head.",
         ),
       ],
       "closed",
@@ -247,12 +256,12 @@ export const answers = {
       "stream",
       "epoch",
       "events",
-      ["after", value("Offset", "The position that the page begins behind.")],
+      ["after", value("Offset", "The cursor after which the page starts.")],
       "next",
       "head",
       "latestThrough",
       ["oldestAvailable", value("Sequence")],
-      ["closed", value("HasEnded", "The page reaches the stream's end.")],
+      ["closed", value("HasEnded", "Present if the page reaches the end of a closed stream.")],
     ],
     required: ["stream", "events", "after", "next", "head"],
   },
@@ -263,7 +272,13 @@ export const answers = {
       "events",
       "signals",
       ["next", value("Position")],
-      ["caughtUp", { type: "boolean", description: "False: there is more behind `next` already." }],
+      [
+        "caughtUp",
+        {
+          type: "boolean",
+          description: "If false, more events are already available after `next`.",
+        },
+      ],
     ],
     required: ["@type", "match", "events", "signals", "next", "caughtUp"],
   },

@@ -9,15 +9,20 @@ export const value = (name, description) => ({
 /** @type {Record<string, import("./types.js").Schema>} */
 export const values = {
   Context: { type: ["string", "object", "array"], description: "In JSON-LD only." },
-  Ref: { type: ["string", "number"], description: "Of your choice; the answer repeats it." },
+  Ref: {
+    type: ["string", "number"],
+    description: "A value of your choice, which the response includes.",
+  },
   Name: {
     type: "string",
     minLength: 1,
     maxLength: 512,
-    description: "1 to 512 bytes of UTF-8 without control characters, not `.` or `..`.",
+    description:
+      "1 to 512 bytes of UTF-8 without control characters. `.` and `..` are not allowed.",
   },
   StreamOrUrl: {
-    description: "A stream's name, or the gateway's URL for it, also as a node.",
+    description:
+      "A stream name, or the stream's URL on this gateway as a string or a JSON-LD node.",
     oneOf: [
       value("Name"),
       { type: "object", required: ["@id"], properties: { "@id": { type: "string" } } },
@@ -33,38 +38,38 @@ export const values = {
     type: "integer",
     minimum: 1,
     maximum: 9007199254740991,
-    description: "An event's number in its stream.",
+    description: "The sequence number of an event in its stream.",
   },
   Offset: {
     type: "integer",
     minimum: 0,
     maximum: 9007199254740991,
-    description: "The number of the last event seen or handled; 0 before the first.",
+    description: "The sequence number of the last event received or processed, or 0 for none.",
   },
   Epoch: {
     type: "string",
     pattern: "^[0-9a-f]{16}$",
-    description: "The identity of a log, which changes when a backup is restored.",
+    description:
+      "Identifies one history of a stream. It changes when the store is restored, or the stream is deleted and created again.",
   },
   Pattern: {
     type: "string",
     minLength: 1,
-    description: "Names of streams, with `*` for any characters.",
+    description: "A pattern of stream names, in which `*` matches any characters.",
   },
   Position: {
     type: "string",
-    description:
-      "A place in all streams of a pattern. Give it back as `after`; do not look into it.",
+    description: "An opaque cursor for all streams of a pattern. Pass it as `after` to resume.",
   },
   LatestThrough: {
     type: "integer",
     minimum: 0,
     description:
-      "Up to this number only the newest event of each key comes. To go on below it, give it back beside `after`.",
+      "Up to this sequence number, only the newest event of each key is sent. To resume from a lower cursor, pass it together with `after`.",
   },
   Payload: {
     description:
-      'Any JSON value, nested at most 64 deep. What was published as another type is `{"@type":"xsd:base64Binary","@value":"..."}`.',
+      'Any JSON value with at most 64 levels of nesting. A payload that is not JSON is delivered as `{"@type":"xsd:base64Binary","@value":"..."}`.',
   },
 };
 
@@ -80,22 +85,22 @@ export const httpValues = {
   LatestThrough: { ...values.LatestThrough },
   Time: {
     type: "integer",
-    description: "Seconds since 1970 by the clock of the store; not for ordering.",
+    description: "Unix time in seconds, from the store's clock. Do not order events by it.",
   },
   Moment: {
     type: "integer",
     minimum: 0,
-    description: "Milliseconds since 1970 by the clock of the store; not for ordering.",
+    description: "Unix time in milliseconds, from the store's clock. Do not order events by it.",
     examples: [1735693200250],
   },
   Payload: {
     ...values.Payload,
     description:
-      'Any JSON value, nested at most 64 deep. Its bytes are kept as they were published. What is not JSON is `{"@type":"xsd:base64Binary","@value":"..."}`.',
+      'Any JSON value with at most 64 levels of nesting, as it was published. A payload that is not JSON is delivered as `{"@type":"xsd:base64Binary","@value":"..."}`.',
   },
   ContextUrl: { type: "string", format: "uri", description: "In JSON-LD only." },
   HasEnded: {
     const: true,
-    description: "The stream has ended, and `head` is its last event. Else absent.",
+    description: "Present if the stream is closed. `head` is its last event.",
   },
 };
