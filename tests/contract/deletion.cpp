@@ -118,11 +118,17 @@ BOOST_DATA_TEST_CASE(another_engine_hears_of_a_deletion_and_of_what_follows, eng
     contract_store opened(tried);
     store_fixture& store = opened.fixture;
     listening_engine other(opened.storage->url());
-    // Whoever has only just opened the store may be told to look at everything instead.
+    // An engine's first poll reports look_at_all() instead of single deletions. On Postgres,
+    // publishes are reported before that poll, so only a reported deletion proves that it is over.
     store.loop.until([&] {
-        store.publish("a", "1");
-        return other.has_heard("a:grown");
+        store.publish("probe", "1");
+        delete_stream(store, "probe");
+        const auto heard = other.heard();
+        return std::any_of(heard.begin(), heard.end(), [](const std::string& notice) {
+            return notice.starts_with("probe:deleted");
+        });
     });
+    store.publish("a", "1");
 
     const offset_t head = delete_stream(store, "a").bounds.head;
     store.loop.until([&] { return other.has_heard("a:deleted@" + std::to_string(head)); });
