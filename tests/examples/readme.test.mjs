@@ -1,56 +1,30 @@
 // engine: sqlite
-// The first steps of the project's README.md, as they are printed there.
+// The examples of README.md.
 
 import assert from "node:assert/strict";
-import { readFile } from "node:fs/promises";
 import { describe, test } from "node:test";
 import { sharedBrowser } from "../browser/support/browser.mjs";
-import { startGateway } from "../integration/support/gateway.mjs";
-import { publish, readAll } from "../integration/support/http.mjs";
-import { run } from "../integration/support/process.mjs";
 import { until } from "../integration/support/wait.mjs";
-import { follow } from "./support/follow.mjs";
+import { openManualPage } from "./support/manual_page.mjs";
 
-const readme = await readFile(new URL("../../README.md", import.meta.url), "utf8");
-const [start] = /^## Start$.*?^## /ms.exec(readme);
-
-/** The one indented line that begins so, for this gateway. */
-function printed(beginning, gateway) {
-  const lines = start.split("\n").filter((line) => line.startsWith(`    ${beginning}`));
-  assert.equal(lines.length, 1, `one line begins with ${beginning}`);
-  return lines[0].trim().replace("http://127.0.0.1:8080", gateway.base).replace("data/streamld.db", gateway.path);
-}
-
-describe("the README's first steps", () => {
+describe("README.md", () => {
   const open = sharedBrowser();
 
-  test("publish with curl and with sqlite3, and watch with curl", async (t) => {
-    const gateway = await startGateway(t);
-    for (const beginning of ["curl --json", "sqlite3"]) {
-      const { code, stderr } = await run("bash", ["-c", printed(beginning, gateway)]);
-      assert.equal(code, 0, stderr);
-    }
-    const events = await readAll(gateway, "demo");
-    assert.deepEqual(
-      events.map(({ payload }) => payload),
-      [{ hello: "world" }, { from: "sql" }],
-    );
+  test("events from curl and SQL reach curl and a web page of another origin", async (t) => {
+    const manual = await openManualPage(t, "README.md");
+    const site = manual.url(5173, "localhost");
+    // This is what `./dev run` does after it has built the program.
+    await manual.start("gateway", `mkdir data; streamld serve --store data/streamld.db --allow-origin ${site}`);
+    await manual.run();
+    await manual.start("web", `python3 -m http.server ${new URL(site).port} --bind 127.0.0.1`);
+    await manual.listening(5173);
 
-    const reader = follow(t, printed("curl -N", gateway));
-    await until(() => reader.output().includes('"from":"sql"'), "the second event");
-    assert.match(reader.output(), /"hello":"world"/);
-  });
-
-  test("the script logs what is published", async (t) => {
-    const gateway = await startGateway(t);
-    await publish(gateway, "demo", { hello: "world" });
-    const page = await open(t, `${gateway.base}/examples/client.html`);
+    const page = await open(t, "about:blank");
     const logged = [];
     page.on("console", (message) => message.type() === "log" && logged.push(message.text()));
+    await page.goto(site);
 
-    await page.addScriptTag({ content: printed("  new EventSource", gateway) });
-
-    await until(() => logged.length > 0, "a line in the console");
-    assert.match(logged[0], /hello.*world/);
+    await until(() => logged.length === 2, "two lines in the console");
+    assert.deepEqual(logged, ["{hello: world}", "{from: sql}"]);
   });
 });

@@ -88,6 +88,11 @@ class ManualPage {
     return stdout;
   }
 
+  /** Waits until an HTTP server responds on a documented port. */
+  listening(port) {
+    return until(() => fetch(this.url(port), { method: "HEAD" }).catch(() => null), `a server on port ${port}`);
+  }
+
   /** Everything that a background process has printed. */
   output(name) {
     return this.#processes.get(name).output;
@@ -125,13 +130,14 @@ class ManualPage {
     } else if (marks.output) {
       await this.#awaitOutput(this.#processes.get(marks.output), block);
     } else if (marks.background) {
-      await this.#start(marks.background, text);
+      await this.start(marks.background, text);
     } else if (language === "sh" && !marks.skip) {
       this.#lastOutput = await this.shell(text, { fails: marks.fails ?? false });
     }
   }
 
-  async #start(name, commands) {
+  /** Starts a background process. For a gateway, waits until it accepts connections. */
+  async start(name, commands) {
     await this.stop(name);
     const child = spawn("bash", ["-c", this.#script(commands)], { stdio: ["ignore", "pipe", "inherit"], detached: true });
     const started = { child, closed: once(child, "close"), output: "", expected: [] };
