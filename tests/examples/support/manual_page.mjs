@@ -28,7 +28,7 @@ const documentedPorts = [3000, 5173, 8000, 8080, 8081, 8082, 8443];
 const variableValues = [
   [/("(?:createdAt|createdAtMs|lastEventAt)": ?)\d+/g, "$1TIME"],
   [/\b\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d[\d.]*Z?/g, "TIME"],
-  [/\b(?!\d{16})[0-9a-f]{16}\b|(?<="epoch": ?"|epoch=)\d{16}/g, "EPOCH"],
+  [/\b(?!\d{16})[0-9a-f]{16}\b|(?<="epoch": ?"|epoch=|\d\.)\d{16}|\b\d{16}(?=-\d)/g, "EPOCH"],
   [/^retry: \d+/gm, "retry: N"],
 ];
 
