@@ -1,5 +1,5 @@
-// The store as a library: a business row and its event in one transaction, taken back once and
-// committed once.
+// Writes an order and its event in one transaction. The first transaction is rolled back, and the
+// second is committed.
 
 #include "store/store.hpp"
 
@@ -14,15 +14,16 @@ namespace asio = boost::asio;
 using streamld::store::event_store;
 using streamld::store::tx_handle;
 
-// Every argument has a name before it is awaited: GCC 12 destroys temporaries of a co_await
-// expression twice (bugs 95599 and 107288).
+// Vectors and lambdas are stored in variables before each co_await, because GCC 12 can destroy the
+// temporaries of a co_await expression twice (bugs 95599 and 107288).
 asio::awaitable<void> place_order(tx_handle& tx, bool is_paid) {
-    std::vector<tx_handle::sql_value> none;
+    std::vector<tx_handle::sql_value> create_parameters;
     co_await tx.execute(
-        "CREATE TABLE IF NOT EXISTS shop_order (id INTEGER PRIMARY KEY)", std::move(none)
+        "CREATE TABLE IF NOT EXISTS shop_order (id INTEGER PRIMARY KEY)",
+        std::move(create_parameters)
     );
-    std::vector<tx_handle::sql_value> none_either;
-    co_await tx.execute("INSERT INTO shop_order DEFAULT VALUES", std::move(none_either));
+    std::vector<tx_handle::sql_value> insert_parameters;
+    co_await tx.execute("INSERT INTO shop_order DEFAULT VALUES", std::move(insert_parameters));
     co_await tx.publish_tx("orders", R"({"placed":true})");
     if (!is_paid) throw std::runtime_error("not paid");
 }
@@ -32,7 +33,7 @@ asio::awaitable<bool> sell(event_store& store) {
         auto unpaid = [](tx_handle& tx) { return place_order(tx, false); };
         co_await store.transaction(std::move(unpaid));
     } catch (const std::runtime_error&) {
-        std::cout << "the unpaid order left neither row nor event\n";
+        std::cout << "the unpaid order was rolled back\n";
     }
     auto paid = [](tx_handle& tx) { return place_order(tx, true); };
     co_await store.transaction(std::move(paid));
@@ -45,18 +46,18 @@ asio::awaitable<bool> sell(event_store& store) {
 }
 
 int main() {
-    bool is_right = false;
+    bool succeeded = false;
     asio::io_context loop;
     const auto store = event_store::open("sqlite:outbox.db");
-    asio::co_spawn(loop, sell(*store), [&](std::exception_ptr fault, bool right) {
-        if (fault) std::rethrow_exception(fault);
-        is_right = right;
+    asio::co_spawn(loop, sell(*store), [&](std::exception_ptr failure, bool result) {
+        if (failure) std::rethrow_exception(failure);
+        succeeded = result;
     });
     try {
         loop.run();
     } catch (const std::exception& error) {
         std::cerr << error.what() << "\n";
     }
-    std::cout << (is_right ? "one order, one event\n" : "something is wrong\n");
-    return is_right ? 0 : 1;
+    std::cout << (succeeded ? "one order, one event\n" : "expected exactly one event\n");
+    return succeeded ? 0 : 1;
 }

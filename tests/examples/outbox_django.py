@@ -1,8 +1,9 @@
-"""Outbox with Django, on SQLite or Postgres: a model's row and its event in one transaction.
+"""Transactional outbox with Django: saves a model and publishes its event in one transaction.
 
-The event's key is the row's, so from=latest gives readers the table as it is, and then each change.
+Each event's key is the row's primary key. A reader that uses from=latest therefore receives the
+current contents of the table, followed by every change.
 Do not trim the stream: from=latest omits a row whose newest event was trimmed.
-QuerySet.update() and bulk_create() call no save(): publish beside them yourself.
+QuerySet.update() and bulk_create() do not call save(), so publish their changes yourself.
 
     python3 outbox_django.py sqlite:data/streamld.db
     python3 outbox_django.py postgres://streamld@127.0.0.1/streamld
@@ -17,7 +18,7 @@ from django.db import connection, models, transaction
 from django.dispatch import receiver
 from django.forms import model_to_dict
 
-# In a project this is settings.py: the database is the gateway's store.
+# In a real project, this belongs in settings.py. The database must be the gateway's store.
 store = sys.argv[1]
 if store.startswith("sqlite:"):
     engine, name, options = "sqlite3", store.removeprefix("sqlite:"), {"timeout": 10}
@@ -48,18 +49,18 @@ class Order(models.Model):
     class Meta:
         app_label = "shop"
 
-    @transaction.atomic  # Both are committed, or neither.
+    @transaction.atomic  # The row and the event are committed together.
     def save(self, *args, **options):
         super().save(*args, **options)
         publish("orders", self.pk, json.dumps(model_to_dict(self)))
 
 
-@receiver(models.signals.post_delete, sender=Order)  # Django calls it inside the transaction.
+@receiver(models.signals.post_delete, sender=Order)  # Django calls this inside the transaction.
 def publish_tombstone(instance, **_):
     publish("orders", instance.pk, "null", "application/vnd.streamld.tombstone+json")
 
 
-# In a project this is a migration.
+# In a real project, a migration creates the table.
 if Order._meta.db_table not in connection.introspection.table_names():
     with connection.schema_editor() as schema:
         schema.create_model(Order)
@@ -70,5 +71,5 @@ order.save()
 Order.objects.create(customer="bob", total=8).delete()
 with transaction.atomic():
     Order.objects.create(customer="eve", total=99)
-    transaction.set_rollback(True)  # As an exception would: no reader hears of this order.
+    transaction.set_rollback(True)  # The rollback discards both the row and its event.
 print(json.dumps(list(Order.objects.values())))

@@ -1,10 +1,11 @@
-// Outbox with Postgres: an order and its event in one transaction.
+// Transactional outbox on Postgres: writes an order and its event in one transaction.
 //
-// And a consumer whose effect and saved offset are one transaction, too. So each event counts
-// exactly once, whatever breaks off, and however many processes of it run.
+// The program also contains a consumer that updates a revenue table and its offset in one transaction.
+// Each event is therefore counted exactly once, even after a crash or with several processes running.
 //
-// It stops with an error if events were trimmed before it handled them, or if the stream was deleted
-// or restored. To recover, rebuild the revenue table and store the current position and epoch.
+// The consumer stops with an error if events were trimmed before it processed them, or if the stream
+// was deleted or restored. To recover, rebuild the revenue table, and store the stream's current head
+// as the offset together with its current epoch.
 //
 //   npm install pg
 //   node outbox_postgres.mjs postgres://streamld@127.0.0.1/streamld
@@ -19,7 +20,7 @@ await db.query(`
   CREATE TABLE IF NOT EXISTS consumer_epoch (consumer TEXT PRIMARY KEY, epoch TEXT);
 `);
 
-/** All that `work` writes is committed, or nothing of it. */
+/** Runs `work` in a transaction, and rolls back if it throws. */
 async function inTransaction(work) {
   await db.query("BEGIN");
   try {
@@ -35,7 +36,7 @@ async function inTransaction(work) {
 function placeOrder(customer, total) {
   return inTransaction(async () => {
     await db.query("INSERT INTO orders (customer, total) VALUES ($1, $2)", [customer, total]);
-    // Last, since the stream's other publishers wait from here to the commit.
+    // Publish last, because the stream stays locked until the commit.
     await db.query("SELECT streamld.publish('orders', $1::json)", [{ customer, total }]);
   });
 }
@@ -51,12 +52,12 @@ async function requireNoGap(position, events) {
   if (trimmed > position) throw new Error(`gap: events ${position + 1} to ${trimmed} were deleted; rebuild the revenue table`);
 }
 
-/** Handles up to 100 events that came since the last call, and says how many there were. */
+/** Processes up to 100 new events, and returns how many there were. */
 function countRevenue() {
   return inTransaction(async () => {
-    // Saving 0 moves nothing: it says where we are, and lets other processes wait for our commit.
-    const place = await db.query("SELECT streamld.save_offset('orders', 'revenue', 0) AS position");
-    const position = Number(place.rows[0].position); // pg returns bigint as a string.
+    // Saving 0 returns the current offset and locks it, so other processes wait for this commit.
+    const saved = await db.query("SELECT streamld.save_offset('orders', 'revenue', 0) AS position");
+    const position = Number(saved.rows[0].position); // pg returns bigint as a string.
     const { rows: events } = await db.query(
       `SELECT sequence, payload_text::json AS payload
        FROM streamld.events
@@ -82,7 +83,7 @@ function countRevenue() {
 }
 
 await placeOrder("ada", 20);
-while (await countRevenue()); // A service never ends: it looks again each second.
+while (await countRevenue()); // A service would repeat this loop every second.
 const { rows } = await db.query("SELECT customer, total FROM revenue");
 for (const { customer, total } of rows) console.log(`${customer} has paid ${total}`);
 await db.end();

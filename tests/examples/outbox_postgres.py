@@ -1,10 +1,11 @@
-"""Outbox with Postgres: an order and its event in one transaction.
+"""Transactional outbox on Postgres: writes an order and its event in one transaction.
 
-And a consumer whose effect and saved offset are one transaction, too. So each event counts exactly
-once, whatever breaks off, and however many processes of it run.
+The program also contains a consumer that updates a revenue table and its offset in one transaction.
+Each event is therefore counted exactly once, even after a crash or with several processes running.
 
-It stops with an error if events were trimmed before it handled them, or if the stream was deleted
-or restored. To recover, rebuild the revenue table and store the current position and epoch.
+The consumer stops with an error if events were trimmed before it processed them, or if the stream
+was deleted or restored. To recover, rebuild the revenue table, and store the stream's current head
+as the offset together with its current epoch.
 
     python3 outbox_postgres.py postgres://streamld@127.0.0.1/streamld
 """
@@ -25,9 +26,9 @@ with db, db.cursor() as sql:
 
 def place_order(customer, total):
     event = json.dumps({"customer": customer, "total": total})
-    with db, db.cursor() as sql:  # Both are committed, or neither.
+    with db, db.cursor() as sql:  # The row and the event are committed together.
         sql.execute("INSERT INTO orders (customer, total) VALUES (%s, %s)", [customer, total])
-        # Last, since the stream's other publishers wait from here to the commit.
+        # Publish last, because the stream stays locked until the commit.
         sql.execute("SELECT streamld.publish('orders', %s)", [event])
 
 
@@ -45,9 +46,9 @@ def require_no_gap(sql: psycopg2.extensions.cursor, position: int, events: list)
 
 
 def count_revenue():
-    """Handles up to 100 events that came since the last call, and says how many there were."""
+    """Processes up to 100 new events, and returns how many there were."""
     with db, db.cursor() as sql:
-        # Saving 0 moves nothing: it says where we are, and lets other processes wait for our commit.
+        # Saving 0 returns the current offset and locks it, so other processes wait for this commit.
         sql.execute("SELECT streamld.save_offset('orders', 'revenue', 0)")
         [position] = sql.fetchone()
         sql.execute(
@@ -69,7 +70,7 @@ def count_revenue():
 
 
 place_order("ada", 20)
-while count_revenue():  # A service never ends: it looks again each second.
+while count_revenue():  # A service would repeat this loop every second.
     pass
 with db, db.cursor() as sql:
     sql.execute("SELECT customer, total FROM revenue")

@@ -1,10 +1,11 @@
-// Outbox with SQLite: an order and its event in one transaction.
+// Transactional outbox on SQLite: writes an order and its event in one transaction.
 //
-// And a consumer whose effect and position are one transaction, too. So each event counts exactly
-// once, whatever breaks off, and however many processes of it run.
+// The program also contains a consumer that updates a revenue table and its cursor in one transaction.
+// Each event is therefore counted exactly once, even after a crash or with several processes running.
 //
-// It stops with an error if events were trimmed before it handled them, or if the stream was deleted
-// or restored. To recover, rebuild the revenue table and store the current position and epoch.
+// The consumer stops with an error if events were trimmed before it processed them, or if the stream
+// was deleted or restored. To recover, rebuild the revenue table, and store the stream's current head
+// as the cursor together with its current epoch.
 //
 //   node outbox_sqlite.mjs data/streamld.db http://127.0.0.1:8080
 //
@@ -16,7 +17,7 @@ import { DatabaseSync } from "node:sqlite";
 const [database, gateway] = process.argv.slice(2);
 const db = new DatabaseSync(database);
 db.exec(`
-  PRAGMA busy_timeout = 10000; -- Milliseconds to wait while somebody else writes.
+  PRAGMA busy_timeout = 10000; -- Milliseconds to wait while another connection is writing.
   CREATE TABLE IF NOT EXISTS orders (id INTEGER PRIMARY KEY, customer TEXT, total INTEGER);
   CREATE TABLE IF NOT EXISTS revenue (customer TEXT PRIMARY KEY, total INTEGER);
   CREATE TABLE IF NOT EXISTS progress (consumer TEXT PRIMARY KEY, position INTEGER, epoch TEXT);
@@ -32,7 +33,7 @@ const addRevenue = db.prepare(`
   ON CONFLICT DO UPDATE SET total = total + excluded.total
 `);
 
-/** All that `work` writes is committed, or nothing of it. */
+/** Runs `work` in a transaction, and rolls back if it throws. */
 function inTransaction(work) {
   db.exec("BEGIN IMMEDIATE");
   try {
@@ -51,7 +52,7 @@ function placeOrder(customer, total) {
   });
 }
 
-/** A page starts at the oldest available event, so its reader must check for a gap. */
+/** A read without `wait` skips trimmed events, so the reader must check for a gap. */
 function requireNoGap(page, position, epoch) {
   if ((epoch && page.epoch !== epoch) || page.after > page.head) {
     throw new Error("gap: the stream was deleted or restored; rebuild the revenue table");
@@ -60,7 +61,7 @@ function requireNoGap(page, position, epoch) {
   if (trimmed > position) throw new Error(`gap: events ${position + 1} to ${trimmed} were deleted; rebuild the revenue table`);
 }
 
-/** Handles the next page of events, and returns how many there were. */
+/** Processes the next page of events, and returns how many there were. */
 async function countRevenue() {
   const response = await fetch(`${gateway}/streams/orders/events?after=${findProgress.get().position}`);
   if (!response.ok) throw new Error(`HTTP ${response.status}: ${await response.text()}`);
@@ -77,7 +78,7 @@ async function countRevenue() {
 }
 
 placeOrder("ada", 20);
-while (await countRevenue()); // A service never ends; `&wait=30` in the URL waits for the next event.
+while (await countRevenue()); // A service would loop forever, with `&wait=30` in the URL.
 for (const { customer, total } of db.prepare("SELECT customer, total FROM revenue").all()) {
   console.log(`${customer} has paid ${total}`);
 }

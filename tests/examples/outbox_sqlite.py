@@ -1,10 +1,11 @@
-"""Outbox with SQLite: an order and its event in one transaction.
+"""Transactional outbox on SQLite: writes an order and its event in one transaction.
 
-And a consumer whose effect and position are one transaction, too. So each event counts exactly
-once, whatever breaks off, and however many processes of it run.
+The program also contains a consumer that updates a revenue table and its cursor in one transaction.
+Each event is therefore counted exactly once, even after a crash or with several processes running.
 
-It stops with an error if events were trimmed before it handled them, or if the stream was deleted
-or restored. To recover, rebuild the revenue table and store the current position and epoch.
+The consumer stops with an error if events were trimmed before it processed them, or if the stream
+was deleted or restored. To recover, rebuild the revenue table, and store the stream's current head
+as the cursor together with its current epoch.
 
     python3 outbox_sqlite.py data/streamld.db http://127.0.0.1:8080
 """
@@ -15,7 +16,7 @@ import sys
 from urllib.request import urlopen
 
 database, gateway = sys.argv[1:]
-db = sqlite3.connect(database, timeout=10)  # Seconds to wait while somebody else writes.
+db = sqlite3.connect(database, timeout=10)  # Seconds to wait while another connection is writing.
 db.executescript("""
     CREATE TABLE IF NOT EXISTS orders (id INTEGER PRIMARY KEY, customer TEXT, total INTEGER);
     CREATE TABLE IF NOT EXISTS revenue (customer TEXT PRIMARY KEY, total INTEGER);
@@ -26,7 +27,7 @@ db.executescript("""
 
 def place_order(customer, total):
     event = json.dumps({"customer": customer, "total": total})
-    with db:  # Both are committed, or neither.
+    with db:  # The row and the event are committed together.
         db.execute("INSERT INTO orders (customer, total) VALUES (?, ?)", [customer, total])
         db.execute("INSERT INTO streamld_publish (stream, payload) VALUES ('orders', ?)", [event])
 
@@ -36,7 +37,7 @@ def read_progress() -> tuple[int, str]:
 
 
 def require_no_gap(page: dict, position: int, epoch: str) -> None:
-    """A page starts at the oldest available event, so its reader must check for a gap."""
+    """A read without `wait` skips trimmed events, so the reader must check for a gap."""
     if (epoch and page["epoch"] != epoch) or page["after"] > page["head"]:
         sys.exit("gap: the stream was deleted or restored; rebuild the revenue table")
     trimmed = page.get("oldestAvailable", page["head"] + 1) - 1
@@ -45,7 +46,7 @@ def require_no_gap(page: dict, position: int, epoch: str) -> None:
 
 
 def count_revenue() -> int:
-    """Handles the next page of events, and returns how many there were."""
+    """Processes the next page of events, and returns how many there were."""
     position, _ = read_progress()
     with urlopen(f"{gateway}/streams/orders/events?after={position}") as response:
         page = json.load(response)
@@ -66,7 +67,7 @@ def count_revenue() -> int:
 
 
 place_order("ada", 20)
-while count_revenue():  # A service never ends; `&wait=30` in the URL waits for the next event.
+while count_revenue():  # A service would loop forever, with `&wait=30` in the URL.
     pass
 for customer, total in db.execute("SELECT customer, total FROM revenue"):
     print(f"{customer} has paid {total}")
