@@ -28,13 +28,13 @@ test("the workers guide", async (t) => {
   await page.run({ until: "On one host: flock" });
   await stopAt(7, "second", "worker");
   await page.run({ until: "Try a takeover with flock" });
-  await page.shell("until grep -q -- \"-> FLOCK.*:$(stat -c %i receipts.lock) \" /proc/locks; do sleep 0.05; done");
+  await page.shell('until grep -q -- "-> FLOCK.*:$(stat -c %i receipts.lock) " /proc/locks; do sleep 0.05; done');
   assert.equal(page.output("second"), "", "the standby waits for the lock");
   await page.stop("worker");
   await page.run({ until: "On several hosts: a Postgres advisory lock" });
   await stopAt(8, "second");
   await page.run({ until: "When the lock's connection is lost" });
-  assert.equal(page.output("second"), "waiting for the lock\n");
+  assert.equal(page.output("second").trim(), "waiting for the lock");
   await page.run();
 
   await t.test("a worker that is killed while processing receives the event again", async () => {
