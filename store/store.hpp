@@ -69,7 +69,7 @@ public:
     /// Ends the stream for good, behind one more event or as it is, and returns its last event's
     /// offset. Every later publish fails with errc::stream_closed; close() may be repeated. Batches
     /// and conditions go through append() with `closes`, and a transaction of your own closes with
-    /// the SQL of README.md.
+    /// SQL (docs/reference/sql.md).
     boost::asio::awaitable<offset_t> publish_and_close(std::string payload);
     boost::asio::awaitable<offset_t> close();
     /// Sets request.stream to name().

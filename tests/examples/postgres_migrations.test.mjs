@@ -1,5 +1,5 @@
 // engine: postgres
-// Migration tools drop tables that they do not know, unless they are told as store/README.md says.
+// Migration tools drop tables that they do not know, unless they are configured as docs/reference/sql.md says.
 
 import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
@@ -23,8 +23,8 @@ with create_engine(sys.argv[1]).connect() as db:
 test("Alembic leaves the gateway's schema alone", { skip: needsCommand(python, "-c", "import alembic, psycopg2") }, async (t) => {
   const gateway = await startGateway(t);
   const url = gateway.store.replace(/^postgres:/, "postgresql:");
-  const readme = await readFile(new URL("../../store/README.md", import.meta.url), "utf8");
-  const [, shown] = /`(include_name=.*?)`/.exec(readme);
+  const reference = await readFile(new URL("../../docs/reference/sql.md", import.meta.url), "utf8");
+  const [, shown] = /`(include_name=.*?)`/.exec(reference);
   const changes = async (options) => {
     const { code, stdout, stderr } = await run(python, ["-c", autogenerate, url, options]);
     assert.equal(code, 0, stderr);

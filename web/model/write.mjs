@@ -34,8 +34,8 @@ function withSchema(text, { path, schema }) {
 }
 
 function withTable(text) {
-  const start = text.indexOf(forms.tableHead);
-  if (start < 0) throw new Error(`PROTOCOL.md needs a table that begins\n${forms.tableHead}`);
+  const start = text.indexOf("| `@type` |");
+  if (start < 0) throw new Error(`json-ld.md needs a table that begins\n${forms.tableHead}`);
   return text.slice(0, start) + text.slice(start).replace(/^(\|.*\n)+/, forms.table);
 }
 
@@ -45,7 +45,7 @@ const results = {
   [`${documents}/envelope.ttl`]: forms.turtle,
   [`${documents}/openapi.json`]: (text) => forms.httpSchemas().reduce(withSchema, text),
   [`${documents}/asyncapi.json`]: (text) => forms.messageSchemas().reduce(withSchema, text),
-  "gateway/PROTOCOL.md": withTable,
+  "docs/reference/json-ld.md": withTable,
   "web/client/src/records.ts": forms.typescript,
 };
 
