@@ -172,7 +172,7 @@ export function typescript() {
 }
 
 export const tableHead =
-  "| `@type` | always has | and at least one of | may have |\n|---|---|---|---|\n";
+  "| `@type` | Required fields | Also requires one of | Optional fields |\n|---|---|---|---|\n";
 
 export function table() {
   /** @param {string[]} names */
@@ -182,7 +182,7 @@ export function table() {
     const wanted = [...required, ...either.flat()];
     const others = Object.keys(membersOf(record)).filter((member) => !wanted.includes(member));
     const cells = [
-      `\`${type}\`${name === "StreamPosition" ? " in event streams" : ""}`,
+      `\`${type}\`${name === "StreamPosition" ? " in SSE" : ""}`,
       quoted(required).join(", "),
       either.map((names) => quoted(names).join(" + ")).join("; "),
       quoted(others).join(", "),
