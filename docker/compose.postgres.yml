@@ -1,8 +1,8 @@
-# Two gateways that share one Postgres, behind the same proxy: laid over compose.yml. From the project's folder:
+# Overrides compose.yml to run two gateways that share a Postgres database. Run it from the repository root:
 #
 #     docker compose -f docker/compose.yml -f docker/compose.postgres.yml up --build
 #
-# More gateways: --scale gateway=4. The proxy finds them by itself.
+# For more gateways, add --scale gateway=4. The proxy discovers them through DNS.
 
 services:
   gateway:
@@ -25,11 +25,11 @@ services:
     volumes:
       - postgres:/var/lib/postgresql/data
     healthcheck:
-      # Over TCP: while it prepares its first start it answers on its socket alone.
+      # Check over TCP, because Postgres already accepts connections on its Unix socket while it initializes.
       test: ["CMD", "pg_isready", "--host=127.0.0.1", "--username=streamld"]
       interval: 2s
       start_period: 60s
-    # A shutdown writes everything down; that may take a while.
+    # Postgres writes a checkpoint when it shuts down, which can take a while.
     stop_grace_period: 60s
     restart: unless-stopped
 

@@ -1,28 +1,29 @@
-# One gateway, its events in one SQLite file, behind nginx. From the project's folder:
+# One gateway with a SQLite store, and nginx in front of it. Run it from the repository root:
 #
-#     docker compose -f docker/compose.yml up --build       http://localhost:8080 and https://localhost:8443
+#     docker compose -f docker/compose.yml up --build
 #
-# PROXY=haproxy or PROXY=caddy in front of that takes another proxy.
+# The proxy listens on http://localhost:8080 and https://localhost:8443. To use another proxy, set PROXY=haproxy or
+# PROXY=caddy. See docs/operations/containers.md.
 
 name: streamld
 
-# The gateway and the proxy have a network between them. In one network namespace the gateway could stay on loopback, but
-# a restart of the container that owns the namespace would take the other one's network along.
+# The gateway and the proxy communicate over a network. Sharing one network namespace would let the gateway listen on
+# loopback only, but restarting the container that owns the namespace would disconnect the other container.
 services:
   gateway:
     build:
       context: ..
       dockerfile: docker/Dockerfile
       target: gateway
-    # Whoever reaches this gateway may read and publish (--insecure-open): here the proxy, and services that you add to this
-    # file (at http://gateway:8080). So do not give it "ports", or replace --insecure-open by --tokens.
+    # With --insecure-open, every client that can reach the gateway has full access. Here, these are the proxy and any
+    # services that you add (at http://gateway:8080). Before you add "ports", replace --insecure-open with --tokens.
     command: serve --listen 0.0.0.0:8080 --insecure-open --public-url ${PUBLIC_URL:-https://localhost:8443}
     volumes:
       - events:/data
     read_only: true
     cap_drop: [ALL]
     security_opt: ["no-new-privileges:true"]
-    # The gateway waits up to 10 s for its clients (--drain). Docker would kill it after 10 s.
+    # The gateway waits up to 10 s for its clients (--drain). By default, Docker would kill it after 10 s.
     stop_grace_period: 20s
     restart: unless-stopped
 
@@ -31,12 +32,12 @@ services:
       context: ..
       dockerfile: docker/Dockerfile
       target: ${PROXY:-nginx}
-    # For this machine alone. Without the address Docker opens a port to everyone, past most firewalls.
+    # Reachable only from this machine. A port without an address is open to the network and bypasses most firewalls.
     ports:
       - "127.0.0.1:8080:8080"
       - "127.0.0.1:8443:8443"
     volumes:
-      # The certificate: a self-signed one, unless certificate.pem and certificate.pem.key are there.
+      # Put certificate.pem and certificate.pem.key here. Otherwise, the proxy creates a self-signed certificate.
       - tls:/etc/streamld/tls
     read_only: true
     tmpfs: [/tmp]

@@ -1,5 +1,5 @@
-# Alert rules for Prometheus: `rule_files: [alerts.yml]`. Each says what is wrong and what to do. The bounds fit a
-# gateway that serves people; make them your own.
+# Prometheus alert rules for streamld. Load them with `rule_files: [alerts.yml]`. The thresholds suit an interactive
+# application; adjust them to your workload. See docs/operations/monitoring.md.
 
 groups:
   - name: streamld
@@ -9,16 +9,16 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.instance }} does not answer"
-          description: Its log says why it ended. Readers come back by themselves when it runs again.
+          summary: "Gateway {{ $labels.instance }} is not responding"
+          description: Check the gateway's log and restart it. Subscribers reconnect automatically.
 
       - alert: StreamldRefusesPublishes
         expr: rate(streamld_publishes_refused_total[5m]) > 0
         for: 5m
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.instance }} refuses publishes"
-          description: The store is unavailable, full or too slow. The log and /readyz have the cause.
+          summary: "Gateway {{ $labels.instance }} is refusing publishes"
+          description: The store is unavailable, full or too slow. Check the gateway's log and /readyz for the cause.
 
       - alert: StreamldAnswersWithErrors
         expr: |
@@ -27,8 +27,8 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} answers more than 1 % of the requests with an error of its own"
-          description: Look for `request refused status=5` in its log.
+          summary: "More than 1% of the responses of {{ $labels.instance }} are server errors"
+          description: Search the gateway's log for `request refused status=5`.
 
       - alert: StreamldPublishesSlowly
         expr: |
@@ -36,8 +36,8 @@ groups:
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: "One publish in a hundred takes more than half a second on {{ $labels.instance }}"
-          description: The disk or Postgres is slow, or another program holds a stream in a transaction.
+          summary: "The 99th percentile of publish latency on {{ $labels.instance }} exceeds 0.5 s"
+          description: Check for a slow disk, a slow Postgres server, or an open transaction that locks a stream.
 
       - alert: StreamldDeliversSlowly
         expr: |
@@ -45,120 +45,124 @@ groups:
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: "One event in a hundred leaves {{ $labels.instance }} more than half a second late"
-          description: Its processors are busy; add gateways or processors.
+          summary: "The 99th percentile of delivery latency on {{ $labels.instance }} exceeds 0.5 s"
+          description: The gateway is short of CPU time. Add CPU cores or gateways.
 
       - alert: StreamldConsumerIsBehind
         expr: max by (stream, consumer) (streamld_consumer_lag_events) > 10000
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.consumer }} is {{ $value }} events behind in {{ $labels.stream }}"
-          description: It has stopped, or is slower than the stream's publishers.
+          summary: "Consumer {{ $labels.consumer }} lags by {{ $value }} events in {{ $labels.stream }}"
+          description: Check whether the consumer has stopped or is slower than the stream's publishers.
 
       - alert: StreamldConsumerLostEvents
         expr: max by (stream, consumer) (streamld_consumer_lost_events) > 0
         labels: { severity: warning }
         annotations:
-          summary: "{{ $value }} events of {{ $labels.stream }} were trimmed before {{ $labels.consumer }} handled them"
-          description: Repair the consumer's state, then move its offset with `streamld consumers --reset`.
+          summary: "{{ $value }} events of {{ $labels.stream }} were trimmed before {{ $labels.consumer }} read them"
+          description: Repair the consumer's state, and then set its offset with `streamld consumers --reset`.
 
       - alert: StreamldReadersLostEvents
         expr: increase(streamld_gaps_total{reason="trimmed"}[15m]) > 0
         labels: { severity: warning }
         annotations:
-          summary: "Events were deleted on {{ $labels.instance }} before everybody had read them"
-          description: Keep more events, or trim with `guard=consumers`.
+          summary: "Events were trimmed before subscribers of {{ $labels.instance }} received them"
+          description: Keep events longer, or trim with `guard=consumers` to protect events that consumers still need.
 
       - alert: StreamldRefusesAtALimit
         expr: sum by (instance, limit) (rate(streamld_refused_total[5m])) > 0
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} refuses clients: {{ $labels.limit }}"
-          description: One client takes too much, or the limit is too low for all. The log has their addresses.
+          summary: "Gateway {{ $labels.instance }} is refusing clients at the limit {{ $labels.limit }}"
+          description: Find the clients' addresses in the gateway's log. If many clients are affected, raise the limit.
 
       - alert: StreamldIsNearlyFull
         expr: streamld_connections / streamld_connections_max > 0.9
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} has nine tenths of the connections that it serves"
-          description: Add a gateway, or raise --max-connections and the file limit.
+          summary: "Gateway {{ $labels.instance }} is using more than 90% of its allowed connections"
+          description: Add a gateway, or raise --max-connections and the file descriptor limit.
 
       - alert: StreamldMemoryIsShort
         expr: streamld_memory_short == 1
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: "The container of {{ $labels.instance }} is short of memory"
-          description: New clients are refused until there is room. Give it more, or add a gateway.
+          summary: "The container of {{ $labels.instance }} is almost out of memory"
+          description: The gateway is refusing new clients. Raise the container's memory limit, or add a gateway.
 
       - alert: StreamldNearsFileLimit
         expr: streamld_process_open_fds / streamld_process_max_fds > 0.8
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} has used 80 % of its file descriptors"
-          description: Raise LimitNOFILE, or add a gateway. At the limit it refuses connections.
+          summary: "Gateway {{ $labels.instance }} is using more than 80% of its file descriptors"
+          description: Raise LimitNOFILE, or add a gateway. At the limit, the gateway refuses connections.
 
       - alert: StreamldStreamIsHeld
         expr: streamld_store_held_streams > 0
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "Publishes wait for another program's transaction"
-          description: The log names the process in Postgres that has not committed. End it.
+          summary: "An open Postgres transaction is blocking publishes"
+          description: The gateway's log has the process ID of the Postgres session. Commit or end its transaction.
 
       - alert: StreamldLooksByPolling
         expr: streamld_store_wakes_by_polling == 1
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} hears late of what others publish"
-          description: Behind a pooler, set --postgres-listen-url to Postgres itself.
+          summary: "Gateway {{ $labels.instance }} receives events from other processes late"
+          description: >-
+            The gateway receives no notifications and is polling. If it connects through a pooler, set
+            --postgres-listen-url to a direct Postgres connection.
 
       - alert: StreamldSettingsHaveAFault
         expr: streamld_config_last_reload_successful == 0
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} could not read its settings or tokens anew"
-          description: The old ones hold until it is restarted; then it would not start. Its log names the fault.
+          summary: "Gateway {{ $labels.instance }} failed to reload its settings or credentials"
+          description: >-
+            The gateway is still using the previous values, and would fail to start after a restart. Fix the error
+            that its log reports, and reload again.
 
       - alert: StreamldCertificateExpires
         expr: streamld_tls_certificate_expiry_timestamp_seconds - time() < 14 * 86400
         labels: { severity: warning }
         annotations:
-          summary: "The certificate of {{ $labels.instance }} expires in less than two weeks"
-          description: Renew it and reload the gateway, which goes on with the old one until then.
+          summary: "The TLS certificate of {{ $labels.instance }} expires within 14 days"
+          description: Renew the certificate, and then reload the gateway.
 
       - alert: StreamldStoreLogGrows
         expr: streamld_store_log_bytes > 64 * 1024 * 1024
         for: 30m
         labels: { severity: warning }
         annotations:
-          summary: "The write-ahead log of {{ $labels.instance }}'s SQLite file does not get smaller"
-          description: A program keeps a read transaction open. End it, before the disk is full.
+          summary: "The SQLite write-ahead log of {{ $labels.instance }} stays larger than 64 MiB"
+          description: Another program is keeping a read transaction open. End it before the disk fills up.
 
       - alert: StreamldLogIsStuck
         expr: increase(streamld_log_lines_lost_total[10m]) > 0
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} loses lines of its log"
-          description: Whatever reads its standard error hangs or is too slow.
+          summary: "Gateway {{ $labels.instance }} is dropping log lines"
+          description: The program that reads the gateway's standard error is stuck or too slow. Check that program.
 
       - alert: StreamldMirrorDoesNotCopy
         expr: streamld_mirror_connected == 0
         for: 2m
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.instance }} gets nothing from its upstream"
-          description: Its readers hear of no new events. Its log has the cause.
+          summary: "Mirror {{ $labels.instance }} is not copying from its upstream"
+          description: Subscribers of the mirror receive no new events. Check the mirror's log for the cause.
 
       - alert: StreamldMirrorRefusesStreams
         expr: streamld_mirror_refused_streams > 0
         for: 2m
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.instance }} has streams that contradict its upstream"
-          description: They are not copied any more. The log names each, and what mends it.
+          summary: "Mirror {{ $labels.instance }} has stopped copying some streams"
+          description: The copies conflict with the upstream. Search the log for `cannot mirror the stream`.

@@ -1,4 +1,4 @@
-# What Prometheus needs for streamld's alerts and its Grafana board, for a gateway on this machine. Try it:
+# A Prometheus configuration for a gateway on this machine, with streamld's alert rules. From the repository root:
 #
 #     prometheus --config.file docker/monitoring/prometheus.yml --storage.tsdb.path /tmp/prometheus
 
@@ -11,6 +11,6 @@ scrape_configs:
   - job_name: streamld
     static_configs:
       - targets: ["127.0.0.1:8080"]
-    # A gateway that asks for tokens wants one that may subscribe:
+    # If the gateway requires tokens, Prometheus needs one with the subscribe permission:
     # authorization:
     #   credentials_file: /etc/prometheus/streamld.token
