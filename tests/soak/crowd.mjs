@@ -10,7 +10,7 @@ const readersPerGroup = 200;
 const streamsPerGroup = 4;
 export const bulkTextBytes = 8192;
 
-/** Caddy 2.6 makes half a range look whole (docker/README.md), and a pattern's has only the position of its end. This can go with 2.6. */
+/** Caddy 2.6 makes half a range look whole (docs/operations/proxies.md), and a pattern's has only the position of its end. This can go with 2.6. */
 const routesFor = (kind, routes) => routes.filter(({ hidesCuts }) => !(hidesCuts && kind.mustSeeCuts));
 
 export class Crowd {

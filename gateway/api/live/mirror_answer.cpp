@@ -1,5 +1,5 @@
-// POST /streamld/mirror: what a mirror of this gateway asks (MIRRORS.md). It waits as a long-poll
-// does.
+// POST /streamld/mirror: what a mirror of this gateway asks (docs/development/mirrors.md).
+// It waits as a long-poll does.
 
 #include "api/exchange/answers.hpp"
 #include "api/exchange/problem.hpp"

@@ -203,6 +203,34 @@ export function plainCaddy(t, gateway) {
   });
 }
 
+// ---------------------------------------------------------------- blocks of the manual
+
+/** Each function embeds a pasted block in a main configuration, and runs it on `proxy.port` with the given certificate. */
+export const runPastedBlock = {
+  nginx(proxy, block, { certificate, key }) {
+    const site = changed(block, [
+      ["listen 443", `listen 127.0.0.1:${proxy.port}`],
+      ["/etc/ssl/localhost/fullchain.pem", certificate],
+      ["/etc/ssl/localhost/privkey.pem", key],
+      ["/var/log/nginx/", `${proxy.folder}/`],
+    ]);
+    const http = `access_log off; ${nginxFolders(proxy.folder)}\n${site}`;
+    return runNginx(proxy, proxy.write("nginx.conf", `pid ${proxy.folder}/pid; error_log stderr; events {} http { ${http} }`));
+  },
+  haproxy(proxy, block, { certificate, key }) {
+    const combined = proxy.write("combined.pem", readFileSync(certificate, "utf8") + readFileSync(key, "utf8"));
+    const text = changed(block, [
+      ["bind :443", `bind 127.0.0.1:${proxy.port}`],
+      ["/etc/ssl/localhost/combined.pem", combined],
+    ]);
+    return runHaproxy(proxy, proxy.write("haproxy.cfg", text));
+  },
+  caddy(proxy, block, { certificate, key }) {
+    const site = changed(block, [["localhost {", `localhost:${proxy.port} {\nbind 127.0.0.1\ntls ${certificate} ${key}`]]);
+    return runCaddy(proxy, proxy.write("Caddyfile", `{\nadmin off\nauto_https off\ngrace_period 1s\n}\n${site}`));
+  },
+};
+
 // ---------------------------------------------------------------- Traefik
 
 /** Labels as a container has them, as the tree that they stand for: `traefik.http.services.site.x=1`. */

@@ -1,0 +1,19 @@
+// engine: sqlite
+// docs/operations/mirrors.md
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { openManualPage } from "./support/manual_page.mjs";
+
+test("the mirror of the manual serves its copy without the upstream, and gets a new epoch when promoted", async (t) => {
+  const page = await openManualPage(t, "docs/operations/mirrors.md");
+  const readCopy = async () => (await fetch(`${page.url(8081)}/streams/orders.eu`, { headers: { connection: "close" } })).json();
+  await page.run({ until: "Promote a mirror" });
+  await page.stop("upstream");
+  const copy = await readCopy();
+  assert.equal(copy.head, 1);
+
+  await page.run();
+
+  assert.notEqual((await readCopy()).epoch, copy.epoch);
+});

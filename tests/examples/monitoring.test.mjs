@@ -1,0 +1,31 @@
+// engine: sqlite
+// docs/operations/monitoring.md
+
+import assert from "node:assert/strict";
+import { readFile } from "node:fs/promises";
+import { test } from "node:test";
+import { needsCommand } from "../integration/support/tools.mjs";
+import { openManualPage } from "./support/manual_page.mjs";
+
+const path = "docs/operations/monitoring.md";
+const read = (name) => readFile(new URL(`../../${name}`, import.meta.url), "utf8");
+
+test("the examples run, and the gateway exports the metrics that the page names", async (t) => {
+  const page = await openManualPage(t, path);
+  await page.run();
+
+  const metrics = await page.shell(`curl ${page.url()}/metrics`);
+  for (const name of (await read(path)).match(/\bstreamld_\w+/g)) assert.ok(metrics.includes(`# TYPE ${name} `), name);
+  await t.test("Prometheus accepts the configuration", { skip: needsCommand("promtool", "--version") }, async () => {
+    assert.match(await page.shell("promtool check config prometheus.yml"), /SUCCESS/);
+  });
+});
+
+test("the page lists every alert with its severity", async () => {
+  const pairs = (text, pattern) => [...text.matchAll(pattern)].map(([, alert, severity]) => `${alert} ${severity}`).sort();
+
+  assert.deepEqual(
+    pairs(await read(path), /^\| `(Streamld\w+)` \| (\w+)/gm),
+    pairs(await read("docker/monitoring/alerts.yml"), /alert: (\w+).*?severity: (\w+)/gs),
+  );
+});

@@ -1,0 +1,19 @@
+// engine: sqlite
+// docs/operations/security.md
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { openManualPage } from "./support/manual_page.mjs";
+
+test("the security page sets up tokens, CORS and TLS", async (t) => {
+  const page = await openManualPage(t, "docs/operations/security.md");
+  await page.run({ until: "Enable TLS" });
+
+  const worker = `-H "Authorization: Bearer $(awk 'NR == 2 { print $1 }' tokens)"`;
+  const saveOffset = (consumer) =>
+    page.shell(`curl -s -o /dev/null -w '%{http_code}' ${worker} -X PUT --json '{"offset":1}' ${page.url()}/streams/orders.eu/consumers/${consumer}`);
+  assert.equal(await saveOffset("billing"), "200");
+  assert.equal(await saveOffset("mailer"), "403");
+
+  await page.run();
+});

@@ -1,0 +1,26 @@
+// engine: sqlite
+// The store commands of docs/operations/upgrade.md. tests/packages/debian.test.mjs runs its package commands.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { startGateway } from "../integration/support/gateway.mjs";
+import { fill, streamInfo } from "../integration/support/http.mjs";
+import { openManualPage } from "./support/manual_page.mjs";
+
+test("a downgrade returns to the backup made before the upgrade, with a new epoch", async (t) => {
+  const gateway = await startGateway(t);
+  const replace = { "runuser -u streamld -- ": "", "/var/lib/streamld/streamld.db": gateway.path, "/var/lib/streamld": gateway.dir };
+  const page = await openManualPage(t, "docs/operations/upgrade.md", { replace });
+  await fill(gateway, "orders", 3);
+  await page.run({ until: "Downgrade" });
+  await fill(gateway, "orders", 2);
+  const upgraded = await streamInfo(gateway, "orders");
+
+  await page.run();
+  await gateway.stop();
+  await gateway.start();
+
+  const downgraded = await streamInfo(gateway, "orders");
+  assert.equal(downgraded.head, 3);
+  assert.notEqual(downgraded.epoch, upgraded.epoch);
+});
