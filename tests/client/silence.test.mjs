@@ -33,7 +33,7 @@ describe("a silent connection", () => {
       await reader.reached(4, 60); // Node may try an old connection of its pool first, which is as silent.
 
       assertDense(reader.numbers, 1, 4);
-      assert.ok(reasons.includes("no sign of life"), `${reasons}`);
+      assert.ok(reasons.includes("the gateway stopped responding"), `${reasons}`);
     });
   }
 

@@ -28,7 +28,7 @@ for (const transport of transports) {
 
       await until(() => logged().length > 0, "a line in the console");
       assert.equal(await client.publish("next", 1).then(({ sequence }) => sequence), 1);
-      assert.deepEqual(logged(), [['streamld: nothing more comes from "bad\u0001name":', "invalid-name"]]);
+      assert.deepEqual(logged(), [['streamld: the subscription to "bad\u0001name" failed:', "invalid-name"]]);
     });
 
     it("is not logged for who looks at its end, or reads in a loop", async (t) => {

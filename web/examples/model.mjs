@@ -1,18 +1,19 @@
-// Answers what answer.html asks, word by word, as a language model does.
+// Responds to the questions from answer.html word by word, like a language model.
 //
 //   node model.mjs http://127.0.0.1:8080
 //
-// It finds the client package in web/, once that is built. Elsewhere, install it as its README says.
+// Requires the package @streamld/client. In the streamld source tree, it is available after a build.
+// To install it in another project, see docs/reference/client.md.
 
 import { setTimeout as pause } from "node:timers/promises";
 import { createClient } from "@streamld/client";
 
 const client = createClient({ url: process.argv[2] ?? "http://127.0.0.1:8080" });
 
-/** Here a real model would be asked. */
+/** A stand-in for a real model. Call your model's SDK here. */
 async function* think(question) {
   const answer = `You asked “${question}”. Let me think. If you close this page now and come back
-    later, you find what I have said meanwhile, and read on from there until I am done.`;
+    later, you will see all the text so far, followed by the rest until I am done.`;
   for (const word of answer.split(/\s+/)) {
     await pause(150);
     yield `${word} `;
@@ -26,8 +27,8 @@ const questions = client.subscribe("questions", {
 for await (const { sequence, payload } of questions) {
   const answer = `answer-${sequence}`;
   let count = 0;
-  // Killed and started again it begins anew, and what it says a second time is not stored twice. That needs the same words
-  // again: keep what a real model says until it is published.
+  // After a crash, this program repeats the response, and the idempotency keys prevent duplicate words. This works only if
+  // the words are the same. A real model's output varies, so see docs/guides/llm-streaming.md for another approach.
   for await (const word of think(payload)) {
     await client.publish(answer, word, { idempotencyKey: `word-${++count}` });
   }

@@ -30,13 +30,13 @@ export function callOut<Value>(listener: ((value: Value) => void) | undefined, v
 /** Calls `onGap`. If the program has neither that nor a gap policy, logs a warning so that the gap does not go unnoticed. */
 export function reportGap(options: Pick<SubscribeOptions, "gap" | "onGap">, gap: Gap): void {
   if (options.onGap || options.gap) callOut(options.onGap, gap);
-  else console.warn("streamld: gap", gap);
+  else console.warn("streamld: events may be missing; set onGap or gap to handle this gap:", gap);
 }
 
 let reported: unknown;
 
 /** Tells the console what nobody else is told. Many subscriptions may end for one reason: once is enough. */
 export function report(stream: string, error: unknown): void {
-  if (error !== reported) console.error(`streamld: nothing more comes from "${stream}":`, error);
+  if (error !== reported) console.error(`streamld: the subscription to "${stream}" failed:`, error);
   reported = error;
 }

@@ -35,7 +35,7 @@ import type { Answer } from "./wire.js";
 
 type Told<Type> = Extract<Answer, { readonly "@type": Type }>;
 
-/** A client of one gateway. It connects when there is something to do. */
+/** Creates a client of one gateway. The client connects when you first subscribe, publish or save an offset. */
 export function createClient<Streams extends object = AnyStreams>(
   options: ClientOptions = {},
 ): Required<Client<Streams>> {
@@ -87,7 +87,7 @@ class StreamldClient implements Required<Client>, Carrier {
     options: PublishOptions = {},
   ): Promise<Published> {
     const json = JSON.stringify(payload);
-    if (json === undefined) throw new TypeError("the payload has no JSON form");
+    if (json === undefined) throw new TypeError("the payload cannot be serialized as JSON");
     const { sequence, replayed = false } = await this.#write(stream, json, options);
     return { stream, sequence, replayed };
   }

@@ -8,41 +8,50 @@ import type { CollectionClient, Published, PublishOptions, SubscriptionState } f
 
 export * from "./tanstack.js";
 
-/** What a collection holds at a time. It never changes: there is another one where something is new. */
+/** The state of a collection. A view is immutable: each change creates a new one. */
 export interface CollectionView<Row = unknown> {
-  /** The newest payload of each key, with your own changes on top. Sort them yourself: their order means nothing. */
+  /** The newest payload of each key, with your pending changes applied. The order of the rows is unspecified. */
   readonly rows: ReadonlyMap<string, Row>;
-  /** The keys of your own changes that have not come back yet. */
+  /** The keys that you changed and whose events have not arrived yet. */
   readonly pending: ReadonlySet<string>;
-  /** The stream's rows were read, so a key that is absent has none. */
+  /** True once the initial rows have loaded. From then on, a key that is missing from `rows` does not exist. */
   readonly isReady: boolean;
   readonly state: SubscriptionState;
-  /** What ended the subscription. */
+  /** The error that ended the subscription. */
   readonly error: Error | undefined;
-  /** The stream was closed: the rows are final. */
+  /** True if the stream is closed, so the rows are final. */
   readonly hasEnded: boolean;
 }
 
+/** Options of `createStreamCollection` and `useCollection`. */
 export interface CollectionOptions {
-  /** That of the page by default: it is of the page's origin, and shares a connection with all tabs. */
+  /** The client to use. The default client connects to the page's origin without a token, and is shared by all tabs. */
   readonly client?: CollectionClient;
 }
 
+/** Options of `set` and `remove`. */
 export type ChangeOptions = Pick<PublishOptions, "signal">;
 
+/** A table with one row per key of a stream. It works as a Svelte store and with `useSyncExternalStore`. */
 export interface StreamCollection<Row = unknown> {
+  /** Returns the current view. */
   getSnapshot(): CollectionView<Row>;
   /**
-   * Calls back at once, with each change of your own, and for others at most once in a frame. It connects with the first
-   * listener, and lets go of the stream soon after the last one. The result ends it.
+   * Calls the listener immediately, after each of your own changes, and at most once every 16 ms for other changes.
+   * Returns a function that removes the listener. The first listener starts the subscription, which ends one second
+   * after the last listener is removed.
    */
   subscribe(listener: (view: CollectionView<Row>) => void): () => void;
-  /** Shows the row at once, and resolves when its event has come back. If it is refused, it is taken back and rejects. */
+  /**
+   * Updates the row immediately and publishes it. Resolves when the event has arrived through the subscription. If the
+   * gateway rejects the event, the change is rolled back and the promise rejects.
+   */
   set(key: string, row: Row, options?: ChangeOptions): Promise<Published>;
-  /** The same with a tombstone. */
+  /** Removes the row immediately and publishes a tombstone. Resolves and rejects as `set` does. */
   remove(key: string, options?: ChangeOptions): Promise<Published>;
 }
 
+/** Creates a table that holds the newest payload of each key of a stream and stays up to date. */
 export function createStreamCollection<Row = unknown>(
   stream: string,
   options: CollectionOptions = {},

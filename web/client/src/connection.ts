@@ -70,7 +70,7 @@ export class Connection {
     else if (this.#link?.probe()) {
       const askedAt = Date.now();
       this.#after("probe", watchEvery, () => {
-        if (this.#heardAt < askedAt) this.#lose({ reason: "no sign of life" });
+        if (this.#heardAt < askedAt) this.#lose({ reason: "the gateway stopped responding" });
       });
     }
   }
@@ -102,7 +102,9 @@ export class Connection {
     const attempt = this.#attempt;
     this.#heardAt = 0;
     this.#way = way;
-    this.#after("watch", openingMax, () => this.#lose({ reason: "no answer" }));
+    this.#after("watch", openingMax, () =>
+      this.#lose({ reason: "the connection attempt timed out" }),
+    );
     this.#tell({ state: "connecting", ...(way !== "shared" && { transport: way }) });
     try {
       const { credentials, ticket } = this.#settings;
@@ -168,7 +170,7 @@ export class Connection {
     this.#after("watch", watchEvery, () => {
       const silence = Math.abs(Date.now() - this.#heardAt); // A clock may be set back.
       if (silence > silenceMax) {
-        this.#lose({ reason: "no sign of life" });
+        this.#lose({ reason: "the gateway stopped responding" });
         return;
       }
       if (silence > silenceProbed) this.#link?.probe();

@@ -1,15 +1,18 @@
 import type { Gap } from "./types.js";
 
 /**
- * What went wrong, by `code`: a slug of the gateway (`forbidden`, `invalid-payload`, `payload-too-large`, ...),
- * `closed` (the client was closed), `gap` (a GapError), `unreachable` (by pages, deletions and rules, which are not tried again), or
- * `http-413` and the like, where a proxy refused.
+ * An error from the gateway or the client. `code` is one of:
+ * - an error slug of the gateway, such as `forbidden`, `invalid-payload` or `payload-too-large`;
+ * - `closed`: the client was closed;
+ * - `gap`: the error is a GapError;
+ * - `unreachable`: a read, deletion or retention call did not reach the gateway. The client does not retry these calls;
+ * - `http-` and a status, such as `http-413`: a proxy rejected the request.
  */
 export class StreamldError extends Error {
-  /** As in the source, though the module is minified. */
+  /** Set explicitly, because minification renames the class. */
   static override readonly name: string = "StreamldError";
   readonly code: string;
-  /** With `schema-violation`: what does not fit, and where in the payload. */
+  /** Set for `schema-violation`: each validation error, with a JSON Pointer to its location in the payload. */
   declare readonly errors?: readonly { readonly pointer: string; readonly detail: string }[];
 
   constructor(code: string, message: string, errors?: readonly object[]) {
@@ -20,7 +23,7 @@ export class StreamldError extends Error {
   }
 }
 
-/** Ends a subscription whose gap policy is `stop`. */
+/** Ends a subscription whose gap policy is `stop`. `readMatching` rejects with it if `after` predates a restore. */
 export class GapError extends StreamldError {
   static override readonly name = "GapError";
   readonly gap: Gap;
@@ -28,22 +31,25 @@ export class GapError extends StreamldError {
   constructor(gap: Gap) {
     super(
       "gap",
-      `${gap.stream || gap.match} cannot go on${gap.match ? "" : ` after ${gap.after}`}: ${gap.reason}`,
+      `gap in "${gap.stream || gap.match}"${gap.match ? "" : ` after event ${gap.after}`} (reason: ${gap.reason})`,
     );
     this.gap = gap;
   }
 }
 
-/** Why a link ended, for people. Browsers say next to nothing of it, each in its own words. */
+/** The reason reported for a network error. Browsers give few details, and each words them differently. */
 export const unreachable = "no connection to the gateway";
 
 const near =
   /^https?:\/\/(localhost|[^/:]+\.local|127\.|10\.|192\.168\.|172\.(1[6-9]|2\d|3[01])\.|\[::1\])/;
 
-/** Chrome guards gateways nearby from pages that are not, and tells the page of it as of a dead network. */
+/**
+ * Adds a hint if Chrome may have blocked a public page from the local network, which looks like any other network
+ * error.
+ */
 export const explain = (reason: string, gateway: string, page = ""): string =>
   reason === unreachable && near.test(gateway) && page && !near.test(page)
-    ? `${reason}; Chrome lets a page reach your local network only over https and if you allow it, see the site's settings`
+    ? `${reason}; Chrome blocks access to the local network unless the page uses HTTPS and you allow it in the site settings`
     : reason;
 
 export const reasonOf = (error: unknown): string =>
@@ -51,5 +57,5 @@ export const reasonOf = (error: unknown): string =>
 
 const passing = ["store-unavailable", "shutting-down", "too-many-requests"];
 
-/** Worth another try of the same request, later. */
+/** True if the error is temporary, so that the same request can be retried later. */
 export const willPass = (code: string): boolean => passing.includes(code);

@@ -127,7 +127,7 @@ export class EventStreams {
       this.#host.onAlive();
       for (const block of parse(value)) this.#take(feed, block);
     }
-    if (this.#feeds.has(feed)) this.#host.onEnd("the event stream ended", feed.retryAfter);
+    if (this.#feeds.has(feed)) this.#host.onEnd("the SSE connection ended", feed.retryAfter);
   }
 
   #take(feed: Feed, block: Block): void {

@@ -51,7 +51,7 @@ export function queryOf(parameters: object): URLSearchParams {
 export async function readRefusal(response: Response, ref: number): Promise<Refusal> {
   const { status, headers } = response;
   if (!headers.get("Content-Type")?.startsWith("application/problem+json")) {
-    const detail = `a proxy answered ${status}`;
+    const detail = `a proxy responded with HTTP status ${status}`;
     if (status >= 500) throw new Error(detail);
     return { "@type": "Error", type: `http-${status}`, detail, ref };
   }

@@ -17,13 +17,13 @@ import {
 export type { CollectionOptions, CollectionView } from "./collection.js";
 export type { StoreOptions, StreamView } from "./store.js";
 
-/** What to render, and what its buttons do. */
+/** The result of `useStream`. */
 export type StreamHook<Payload> = StreamView<Payload> &
   Pick<StreamStore<Payload>, "loadOlder" | "publish">;
 
 /**
- * The newest events of a stream, from when the component is mounted until it is gone. Another stream or other options begin
- * another list. On a server it renders an empty one, and connects nowhere.
+ * Returns the newest events of a stream, and re-renders the component when they change. Changing the stream or an
+ * option starts a new list. During server rendering, the hook returns an empty list and does not connect.
  */
 export function useStream<Payload = unknown>(
   stream: string,
@@ -40,10 +40,11 @@ export function useStream<Payload = unknown>(
   return { ...view, loadOlder: store.loadOlder, publish: store.publish };
 }
 
+/** The result of `useCollection`. */
 export type CollectionHook<Row> = CollectionView<Row> &
   Pick<StreamCollection<Row>, "set" | "remove">;
 
-/** The newest payload of each key of a stream, with this component's own changes on top until they have come back. */
+/** Returns the newest payload of each key of a stream, with this component's pending changes applied. */
 export function useCollection<Row = unknown>(
   stream: string,
   { client }: CollectionOptions = {},

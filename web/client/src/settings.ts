@@ -28,7 +28,10 @@ export function settingsOf(options: ClientOptions): Settings {
 /** In a page, a path is enough. */
 function baseOf(url: string | URL = "/"): string {
   const base = `${url}`.startsWith("/") ? `${globalThis.location?.origin}${url}` : `${url}`;
-  if (!/^https?:/.test(base)) throw new TypeError("url must be the gateway's, with http or https");
+  if (!/^https?:/.test(base))
+    throw new TypeError(
+      `the url option must be the gateway's http:// or https:// URL, not "${url}"`,
+    );
   return base.replace(/\/?$/, "/");
 }
 
@@ -42,6 +45,9 @@ function waysOf(options: ClientOptions, base: string): Way[] {
   const ways: Way[] = canShare ? ["shared"] : [];
   if (transport !== "sse" && socketOf(options)) ways.push("websocket");
   if (transport !== "websocket") ways.push("sse");
-  if (ways.length === 0) throw new TypeError("no WebSocket here: pass the class of the package ws");
+  if (ways.length === 0)
+    throw new TypeError(
+      "WebSocket is not available; set the WebSocket option to the class from the ws package",
+    );
   return ways;
 }

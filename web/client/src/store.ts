@@ -14,57 +14,70 @@ import type {
   SubscriptionState,
 } from "./types.js";
 
-/** What a store holds at a time. It never changes: there is another one where something is new. */
+/** The state of a stream store. A view is immutable: each change creates a new one. */
 export interface StreamView<Payload = unknown> {
-  /** Oldest first, without a hole but those of `key` and `from: "latest"`: behind a gap the list begins anew. */
+  /**
+   * The events, oldest first. Sequence numbers are consecutive unless you set `key` or `from: "latest"`. After a gap,
+   * the list restarts.
+   */
   readonly events: readonly StreamEvent<Payload>[];
   readonly state: SubscriptionState;
-  /** What ended the subscription, or why older events did not come. */
+  /** The error that ended the subscription, or that made `loadOlder` fail. */
   readonly error: Error | undefined;
-  /** There may be events before the first one. */
+  /** True if the stream may have events before the first one in `events`. */
   readonly hasOlder: boolean;
-  /** The stream was closed: no event will follow the last one here. */
+  /** True if the stream is closed and its last event has arrived. */
   readonly hasEnded?: boolean;
-  /** The most recent gap: events were trimmed, or the stream was deleted or restored. `events` has only what followed it. */
+  /**
+   * The most recent gap: events were trimmed, or the stream was deleted or restored. `events` contains only what
+   * followed the gap.
+   */
   readonly gap?: Gap;
-  /** The store has dropped the oldest events that it received, to stay within `max`. */
+  /** True if the oldest events received were dropped from `events` to stay within `max`. */
   readonly isTruncated?: boolean;
 }
 
 type Starts = "after" | "last" | "since" | "from" | "consumer" | "key" | "epoch";
 
-/** Without a start the store begins with the newest 100 events. */
+/**
+ * Options of `createStreamStore` and `useStream`. Without a start option, the list starts with the newest 100 events.
+ */
 export interface StoreOptions extends Pick<SubscribeOptions, Starts> {
-  /** That of the page by default: it is of the page's origin, and shares a connection with all tabs. */
+  /** The client to use. The default client connects to the page's origin without a token, and is shared by all tabs. */
   readonly client?: Pick<Client, "subscribe" | "read" | "publish">;
+  /** How to continue after a gap. See `GapPolicy`. */
   readonly gap?: "oldest" | "recover" | "latest" | "stop";
   /**
-   * The maximum number of events to keep, not counting those from `loadOlder`. The default is 1000, or `last` if that is
-   * greater. With `after: 0`, which asks for the whole stream, there is no default limit.
+   * The maximum number of events to keep, not counting those from `loadOlder`. The default is 1000, or `last` if that
+   * is greater. With `after: 0`, which requests the entire stream, there is no default limit.
    */
   readonly max?: number;
 }
 
+/** A list of a stream's events that stays up to date. It works as a Svelte store and with `useSyncExternalStore`. */
 export interface StreamStore<Payload = unknown> {
+  /** Returns the current view. */
   getSnapshot(): StreamView<Payload>;
   /**
-   * Calls back at once and with each change, at most once in a frame. It connects with the first listener, and lets go of
-   * the stream soon after the last one. The result ends it.
+   * Calls the listener immediately and after changes, at most once every 16 ms. Returns a function that removes the
+   * listener. The first listener starts the subscription, which ends one second after the last listener is removed.
    */
   subscribe(listener: (view: StreamView<Payload>) => void): () => void;
-  /** Puts up to 100 events before the first one. */
+  /** Adds up to 100 earlier events to the start of the list. A failure sets the view's `error` instead of rejecting. */
   loadOlder(): Promise<void>;
+  /** Publishes an event to the stream. The event appears in the list when the gateway delivers it. */
   publish(payload: Payload, options?: PublishOptions): Promise<Published>;
 }
 
 let ofPage: Required<Client> | undefined;
 
-/** The client of all stores that are not given one. */
+/** Returns the default client, which stores, collections and hooks use if they have no `client` option. */
 export function pageClient(): Required<Client> {
   ofPage ??= createClient({ shared: true });
   return ofPage;
 }
 
+/** Creates a list of a stream's newest events that stays up to date. */
 export function createStreamStore<Payload = unknown>(
   stream: string,
   options: StoreOptions = {},

@@ -6,11 +6,15 @@ import { type Change, Mirror } from "./mirror.js";
 import { pageClient } from "./store.js";
 import type { CollectionClient } from "./types.js";
 
+/** Options of `streamCollectionOptions`. */
 export interface TanStackOptions<Row, Key> {
   readonly stream: string;
-  /** As text it is the key of the row's events. A payload that does not give its event's key is left out, and logged. */
+  /**
+   * Returns a row's key. Converted to a string, it must equal the key of the row's event. Otherwise the row is skipped
+   * and an error is logged.
+   */
   readonly getKey: (row: Row) => Key;
-  /** That of the page by default. */
+  /** The client to use. The default client connects to the page's origin without a token, and is shared by all tabs. */
   readonly client?: CollectionClient;
 }
 
@@ -32,6 +36,7 @@ type Persist<Row> = (asked: {
   readonly transaction: { readonly mutations: readonly Mutation<Row>[] };
 }) => Promise<void>;
 
+/** The configuration object for `createCollection` of TanStack DB. */
 export interface TanStackConfig<Row, Key> {
   readonly getKey: (row: Row) => Key;
   readonly sync: { readonly sync: (to: Sync<Row>) => () => void; readonly rowUpdateMode: "full" };
@@ -40,7 +45,10 @@ export interface TanStackConfig<Row, Key> {
   readonly onDelete: Persist<Row>;
 }
 
-/** What `createCollection` of TanStack DB takes. Each changed row is an event: of several, some may be stored and some not. */
+/**
+ * Returns the configuration for a TanStack DB collection that is backed by a stream. Each changed row is published as a
+ * separate event, so a transaction that changes several rows is not atomic.
+ */
 export function streamCollectionOptions<Row extends object, Key extends string | number = string>(
   options: TanStackOptions<Row, Key>,
 ): TanStackConfig<Row, Key> {
@@ -96,6 +104,6 @@ function write<Row>(
   if (isRow(before)) to.write({ type: "delete", value: before });
   if (after !== undefined)
     console.error(
-      `streamld: a row of "${stream}" is left out, since getKey does not give "${key}"`,
+      `streamld: skipped a row of "${stream}" because getKey does not return its event's key "${key}"`,
     );
 }

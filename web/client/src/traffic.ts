@@ -199,14 +199,19 @@ export class Traffic {
     const sizeOf = ({ request }: Pending) =>
       "payload" in request ? new Blob([`${request.payload}`]).size : 0;
     const [largest] = [...this.#requests.values()].sort((a, b) => sizeOf(b) - sizeOf(a));
-    largest?.reject(new StreamldError("payload-too-large", "the gateway takes less"));
+    largest?.reject(
+      new StreamldError(
+        "payload-too-large",
+        "the payload exceeds the gateway's --max-payload limit",
+      ),
+    );
   }
 
   #hand(topic: string, news: News, size: number): void {
     const group = this.#group(topic);
     for (const reader of group) {
       if (!reader.take(news, size) && "cursor" in news) {
-        this.#carriage.onFault(`an event before ${news.cursor} of ${topic} did not come`);
+        this.#carriage.onFault(`an event before ${news.cursor} is missing from "${topic}"`);
         return;
       }
       if (reader.state === "live") this.#carriage.onLive(reader);

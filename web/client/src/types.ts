@@ -1,325 +1,454 @@
-// What a program sees of the client, and its reference. Rules and names are those of gateway/PROTOCOL.md.
+// The public types of the client. docs/reference/client.md describes the same API with examples.
 
-/** One event of a stream, as the gateway tells it. */
+/** One event of a stream. */
 export interface StreamEvent<Payload = unknown> {
   readonly stream: string;
-  /** Its number in the stream: 1, 2, 3, ... without holes. */
+  /** The event's sequence number. The events of a stream are numbered 1, 2, 3, ... in commit order. */
   readonly sequence: number;
+  /** True if the event was published as a snapshot, which summarizes all earlier events. */
   readonly isSnapshot: boolean;
+  /** The key that the event was published with, if any. */
   readonly key?: string;
-  /** Unix seconds of the store's clock. */
+  /** When the event was stored, in seconds since 1970, by the store's clock. */
   readonly createdAt: number;
   /**
-   * The same instant in milliseconds, as `new Date()` takes it; a whole second from an older gateway. The client always sets
-   * it to a number. An event that you construct yourself may omit it.
+   * When the event was stored, in milliseconds since 1970, as `new Date()` accepts it. The client always sets this
+   * field to a number. An event that you construct yourself may omit it.
    */
   // biome-ignore lint/suspicious/noExplicitAny: no other type can be both omitted and read without a check for undefined.
   readonly createdAtMs?: any;
-  /** Where it is not `application/json`. */
+  /** The payload's content type. Absent for `application/json`. */
   readonly contentType?: string;
-  /** A tombstone: its key was deleted, and `payload` is null whatever its type says. */
+  /**
+   * True for a tombstone, which marks its key as deleted. The `payload` of a tombstone is null, regardless of its type.
+   */
   readonly deleted?: boolean;
-  /** The JSON value; what is not JSON comes as `{"@type":"xsd:base64Binary","@value":...}`. */
+  /** The JSON value. A payload that is not JSON arrives as `{"@type":"xsd:base64Binary","@value":...}`. */
   readonly payload: Payload;
 }
 
-/** A subscription could not go on from its position. */
+/** Reports that a subscription cannot continue from its cursor. */
 export interface Gap {
-  /** Empty where it is about all streams of a pattern, as after a restore. */
+  /** The affected stream. Empty if the gap affects all streams of a pattern, as it does after a restore. */
   readonly stream: string;
   /** The pattern, if the subscription has one. */
   readonly match?: string;
-  /** The stream was deleted. If it is made again, its numbers go on behind `head`. */
+  /** True if the stream was deleted and has not been recreated. A recreated stream is numbered from `head` + 1. */
   readonly deleted?: boolean;
-  /** `trimmed`: older events are gone. `ahead`: the position is past the head. `epoch`: another log. */
+  /**
+   * - `trimmed`: events after the cursor were removed.
+   * - `ahead`: the cursor is greater than the stream's head.
+   * - `epoch`: the stream was deleted, or the store was restored from a backup.
+   */
   readonly reason: "trimmed" | "ahead" | "epoch";
-  /** The position that could not be served; 0 where only the gateway knew it, as with `consumer` or a pattern. */
+  /** The cursor that the gateway could not serve. 0 if the client does not know it, as with `consumer` or a pattern. */
   readonly after: number;
+  /** The sequence number of the oldest remaining event. Absent if no event remains. */
   readonly oldestAvailable?: number;
+  /** The stream's newest sequence number. */
   readonly head: number;
+  /** The stream's current epoch. Absent if the stream does not exist. */
   readonly epoch?: string;
 }
 
 /**
- * What to do about a gap:
- * `oldest` (the default) goes on from the oldest event that is left, so that none is skipped;
- * `recover` from the newest snapshot, or else from the oldest event;
- * `latest` (the default with `from: "latest"`) with the newest event of each key;
- * `stop` ends the subscription with a GapError; a function decides each time.
+ * How a subscription continues after a gap.
+ * - `oldest` (the default): resume at the oldest remaining event.
+ * - `recover`: resume at the newest snapshot, or at the oldest remaining event if there is no snapshot.
+ * - `latest` (the default with `from: "latest"`): read the newest event of each key again, then all later events.
+ * - `stop`: end the subscription with a GapError.
+ * - A function is called for each gap and returns the decision.
  */
 export type GapPolicy = GapDecisionWord | ((gap: Gap) => GapDecision | Promise<GapDecision>);
+/** The result of a gap policy function: the name of a policy, or a sequence number to resume after. */
 export type GapDecision = GapDecisionWord | { readonly after: number };
 type GapDecisionWord = "oldest" | "recover" | "latest" | "stop";
 
-/** Exactly one start, or none: then only events committed from now on. */
+/**
+ * Set at most one start option: `after`, `last`, `since`, `from` or `consumer`. Without a start option, the
+ * subscription receives only new events.
+ */
 export interface SubscribeOptions<Payload = unknown> {
-  /** Behind this sequence; 0 is the oldest event there ever was. */
+  /** Start after this sequence number. 0 starts at event 1, and reports a gap if that event was removed. */
   readonly after?: number;
-  /** With the newest so many events. */
+  /** Start with this many of the newest events. */
   readonly last?: number;
-  /** At the first event that is not older: a time (`2026-01-31T08:00:00Z`, a `Date`), or an age (`-15m`) as of this call. */
+  /**
+   * Start at the first event stored at or after a time. The value is a `Date`, a timestamp (`2026-01-31T08:00:00Z`), or
+   * an age (`-15m`) measured from this call.
+   */
   readonly since?: string | Date;
   /**
-   * `snapshot`: at the newest snapshot, or at the oldest event where there is none.
-   * `latest`: with the newest event of each key, tombstones too, and then every event that follows.
+   * - `snapshot`: start at the newest snapshot, or at the oldest event if there is no snapshot.
+   * - `latest`: start with the newest event of each key, including tombstones, then receive all later events.
    */
   readonly from?: "snapshot" | "latest";
-  /** Beside `after`, to go on where an earlier subscription stood: its `latestThrough`. */
+  /** To resume a `from: "latest"` subscription, pass its `latestThrough` here and its `position` as `after`. */
   readonly latestThrough?: number | undefined;
-  /** Behind the offset that was saved for this consumer. */
+  /**
+   * Start after the saved offset of this consumer. The client does not save offsets automatically: call `saveOffset`.
+   */
   readonly consumer?: string;
-  /** Only events with this key. */
+  /** Receive only events with this key. */
   readonly key?: string;
-  /** The identity of the log that `after` belongs to; without it the first answer's is kept. */
+  /**
+   * The epoch that `after` belongs to. If the stream now has a different epoch, the subscription reports a gap. Without
+   * this option, the client uses the first epoch that the gateway reports.
+   */
   readonly epoch?: string;
+  /** How to continue after a gap. */
   readonly gap?: GapPolicy;
-  /** Ends the subscription as `close()` does. */
+  /** Aborting this signal has the same effect as `close()`. */
   readonly signal?: AbortSignal;
   /**
-   * Called for each event, in order. With it, the subscription need not be iterated. What it throws is reported like any
-   * uncaught error, and the subscription goes on.
+   * Called for each event, in order, as an alternative to iterating. The client does not wait for a returned promise.
+   * If the callback throws, the exception is reported as uncaught and the subscription continues.
    */
   readonly onEvent?: (event: StreamEvent<Payload>) => void;
-  /** Called between the last event before a gap and the first one after it. Without it and `gap`, the client logs a warning. */
+  /**
+   * Called after the last event before a gap, and before the first event after it. If neither `onGap` nor `gap` is set,
+   * the client logs each gap with `console.warn`.
+   */
   readonly onGap?: (gap: Gap) => void;
+  /** Called when the subscription's state changes. */
   readonly onState?: (state: SubscriptionState) => void;
 }
 
 /**
- * `connecting`: no connection yet, or again. `catching-up`: reading what was committed before.
- * `live`: at the head. `recovering`: behind a gap. `closed`: over; see `hasEnded`, and the error, if any.
+ * - `connecting`: the client is connecting or reconnecting.
+ * - `catching-up`: the subscription is reading stored events.
+ * - `live`: the subscription has reached the head and is waiting for new events.
+ * - `recovering`: the subscription is resuming after a gap.
+ * - `closed`: the subscription has ended. See `hasEnded` and `closed` for the cause.
  */
 export type SubscriptionState = "connecting" | "catching-up" | "live" | "recovering" | "closed";
 
 /**
- * `for await (const event of subscription)` gives each event once and in order. Leaving the loop closes the subscription; an
- * end with an error is thrown. Behind the last event of a stream that was closed the loop is done. A slow loop is no trouble:
- * what it has not read stays in the log.
+ * A subscription to one stream. `for await (const event of subscription)` yields each event once and in order.
+ *
+ * Leaving the loop closes the subscription. The loop throws if the subscription fails, and finishes after the last
+ * event of a closed stream. A slow loop is safe: the client stops receiving when its buffer is full and resumes later.
  */
 export interface Subscription<Payload = unknown> extends AsyncIterable<StreamEvent<Payload>> {
   readonly stream: string;
   readonly state: SubscriptionState;
-  /** The sequence of the last event handed out, or the start; undefined until one is known. */
+  /**
+   * The cursor: the sequence number of the last event delivered, or the starting point. Undefined until it is known.
+   */
   readonly position: number | undefined;
+  /** The stream's epoch. Undefined until it is known. */
   readonly epoch: string | undefined;
-  /** While `position` is below it: up to this number only the newest event of each key comes. */
+  /**
+   * Set while a `from: "latest"` subscription is reading the newest event of each key. Up to this sequence number, the
+   * subscription skips all other events.
+   */
   readonly latestThrough?: number | undefined;
-  /** Resolves when it is over; rejects with what ended it. With `onEvent`, an error that nobody looks for here is logged. */
+  /**
+   * Resolves when the subscription ends, or rejects with the error that ended it. If you use `onEvent` and never access
+   * this promise, the client logs the error with `console.error`.
+   */
   readonly closed: Promise<void>;
-  /** True: it is over because the stream is, and every event was handed out. Else somebody closed it, or an error did. */
+  /** True if the subscription ended because the stream is closed and the client has received its last event. */
   readonly hasEnded?: boolean;
+  /** Ends the subscription and discards buffered events. */
   close(): void;
 }
 
+/** Options of `subscribeMatching`. */
 export interface PatternOptions<Payload = unknown>
   extends Pick<SubscribeOptions<Payload>, "key" | "signal" | "onEvent" | "onGap" | "onState"> {
-  /** The `position` of a subscription or the `next` of a page; 0 for all that is kept. Without it: from now on. */
+  /**
+   * Where to start: the `position` of a subscription, the `next` of a page, or 0 for all stored events. Without this
+   * option, the subscription receives only new events.
+   */
   readonly after?: string | 0 | undefined;
-  /** `oldest` (the default) goes on with what is left, after a restore with all that is kept. `stop`: a GapError. */
+  /**
+   * - `oldest` (the default): continue with the remaining events. After a restore, receive all stored events again.
+   * - `stop`: end the subscription with a GapError.
+   */
   readonly gap?: "oldest" | "stop";
-  /** Called behind the last event of a stream that was closed. The subscription goes on. */
+  /** Called after the last event of a closed stream. The subscription continues. */
   readonly onEnd?: (end: StreamClosed) => void;
 }
 
-/** As a Subscription, with the events of many streams: those of each in their order. */
+/** A subscription to all streams that match a pattern. The events of each stream arrive in order. */
 export interface PatternSubscription<Payload = unknown>
   extends AsyncIterable<StreamEvent<Payload>>,
     Pick<Subscription, "state" | "closed" | "close"> {
+  /** The pattern. */
   readonly match: string;
-  /** A short text that stands for all that was handed out; undefined until one is known. */
+  /**
+   * An opaque string that marks everything delivered so far. Pass it as `after` to resume. Undefined until it is known.
+   */
   readonly position: string | undefined;
 }
 
+/** Options of `readMatching`. */
 export interface PatternReadOptions extends Omit<ReadOptions, "before"> {
-  /** A position; without it the page begins with the oldest events. */
+  /** Start after this position. Without this option, the page starts with the oldest events. */
   readonly after?: string | 0 | undefined;
 }
 
+/** One page of events from the streams that match a pattern. */
 export interface PatternPage<Payload = unknown> {
-  /** A gap comes before the events of its stream, an end behind them. */
+  /** Streams that were trimmed or deleted. Handle these before `events`. */
   readonly gaps: Gap[];
+  /** Streams that were closed. Handle these after `events`. */
   readonly ends: StreamClosed[];
   readonly events: StreamEvent<Payload>[];
-  /** The `after` of the next page, or of a subscription. */
+  /** The position to pass as `after`, for the next page or for a subscription. */
   readonly next: string;
+  /** True if no more events are stored. If false, read the next page, even if this page is empty. */
   readonly isCaughtUp: boolean;
 }
 
 /**
- * `idle`: nothing to do. `connecting`; `open`; `waiting`: the next try is at `retryAt`.
- * `offline`: the browser says that there is no network. `closed`: close() was called, or refused for good.
+ * - `idle`: the client has no subscription or pending request, and therefore no connection.
+ * - `connecting`: a connection attempt is in progress.
+ * - `open`: the client is connected.
+ * - `waiting`: the connection failed, and the client will retry at `retryAt`.
+ * - `offline`: the browser reports that there is no network.
+ * - `closed`: `close()` was called, or the gateway rejected a token that the client cannot renew.
  */
 export type ConnectionState = "idle" | "connecting" | "open" | "waiting" | "offline" | "closed";
 
+/** The state of the client's connection to the gateway. */
 export interface ConnectionStatus {
   readonly state: ConnectionState;
+  /** The transport in use, or being tried. */
   readonly transport?: "websocket" | "sse";
-  /** Milliseconds since 1970, while `waiting`. */
+  /** The time of the next connection attempt, in milliseconds since 1970. Set in the states `waiting` and `offline`. */
   readonly retryAt?: number;
-  /** Why the last connection ended, for people. */
+  /** Why the last connection ended. The text is meant for people and may change. */
   readonly reason?: string;
 }
 
+/** Options of `publish`. */
 export interface PublishOptions {
+  /** A key to store with the event. Subscribers can filter by key, or read the newest event of each key. */
   readonly key?: string;
-  /** It sums up all events before it: recovery begins at the newest one. */
+  /**
+   * Marks the event as a snapshot, which summarizes all earlier events. Subscribers can start at the newest snapshot.
+   */
   readonly isSnapshot?: boolean;
-  /** JSON and JSON-LD; `application/json` if absent. */
+  /** A JSON content type, such as `application/ld+json`. The default is `application/json`. */
   readonly contentType?: string;
-  /** Made by the client where absent, so a publish that is tried again is stored once. */
+  /**
+   * The gateway stores only one event per idempotency key and stream. By default the client generates a key for each
+   * call, so its own retries never create duplicates.
+   */
   readonly idempotencyKey?: string;
-  /** It is the last event: the stream is closed with it, for good. */
+  /** Closes the stream permanently, with this event as its last. */
   readonly close?: boolean;
-  /** Gives up. Without one it is tried until the client is closed. What is under way may still be stored. */
+  /**
+   * Aborting this signal stops the retries and rejects the call. The event may still be stored. Without a signal, the
+   * client retries until it is closed.
+   */
   readonly signal?: AbortSignal;
 }
 
+/** Options of `read`. */
 export interface ReadOptions {
-  /** Events before this sequence; the newest ones if absent. */
+  /** Read the events that precede this sequence number. By default, read the newest events. */
   readonly before?: number;
-  /** So many of them at most (100). */
+  /** The maximum number of events. The default is 100. */
   readonly limit?: number;
+  /** Read only events with this key. */
   readonly key?: string;
+  /** Cancels the request. Without a signal, the request times out after 30 seconds. */
   readonly signal?: AbortSignal;
 }
 
+/** The result of a publish. */
 export interface Published {
   readonly stream: string;
+  /** The sequence number of the stored event. */
   readonly sequence: number;
-  /** An earlier try had been stored. */
+  /** True if an earlier attempt with the same idempotency key had already stored the event. */
   readonly replayed: boolean;
 }
 
+/** Describes a closed stream. */
 export interface StreamClosed {
   readonly stream: string;
-  /** The number of its last event; 0 if it never had one. */
+  /** The sequence number of the stream's last event, or 0 if the stream never had an event. */
   readonly head: number;
 }
 
+/** Options of `deleteStream`. */
 export interface DeleteOptions {
-  /** Only if this is still the newest number; else `precondition-failed`. */
+  /**
+   * Delete only if this is the stream's newest sequence number. Otherwise the call rejects with `precondition-failed`.
+   */
   readonly head?: number;
-  /** Only if each consumer has handled all events; else `consumers-behind`. */
+  /** Delete only if every consumer has processed all events. Otherwise the call rejects with `consumers-behind`. */
   readonly guardConsumers?: boolean;
+  /** Cancels the request. Without a signal, the request times out after 30 seconds. */
   readonly signal?: AbortSignal;
 }
 
-/** What is kept of a stream. An event goes as soon as one limit says so. */
+/** The limits of a retention rule. An event is removed as soon as it exceeds any one of them. */
 export interface Retention {
+  /** Keep this many of the newest events. */
   readonly count?: number;
-  /** Seconds. */
+  /** Keep events for this many seconds. */
   readonly age?: number;
+  /** Keep the newest events whose payloads total at most this many bytes. */
   readonly bytes?: number;
-  /** The whole stream is deleted after so many seconds without an event. */
+  /** Delete the stream after this many seconds without a new event. */
   readonly expireAfter?: number;
-  /** The whole stream is deleted at this time, in milliseconds since 1970. */
+  /** Delete the stream at this time, in milliseconds since 1970. */
   readonly expireAt?: number;
-  /** What a consumer has not handled stays. */
+  /** Keep events that any consumer has not processed yet, even if they exceed a limit. */
   readonly guardConsumers?: boolean;
 }
 
-/** A stream, or all whose names begin alike. */
+/** The name of a stream, or `{ prefix }` for all streams whose names start with the prefix. */
 export type RetentionTarget = string | { readonly prefix: string };
 
+/** A retention rule as the gateway reports it. It has either `stream` or `prefix`. */
 export interface RetentionRule extends Retention {
   readonly stream?: string;
   readonly prefix?: string;
+  /** `store` if the rule is saved in the store, `configuration` if it comes from the gateway's settings. */
   readonly source: "store" | "configuration";
-  /** By the gateway that answers, since its start. */
+  /** How much the responding gateway has removed under this rule since it started. */
   readonly removed: { readonly events: number; readonly streams: number };
 }
 
+/** The result of `saveOffset`. */
 export interface OffsetSaved {
-  /** What is stored now: it never goes back. */
+  /** The consumer's offset after the call. A saved offset never decreases. */
   readonly offset: number;
+  /** True if the call increased the offset. */
   readonly advanced: boolean;
 }
 
+/** Options of `createClient`. */
 export interface ClientOptions {
-  /** The gateway, with a path prefix if a proxy adds one. In a page: its origin by default, and a path is enough. */
+  /**
+   * The gateway's URL, including any path prefix that a proxy adds. Required in Node. In a browser, the default is the
+   * page's origin, and a path such as `/live` is also accepted.
+   */
   readonly url?: string | URL;
-  /** A token, or who fetches one; asked again before it expires and when it is refused. Undefined: none is shown. */
+  /**
+   * A token, or a function that returns one. The client calls the function again shortly before a JWT expires, and
+   * whenever the gateway rejects the token. If the function returns undefined, the client sends no token.
+   */
   readonly token?: string | (() => string | undefined | Promise<string | undefined>);
-  /** In place of a token: fetches a one-time ticket (`POST /tickets` by the page's own server) for each connection. */
+  /**
+   * An alternative to `token`: a function that returns a new ticket, which your backend obtains with `POST /tickets`.
+   * The client calls the function for each connection.
+   */
   readonly ticket?: () => string | Promise<string>;
-  /** `auto`, the default: a WebSocket, or server-sent events where none gets through. */
+  /** `auto` (the default) uses a WebSocket, and falls back to SSE if the WebSocket cannot connect. */
   readonly transport?: "auto" | "websocket" | "sse";
-  /** In Node without a global WebSocket: the class of the package `ws`. */
+  /**
+   * The WebSocket class to use, such as that of the `ws` package. In Node before version 22, the client otherwise uses
+   * SSE.
+   */
   readonly WebSocket?: unknown;
+  /** The function to use for HTTP requests. The default is the global `fetch`. */
   readonly fetch?: typeof fetch;
-  /** Milliseconds between tries: doubled from `minimum` (500) to `maximum` (30000), then jittered. */
+  /**
+   * The delay between retries, in milliseconds. The delay starts at `minimum` (default 500) and doubles up to `maximum`
+   * (default 30000). Each delay is shortened by a random amount.
+   */
   readonly retry?: { readonly minimum?: number; readonly maximum?: number };
   /**
-   * One connection for all tabs of an origin, where the browser can and the gateway is of that origin. Tabs share only with
-   * those of the same options, and show one user's token: do not set it where tabs may belong to different users.
+   * Shares one connection among all tabs that use the same options. This requires a gateway at the page's origin, a
+   * secure context and SharedWorker support; otherwise each tab connects separately. All tabs use one token, so do not
+   * set this option if tabs can belong to different users.
    */
   readonly shared?: boolean;
 }
 
+/** The default type argument of `createClient`: any stream name, with payloads of type `unknown`. */
 export type AnyStreams = Record<string, unknown>;
 
 /**
- * `Streams` names the streams of a program and their payloads: `createClient<{ orders: Order }>()` takes no others. What
- * `createClient` returns has every method; some are optional here for the sake of older stand-ins for a client.
+ * A client of one gateway. `Streams` maps stream names to payload types: `createClient<{ orders: Order }>()` accepts
+ * only the stream `orders`.
+ *
+ * The object that `createClient` returns has every method. Your own implementation of this interface, such as a test
+ * double, may omit the optional ones.
  */
 export interface Client<Streams extends object = AnyStreams> {
-  /** Where no streams are named, each call may say what it expects. */
+  /**
+   * Subscribes to a stream, which need not exist yet. If the client has no `Streams` type, you can specify the payload
+   * type here.
+   */
   subscribe<Payload = unknown>(
     stream: string extends keyof Streams ? string : never,
     options?: SubscribeOptions<Payload>,
   ): Subscription<Payload>;
+  /** Subscribes to a stream, which need not exist yet. */
   subscribe<Name extends keyof Streams & string>(
     stream: Name,
     options?: SubscribeOptions<Streams[Name]>,
   ): Subscription<Streams[Name]>;
-  /** A page of stored events, oldest first; empty where there are none before. */
+  /** Reads one page of stored events, oldest first. The result is empty if no events precede `before`. */
   read<Name extends keyof Streams & string>(
     stream: Name,
     options?: ReadOptions,
   ): Promise<StreamEvent<Streams[Name]>[]>;
-  /** All streams whose names match, also those that appear later. `*` stands for any characters. */
+  /** Subscribes to all streams that match a pattern, including streams created later. `*` matches any characters. */
   subscribeMatching?<Payload = unknown>(
     match: string,
     options?: PatternOptions<Payload>,
   ): PatternSubscription<Payload>;
-  /** A page of their stored events. A position from before a restore rejects with a GapError. */
+  /**
+   * Reads one page of events from the streams that match a pattern. Rejects with a GapError if `after` predates a
+   * restore.
+   */
   readMatching?<Payload = unknown>(
     match: string,
     options?: PatternReadOptions,
   ): Promise<PatternPage<Payload>>;
-  /** Resolves when the event is on disk. The payload becomes JSON at once: later changes to it do not count. */
+  /**
+   * Publishes an event, and resolves when the event is on disk. The client retries after temporary errors without
+   * creating duplicates. The payload is serialized immediately, so later changes to the object have no effect.
+   */
   publish<Name extends keyof Streams & string>(
     stream: Name,
     payload: Streams[Name],
     options?: PublishOptions,
   ): Promise<Published>;
-  /** Ends a stream, for good: later events are refused with `stream-closed`. It may be repeated. */
+  /** Closes a stream permanently. Later publishes reject with `stream-closed`. Closing a closed stream succeeds. */
   closeStream?(
     stream: keyof Streams & string,
     options?: Pick<PublishOptions, "signal">,
   ): Promise<StreamClosed>;
-  /** Publishes a tombstone: an event which says that the key is gone. */
+  /** Publishes a tombstone: an event that marks the key as deleted. */
   deleteKey?(
     stream: keyof Streams & string,
     key: string,
     options?: Pick<PublishOptions, "idempotencyKey" | "signal">,
   ): Promise<Published>;
-  /** Deletes a stream with its events and offsets; false if there was none. It does not wait for publishes under way. */
+  /**
+   * Deletes a stream with its events and offsets. Resolves to false if the stream did not exist. The call does not wait
+   * for pending publishes. Requires the `admin` permission.
+   */
   deleteStream?(stream: keyof Streams & string, options?: DeleteOptions): Promise<boolean>;
-  /** Replaces the rule of a stream or a prefix. */
+  /** Creates or replaces the retention rule of a stream or prefix. Requires the `admin` permission. */
   setRetention?(target: RetentionTarget, retention: Retention): Promise<void>;
+  /** Removes the retention rule of a stream or prefix. Requires the `admin` permission. */
   removeRetention?(target: RetentionTarget): Promise<void>;
-  /** The rule that holds for a stream, if any: its own, else that of the longest prefix. */
+  /**
+   * Returns the retention rule that applies to a stream: its own rule, or else the rule of the longest matching prefix.
+   */
   getRetention?(stream: string): Promise<RetentionRule | undefined>;
+  /** Lists the retention rules that the token may change. Requires the `admin` permission. */
   listRetention?(): Promise<RetentionRule[]>;
-  /** Keeps a consumer's place: everything up to `offset` is done. */
+  /** Records that a consumer has processed all events up to and including the sequence number `offset`. */
   saveOffset(stream: string, consumer: string, offset: number): Promise<OffsetSaved>;
+  /** The current connection status. */
   readonly status: ConnectionStatus;
-  /** Called at once, and with each change. The result stops it. */
+  /** Calls the listener immediately and whenever the status changes. Returns a function that removes the listener. */
   onStatus(listener: (status: ConnectionStatus) => void): () => void;
-  /** Ends all subscriptions; the client cannot be used again. */
+  /** Ends all subscriptions and rejects pending publishes. The client cannot be used afterwards. */
   close(): void;
 }
 
-/** What a collection needs of a client. */
+/** The client methods that a collection uses. */
 export type CollectionClient = Pick<Required<Client>, "subscribe" | "publish" | "deleteKey">;

@@ -9,7 +9,7 @@ const streamUrl = ({ addresses }: Http, stream: string) =>
 
 /** A URL would drop these, and so name something else. */
 function segmentOf(stream: string): string {
-  if (/^\.{0,2}$/.test(stream)) throw new TypeError(`no stream is named "${stream}"`);
+  if (/^\.{0,2}$/.test(stream)) throw new TypeError(`"${stream}" is not a valid stream name`);
   return encodeURIComponent(stream);
 }
 

@@ -33,7 +33,7 @@ export function openWebSocket(url: string, Socket: SocketClass, events: LinkEven
   };
   socket.onclose = ({ code, reason }) => {
     events.onEnd({
-      reason: reason || (code === broken ? unreachable : `closed with ${code}`),
+      reason: reason || (code === broken ? unreachable : `the WebSocket closed with code ${code}`),
       isRefused: code === expired,
       isTooLarge: code === tooLarge,
     });
