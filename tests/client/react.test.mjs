@@ -122,13 +122,13 @@ describe("React's hook", () => {
     await isReadBy(1, gateway, "s");
   });
 
-  it("does what the client's README shows", async (t) => {
+  it("does what the client reference shows", async (t) => {
     const gateway = await startGateway(t);
     for (const id of ["one", "two"]) await publish(gateway, "orders", { id });
     const page = await open(t, `${gateway.base}/healthz`);
     await page.setContent("<main></main>");
 
-    await page.addScriptTag({ content: await bundleReadme() });
+    await page.addScriptTag({ content: await bundleReferenceExample() });
 
     await page.waitForFunction(() => document.querySelector("main").innerHTML === "<ul><li>one</li><li>two</li></ul>");
   });
@@ -147,9 +147,9 @@ describe("React's hook", () => {
   });
 });
 
-async function bundleReadme() {
-  const readme = await readFile(new URL("../../web/client/README.md", import.meta.url), "utf8");
-  const [, component] = /```jsx\n(.*?)```/s.exec(readme);
+async function bundleReferenceExample() {
+  const reference = await readFile(new URL("../../docs/reference/client.md", import.meta.url), "utf8");
+  const [, component] = /```jsx\n(.*?)```/s.exec(reference);
   const contents = `import { createRoot } from "react-dom/client"; ${component} createRoot(document.querySelector("main")).render(<Orders />);`;
   return bundle("widgets.jsx", { entryPoints: [], stdin: { contents, loader: "jsx", resolveDir: fileURLToPath(new URL(".", import.meta.url)) } });
 }

@@ -1,5 +1,5 @@
-// web/client/README.md, as a new user follows it: the package is packed in a fresh copy of the sources, installed in an
-// empty folder, and each example run there as it stands. It must print what the README says next.
+// Follows web/client/README.md and docs/reference/client.md as a new user would: builds the package from a fresh copy of the
+// sources, installs it in an empty directory, and runs each example there. An example must print the text that follows it.
 
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
@@ -16,9 +16,11 @@ const run = promisify(execFile);
 const web = fileURLToPath(new URL("../../web", import.meta.url));
 const package_ = join(web, "client");
 const readme = await readFile(join(package_, "README.md"), "utf8");
-const examples = [...readme.matchAll(/```js\n(.*?)```[^`]*```text\n(.*?)```/gs)];
+const reference = await readFile(join(web, "../docs/reference/client.md"), "utf8");
+const examples = [...(readme + reference).matchAll(/```js\n(.*?)```[^`]*```text\n(.*?)```/gs)];
+const installation = (page) => /```sh\n(.*?)```/s.exec(page)[1];
 
-describe("the README of the client", () => {
+describe("the README and the reference of the client", () => {
   const gateway = sharedGateway();
   let folder;
 
@@ -27,14 +29,34 @@ describe("the README of the client", () => {
     // As a clone has it: nothing is installed or built there.
     const isSource = (path) => !["node_modules", "dist"].includes(basename(path));
     await cp(web, join(folder, "web"), { recursive: true, filter: isSource });
-    await run("npm", ["pack", "--silent", "--no-audit", "--no-fund", "--pack-destination", folder], { cwd: join(folder, "web/client") });
     await writeFile(join(folder, "package.json"), '{ "private": true, "type": "module" }');
-    const { version } = JSON.parse(await readFile(join(package_, "package.json"), "utf8"));
-    await run("npm", ["install", "--offline", "--no-audit", "--no-fund", `./streamld-client-${version}.tgz`], { cwd: folder });
+    const commands = installation(readme).replace("~/streamld", folder).replace("npm install", "npm install --offline");
+    await run("bash", ["-ec", commands], { cwd: folder, env: { ...process.env, npm_config_audit: "false", npm_config_fund: "false" } });
   });
   after(() => rm(folder, { recursive: true, force: true }));
 
-  it("has examples", () => assert.equal(examples.length, 5));
+  it("has examples", () => assert.equal(examples.length, 12));
+
+  it("gives the same installation commands as the React guide", async () => {
+    const guide = await readFile(join(web, "../docs/guides/react.md"), "utf8");
+
+    assert.equal(installation(reference), installation(readme));
+    for (const command of installation(readme).trim().split("\n")) assert.ok(guide.includes(command), command);
+  });
+
+  it("mentions every function, option and field of the API", async () => {
+    const words = new Set(reference.match(/`[^`\n]+`/g).flatMap((code) => code.split(/\W+/)));
+    for (const name of ["types", "client", "errors", "store", "collection", "react"]) {
+      const declarations = await readFile(join(folder, `node_modules/@streamld/client/dist/${name}.d.ts`), "utf8");
+      const names = [...declarations.matchAll(/^(?: {4}(?:readonly )?|export declare function )(\w+)[?:(<]/gm)].map((match) => match[1]);
+
+      assert.ok(names.length > 0, name);
+      assert.deepEqual(
+        names.filter((word) => word !== "constructor" && !words.has(word)),
+        [],
+      );
+    }
+  });
 
   it("says how large the client is", async () => {
     const [, kilobytes] = /(\d+) KB compressed/.exec(readme);
@@ -60,7 +82,7 @@ describe("the README of the client", () => {
   });
 
   it("has a collection whose types TanStack DB takes", async () => {
-    const [, code] = /```ts\n(.*?)```/s.exec(readme);
+    const [, code] = /```ts\n(.*?)```/s.exec(reference);
     await symlink(fileURLToPath(new URL("../node_modules/@tanstack", import.meta.url)), join(folder, "node_modules/@tanstack"));
     await writeFile(join(folder, "todos.ts"), `${code}todos.get(1)?.text.trim();\n// @ts-expect-error: no text\ntodos.insert({ id: 1 });\n`);
     const options = ["--noEmit", "--strict", "--skipLibCheck", "--module", "nodenext", "--target", "es2022"];

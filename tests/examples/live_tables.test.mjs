@@ -1,0 +1,52 @@
+// engine: sqlite
+// Runs docs/guides/live-tables.md, and uses its page in Chromium. live_pages.test.mjs covers the presence example.
+
+import { describe, it } from "node:test";
+import { sharedBrowser } from "../browser/support/browser.mjs";
+import { openManualPage } from "./support/manual_page.mjs";
+import { shows } from "./support/web_page.mjs";
+
+const showsRows = (page, prices) => shows(page, "td", ...Object.entries(prices).flatMap((row) => [...row, "Remove"]));
+
+async function save(page, product, price) {
+  await page.getByLabel("Product").fill(product);
+  await page.getByLabel("Price").fill(price);
+  await page.getByRole("button", { name: "Save" }).click();
+}
+
+describe("the guide to live tables", () => {
+  const open = sharedBrowser();
+
+  it("keeps two tabs up to date through changes, a rollback, a trim and a gap", async (t) => {
+    const guide = await openManualPage(t, "docs/guides/live-tables.md");
+    await guide.run({ until: "Read and change rows from a terminal" });
+    const tabs = [await open(t, guide.url(3000)), await open(t, guide.url(3000))];
+    const [first, second] = tabs;
+    const bothShow = (prices) => Promise.all(tabs.map((tab) => showsRows(tab, prices)));
+    await bothShow({ milk: 1, tea: 3 });
+
+    await guide.run({ until: "Retention can remove rows" });
+    await bothShow({ coffee: 5, milk: 1, tea: 3 });
+    await first.getByRole("row", { name: "coffee" }).getByRole("button").click();
+    await bothShow({ milk: 1, tea: 3 });
+    await save(first, "tea", "-1");
+    await first.locator("[role=alert]:not(:empty)").waitFor();
+    await bothShow({ milk: 1, tea: 3 });
+
+    await guide.stop("gateway");
+    await save(first, "tea", "4");
+    await shows(first, "td, [role=status]", "milk", 1, "Remove", "tea", 4, "Saving", "Not up to date");
+    await guide.start("gateway", `streamld serve --allow-origin ${guide.url(3000)}`);
+    await bothShow({ milk: 1, tea: 4 });
+
+    await guide.run({ until: "Gaps" });
+    await second.reload();
+    await showsRows(second, { tea: 4 });
+    await showsRows(first, { milk: 1, tea: 4 });
+
+    await guide.run();
+    await bothShow({});
+    await save(second, "rice", "2");
+    await bothShow({ rice: 2 });
+  });
+});

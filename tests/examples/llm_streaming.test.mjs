@@ -1,0 +1,79 @@
+// engine: sqlite
+// Runs docs/guides/llm-streaming.md, and uses its page in Chromium.
+
+import assert from "node:assert/strict";
+import { rm, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { describe, it } from "node:test";
+import { sharedBrowser } from "../browser/support/browser.mjs";
+import { until } from "../integration/support/wait.mjs";
+import { openManualPage } from "./support/manual_page.mjs";
+import { shows } from "./support/web_page.mjs";
+
+const path = "docs/guides/llm-streaming.md";
+const beginning = "You asked: Why? ";
+const complete = `${beginning}Reload this page while I am writing. The text so far comes back from the stream, and the rest follows as I produce it. No word is lost or repeated. `;
+
+// The model pauses before its fourth word while the file "pause" exists, and throws at the word "crash".
+const controlledModel = {
+  "await setTimeout(200);": `
+    while (word === "Reload" && (await import("node:fs")).existsSync("pause")) await setTimeout(10);
+    if (word === "crash") throw new Error("the model failed");`,
+};
+
+async function ask(page, prompt) {
+  await page.getByLabel("Prompt").fill(prompt);
+  await page.getByRole("button").click();
+}
+
+describe("the guide to LLM responses", () => {
+  const open = sharedBrowser();
+
+  it("resumes a response, and reports failed, expired and unknown ones", async (t) => {
+    const guide = await openManualPage(t, path, { replace: controlledModel });
+    await guide.run({ until: "Handle a producer that dies" });
+    const site = guide.url(3000);
+    const pause = join(guide.dir, "pause");
+    const page = await open(t, site);
+
+    await writeFile(pause, "");
+    await ask(page, "Why?");
+    await shows(page, "h1, p, output", "Why?", beginning, "Writing");
+    await page.reload();
+    await shows(page, "h1, p, output", "Why?", beginning, "Writing");
+    await guide.stop("gateway");
+    await rm(pause);
+    await guide.start("gateway", `streamld serve --allow-origin ${site}`);
+    await shows(page, "p, output", complete, "Complete");
+    await page.reload();
+    await shows(page, "p, output", complete, "Complete");
+
+    await ask(page, "crash");
+    await shows(page, "p, output", "You asked: ", "Interrupted");
+
+    await guide.run({ until: "Delete old responses" });
+    await page.goto(`${site}/#demo`);
+    await shows(page, "p, output", "Half a", "Interrupted");
+    await guide.run();
+    await page.reload();
+    await shows(page, "p, output", "", "Expired");
+    await page.goto(`${site}/#unknown`);
+    await shows(page, "output", "Not found");
+
+    const numbers = Array.from({ length: 1500 }, (_, index) => `${index + 1} `).join("");
+    await guide.shell(`seq -f '{"type":"text","text":"%g "}' 1500 | streamld publish response.long --ndjson`);
+    await page.goto(`${site}/#long`);
+    await shows(page, "p", numbers);
+
+    await writeFile(pause, "");
+    await ask(page, "Why?");
+    await shows(page, "p, output", beginning, "Writing");
+    await guide.stop("backend");
+    assert.equal(await guide.shell("node sweep.mjs 3600"), "");
+    await guide.shell("node sweep.mjs 0");
+    await shows(page, "p, output", beginning, "Interrupted");
+
+    await guide.shell("streamld retention 'response.*' --expire-after 1s");
+    await until(async () => (await (await fetch(`${guide.url()}/streams`)).json()).streams.length === 0, "all responses expire");
+  });
+});

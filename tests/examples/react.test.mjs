@@ -1,0 +1,78 @@
+// engine: sqlite
+// Runs docs/guides/react.md with Vite, and uses the application in Chromium. The guide's `npm install` needs the network,
+// so the packages come from this repository instead. tests/client/readme.test.mjs covers `npm pack`.
+
+import assert from "node:assert/strict";
+import { cp, mkdir, symlink } from "node:fs/promises";
+import { dirname, join } from "node:path";
+import { describe, it } from "node:test";
+import { fileURLToPath } from "node:url";
+import { sharedBrowser } from "../browser/support/browser.mjs";
+import { openManualPage } from "./support/manual_page.mjs";
+import { shows } from "./support/web_page.mjs";
+
+const repository = fileURLToPath(new URL("../..", import.meta.url));
+
+async function installPackages(directory) {
+  const modules = join(directory, "node_modules");
+  for (const part of ["package.json", "dist"])
+    await cp(join(repository, "web/client", part), join(modules, "@streamld/client", part), { recursive: true });
+  for (const name of ["react", "react-dom", "vite", ".bin/vite"]) {
+    await mkdir(dirname(join(modules, name)), { recursive: true });
+    await symlink(join(repository, "tests/node_modules", name), join(modules, name));
+  }
+}
+
+async function send(page, text) {
+  await page.getByLabel("Message").fill(text);
+  await page.getByRole("button", { name: "Send" }).click();
+}
+
+describe("the guide to React", () => {
+  const open = sharedBrowser();
+
+  it("shows messages and each state, through Vite's proxy and with CORS", async (t) => {
+    const guide = await openManualPage(t, "docs/guides/react.md", { replace: { "npx vite": "NO_COLOR=1 npx --offline vite" } });
+    await installPackages(guide.dir);
+    await guide.run({ until: "Publish from the backend" });
+    const page = await open(t, guide.url(5173, "localhost"));
+    await shows(page, "h1, p", "No topic", "No messages yet.", "Connected (websocket)");
+
+    await send(page, "Hello");
+    await shows(page, "li", "Hello");
+    page.once("dialog", (dialog) => dialog.accept("Lunch"));
+    await page.getByRole("button", { name: "Change topic" }).click();
+    await shows(page, "h1", "Lunch");
+    await guide.run({ until: "Loading, error and gap states" });
+    await shows(page, "li", "Hello", "Hello from the backend");
+
+    await guide.shell(`seq -f '{"text":"%g"}' 20 | streamld publish chat --ndjson`);
+    await page.reload();
+    const numbers = Array.from({ length: 20 }, (_, index) => index + 1);
+    await shows(page, "li", ...numbers);
+    await page.getByRole("button", { name: "Load older messages" }).click();
+    await shows(page, "li", "Hello", "Hello from the backend", ...numbers);
+
+    await guide.run({ until: "Use CORS instead of the proxy" });
+    await shows(page, "li, section p", "Earlier messages are no longer available.", "No messages yet.");
+    await send(page, "Again");
+    await shows(page, "li", "Again");
+
+    // Vite reloads the page when src/client.ts changes.
+    const directSocket = page.waitForEvent("websocket", (socket) => socket.url().startsWith(guide.url().replace("http", "ws")));
+    await guide.run();
+    await directSocket;
+    await shows(page, "h1, li, [role=status]", "Lunch", "Again", "Connected (websocket)");
+    await guide.shell("streamld close chat");
+    await shows(page, "section p", "This chat is closed.");
+    await send(page, "Too late");
+    assert.match(await page.getByRole("alert").textContent(), /^Could not send "Too late": ./);
+
+    await guide.stop("gateway");
+    await page.reload();
+    await shows(page, "p", "Loading…", "Not connected");
+    await guide.shell("(umask 077; streamld token make --subscribe '*' > tokens)");
+    await guide.start("gateway", `streamld serve --tokens tokens --allow-origin ${guide.url(5173, "localhost")}`);
+    assert.match(await page.getByRole("alert").textContent(), /^Could not load messages: ./);
+  });
+});

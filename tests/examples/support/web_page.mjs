@@ -1,0 +1,15 @@
+// Assertions about what a web page from a guide displays.
+
+import { until } from "../../integration/support/wait.mjs";
+
+/** Waits until the elements that match `selector` have exactly these texts. */
+export async function shows(page, selector, ...texts) {
+  let actual;
+  const matches = async () => {
+    actual = JSON.stringify(await page.locator(selector).allTextContents());
+    return actual === JSON.stringify(texts.map(String));
+  };
+  await until(matches, selector).catch((cause) => {
+    throw new Error(`${selector} shows ${actual}, not ${JSON.stringify(texts)}`, { cause });
+  });
+}
