@@ -63,7 +63,7 @@ describe("the client", () => {
 
     assertDense(reader.numbers, 1, 4);
     assert.equal(sockets.length, 2);
-    assert.ok(reasons.includes("an event before 5 of hole did not come"), `${reasons}`);
+    assert.ok(reasons.includes('an event before 5 is missing from "hole"'), `${reasons}`);
   });
 
   it("says at once what it was not given", () => {
