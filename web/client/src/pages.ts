@@ -31,7 +31,17 @@ export async function readEvents(
       `${http.addresses.find("events", { stream })}?${queryOf({ ...query, key })}`,
       signal,
     );
-  if (before === undefined) return (await ask({ last: limit, limit })).events.map(toStreamEvent);
+  if (before === undefined) {
+    // A page ends early at the gateway's limits for count and size, before the newest events.
+    let { events, next, head } = await ask({ last: limit, limit });
+    while (next < head && events.length < limit) {
+      const page = await ask({ after: next, limit: limit - events.length });
+      if (page.events.length === 0) break;
+      events = [...events, ...page.events];
+      next = page.next;
+    }
+    return events.map(toStreamEvent);
+  }
   for (let reach = limit; ; reach *= 10) {
     const begin = Math.max(0, before - 1 - reach);
     let found: Envelope[] = [];

@@ -251,7 +251,7 @@ export interface PublishOptions {
 export interface ReadOptions {
   /** Read the events that precede this sequence number. By default, read the newest events. */
   readonly before?: number;
-  /** The maximum number of events, from 1 to 1000. The default is 100. */
+  /** The maximum number of events. The default is 100. */
   readonly limit?: number;
   /** Read only events with this key. */
   readonly key?: string;
