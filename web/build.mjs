@@ -1,17 +1,18 @@
 // Builds what browsers get: the client package, then the dashboard, which is built on it. What the
 // gateway is to serve is gathered in dist/, where its own build takes it from: index.html, assets/,
-// client.js, collection.js, worker.js and examples/, each with a compressed twin.
+// client.js, collection.js, worker.js and examples/, each with a compressed twin, and the npm
+// package as client.tgz.
 
+import { execFileSync } from "node:child_process";
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
 import { fileURLToPath } from "node:url";
 import { gzipSync } from "node:zlib";
-import { buildClient } from "./client/build.mjs";
 import { buildDashboard } from "./dashboard/build.mjs";
 
 const folder = fileURLToPath(new URL(".", import.meta.url));
 
-await buildClient();
+const tarball = packClient();
 await buildDashboard();
 
 const pages = join(folder, "dashboard/dist/site");
@@ -24,7 +25,21 @@ for (const file of filesIn(pages)) site.set(relative(pages, file), readFileSync(
 for (const file of filesIn(join(folder, "examples")))
   site.set(relative(folder, file), readFileSync(file));
 for (const [name, bytes] of [...site]) site.set(`${name}.gz`, gzipSync(bytes, { level: 9 }));
+site.set("client.tgz", tarball);
 mirror(site, join(folder, "dist"));
+
+/** Builds client/dist/ through the package's prepack script, and returns the package. */
+function packClient() {
+  const name = execFileSync("npm", ["pack", "--silent", "--workspace", "client"], {
+    cwd: folder,
+    encoding: "utf8",
+    stdio: ["ignore", "pipe", "inherit"],
+  });
+  const file = join(folder, name.trim());
+  const bytes = readFileSync(file);
+  rmSync(file);
+  return bytes;
+}
 
 // The gateway does not serve the map, so its module does not name one.
 function readModule(name) {

@@ -133,6 +133,7 @@ constexpr route table[] = {
     {"GET", "/streamld/client.js", right::public_, {}, get_client},
     {"GET", "/streamld/collection.js", right::public_, {}, get_collection},
     {"GET", "/streamld/worker.js", right::public_, {}, get_worker},
+    {"GET", "/streamld/client.tgz", right::public_, {}, get_package},
     {"GET", "/streamld/context.jsonld", right::public_, {}, get_context},
     {"GET", "/streamld/model/envelope.ttl", right::public_, {}, get_shapes},
 };

@@ -1,9 +1,9 @@
 // engine: sqlite
-// Runs docs/guides/react.md with Vite, and uses the application in Chromium. The guide's `npm install` needs the network,
-// so the packages come from this repository instead. tests/client/readme.test.mjs covers `npm pack`.
+// Runs docs/guides/react.md with Vite, and uses the application in Chromium. Installing React and Vite needs the network,
+// so they come from this repository instead.
 
 import assert from "node:assert/strict";
-import { cp, mkdir, symlink } from "node:fs/promises";
+import { mkdir, symlink } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { describe, it } from "node:test";
 import { fileURLToPath } from "node:url";
@@ -15,8 +15,6 @@ const repository = fileURLToPath(new URL("../..", import.meta.url));
 
 async function installPackages(directory) {
   const modules = join(directory, "node_modules");
-  for (const part of ["package.json", "dist"])
-    await cp(join(repository, "web/client", part), join(modules, "@streamld/client", part), { recursive: true });
   for (const name of ["react", "react-dom", "vite", ".bin/vite"]) {
     await mkdir(dirname(join(modules, name)), { recursive: true });
     await symlink(join(repository, "tests/node_modules", name), join(modules, name));
@@ -32,7 +30,9 @@ describe("the guide to React", () => {
   const open = sharedBrowser();
 
   it("shows messages and each state, through Vite's proxy and with CORS", async (t) => {
-    const guide = await openManualPage(t, "docs/guides/react.md", { replace: { "npx vite": "NO_COLOR=1 npx --offline vite" } });
+    const replace = { "npm install ./": "npm install --offline --no-audit ./", "npx vite": "NO_COLOR=1 npx --offline vite" };
+    const guide = await openManualPage(t, "docs/guides/react.md", { replace });
+    await guide.run({ until: "Install React and Vite" });
     await installPackages(guide.dir);
     await guide.run({ until: "Publish from the backend" });
     const page = await open(t, guide.url(5173, "localhost"));

@@ -31,6 +31,7 @@ constexpr std::pair<std::string_view, std::string_view> content_types[] = {
     {".css", "text/css; charset=utf-8"},
     {".svg", "image/svg+xml"},
     {".map", "application/json"},
+    {".tgz", "application/gzip"},
 };
 
 std::string file_type_of(std::string_view name) {
@@ -115,6 +116,10 @@ answer_t get_collection(exchange& request) {
 
 answer_t get_worker(exchange& request) {
     co_return module_answer("worker.js", request);
+}
+
+answer_t get_package(exchange& request) {
+    co_return module_answer("client.tgz", request);
 }
 
 } // namespace streamld::api

@@ -31,6 +31,7 @@ constexpr std::string_view not_described[] = {
     "/streamld/client.js",
     "/streamld/collection.js",
     "/streamld/worker.js",
+    "/streamld/client.tgz",
     "/streamld/mirror",
     "/doctor/echo",
     "/doctor/stream"};
