@@ -31,17 +31,7 @@ export async function readEvents(
       `${http.addresses.find("events", { stream })}?${queryOf({ ...query, key })}`,
       signal,
     );
-  if (before === undefined) {
-    // A page ends early at the gateway's limits for count and size, before the newest events.
-    let { events, next, head } = await ask({ last: limit, limit });
-    while (next < head && events.length < limit) {
-      const page = await ask({ after: next, limit: limit - events.length });
-      if (page.events.length === 0) break;
-      events = [...events, ...page.events];
-      next = page.next;
-    }
-    return events.map(toStreamEvent);
-  }
+  if (before === undefined) return (await readNewest(ask, limit)).map(toStreamEvent);
   for (let reach = limit; ; reach *= 10) {
     const begin = Math.max(0, before - 1 - reach);
     let found: Envelope[] = [];
@@ -54,6 +44,21 @@ export async function readEvents(
     if (found.length > 0 || begin < (page?.oldestAvailable ?? before))
       return found.map(toStreamEvent);
   }
+}
+
+/** A page ends at the gateway's limits for count and size, so the newest events may need several. */
+async function readNewest(
+  ask: (query: object) => Promise<Page>,
+  limit: number,
+): Promise<readonly Envelope[]> {
+  let { events, next, head } = await ask({ last: limit, limit });
+  while (next < head && events.length < limit) {
+    const page = await ask({ after: next, limit: limit - events.length });
+    if (page.events.length === 0) break;
+    events = [...events, ...page.events];
+    next = page.next;
+  }
+  return events;
 }
 
 interface MatchedPage {
