@@ -1,11 +1,14 @@
 // GET /doctor/echo and /doctor/stream: what `streamld doctor` measures proxies with. They tell what
 // has arrived here and send events by the clock; no stream is touched, nor the store.
 
+#include "api/doctor.hpp"
+
 #include "api/exchange/answers.hpp"
 #include "api/exchange/handlers.hpp"
 #include "api/exchange/problem.hpp"
 #include "base/json_string.hpp"
 #include "base/moment.hpp"
+#include "base/percent_encoding.hpp"
 #include "delivery/sse_response.hpp"
 
 #include <algorithm>
@@ -39,7 +42,7 @@ store::offset_t read_count(
     if (!count || *count > most)
         throw problem(
             kind::invalid_parameter,
-            std::string{name} + " is a number from 0 to " + std::to_string(most)
+            std::string{name} + " must be a number from 0 to " + std::to_string(most)
         );
     return *count;
 }
@@ -65,6 +68,15 @@ answer_t echo_request(exchange& request) {
         .number("maxBody", static_cast<std::int64_t>(request.here.limits.body_bytes_max))
         .raw("headers", headers)
         .close();
+    co_return answer;
+}
+
+answer_t echo_path(exchange& request) {
+    const std::string text = percent_encode(request.names.front());
+    auto answer = json_answer(200);
+    answer.set("Link", "</doctor/path/" + text + ">; rel=\"self\"");
+    answer.set("Location", "/doctor/path/" + text);
+    json_object(answer.body).text("encodedText", text).close();
     co_return answer;
 }
 

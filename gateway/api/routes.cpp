@@ -1,5 +1,6 @@
 #include "api/routes.hpp"
 
+#include "api/doctor.hpp"
 #include "api/durable/handlers.hpp"
 #include "api/exchange/credential.hpp"
 #include "api/exchange/handlers.hpp"
@@ -26,7 +27,9 @@ constexpr names publish_names[] = {"key", "snapshot", "close", "tombstone", "clo
 constexpr names one_event_names[] = {"format"};
 constexpr names delete_names[] = {"guard"};
 constexpr names rule_list_names[] = {"after", "limit"};
-constexpr names rule_names[] = {"prefix"};
+constexpr names rule_names[] = {"dry-run"};
+constexpr names prefix_rule_names[] = {"prefix", "dry-run", "after"};
+constexpr names prefix_names[] = {"prefix"};
 constexpr names schema_names[] = {"mode"};
 constexpr names prefix_schema_names[] = {"prefix", "mode"};
 constexpr names trim_names[] = {"through", "dry-run", "guard"};
@@ -107,8 +110,8 @@ constexpr route table[] = {
      event_forms},
     {"GET", "/streams/{s}/activity", right::subscribe, activity_names, tell_activity},
     {"GET", "/streams/{s}/retention", right::subscribe, {}, get_rule},
-    {"PUT", "/streams/{s}/retention", right::admin, {}, set_rule, work},
-    {"DELETE", "/streams/{s}/retention", right::admin, {}, remove_rule, work},
+    {"PUT", "/streams/{s}/retention", right::admin, rule_names, set_rule, work},
+    {"DELETE", "/streams/{s}/retention", right::admin, rule_names, remove_rule, work},
     {"GET", "/streams/{s}/schema", right::subscribe, {}, get_schema},
     {"PUT", "/streams/{s}/schema", right::admin, schema_names, set_schema, work},
     {"DELETE", "/streams/{s}/schema", right::admin, {}, remove_schema, work},
@@ -120,14 +123,15 @@ constexpr route table[] = {
     {"GET", "/subscriptions", right::admin, subscription_names, list_subscriptions},
     {"GET", "/replication", right::by_handler, replication_names, answer_replication, work},
     {"GET", "/retention", right::admin, rule_list_names, list_rules},
-    {"PUT", "/retention", right::admin, rule_names, set_rule, work},
-    {"DELETE", "/retention", right::admin, rule_names, remove_rule, work},
+    {"PUT", "/retention", right::admin, prefix_rule_names, set_rule, work},
+    {"DELETE", "/retention", right::admin, prefix_rule_names, remove_rule, work},
     {"POST", "/streamld/mirror", right::subscribe, {}, answer_mirror, work},
     {"GET", "/schemas", right::admin, rule_list_names, list_schemas},
     {"PUT", "/schemas", right::admin, prefix_schema_names, set_schema, work},
-    {"DELETE", "/schemas", right::admin, rule_names, remove_schema, work},
+    {"DELETE", "/schemas", right::admin, prefix_names, remove_schema, work},
     {"POST", "/tickets", right::by_handler, {}, give_ticket, work},
     {"GET", "/doctor/echo", right::subscribe, {}, echo_request},
+    {"GET", "/doctor/path/{text}", right::public_, {}, echo_path},
     {"GET", "/doctor/stream", right::subscribe, timed_names, send_timed_events, work},
     {"GET", "/problems/{slug}", right::public_, {}, explain_problem},
     {"GET", "/streamld/client.js", right::public_, {}, get_client},

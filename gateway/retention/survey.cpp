@@ -31,6 +31,8 @@ boost::asio::awaitable<decision> survey::decide_on(
     if (moment) co_await find_ages(engine, stream.stream, *moment, deadline);
     std::int64_t measure_on_at = never;
     if (rule.bytes) measure_on_at = co_await measure(engine, stream, now, deadline);
+    is_measuring_ = measure_on_at != never;
+
     findings found{ages_, meter_.excess_through()};
     if (rule.guard_consumers && decide(rule, stream, found, now).removes()) {
         const auto consumers = co_await engine.consumers(stream.stream, deadline);

@@ -31,6 +31,9 @@ public:
         return ages_.next_from > 0 || meter_.marks() > 0;
     }
 
+    /// Whether the last decision is provisional, because payload sizes remain to be read.
+    [[nodiscard]] bool is_measuring() const noexcept { return is_measuring_; }
+
 private:
     boost::asio::awaitable<void> find_ages(
         store::engine& engine, std::string stream, std::int64_t moment, store::deadline_t deadline
@@ -49,6 +52,7 @@ private:
 
     known_ages ages_;
     byte_meter meter_;
+    bool is_measuring_ = false;
 };
 
 } // namespace streamld::retention

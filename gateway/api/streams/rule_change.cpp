@@ -4,6 +4,7 @@
 #include "api/exchange/conditions.hpp"
 #include "api/exchange/handlers.hpp"
 #include "api/streams/rule_json.hpp"
+#include "api/streams/rule_preview.hpp"
 #include "api/streams/rule_scope.hpp"
 
 #include <utility>
@@ -22,6 +23,10 @@ answer_t set_rule(exchange& request) {
     co_await read_body(request, rule_bytes_max);
     retention::sourced_rule wanted;
     wanted.rule = read_rule(std::move(scope), request.connection->body());
+    if (is_rule_preview(request)) {
+        retention::proposed_change change{wanted.rule.scope, wanted.rule};
+        co_return co_await preview_rule_change(request, std::move(change));
+    }
     store::retention_rule to_store = wanted.rule;
     co_await request.here.engine.set_rule(std::move(to_store), request.deadline());
 
@@ -33,6 +38,10 @@ answer_t set_rule(exchange& request) {
 answer_t remove_rule(exchange& request) {
     auto scope = granted_scope(request);
     refuse_conditions(request.request());
+    if (is_rule_preview(request)) {
+        retention::proposed_change change{std::move(scope), std::nullopt};
+        co_return co_await preview_rule_change(request, std::move(change));
+    }
     co_await request.here.engine.remove_rule(std::move(scope), request.deadline());
     co_return net::response(204);
 }

@@ -34,6 +34,7 @@ constexpr std::string_view not_described[] = {
     "/streamld/client.tgz",
     "/streamld/mirror",
     "/doctor/echo",
+    "/doctor/path/{}",
     "/doctor/stream"};
 
 std::string_view text_of(std::string_view name) {

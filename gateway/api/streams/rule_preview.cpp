@@ -1,0 +1,67 @@
+#include "api/streams/rule_preview.hpp"
+
+#include "api/exchange/answers.hpp"
+#include "api/exchange/problem.hpp"
+#include "base/json_string.hpp"
+
+#include <utility>
+
+namespace streamld::api {
+
+namespace {
+
+void append_stream_preview(
+    std::string& out, const retention::stream_preview& preview, const access& rights
+) {
+    std::string consumers = "[";
+    for (const store::consumer_offset& each : preview.lagging_consumers) {
+        if (!rights.may_use_consumer(each.consumer)) continue;
+        if (consumers.size() > 1) consumers += ',';
+        json_object(consumers)
+            .text("consumer", each.consumer)
+            .number("offset", each.offset)
+            .close();
+    }
+    json_object object(out);
+    object.text("stream", preview.stream)
+        .number("events", preview.deleted_events)
+        .number("kept", preview.kept_events)
+        .number("held", preview.held_events);
+    if (preview.expires) object.boolean("expires", true);
+    if (preview.is_expiry_held) object.boolean("expiryHeld", true);
+    object.raw("consumers", consumers + ']').close();
+}
+
+} // namespace
+
+bool is_rule_preview(const exchange& request) {
+    if (request.query.flag("dry-run")) return true;
+    if (request.query.find("after") != nullptr)
+        throw problem(kind::invalid_parameter, "`after` requires dry-run=true");
+    return false;
+}
+
+answer_t preview_rule_change(exchange& request, retention::proposed_change change) {
+    const std::string* const given = request.query.find("after");
+    std::string after = given == nullptr ? std::string{} : *given;
+    if (!after.empty() && !store::is_valid_key(after))
+        throw problem(kind::invalid_parameter, "`after` must be the `next` of the previous page");
+    const retention::preview_page page = co_await retention::preview_change(
+        request.here.engine, request.here.rules, std::move(change), std::move(after)
+    );
+
+    std::string streams = "[";
+    for (const retention::stream_preview& each : page.streams) {
+        if (streams.size() > 1) streams += ',';
+        append_stream_preview(streams, each, request.rights);
+    }
+    auto answer = json_answer(200);
+    json_object body(answer.body);
+    body.raw("streams", streams + ']').number("examined", page.examined);
+    body.number("exempt", page.exempt);
+    if (!page.next.empty()) body.text("next", page.next);
+    body.close();
+    co_return answer;
+}
+
+} // namespace streamld::api

@@ -1,0 +1,135 @@
+#include "retention/preview.hpp"
+
+#include "base/moment.hpp"
+#include "retention/rule_page.hpp"
+#include "retention/survey.hpp"
+
+#include <chrono>
+#include <utility>
+
+namespace streamld::retention {
+
+namespace {
+
+constexpr std::size_t preview_streams_max = 256;
+// A page starts no further stream after this time.
+constexpr std::chrono::seconds preview_page_time{2};
+// A `bytes` limit reads the size of every event that it keeps, so one stream can take long.
+constexpr std::chrono::seconds preview_timeout{50};
+
+boost::asio::awaitable<std::vector<store::stream_info>>
+read_single_stream(store::engine& engine, std::string name, store::deadline_t deadline) {
+    std::vector<std::string> names;
+    names.push_back(std::move(name));
+    auto found = co_await engine.named_streams(std::move(names), deadline);
+    std::erase_if(found, [](const store::stream_info& each) { return !each.bounds.exists; });
+    co_return found;
+}
+
+/// The rules of `streams`, which are sorted and not empty, as they would be after the change.
+boost::asio::awaitable<rule_table> read_changed_rules(
+    store::engine& engine,
+    const rule_book& book,
+    const proposed_change& change,
+    const std::vector<store::stream_info>& streams,
+    store::deadline_t deadline
+) {
+    rule_table rules;
+    const auto configured = book.configured();
+    for (const bool of_prefixes : {true, false})
+        rules.replace(source::configuration, {of_prefixes}, configured->rules);
+    const rule_page prefixes = co_await read_prefix_rules(engine, deadline);
+    rules.replace(source::store, prefixes.range, prefixes.rules);
+    std::optional<std::string> from = streams.front().stream;
+    while (from && *from <= streams.back().stream) {
+        const rule_page page = co_await read_rule_page(engine, false, *from, deadline);
+        rules.replace(source::store, page.range, page.rules);
+        from = page.range.before;
+    }
+
+    std::vector<store::retention_rule> proposed;
+    if (change.rule) proposed.push_back(*change.rule);
+    const auto& [name, is_prefix] = change.scope;
+    rules.replace(source::store, {is_prefix, name, name + '\0'}, proposed);
+    co_return rules;
+}
+
+bool is_more_specific(const store::retention_scope& scope, const store::retention_scope& than) {
+    return than.is_prefix && (!scope.is_prefix || scope.name.size() > than.name.size());
+}
+
+store::offset_t horizon_after(const decision& wanted, const store::stream_bounds& bounds) {
+    return wanted.deletes ? bounds.head : wanted.trim_through.value_or(bounds.horizon);
+}
+
+/// Returns nothing if the limits of the rule leave the stream as it is.
+boost::asio::awaitable<std::optional<stream_preview>> preview_stream(
+    store::engine& engine,
+    const store::retention_rule& rule,
+    store::stream_info stream,
+    store::deadline_t deadline
+) {
+    const std::int64_t now = present_moment();
+    store::retention_rule unguarded = rule;
+    unguarded.guard_consumers = false;
+    survey known;
+    decision by_limits = co_await known.decide_on(engine, unguarded, stream, now, deadline);
+    while (known.is_measuring()) {
+        // Like the keeper, read the bounds again: the stream may have been trimmed meanwhile.
+        const auto current = co_await read_single_stream(engine, stream.stream, deadline);
+        if (current.empty()) co_return std::nullopt;
+        stream = current.front();
+        by_limits = co_await known.decide_on(engine, unguarded, stream, now, deadline);
+    }
+    if (!by_limits.removes()) co_return std::nullopt;
+    const decision wanted = co_await known.decide_on(engine, rule, stream, now, deadline);
+
+    const store::offset_t horizon = horizon_after(wanted, stream.bounds);
+    const store::offset_t unguarded_horizon = horizon_after(by_limits, stream.bounds);
+    stream_preview result;
+    result.stream = stream.stream;
+    result.deleted_events = horizon - stream.bounds.horizon;
+    result.kept_events = stream.bounds.head - horizon;
+    result.held_events = unguarded_horizon - horizon;
+    result.expires = wanted.deletes;
+    result.is_expiry_held = by_limits.deletes && !wanted.deletes;
+    const auto consumers = co_await engine.consumers(stream.stream, deadline);
+    for (const store::consumer_offset& each : consumers)
+        if (each.offset < unguarded_horizon) result.lagging_consumers.push_back(each);
+    co_return result;
+}
+
+} // namespace
+
+boost::asio::awaitable<preview_page> preview_change(
+    store::engine& engine, const rule_book& book, proposed_change change, std::string after
+) {
+    const auto start = std::chrono::steady_clock::now();
+    const store::deadline_t deadline = start + preview_timeout;
+    std::vector<store::stream_info> streams;
+    if (change.scope.is_prefix)
+        streams = co_await engine.streams(change.scope.name, after, preview_streams_max, deadline);
+    else
+        streams = co_await read_single_stream(engine, change.scope.name, deadline);
+    preview_page page;
+    if (streams.empty()) co_return page;
+
+    const rule_table rules = co_await read_changed_rules(engine, book, change, streams, deadline);
+    for (const store::stream_info& stream : streams) {
+        const auto applied = rules.rule_for(stream.stream);
+        if (applied && is_more_specific(applied->rule.scope, change.scope)) {
+            ++page.exempt;
+        } else if (applied) {
+            auto result = co_await preview_stream(engine, applied->rule, stream, deadline);
+            if (result) page.streams.push_back(std::move(*result));
+        }
+        ++page.examined;
+        page.next = stream.stream;
+        if (std::chrono::steady_clock::now() > start + preview_page_time) break;
+    }
+    if (page.examined == std::ssize(streams) && streams.size() < preview_streams_max)
+        page.next.clear();
+    co_return page;
+}
+
+} // namespace streamld::retention

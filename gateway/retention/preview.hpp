@@ -1,0 +1,45 @@
+#pragma once
+// Predicts what a new or removed retention rule would delete now. It uses the keeper's rule table
+// and survey, so that the prediction agrees with what the keeper does. It only reads. Any thread.
+
+#include "retention/rule_book.hpp"
+#include "store/engine.hpp"
+
+#include <boost/asio/awaitable.hpp>
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace streamld::retention {
+
+struct proposed_change {
+    store::retention_scope scope;
+    std::optional<store::retention_rule> rule; // Empty: the stored rule of the scope is removed.
+};
+
+struct stream_preview {
+    std::string stream;
+    std::int64_t deleted_events = 0;
+    std::int64_t kept_events = 0;
+    std::int64_t held_events = 0; // The part of kept_events that only guard_consumers keeps.
+    bool expires = false;
+    bool is_expiry_held = false; // The stream would expire without guard_consumers.
+    // Those that have not processed all deleted and held events.
+    std::vector<store::consumer_offset> lagging_consumers;
+};
+
+struct preview_page {
+    std::vector<stream_preview> streams; // Only those with something to delete or to hold back.
+    std::int64_t examined = 0;           // Streams in the scope, including the exempt ones.
+    std::int64_t exempt = 0;             // Streams that have a more specific rule.
+    std::string next;                    // The `after` of the next page; empty on the last one.
+};
+
+/// Examines the next streams of the scope whose names sort after `after`. Throws store::error.
+boost::asio::awaitable<preview_page> preview_change(
+    store::engine& engine, const rule_book& book, proposed_change change, std::string after
+);
+
+} // namespace streamld::retention
