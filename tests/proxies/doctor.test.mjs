@@ -45,7 +45,7 @@ describe("doctor, through an nginx that", { concurrency: true }, () => {
       const second = await runToEnd(["doctor", mended.base]);
 
       assert.equal(second.code, 0, `with\n${lines}\n${second.stdout}${second.stderr}`);
-      assert.match(second.stdout, /^ok {6}events arrive at once$/m);
+      assert.match(second.stdout, /^ok {6}events arrive without delay$/m);
     });
   }
 });

@@ -2,6 +2,7 @@
 
 #include "app/doctor/asking.hpp"
 #include "app/doctor/cures.hpp"
+#include "app/doctor/paths.hpp"
 #include "app/remote/connection.hpp"
 
 #include <algorithm>
@@ -66,18 +67,18 @@ listen_to_clock(const remote::target& at, int events, std::chrono::seconds silen
 }
 
 finding refused_stream(const remote::response& answer) {
-    return {"", verdict::fault, "an event stream is refused: " + refusal_text(answer)};
+    return {"", verdict::fault, "an SSE request failed with status " + refusal_text(answer)};
 }
 
 finding check_buffering(const patient& who) {
     constexpr milliseconds spread_least{400}; // They are sent over a second.
     const heard_events heard = listen_to_clock(who.at, 5, std::chrono::seconds{0}, false);
     if (heard.answer.status != 200) return refused_stream(heard.answer);
-    if (heard.spread >= spread_least) return {"", verdict::good, "events arrive at once"};
+    if (heard.spread >= spread_least) return {"", verdict::good, "events arrive without delay"};
     return {
         "",
         verdict::fault,
-        "the proxy holds events back: what was sent over a second came all together",
+        "the proxy buffers SSE responses: events that were sent over one second arrived together",
         cures_of(cause::buffering, who.proxy)};
 }
 
@@ -88,18 +89,19 @@ finding check_idle_streams(const patient& who) {
     if (heard.answer.status != 200 && heard.answer.status != 504)
         return refused_stream(heard.answer);
     const std::string heartbeat =
-        "the gateway sends something every " + seconds_text(who.heartbeat);
+        "the gateway sends a heartbeat every " + seconds_text(who.heartbeat);
     if (!heard.has_ended)
         return {
             "",
             verdict::fault,
-            "the proxy cuts off a stream after " + seconds_text(heard.silence) +
-                " without an event, and " + heartbeat,
+            "the proxy closes an idle SSE connection after " + seconds_text(heard.silence) +
+                ", but " + heartbeat,
             cures_of(cause::idle_cut, who.proxy)};
-    const std::string lives = "a stream without events lives for " + seconds_text(silence);
+    const std::string lives =
+        "an idle SSE connection stays open for at least " + seconds_text(silence);
     if (silence < needed)
-        return {"", verdict::remark, lives + "; but " + heartbeat + ", which takes longer to try"};
-    return {"", verdict::good, lives + " and longer; " + heartbeat};
+        return {"", verdict::remark, lives + "; " + heartbeat + ", which is too long to test"};
+    return {"", verdict::good, lives + "; " + heartbeat};
 }
 
 finding check_compression(const patient& who) {
@@ -107,11 +109,11 @@ finding check_compression(const patient& who) {
     if (heard.answer.status != 200) return refused_stream(heard.answer);
     const std::string coding{heard.answer.header("content-encoding")};
     if (coding.empty() || coding == "identity")
-        return {"", verdict::good, "event streams are not compressed"};
+        return {"", verdict::good, "SSE responses are not compressed"};
     return {
         "",
         verdict::fault,
-        "the proxy compresses event streams (" + coding + "), which can hold events back",
+        "the proxy compresses SSE responses (" + coding + "), which can delay events",
         cures_of(cause::compression, who.proxy)};
 }
 
@@ -136,11 +138,12 @@ finding check_websocket(const patient& who) {
     what.is_stopped = [until] { return steady::now() >= until; };
     const auto nothing = [](std::string_view) { return false; };
     const remote::response answer = remote::connection{who.at}.stream(what, nothing);
-    if (answer.status == 101) return {"", verdict::good, "WebSockets get through"};
+    if (answer.status == 101) return {"", verdict::good, "WebSocket connections work"};
     return {
         "",
         verdict::fault,
-        "the proxy does not let WebSockets through (" + refusal_text(answer) + ")",
+        "the proxy does not forward WebSocket upgrades (status " + std::to_string(answer.status) +
+            ")",
         cures_of(cause::no_upgrade, who.proxy)};
 }
 
@@ -150,12 +153,12 @@ finding check_origin(const patient& who) {
     remote::request what = quick_question("/doctor/echo");
     what.headers = {"Origin: " + url.substr(0, url.find('/', url.find("://") + 3))};
     const remote::response answer = remote::connection{who.at}.send(what);
-    if (answer.status != 403) return {"", verdict::good, "pages of this site may publish"};
+    if (answer.status != 403) return {"", verdict::good, "web pages on this origin can publish"};
     return {
         "",
         verdict::fault,
-        "pages of this site may not publish: the proxy does not pass on Host as browsers send it, "
-        "with its port",
+        "web pages on this origin cannot publish: the proxy does not forward the original Host "
+        "header, including its port",
         cures_of(cause::lost_host, who.proxy)};
 }
 
@@ -169,11 +172,11 @@ finding check_body_limit(const patient& who) {
     what.headers = {"Expect: 100-continue"};
     const remote::response answer = remote::connection{who.at}.send(what);
     if (answer.status != 413)
-        return {"", verdict::good, "publishes of " + most + " MB are not refused for their size"};
+        return {"", verdict::good, "request bodies of " + most + " MiB are accepted"};
     return {
         "",
         verdict::fault,
-        "the proxy refuses publishes of " + most + " MB, which the gateway takes",
+        "the proxy rejects request bodies of " + most + " MiB, which the gateway accepts",
         cures_of(cause::body_limit, who.proxy, most)};
 }
 
@@ -185,6 +188,8 @@ constexpr check checks[] = {
     {"websocket", &check_websocket},
     {"origin", &check_origin},
     {"body-limit", &check_body_limit},
+    {"links", &check_links},
+    {"stream-names", &check_stream_names},
 };
 
 } // namespace

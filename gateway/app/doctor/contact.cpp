@@ -26,36 +26,41 @@ finding judge_answer(const remote::response& answer, std::string_view proxy) {
         return {
             "gateway",
             verdict::good,
-            proxy.empty() ? "a gateway answers" : "a gateway answers behind " + std::string{proxy}};
+            proxy.empty() ? "the gateway responds"
+                          : "the gateway responds through " + std::string{proxy}};
     if (answer.status >= 300 && answer.status < 400)
         return {
             "gateway",
             verdict::fault,
-            "this address sends visitors on to " + std::string{answer.header("location")} +
-                "; ask for that one"};
+            "this URL redirects to " + std::string{answer.header("location")} +
+                "; run streamld doctor with the new address"};
     if (answer.status >= 502 && answer.status <= 504)
         return {
             "gateway",
             verdict::fault,
-            "the proxy answers " + std::to_string(answer.status) + ": it reaches no gateway",
+            "the proxy cannot reach a gateway (status " + std::to_string(answer.status) + ")",
             cures_of(cause::no_gateway, proxy)};
     return {
         "gateway",
         verdict::fault,
-        "/healthz is answered " + std::to_string(answer.status) +
-            ", which is no gateway's answer: is the URL right, with the path before /healthz?"};
+        "/healthz returns status " + std::to_string(answer.status) +
+            " instead of 200; check the URL, and check that the proxy removes any path prefix "
+            "before it forwards a request"};
 }
 
 finding judge_http_version(const remote::target& to, bool is_http2, std::string_view proxy) {
-    static constexpr const char* six =
-        "browsers open six connections to a site over HTTP/1.1, so a seventh tab with an event "
-        "stream waits";
-    if (is_http2) return {"http-version", verdict::good, "all tabs of a browser share HTTP/2"};
+    static constexpr const char* six = "over HTTP/1.1, a browser opens at most six connections per "
+                                       "site, so a seventh SSE connection has to wait";
+    if (is_http2)
+        return {
+            "http-version",
+            verdict::good,
+            "HTTP/2 is available, so browser tabs share one connection"};
     if (!to.url.starts_with("https://"))
         return {
             "http-version",
             verdict::remark,
-            std::string{six} + "; serve pages over https://, with HTTP/2"};
+            std::string{six} + "; use HTTPS with HTTP/2 for browsers"};
     const std::string_view host = std::string_view{to.url}.substr(8);
     const std::string_view authority = host.substr(0, host.find('/'));
     const auto colon = authority.find(':', authority.rfind(']') + 1);
@@ -64,7 +69,7 @@ finding judge_http_version(const remote::target& to, bool is_http2, std::string_
     return {
         "http-version",
         proxy.empty() ? verdict::remark : verdict::fault,
-        std::string{six} + "; there is no HTTP/2 here",
+        std::string{six} + "; this server does not offer HTTP/2",
         cures_of(cause::no_http2, proxy, port)};
 }
 
@@ -82,9 +87,9 @@ finding judge_certificate(const remote::certificate_time& valid) {
         return {
             "certificate",
             verdict::fault,
-            "the certificate ends in " + time +
-                "; renew it, and let the proxy reload its configuration"};
-    return {"certificate", verdict::good, "the certificate is trusted, and good for " + time};
+            "the certificate expires in " + time + "; renew it and reload the proxy"};
+    return {
+        "certificate", verdict::good, "the certificate is trusted and valid for another " + time};
 }
 
 // ---------------------------------------------------------------- the request as it arrived
@@ -122,16 +127,16 @@ struct sent_header {
 };
 
 const sent_header sent_headers[] = {
-    {"Last-Event-ID", "7", "readers who come back miss events"},
-    {"Idempotency-Key", "streamld-doctor", "a publish that is repeated is stored twice"},
-    {"If-Match", "\"7\"", "publishers overwrite each other's decisions"},
+    {"Last-Event-ID", "7", "clients miss events when they reconnect"},
+    {"Idempotency-Key", "streamld-doctor", "a retried publish is stored twice"},
+    {"If-Match", "\"7\"", "conditional publishes are stored without checking the condition"},
 };
 
 finding lost(const std::string& name, std::string_view loss, std::string_view proxy) {
     return {
         "headers",
         verdict::fault,
-        "the proxy does not pass on " + name + ": " + std::string{loss},
+        "the proxy does not forward the " + name + " header, so " + std::string{loss},
         cures_of(cause::lost_header, proxy, name)};
 }
 
@@ -144,20 +149,20 @@ std::vector<finding> judge_headers(const boost::json::object& arrived, std::stri
     if (!arrived.contains("Authorization"))
         findings.push_back(lost("Authorization", "tokens do not reach the gateway", proxy));
     if (findings.empty())
-        findings.push_back({"headers", verdict::good, "headers arrive as they were sent"});
+        findings.push_back({"headers", verdict::good, "request headers arrive unchanged"});
     return findings;
 }
 
 finding judge_clock(system_clock::time_point theirs, system_clock::time_point ours) {
     const auto ahead = std::chrono::duration_cast<milliseconds>(theirs - ours);
     if (std::chrono::abs(ahead) <= clock_difference_max)
-        return {"clock", verdict::good, "the gateway's clock agrees with this one"};
+        return {"clock", verdict::good, "the gateway's clock matches this machine's clock"};
     return {
         "clock",
         verdict::fault,
         "the gateway's clock is " + seconds_text(std::chrono::abs(ahead)) +
             (ahead.count() > 0 ? " ahead of" : " behind") +
-            " this one: signed tokens begin late or end early",
+            " this machine's clock, so JWTs may be rejected as expired or not yet valid",
         {{"systemd", "on the machine whose clock is wrong", "timedatectl set-ntp true"}}};
 }
 
@@ -170,27 +175,30 @@ judge_refusal(const remote::target& to, const remote::response& answer, std::str
         return {
             "access",
             verdict::fault,
-            "this gateway asks for a token, and nothing more can be measured without one; name "
-            "its file with --token-file"};
+            "the gateway requires a token for the remaining checks; pass one with --token-file "
+            "FILE or STREAMLD_TOKEN"};
     if (answer.status == 401 && !was_token_seen)
         return lost("Authorization", "tokens do not reach the gateway", proxy);
     if (answer.status == 403 && !has_token) {
         std::vector<cure> cures = cures_of(cause::lost_host, proxy);
-        cures.push_back({"streamld", "among the options of serve", "--public-url " + to.url});
+        cures.push_back({"streamld", "in the options of streamld serve", "--public-url " + to.url});
         return {
             "access",
             verdict::fault,
-            "the gateway refuses the name it is reached under: the proxy does not pass on Host, or "
-            "the gateway was not told of the name",
+            "the gateway rejects the host name in the request: either the proxy does not forward "
+            "the Host header, or --public-url is not set to this address",
             std::move(cures)};
     }
     if (answer.status == 404 || answer.status == 200)
         return {
             "access",
             verdict::fault,
-            "what answers here does not know /doctor/echo: a gateway older than this program, "
-            "another server, or a proxy that changes paths"};
-    return {"access", verdict::fault, "the gateway refuses: " + refusal_text(answer)};
+            "/doctor/echo did not return a gateway's response; check that the URL points to a "
+            "gateway and that the proxy forwards this path"};
+    return {
+        "access",
+        verdict::fault,
+        "the gateway rejects the request with status " + refusal_text(answer)};
 }
 
 } // namespace

@@ -14,15 +14,16 @@ struct remedy {
     cause against;
     std::string_view program;
     std::string_view place;
-    std::string_view lines; // `%` stands for the detail, `~` for it as a part of nginx's variables.
+    // `{detail}` stands for the detail, `{variable}` for its form in an nginx variable name.
+    std::string_view lines;
 };
 
 constexpr std::string_view in_location = "in the location with proxy_pass";
-constexpr std::string_view in_site = "in the site's block";
+constexpr std::string_view in_site = "in the site block";
 constexpr std::string_view in_reverse_proxy = "in reverse_proxy";
-constexpr std::string_view in_defaults = "in defaults";
+constexpr std::string_view in_defaults = "in the defaults section";
 constexpr std::string_view in_backend = "in the backend";
-constexpr std::string_view in_labels = "in the labels, NAME being yours";
+constexpr std::string_view in_labels = "in the labels (replace NAME with your own name for it)";
 constexpr std::string_view to_remove = "remove"; // It does the right thing by itself.
 
 constexpr remedy remedies[] = {
@@ -68,13 +69,13 @@ constexpr remedy remedies[] = {
      "timeout client 75s\ntimeout server 75s\ntimeout tunnel 75s"},
     {cause::idle_cut,
      "Traefik",
-     "at its start, NAME being the entry point",
+     "on the command line (replace NAME with the entry point)",
      "--entryPoints.NAME.transport.respondingTimeouts.writeTimeout=0"},
 
     {cause::compression, "nginx", in_location, "gzip off;"},
     {cause::compression,
      "Caddy",
-     "in the site's block, in place of encode",
+     "in the site block, in place of encode",
      "@others not header Accept *text/event-stream*\nencode @others gzip"},
     {cause::compression,
      "HAProxy",
@@ -98,13 +99,13 @@ constexpr remedy remedies[] = {
      to_remove,
      "traefik.http.middlewares.NAME.headers.customrequestheaders.Upgrade="},
 
-    {cause::lost_header, "nginx", in_location, "proxy_set_header % $http_~;"},
-    {cause::lost_header, "Caddy", to_remove, "header_up -%"},
-    {cause::lost_header, "HAProxy", to_remove, "http-request del-header %"},
+    {cause::lost_header, "nginx", in_location, "proxy_set_header {detail} $http_{variable};"},
+    {cause::lost_header, "Caddy", to_remove, "header_up -{detail}"},
+    {cause::lost_header, "HAProxy", to_remove, "http-request del-header {detail}"},
     {cause::lost_header,
      "Traefik",
      to_remove,
-     "traefik.http.middlewares.NAME.headers.customrequestheaders.%="},
+     "traefik.http.middlewares.NAME.headers.customrequestheaders.{detail}="},
 
     {cause::lost_host, "nginx", in_location, "proxy_set_header Host $http_host;"},
     {cause::lost_host, "Caddy", in_reverse_proxy, "header_up Host {http.request.hostport}"},
@@ -114,20 +115,45 @@ constexpr remedy remedies[] = {
      in_labels,
      "traefik.http.services.NAME.loadbalancer.passhostheader=true"},
 
-    {cause::body_limit, "nginx", in_location, "client_max_body_size %m;"},
-    {cause::body_limit, "Caddy", in_site, "request_body {\n    max_size %MiB\n}"},
+    {cause::body_limit, "nginx", in_location, "client_max_body_size {detail}m;"},
+    {cause::body_limit, "Caddy", in_site, "request_body {\n    max_size {detail}MiB\n}"},
     {cause::body_limit, "HAProxy", to_remove, "http-request deny if { req.body_size gt ... }"},
     {cause::body_limit,
      "Traefik",
      to_remove,
      "traefik.http.middlewares.NAME.buffering.maxrequestbodybytes"},
 
-    {cause::no_http2, "nginx", "in the server block", "listen % ssl http2;"},
+    // With a URI in proxy_pass, nginx forwards the decoded path. $request_uri is the original one.
+    {cause::changed_path,
+     "nginx",
+     "in place of proxy_pass and any rewrite (no slash after the port)",
+     "proxy_pass http://127.0.0.1:8080;"},
+    {cause::changed_path, "Caddy", to_remove, "rewrite ..."},
+    {cause::changed_path, "HAProxy", to_remove, "http-request set-path ...url_dec..."},
+
+    {cause::changed_prefixed_path,
+     "nginx",
+     "in the http block",
+     "map $request_uri $streamld_uri { ~^{detail}(?<streamld_rest>/.*) $streamld_rest; }"},
+    {cause::changed_prefixed_path,
+     "nginx",
+     "in the location, in place of proxy_pass and any rewrite",
+     "proxy_pass http://127.0.0.1:8080$streamld_uri;"},
+    {cause::changed_prefixed_path,
+     "Caddy",
+     "in the site block, in place of the rewrite and its handler",
+     "handle_path {detail}/* {\n    reverse_proxy 127.0.0.1:8080\n}"},
+    {cause::changed_prefixed_path,
+     "HAProxy",
+     "in the backend, in place of the rule that changes the path",
+     "http-request replace-path ^{detail}(/.*) \\1"},
+
+    {cause::no_http2, "nginx", "in the server block", "listen {detail} ssl http2;"},
     {cause::no_http2, "Caddy", to_remove, "protocols h1"},
     {cause::no_http2,
      "HAProxy",
      "in the frontend, with your certificate",
-     "bind :% ssl crt certificate.pem alpn h2,http/1.1"},
+     "bind :{detail} ssl crt certificate.pem alpn h2,http/1.1"},
     {cause::no_http2, "Traefik", to_remove, "alpnProtocols, in the options of tls"},
 };
 
@@ -144,8 +170,8 @@ std::vector<cure> cures_of(cause why, std::string_view proxy, const std::string&
     for (const remedy& one : remedies) {
         if (one.against != why || (!proxy.empty() && one.program != proxy)) continue;
         std::string lines{one.lines};
-        boost::replace_all(lines, "%", detail);
-        boost::replace_all(lines, "~", as_variable(detail));
+        boost::replace_all(lines, "{detail}", detail);
+        boost::replace_all(lines, "{variable}", as_variable(detail));
         cures.push_back({one.program, one.place, std::move(lines)});
     }
     return cures;

@@ -11,14 +11,16 @@
 namespace streamld::app::doctor {
 
 enum class cause {
-    no_gateway,  // The proxy reaches none.
-    buffering,   // Events are held back.
-    idle_cut,    // Streams end when nothing happens.
-    compression, // Of event streams.
-    no_upgrade,  // WebSocket.
-    lost_header, // `detail` is its name.
-    lost_host,   // Host is not the one that the browser sent.
-    body_limit,  // `detail` is what the gateway takes, in MB.
+    no_gateway,            // The proxy reaches none.
+    buffering,             // Events are held back.
+    idle_cut,              // Streams end when nothing happens.
+    compression,           // Of event streams.
+    no_upgrade,            // WebSocket.
+    lost_header,           // `detail` is its name.
+    lost_host,             // Host is not the one that the browser sent.
+    body_limit,            // `detail` is what the gateway takes, in MB.
+    changed_path,          // Percent-encoded characters do not arrive unchanged.
+    changed_prefixed_path, // The same under a path prefix; `detail` is the prefix.
     no_http2,
 };
 

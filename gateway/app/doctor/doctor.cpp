@@ -26,20 +26,27 @@ namespace {
 constexpr std::string_view doctor_help =
     "usage: streamld doctor URL [options]\n"
     "\n"
-    "Says whether a gateway works through the proxy before it: whether events come at once, how\n"
-    "long a stream lives on which nothing happens, compression, WebSocket, lost headers, the size\n"
-    "of publishes, HTTP/2, the certificate and the clock. For each fault it prints the line for\n"
-    "nginx, Caddy, HAProxy or Traefik that mends it. It changes nothing and takes 17 seconds.\n"
+    "Tests a gateway through its reverse proxy. The command checks buffering, idle timeouts,\n"
+    "compression, WebSocket, request headers, the body size limit, links, stream names with\n"
+    "special characters, HTTP/2, the TLS certificate and the clock. For each problem, it\n"
+    "suggests a fix, usually as configuration lines for nginx, Caddy, HAProxy or Traefik.\n"
     "\n"
-    "  URL                as browsers have it, with its path: https://events.example/live\n"
-    "  --token-file FILE  its first word is a token that may subscribe (default: STREAMLD_TOKEN)\n"
-    "  --ca FILE          certificates (PEM) to trust in place of this machine's\n"
-    "  --json             print JSON\n"
+    "The command changes nothing and takes about 17 seconds.\n"
     "\n"
-    "Exit status 0: no fault; 1: a fault; 2: a wrong call.\n"
+    "arguments:\n"
+    "  URL  the address that clients use, including any path: https://events.example/live\n"
     "\n"
+    "examples:\n"
     "  streamld doctor https://events.example\n"
-    "  streamld doctor https://localhost:8443 --ca docker/tls/certificate.pem\n";
+    "  streamld doctor https://localhost:8443 --ca docker/tls/certificate.pem\n"
+    "\n"
+    "options:\n"
+    "  --token-file FILE  send the first word of this file as the token, which needs a\n"
+    "                     subscribe permission (default: the token in STREAMLD_TOKEN)\n"
+    "  --ca FILE          trust these CA certificates (PEM) instead of the system's\n"
+    "  --json             print the results as JSON\n"
+    "\n"
+    "exit status: 0 no check failed, 1 a check failed, 2 invalid usage\n";
 
 struct examination {
     std::string_view proxy;
@@ -90,7 +97,7 @@ examination examine(const remote::target& at) {
 
 int examine_and_report(const remote::target& at, bool is_json) {
     if (::isatty(STDERR_FILENO) == 1)
-        std::cerr << "Asking " << at.name() << "; this takes 17 seconds ...\n";
+        std::cerr << "Testing " << at.name() << "; this takes about 17 seconds ...\n";
     const examination result = examine(at);
     if (is_json) {
         set_machine_readable_output();
@@ -118,7 +125,7 @@ int run_doctor(command_arguments arguments) {
             return exit_done;
         }
         if (words.size() + options.count("url") != 1)
-            throw std::invalid_argument("name one URL, such as https://events.example");
+            throw std::invalid_argument("give exactly one URL, such as https://events.example");
         if (!words.empty()) options.insert({"url", {words.front(), false}});
         const remote::target at = remote::read_target(options);
         return examine_and_report(at, options["json"].as<bool>());
@@ -133,8 +140,7 @@ int run_doctor(command_arguments arguments) {
 } // namespace
 
 command doctor_command() {
-    return {
-        "doctor", "URL", "check the proxy before a gateway, and say what mends it", &run_doctor};
+    return {"doctor", "URL", "test a reverse proxy and suggest fixes", &run_doctor};
 }
 
 } // namespace streamld::app
