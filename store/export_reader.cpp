@@ -35,10 +35,11 @@ constexpr std::array other_files{
     file_kind{"PK\x03\x04", "it is a ZIP file; use: unzip -p FILE | streamld import STORE"},
     file_kind{
         "\xff\xfe",
-        "it was saved as UTF-16; save it as UTF-8, or let cmd write it, not PowerShell"},
+        "it was saved as UTF-16; save it as UTF-8, or redirect the output with cmd instead of "
+        "PowerShell"},
     file_kind{"\xfe\xff", "it was saved as UTF-16; save it as UTF-8"},
     file_kind{"SQLite format 3", "it is a SQLite database; use: streamld restore STORE FILE"},
-    file_kind{"PGDMP", "it is a dump of Postgres; use pg_restore, then: streamld restore STORE"},
+    file_kind{"PGDMP", "it is a Postgres dump; use pg_restore, then: streamld restore STORE"},
 };
 
 /// The members of a line, by name. A payload is cut off first.
@@ -48,7 +49,7 @@ public:
         boost::system::error_code fault;
         const json::value value =
             json::parse(json::string_view(text.data(), text.size()), fault, json::storage_ptr());
-        if (fault || !value.is_object()) reader_.refuse("is no line of an export");
+        if (fault || !value.is_object()) reader_.refuse("is not a valid line of an export");
         object_ = value.get_object();
     }
 
@@ -150,10 +151,11 @@ export_reader::export_reader(std::istream& from) : from_(from) {
     if (!read_line()) throw error(errc::foreign, "there is nothing to import: the input is empty");
     const members first(*this, line_);
     if (!first.has("format") || first.text("format") != "streamld-export")
-        refuse("is not the first line of an export of streamld");
+        refuse("is not the header of a streamld export");
     totals_.version = first.number("version");
     if (totals_.version < 1 || totals_.version > 3)
-        refuse("names a newer format of exports than this program knows; use a newer streamld");
+        refuse("specifies an export format that this version does not support; use a newer streamld"
+        );
     totals_.streams = static_cast<std::uint64_t>(first.number("streams"));
     totals_.events = static_cast<std::uint64_t>(first.number("events"));
 }
@@ -162,8 +164,8 @@ export_reader::record export_reader::next() {
     if (!read_line())
         throw error(
             errc::foreign,
-            "the input was cut off behind line " + std::to_string(line_number_) +
-                "; import the whole file, and it goes on where this one ended"
+            "the input was cut off after line " + std::to_string(line_number_) +
+                "; import the complete file to resume"
         );
     // Payloads are kept as they were written, so they are cut out before the line is parsed. No
     // text in front can hold these bytes, since its quotes are escaped.
@@ -196,8 +198,9 @@ carried_event export_reader::read_event(std::size_t payload) const {
 
 verified_lines export_reader::check_sum(const std::string& expected, bool is_end) {
     if (to_hex(sum_.finish()) != expected)
-        refuse("has another sum than the lines before it: they were changed on their way, by an "
-               "editor, jq or a bad disk; use the file as streamld wrote it");
+        refuse("has a checksum that does not match the preceding lines, so they were changed, for "
+               "example by an editor, jq or a disk error; use the file exactly as streamld export "
+               "wrote it");
     sum_ = sha256();
     verified_lines verified;
     verified.is_end = is_end;
@@ -215,7 +218,7 @@ void export_reader::refuse_other_files() {
     if (buffer_.starts_with("\xEF\xBB\xBF")) at_ = 3;
     for (const file_kind& kind : other_files)
         if (buffer_.starts_with(kind.magic))
-            throw error(errc::foreign, std::string("the input is no export: ") + kind.advice);
+            throw error(errc::foreign, std::string("the input is not an export: ") + kind.advice);
 }
 
 /// Into `line_`, without its end. False at the end of the input; half a line is none, but editors
@@ -230,7 +233,7 @@ bool export_reader::read_line() {
             break;
         }
         if (buffer_.size() - at_ > line_bytes_max)
-            refuse("is followed by one that is too long for an export of streamld");
+            refuse("is followed by a line that is too long for a streamld export");
         looked = buffer_.size() - at_;
         buffer_.erase(0, at_);
         at_ = 0;

@@ -13,7 +13,9 @@ constexpr std::size_t summed_lines = 2000;
 constexpr std::size_t summed_bytes = std::size_t{1} << 20;
 
 error cut_export() {
-    return error(errc::full, "the export could not be written to its end: is the disk full?");
+    return error(
+        errc::full, "the export could not be written completely; check whether the disk is full"
+    );
 }
 
 std::string quoted_json(std::string_view text) {

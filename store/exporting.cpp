@@ -119,8 +119,8 @@ private:
             if (page.events.empty() || after != page.events.back().offset)
                 throw error(
                     errc::corrupt,
-                    "stream '" + stream.stream + "' lacks its event " + std::to_string(after + 1) +
-                        "; streamld verify tells more"
+                    "stream '" + stream.stream + "' is missing event " + std::to_string(after + 1) +
+                        "; run streamld verify for details"
                 );
             report_.events += page.events.size();
             progress_.done = report_.events;

@@ -40,8 +40,8 @@ public:
         }
         const export_totals& totals = reader_.totals();
         if (report_.streams != totals.streams || report_.events != totals.events)
-            reader_.refuse("ends an export that lacks lines: it names other numbers of streams and "
-                           "events at its beginning");
+            reader_.refuse("ends the export, but lines are missing: the counts of streams and "
+                           "events do not match the first line");
         return report_;
     }
 
@@ -73,9 +73,9 @@ private:
     void check(const stream_info& stream) const {
         const stream_bounds& bounds = stream.bounds;
         if (!is_valid_name(stream.stream) || (report_.streams > 0 && stream.stream <= last_.stream))
-            reader_.refuse("names a stream that cannot be there");
+            reader_.refuse("has a stream name that is invalid or out of order");
         if (bounds.horizon < 0 || bounds.horizon > bounds.head || bounds.head > offset_max)
-            reader_.refuse("has numbers that do not fit together");
+            reader_.refuse("has inconsistent sequence numbers");
         if (!is_epoch(bounds.epoch))
             reader_.refuse("has an epoch that is not 16 hexadecimal digits");
     }
@@ -99,7 +99,7 @@ private:
 
     void take(carried_event& event) {
         if (pieces_.empty() || event.offset != next_ || event.offset > last_.bounds.head)
-            reader_.refuse("has the wrong number for an event here");
+            reader_.refuse("has an event with an unexpected sequence number");
         if (!can_be_stored(event)) reader_.refuse("has an event that cannot be stored");
         event.is_checked = is_as_promised(event);
         ++next_;
@@ -128,7 +128,7 @@ private:
     void take(consumer_offset& consumer) {
         if (pieces_.empty() || !is_valid_name(consumer.consumer) ||
             consumer.offset > last_.bounds.head)
-            reader_.refuse("has a consumer that cannot be there");
+            reader_.refuse("has an invalid or misplaced consumer");
         pieces_.back().consumers.push_back(std::move(consumer));
     }
 
@@ -136,7 +136,7 @@ private:
         const bool is_fingerprint = record.fingerprint.empty() || record.fingerprint.size() == 32;
         if (pieces_.empty() || !is_fingerprint || record.first < 1 || record.last < record.first ||
             record.last > last_.bounds.head)
-            reader_.refuse("has an idempotency key that cannot be there");
+            reader_.refuse("has an invalid or misplaced idempotency key");
         pieces_.back().idempotency_keys.push_back(std::move(record));
     }
 
@@ -145,27 +145,27 @@ private:
         request.append.stream = last_.stream;
         request.attributes.emplace(std::move(attribute.name), std::move(attribute.value));
         if (pieces_.empty() || !is_storable(request))
-            reader_.refuse("has an attribute that cannot be there");
+            reader_.refuse("has an invalid or misplaced attribute");
         pieces_.back().attributes.merge(request.attributes);
     }
 
     void take(deleted_stream& gone) {
         if (!is_valid_name(gone.stream) || gone.head > offset_max)
-            reader_.refuse("names a deleted stream that cannot be there");
+            reader_.refuse("has an invalid record of a deleted stream");
         // An import deletes nothing. A stream that begins behind that head was made again since.
         const auto found = to_.find(gone.stream);
         if (found && found->bounds.horizon < gone.head)
             throw error(
                 errc::precondition,
                 "stream '" + gone.stream +
-                    "' is deleted in the export, but not in the store; delete it there, and import "
-                    "again"
+                    "' is deleted in the export, but not in the store; delete it from the store, "
+                    "then import again"
             );
         deleted_.push_back(std::move(gone));
     }
 
     void take(retention_rule& rule) {
-        if (!is_storable(rule)) reader_.refuse("has a rule that cannot be stored");
+        if (!is_storable(rule)) reader_.refuse("has a retention rule that cannot be stored");
         rules_.push_back(std::move(rule));
     }
 
@@ -191,15 +191,15 @@ private:
 
     void require_complete() const {
         if (report_.streams > 0 && next_ != last_.bounds.head + 1)
-            reader_.refuse("comes too early: events of the stream before are missing");
+            reader_.refuse("comes too early: events of the previous stream are missing");
     }
 
     [[noreturn]] void refuse_another_end() const {
         throw error(
             errc::precondition,
             "stream '" + last_.stream +
-                "' has ended, and not with the same event in the store and in the export; nothing "
-                "of this stream was changed. Import into another store"
+                "' is closed, and its last event differs between the store and the export; the "
+                "stream was not changed. Import into another store"
         );
     }
 
@@ -207,7 +207,7 @@ private:
         throw error(
             errc::precondition,
             "stream '" + last_.stream +
-                "' was deleted in the store, and its numbers are not given a second time. Import "
+                "' was deleted in the store, and its sequence numbers cannot be reused. Import "
                 "into another store"
         );
     }
@@ -215,9 +215,10 @@ private:
     [[noreturn]] void refuse_others() const {
         throw error(
             errc::precondition,
-            "the store has other events in stream '" + last_.stream +
-                "'; nothing of this stream was changed. Import into another store; or, if the "
-                "stream was deleted and made again since an earlier import, delete it here, too"
+            "the store has different events in stream '" + last_.stream +
+                "'; the stream was not changed. Import into another store. If the source stream "
+                "was deleted and created again after an earlier import, delete it from this store "
+                "instead"
         );
     }
 

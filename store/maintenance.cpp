@@ -64,7 +64,7 @@ std::uint64_t back_up(const std::string& url, const std::string& file, backup_op
     require_store_url(url);
     const std::string advice = backup_advice(url, file);
     if (!advice.empty())
-        throw error(errc::foreign, "Postgres has its own tool for this: " + advice);
+        throw error(errc::foreign, "use pg_dump to back up a Postgres store: " + advice);
     return sqlite::copy_store(
         sqlite_path(url), sqlite_path(file), options.may_replace, options.watch
     );
@@ -86,7 +86,7 @@ restore_report restore(const std::string& url, const std::string& backup, restor
     if (is_postgres_url(url))
         throw error(
             errc::foreign,
-            "Postgres has its own tool for this: pg_restore --clean --if-exists --dbname='" +
+            "to restore a Postgres store, run: pg_restore --clean --if-exists --dbname='" +
                 url_to_type(url) + "' '" + backup + "'; then run: streamld restore STORE"
         );
     verify_options quick;
@@ -99,7 +99,7 @@ restore_report restore(const std::string& url, const std::string& backup, restor
     if (!found.is_whole())
         throw error(
             errc::corrupt,
-            backup + " is damaged, and the store was left as it is: " + found.faults().front()
+            backup + " is damaged, so the store was not changed: " + found.faults().front()
         );
     std::string store = sqlite_path(url);
     // What is behind a link is replaced, never the link.

@@ -13,7 +13,7 @@ schema_state schema_state_of(const std::string& url) {
     silent_observer nobody;
     const operator_session db(dsn::parse(url), postgres_options().start_patience, nobody);
     if (db.value("SELECT to_regclass('streamld.meta') IS NOT NULL") != "t")
-        throw db.refusal(errc::foreign, "there are no tables of streamld");
+        throw db.refusal(errc::foreign, "streamld's tables are missing");
     const auto number = [&db](const std::string& key) {
         const std::string text = db.value("SELECT value FROM streamld.meta WHERE key = $1", {key});
         int value = 0;

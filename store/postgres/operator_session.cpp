@@ -76,7 +76,7 @@ operator_session::operator_session(
             told, told.detail() + "; trying again for " + std::to_string(left.count()) + " s"
         );
     };
-    const auto still_waiting = [&] { tell(refusal(errc::unavailable, "no answer yet")); };
+    const auto still_waiting = [&] { tell(refusal(errc::unavailable, "no response yet")); };
     auto pause = pause_least;
     std::chrono::seconds try_time = first_try;
     while (!raw_) {
@@ -113,12 +113,13 @@ error operator_session::refusal_of(const pg_result* failed) const {
         state == "42P06" || state == "42P07" || state == "42723" || state == "42703";
     if (is_taken)
         return refusal(
-            errc::foreign, "a schema named streamld is there and not ours (" + fault.words() + ")"
+            errc::foreign,
+            "a schema named streamld exists, but streamld did not create it (" + fault.words() + ")"
         );
     if (is_permission) return refusal(errc::foreign, fault.words() + " to the role " + user_);
     if (fault.which() == errc::foreign)
         return refusal(
-            errc::foreign, "there are no tables of streamld, or not all (" + fault.words() + ")"
+            errc::foreign, "some or all of streamld's tables are missing (" + fault.words() + ")"
         );
     return refusal(fault.which(), fault.words());
 }
@@ -158,7 +159,7 @@ int operator_session::server_version() const noexcept {
 
 std::string operator_session::encoding() const {
     const char* name = PQparameterStatus(raw_.get(), "server_encoding");
-    return name == nullptr ? "none that is known" : name;
+    return name == nullptr ? "unknown" : name;
 }
 
 } // namespace streamld::store::postgres

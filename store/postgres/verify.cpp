@@ -132,7 +132,10 @@ private:
         for (int row = 0; row < rows.rows(); ++row)
             found.insert(rows.text(row, 0));
         if (!found.contains("table meta"))
-            throw error(errc::foreign, "the database has no schema streamld with the table meta");
+            throw error(
+                errc::foreign,
+                "the database is not a streamld store: the table streamld.meta does not exist"
+            );
         bool has_tables = true;
         for (const auto& step : migrations()) {
             for (const std::string& part : created_parts(step.sql)) {
@@ -146,8 +149,8 @@ private:
         const result broken = db_.ask(query(broken_indexes));
         for (int row = 0; row < broken.rows(); ++row)
             report_.add_fault(
-                "the index " + broken.text(row, 0) + " is not valid; REINDEX INDEX streamld." +
-                broken.text(row, 0) + " mends it"
+                "the index " + broken.text(row, 0) +
+                " is not valid; fix it with REINDEX INDEX streamld." + broken.text(row, 0)
             );
         return has_tables;
     }
@@ -160,7 +163,7 @@ private:
         const int newest = migrations().back().version;
         if (report_.schema_version < 1 || report_.schema_version > newest)
             report_.add_fault(
-                "the schema has version " + text + ", and this program knows 1 to " +
+                "the schema has version " + text + ", but this version of streamld supports 1 to " +
                 std::to_string(newest)
             );
     }

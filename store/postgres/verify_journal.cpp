@@ -70,11 +70,15 @@ bool verify_additions(blocking_connection& db, verify_report& report) {
 
 void verify_journal(blocking_connection& db, verify_report& report) {
     if (!db.ask(query(is_journal_head_right)).boolean(0, 0))
-        report.add_fault("the journal has no head, more than one, or entries behind it");
+        report.add_fault("the journal has no head, more than one head, or entries after its head");
     const result unnamed = db.ask(query(streams_wrong_in_journal));
-    add_faults(report, "the journal does not name each event of stream \"", unnamed, "\" once");
+    add_faults(
+        report, "the journal does not list each event of stream \"", unnamed, "\" exactly once"
+    );
     const result doubled = db.ask(query(streams_with_old_numbers));
-    add_faults(report, "stream \"", doubled, "\" has numbers that it had before its deletion");
+    add_faults(
+        report, "stream \"", doubled, "\" reuses sequence numbers from before it was deleted"
+    );
 }
 
 } // namespace streamld::store::postgres

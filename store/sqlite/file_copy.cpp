@@ -31,7 +31,9 @@ public:
         : name_(final_name + ".partial-XXXXXX") {
         const int made = ::mkstemp(name_.data());
         if (made < 0)
-            throw error(errc::unavailable, final_name + " cannot be made: " + std::strerror(errno));
+            throw error(
+                errc::unavailable, final_name + " cannot be created: " + std::strerror(errno)
+            );
         ::close(made);
     }
 
@@ -48,7 +50,9 @@ public:
 
     void rename_to(const std::string& final_name) {
         if (std::rename(name_.c_str(), final_name.c_str()) != 0)
-            throw error(errc::unavailable, final_name + " cannot be made: " + std::strerror(errno));
+            throw error(
+                errc::unavailable, final_name + " cannot be created: " + std::strerror(errno)
+            );
         name_.clear();
     }
 
@@ -59,15 +63,17 @@ private:
 void require_free_name(const std::string& store, const std::string& file, bool may_replace) {
     std::error_code ignored;
     if (std::filesystem::is_directory(file, ignored))
-        throw error(errc::foreign, file + " is a folder; name a file in it");
+        throw error(errc::foreign, file + " is a directory; give a file name");
     if (std::filesystem::equivalent(store, file, ignored))
         throw error(errc::foreign, file + " is the store itself");
     if (!may_replace && std::filesystem::exists(file, ignored))
-        throw error(errc::foreign, file + " exists already");
+        throw error(errc::foreign, file + " already exists; use another name, or add --replace");
     // To replace /dev/null or /dev/stdout would harm every program of the machine.
     const auto there = std::filesystem::symlink_status(file, ignored);
     if (std::filesystem::exists(there) && !std::filesystem::is_regular_file(there))
-        throw error(errc::foreign, file + " is a link or a device, which is never replaced");
+        throw error(
+            errc::foreign, file + " is a link or a device; give the name of a regular file"
+        );
 }
 
 /// Takes in what the copy's -wal holds. One file is left, which can be read where nothing can be

@@ -102,8 +102,8 @@ private:
             throw error(
                 errc::foreign,
                 "the store has schema version " + std::to_string(report_.schema_version) +
-                    ", and this program knows " + std::to_string(newest) +
-                    " at most; use a newer streamld"
+                    ", but this version of streamld supports at most " + std::to_string(newest) +
+                    "; use a newer streamld"
             );
         }
         const std::int64_t newest_addition = db_.integer_of(
@@ -121,7 +121,7 @@ private:
             } else if (here == found.end()) {
                 report_.add_fault("the " + part + " is missing; opening the store adds it");
             } else if (is_run && here->second != sql) {
-                report_.add_fault("the " + part + " is not as streamld makes it");
+                report_.add_fault("the " + part + " differs from streamld's definition");
             }
         }
     }
@@ -134,7 +134,7 @@ private:
         );
         while (check.step())
             if (check.bytes(0) != "ok")
-                report_.add_fault("SQLite says: " + std::string(check.bytes(0)));
+                report_.add_fault("SQLite reports: " + std::string(check.bytes(0)));
     }
 
     void check_streams() {
@@ -212,8 +212,10 @@ private:
     void check_added_tables() {
         if (!has_added_tables(db_)) return;
         check_journal();
-        blame(queries::streams_below_deletion, "it has numbers from before it was deleted");
-        blame(queries::streams_with_spare_id, "its id is that of a deleted stream");
+        blame(
+            queries::streams_below_deletion, "it reuses sequence numbers from before it was deleted"
+        );
+        blame(queries::streams_with_spare_id, "it has the ID of a deleted stream");
     }
 
     void check_journal() {
@@ -229,7 +231,7 @@ private:
             if (reached[streams.integer(1)] == streams.integer(2)) continue;
             report_.add_fault(
                 "stream '" + std::string(streams.bytes(0)) +
-                "': the journal does not name each of its events once"
+                "': the journal does not list each of its events exactly once"
             );
         }
     }

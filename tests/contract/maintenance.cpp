@@ -259,10 +259,10 @@ BOOST_DATA_TEST_CASE(verify_names_what_does_not_fit_together, engines(), engine)
         const std::string all = boost::algorithm::join(report.faults(), "\n");
         BOOST_TEST(all.find("event_key is missing") != std::string::npos);
         BOOST_TEST(
-            all.find("stream 'orders': 2 events are missing, the first is number 6") !=
+            all.find("stream 'orders': 2 events are missing, starting at sequence number 6") !=
             std::string::npos
         );
-        BOOST_TEST(all.find("consumer 'billing' has saved 99") != std::string::npos);
+        BOOST_TEST(all.find("consumer 'billing' has offset 99") != std::string::npos);
     }
 }
 

@@ -119,7 +119,9 @@ BOOST_AUTO_TEST_CASE(verify_finds_a_lost_entry) {
 
     const auto report = streamld::store::verify(url, {});
     BOOST_TEST_REQUIRE(report.faults().size() == 1U);
-    BOOST_TEST(report.faults()[0] == "the journal does not name each event of stream \"a\" once");
+    BOOST_TEST(
+        report.faults()[0] == "the journal does not list each event of stream \"a\" exactly once"
+    );
 }
 
 BOOST_AUTO_TEST_SUITE_END()

@@ -130,7 +130,7 @@ BOOST_AUTO_TEST_CASE(script_can_be_run_once_and_spoils_nothing) {
 
 BOOST_AUTO_TEST_CASE(newer_schema_and_a_strangers_are_refused) {
     owner.run("CREATE SCHEMA streamld; CREATE TABLE streamld.meta (x integer)");
-    BOOST_TEST(opens_with(errc::foreign, database.url(), "not ours"));
+    BOOST_TEST(opens_with(errc::foreign, database.url(), "streamld did not create it"));
 
     owner.run("DROP SCHEMA streamld CASCADE");
     make_roles();

@@ -8,7 +8,7 @@ import { describe, test } from "node:test";
 import { runToEnd, sharedGateway } from "./support/gateway.mjs";
 import { at, call, fill, publish } from "./support/http.mjs";
 
-const lost = (first, last) => `streamld: events ${first} to ${last} were deleted before they were read here; going on with ${last + 1}\n`;
+const lost = (first, last) => `streamld: events ${first} to ${last} were deleted before they could be read; continuing with event ${last + 1}\n`;
 
 describe("a gap after a consumer's offset", () => {
   const gateway = sharedGateway();
@@ -78,7 +78,7 @@ describe("a gap after a consumer's offset", () => {
   test("read refuses a cursor beyond the head, and two starts", async () => {
     await trimmedStream("ahead");
 
-    assert.deepEqual(await run("read", "ahead", "--after", "9"), [1, [], "streamld: ahead has no event 9 yet; its newest is 8\n"]);
+    assert.deepEqual(await run("read", "ahead", "--after", "9"), [1, [], "streamld: ahead has no event 9 yet; its newest event is 8\n"]);
     const [code, printed, stderr] = await run("read", "ahead", "--consumer", "fast", "--last", "1");
     assert.deepEqual([code, printed], [2, []]);
     assert.match(stderr, /only one of/);

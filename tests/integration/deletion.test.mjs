@@ -70,9 +70,9 @@ describe("deleting a stream", () => {
     await saveOffset(gateway, "job", "mailer", 1);
     const command = (...words) => runToEnd(["delete", "job", "--url", gateway.base, ...words]);
 
-    assert.match((await command()).stdout, /with 3 events\nconsumer mailer has handled only up to 1\n.*add --yes/);
+    assert.match((await command()).stdout, /with 3 events\nconsumer mailer has only processed events up to 1\n.*add --yes/);
     assert.match((await command("--yes")).stderr, /nothing was deleted/);
-    assert.equal((await command("--yes", "--even-unhandled")).stdout, "job is deleted\n");
+    assert.equal((await command("--yes", "--even-unhandled")).stdout, "job was deleted\n");
     assert.equal((await command("--yes")).code, 1);
   });
 });

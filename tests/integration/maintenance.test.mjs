@@ -47,7 +47,7 @@ test("a backup is whole although publishers never pause", async (t) => {
   await succeed("backup", gateway.store, copy);
 
   assert.ok((await stopPublishing()) > 100);
-  assert.match(await succeed("verify", copy), /is whole/);
+  assert.match(await succeed("verify", copy), /is intact/);
   assert.equal(await sqliteOk(copy, "PRAGMA journal_mode"), "delete", "one file, without others beside it");
   assert.deepEqual(
     (await readdir(gateway.dir)).filter((name) => name.startsWith("copy")),
@@ -60,7 +60,7 @@ test("a backup replaces no file unasked, and what fails leaves none", async (t) 
   const copy = join(gateway.dir, "copy.db");
   await writeFile(copy, "mine");
 
-  await refused(["backup", gateway.store, copy], 1, /exists already/);
+  await refused(["backup", gateway.store, copy], 1, /already exists/);
   assert.equal(await readFile(copy, "utf8"), "mine");
   await refused(["backup", gateway.store, gateway.path, "--replace"], 1, /is the store itself/);
   await refused(["backup", gateway.store, join(gateway.dir, "absent", "copy.db")], 1, /No such file or directory/);
@@ -68,7 +68,7 @@ test("a backup replaces no file unasked, and what fails leaves none", async (t) 
   await refused(["backup", gateway.store], 2, /backup --help/);
   for (const word of ["-", "-f"]) await refused(["backup", gateway.store, word], 2, /is not an option/);
   await succeed("backup", gateway.store, `sqlite:${copy}`, "--replace");
-  assert.match(await succeed("verify", copy), /is whole/);
+  assert.match(await succeed("verify", copy), /is intact/);
   assert.ok(!existsSync(`${gateway.path}.absent`));
 });
 
@@ -100,7 +100,7 @@ test("verify names what is missing, and leaves the file as it was", async (t) =>
   const { code, stdout } = await runToEnd(["verify", copy]);
 
   assert.equal(code, 1);
-  assert.match(stdout, /stream 's': 2 events are missing, the first is number 7/);
+  assert.match(stdout, /stream 's': 2 events are missing, starting at sequence number 7/);
   assert.match(stdout, /the trigger streamld_publish_insert is missing/);
   assert.ok(before.equals(await readFile(copy)));
   assert.ok(!existsSync(`${copy}-wal`) && !existsSync(`${copy}-shm`));
@@ -111,7 +111,7 @@ test("verify reads a file that nobody may write", async (t) => {
   await gateway.stop();
   await chmod(gateway.path, 0o400);
 
-  assert.match(await succeed("verify", gateway.store), /is whole/);
+  assert.match(await succeed("verify", gateway.store), /is intact/);
 });
 
 test("a restore below a running gateway puts the events back and keeps the others beside them", async (t) => {
@@ -124,7 +124,7 @@ test("a restore below a running gateway puts the events back and keeps the other
 
   const said = await succeed("restore", gateway.store, copy);
 
-  const [, kept] = /is now (.+?);/.exec(said);
+  const [, kept] = /was saved as (.+?);/.exec(said);
   assert.match(await succeed("verify", kept), /10 events/);
   await publish(gateway, "s", { after: "restore" });
   const info = await streamInfo(gateway, "s");
@@ -132,7 +132,7 @@ test("a restore below a running gateway puts the events back and keeps the other
   assert.notEqual(info.epoch, epoch);
   const page = await call(gateway, "GET", at("s", `/events?after=10&epoch=${epoch}`));
   assert.equal(page.status, 409);
-  assert.match(await succeed("verify", gateway.store), /is whole/);
+  assert.match(await succeed("verify", gateway.store), /is intact/);
 });
 
 test("a store that SQLite cannot open any more is restored, and kept aside", async (t) => {
@@ -203,7 +203,7 @@ test("a damaged backup is not restored", async (t) => {
   await succeed("backup", gateway.store, copy);
   await sqliteOk(copy, "DELETE FROM streamld_event");
 
-  await refused(["restore", gateway.store, copy], 1, /is damaged, and the store was left as it is/);
+  await refused(["restore", gateway.store, copy], 1, /is damaged, so the store was not changed/);
 
   assert.equal((await readAll(gateway, "s")).length, 5);
   assert.deepEqual(
@@ -249,8 +249,8 @@ test("an export as people save it is imported, or the message says what it becam
     [Buffer.from(`\ufeff${text}`, "utf16le"), /UTF-16/],
     [await readFile(gateway.path), /streamld restore/],
     ["", /the input is empty/],
-    ['{"id":1}\n', /line 1 is not the first line of an export/],
-    [text.slice(0, -100), /was cut off behind line/],
+    ['{"id":1}\n', /line 1 is not the header of a streamld export/],
+    [text.slice(0, -100), /was cut off after line/],
   ]) {
     const { code, stderr } = await importing("refused", input);
     assert.equal(code, 1);
@@ -275,7 +275,7 @@ test("a copied file is told to its readers by restore without a backup", async (
   const copy = join(gateway.dir, basename("copied.db"));
   await copyFile(gateway.path, copy);
 
-  assert.match(await succeed("restore", copy), /1 new epoch/);
+  assert.match(await succeed("restore", copy), /1 stream got a new epoch/);
 
   assert.notEqual(await sqliteOk(copy, "SELECT epoch FROM streamld_stream"), epoch);
   assert.equal((await stat(copy)).isFile(), true);

@@ -13,6 +13,6 @@ test("a database without our tables is named as such", async (t) => {
   for (const command of ["export", "restore", "migrate"]) {
     const { code, stderr } = await runToEnd([command, url]);
     assert.equal(code, 1);
-    assert.match(stderr, /there are no tables of streamld/, command);
+    assert.match(stderr, /streamld's tables are missing/, command);
   }
 });

@@ -167,7 +167,7 @@ describe("publish", () => {
 
       await until(() => command.stderr.includes("\n"), "the message");
 
-      assert.match(command.stderr, /trying again/);
+      assert.match(command.stderr, /retrying/);
       assert.doesNotMatch(command.stderr, /--ca/);
       await until(() => connections > 1, "a second attempt");
     }
@@ -177,6 +177,6 @@ describe("publish", () => {
     const { code, stderr } = await run(program, ["publish", "s", "1", "--url", gateway.base.replace("http:", "https:")]);
 
     assert.equal(code, 1);
-    assert.match(stderr, /^streamld: the TLS handshake .* http:\/\/\n$/);
+    assert.match(stderr, /^streamld: the TLS handshake .* http:\/\/ URL\n$/);
   });
 });

@@ -110,6 +110,6 @@ describe("trim", () => {
 
     assert.deepEqual(await within(closed, "its end"), [1, null]);
     assertDense(numbers, 1, numbers.length);
-    assert.match(stderr, new RegExp(`events ${numbers.length + 1} to 399 were deleted before they were read here`));
+    assert.match(stderr, new RegExp(`events ${numbers.length + 1} to 399 were deleted before they could be read`));
   });
 });

@@ -16,19 +16,22 @@ namespace streamld::app {
 /// The gateway answered, but not with what was asked for. The text names the way out.
 class refusal : public std::runtime_error {
 public:
-    refusal(int status, const std::string& text, bool is_idempotency_conflict = false)
-        : std::runtime_error(text), status_(status),
-          is_idempotency_conflict_(is_idempotency_conflict) {}
+    refusal(int status, const std::string& text, std::string slug = {})
+        : std::runtime_error(text), status_(status), slug_(std::move(slug)) {}
 
     [[nodiscard]] int status() const noexcept { return status_; }
 
-    /// Whether the idempotency key was already used for a different request.
-    [[nodiscard]] bool is_idempotency_conflict() const noexcept { return is_idempotency_conflict_; }
+    /// The gateway's name for the error, such as "unknown-stream". May be empty.
+    [[nodiscard]] const std::string& slug() const noexcept { return slug_; }
 
 private:
     int status_;
-    bool is_idempotency_conflict_;
+    std::string slug_;
 };
+
+/// Cuts an error detail of the form "what is wrong; advice" before the first advice for HTTP
+/// clients.
+[[nodiscard]] std::string without_http_advice(std::string detail);
 
 /// Does it help to try again in a moment?
 [[nodiscard]] bool is_temporary(int status) noexcept;

@@ -15,14 +15,15 @@ namespace {
 constexpr std::string_view close_help =
     "usage: streamld close STREAM [options]\n"
     "\n"
-    "Ends the stream behind its newest event, for good: it can be read as before, but takes no\n"
-    "more events. One that does not exist yet begins and ends with it.\n"
+    "Closes a stream permanently. A closed stream can still be read, but it accepts no more\n"
+    "events. If the stream does not exist, it is created empty and closed.\n"
     "\n"
     "examples:\n"
     "  streamld close job-7\n"
     "  streamld publish job-8 '{\"done\":true}' --close\n"
     "\n"
-    "  --json    print the gateway's answer\n";
+    "options:\n"
+    "  --json  print the gateway's response as JSON\n";
 
 int run_close(const daily_words& words) {
     publish_wish wish;
@@ -39,11 +40,11 @@ daily_command close_command() {
     daily_command command;
     command.name = "close";
     command.arguments = "STREAM";
-    command.summary = "end a stream";
+    command.summary = "close a stream, so that it accepts no more events";
     command.help = close_help;
     command.words_min = 1;
     command.words_max = 1;
-    command.missing_word = "say which stream: streamld close STREAM";
+    command.missing_word = "the stream name is missing; use: streamld close STREAM";
     command.add_options = [](boost::program_options::options_description& to) {
         to.add_options()("json", boost::program_options::bool_switch());
     };

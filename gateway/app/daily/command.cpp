@@ -2,10 +2,12 @@
 
 #include "api/exchange/parameters.hpp"
 #include "app/arguments.hpp"
+#include "app/daily/advice.hpp"
 #include "app/daily/output.hpp"
 #include "app/daily/private_gateway.hpp"
 #include "app/daily/token.hpp"
 #include "app/standard_streams.hpp"
+#include "base/printable.hpp"
 
 #include <boost/program_options.hpp>
 
@@ -19,7 +21,8 @@ namespace {
 namespace options = boost::program_options;
 
 constexpr std::string_view store_help =
-    "  --store STORE      a store in place of a gateway: sqlite:PATH or postgres://USER@HOST/DB\n";
+    "  --store STORE      open a store directly instead of connecting to a gateway:\n"
+    "                     sqlite:PATH or postgres://USER@HOST/DB\n";
 
 daily_words read_daily_words(const daily_command& command, command_arguments arguments) {
     options::options_description known;
@@ -46,7 +49,7 @@ void check_words(const daily_command& command, const daily_words& read) {
         throw wrong_call("'" + read.words.front() + "' is not an option");
     if (read.words.size() < command.words_min) throw wrong_call(std::string{command.missing_word});
     if (read.words.size() > command.words_max)
-        throw wrong_call("'" + read.words[command.words_max] + "' is one word too many");
+        throw wrong_call("'" + read.words[command.words_max] + "' is an unexpected argument");
 }
 
 /// For --store: a gateway of the command's own, which it finds as if the call had named it. Null
@@ -54,7 +57,7 @@ void check_words(const daily_command& command, const daily_words& read) {
 std::unique_ptr<private_gateway> serve_store(daily_words& read) {
     const std::string store = read.text("store");
     if (store.empty()) return nullptr;
-    if (!read.text("url").empty()) throw wrong_call("--store and --url exclude each other");
+    if (!read.text("url").empty()) throw wrong_call("use either --store or --url, not both");
     auto own = std::make_unique<private_gateway>(store);
     const auto set = [&read](const char* option, const std::string& value) {
         read.options.erase(option);
@@ -72,10 +75,15 @@ bool is_for_programs(const daily_words& read) {
 
 void print_help(const daily_command& command) {
     std::cout << command.help;
-    if (command.needs_gateway) std::cout << "\nThe gateway:\n" << remote::target_help << store_help;
+    if (command.needs_gateway)
+        std::cout << "\nconnection options:\n" << remote::target_help << store_help;
 }
 
 } // namespace
+
+std::string whole_number_advice(std::string_view option, std::string_view value) {
+    return "--" + std::string{option} + " must be a whole number, not '" + std::string{value} + "'";
+}
 
 std::string daily_words::text(const char* option) const {
     return options.count(option) > 0 ? options[option].as<std::string>() : std::string{};
@@ -84,7 +92,7 @@ std::string daily_words::text(const char* option) const {
 std::optional<std::int64_t> daily_words::number(const char* option) const {
     if (options.count(option) == 0) return std::nullopt;
     const auto read = api::parse_offset(options[option].as<std::string>());
-    if (!read) throw wrong_call("--" + std::string{option} + " wants a number in plain digits");
+    if (!read) throw wrong_call(whole_number_advice(option, text(option)));
     return read;
 }
 
@@ -116,15 +124,16 @@ std::vector<command> daily_commands() {
              [each](command_arguments arguments) { return run_daily_command(each, arguments); }}
         );
     rows.push_back(
-        {"token", "make|sign|explain", "make tokens, or ask why one is refused", &run_token}
+        {"token", "make|sign|explain", "create tokens, or check why one is rejected", &run_token}
     );
     return rows;
 }
 
 int run_daily_command(const daily_command& which, command_arguments arguments) {
     const std::string name{which.name};
+    daily_words read;
     try {
-        daily_words read = read_daily_words(which, arguments);
+        read = read_daily_words(which, arguments);
         if (read.has("help")) {
             print_help(which);
             return exit_done;
@@ -137,6 +146,8 @@ int run_daily_command(const daily_command& which, command_arguments arguments) {
         return refuse_call(name, fault.what());
     } catch (const wrong_call& fault) {
         return refuse_call(name, fault.what());
+    } catch (const refusal& error) {
+        std::cerr << "streamld: " << printable(explain_with_arguments(error, read)) << "\n";
     } catch (const output_closed&) {
         return exit_done; // Whoever reads has enough.
     } catch (const std::exception& fault) {

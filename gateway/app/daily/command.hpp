@@ -24,6 +24,12 @@ public:
     using std::runtime_error::runtime_error;
 };
 
+inline constexpr std::string_view single_start_advice =
+    "use only one of --after, --last, --since, --consumer and --latest";
+
+/// The error message for an option whose value is not a whole number.
+[[nodiscard]] std::string whole_number_advice(std::string_view option, std::string_view value);
+
 struct daily_words {
     std::vector<std::string> words; // Those that belong to no option.
     boost::program_options::variables_map options;

@@ -17,18 +17,22 @@ namespace {
 constexpr std::string_view consumers_help =
     "usage: streamld consumers STREAM [CONSUMER] [options]\n"
     "\n"
-    "Prints the last event that each consumer has handled (HANDLED), how many events follow it\n"
-    "(BEHIND), and how many of those were deleted (LOST). Stop a consumer before you reset it: a\n"
-    "running one saves its own offset again.\n"
+    "Lists the consumers of a stream, or shows, resets or deletes one consumer. HANDLED is the\n"
+    "consumer's saved offset: the sequence number of the last event that it processed. BEHIND\n"
+    "is the number of later events. LOST is how many of those events were already deleted.\n"
+    "\n"
+    "Stop a consumer before you reset it. A running consumer saves its own offset again.\n"
     "\n"
     "examples:\n"
     "  streamld consumers orders\n"
     "  streamld consumers orders billing --reset 0\n"
     "  streamld consumers orders billing --delete\n"
     "\n"
-    "  --reset N          the consumer goes on behind event N; 0: from the beginning\n"
-    "  --delete           forget the consumer, which then no longer holds up a trim\n"
-    "  --json             a JSON object for each consumer, one a line\n";
+    "options:\n"
+    "  --reset N  set the offset, so that the consumer resumes after event N; use 0 to start\n"
+    "             from the beginning\n"
+    "  --delete   delete the consumer, so that it no longer prevents the deletion of events\n"
+    "  --json     print one JSON object per consumer\n";
 
 void print_consumers(const boost::json::array& consumers, bool is_json) {
     output out;
@@ -69,7 +73,7 @@ public:
         if (offset > now.at("head").as_int64())
             throw std::runtime_error(
                 "the newest event is " + std::to_string(now.at("head").as_int64()) +
-                "; a consumer cannot have handled more"
+                "; --reset cannot be greater than that"
             );
         // A save never moves a place back, so that a late one does no harm.
         if (offset < now.at("offset").as_int64()) forget();
@@ -79,8 +83,8 @@ public:
         const std::int64_t saved = ask(gateway_, save).at("offset").as_int64();
         if (saved != offset)
             throw std::runtime_error(
-                consumer_ + " runs, and has saved " + std::to_string(saved) +
-                " meanwhile; stop it and try again"
+                "consumer " + consumer_ + " is running and has just saved offset " +
+                std::to_string(saved) + "; stop it and try again"
             );
     }
 
@@ -100,9 +104,9 @@ private:
 int run_consumers(const daily_words& words) {
     const auto offset = words.number("reset");
     const bool is_change = offset || words.has("delete");
-    if (offset && words.has("delete")) throw wrong_call("--reset and --delete exclude each other");
+    if (offset && words.has("delete")) throw wrong_call("use either --reset or --delete, not both");
     if (is_change && words.words.size() < 2)
-        throw wrong_call("say which consumer, behind the stream");
+        throw wrong_call("the consumer name is missing; give it after the stream name");
     remote::connection gateway(words.gateway());
     if (words.words.size() < 2) {
         list(gateway, words);
@@ -124,11 +128,11 @@ daily_command consumers_command() {
     daily_command command;
     command.name = "consumers";
     command.arguments = "STREAM";
-    command.summary = "show how far consumers are; reset or forget one";
+    command.summary = "list, reset or delete consumers";
     command.help = consumers_help;
     command.words_min = 1;
     command.words_max = 2;
-    command.missing_word = "say which stream; streamld streams lists them";
+    command.missing_word = "the stream name is missing; run streamld streams to list the streams";
     command.add_options = [](boost::program_options::options_description& to) {
         to.add_options()("reset", boost::program_options::value<std::string>());
         to.add_options()("delete", boost::program_options::bool_switch());

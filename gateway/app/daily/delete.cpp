@@ -16,16 +16,19 @@ namespace {
 constexpr std::string_view delete_help =
     "usage: streamld delete STREAM [options]\n"
     "\n"
-    "Says what would be deleted. With --yes it deletes the stream with its events, its consumers\n"
-    "and its own rule, unless a consumer has not handled all events yet. If the stream is made\n"
-    "again, its numbers go on behind the old ones.\n"
+    "Deletes a stream with its events, its consumers and its own retention rule. Without\n"
+    "--yes, the command only shows what it would delete. It refuses to delete a stream if a\n"
+    "consumer has not processed all events.\n"
+    "\n"
+    "If the stream is created again, its sequence numbers continue after the old ones.\n"
     "\n"
     "examples:\n"
     "  streamld delete job.17\n"
     "  streamld delete job.17 --yes\n"
     "\n"
-    "  --yes              delete it\n"
-    "  --even-unhandled   also if consumers have not handled all events\n";
+    "options:\n"
+    "  --yes             delete the stream\n"
+    "  --even-unhandled  delete it even if a consumer has not processed all events\n";
 
 void tell_what_would_go(remote::connection& gateway, const std::string& stream) {
     remote::request about;
@@ -38,8 +41,9 @@ void tell_what_would_go(remote::connection& gateway, const std::string& stream) 
     for (const boost::json::value& each : list.at("consumers").as_array())
         if (each.at("lag").as_int64() > 0)
             std::cout << "consumer " << std::string_view{each.at("consumer").as_string()}
-                      << " has handled only up to " << each.at("offset").as_int64() << "\n";
-    std::cout << "nothing was deleted yet: add --yes\n";
+                      << " has only processed events up to " << each.at("offset").as_int64()
+                      << "\n";
+    std::cout << "nothing was deleted; add --yes to delete the stream\n";
 }
 
 int run_delete(const daily_words& words) {
@@ -56,11 +60,11 @@ int run_delete(const daily_words& words) {
     if (answer.status == 409)
         throw refusal(
             409,
-            "a consumer has not handled all events yet, and nothing was deleted; "
-            "without --yes the command says which, --even-unhandled deletes the stream"
+            "nothing was deleted, because a consumer has not processed all events; omit --yes to "
+            "see which consumer, or add --even-unhandled to delete the stream anyway"
         );
     require_success(answer, gateway.where());
-    std::cout << stream << " is deleted\n";
+    std::cout << stream << " was deleted\n";
     return exit_done;
 }
 
@@ -70,11 +74,11 @@ daily_command delete_command() {
     daily_command command;
     command.name = "delete";
     command.arguments = "STREAM";
-    command.summary = "delete a stream, after saying what goes with it";
+    command.summary = "delete a stream";
     command.help = delete_help;
     command.words_min = 1;
     command.words_max = 1;
-    command.missing_word = "say which stream; streamld streams lists them";
+    command.missing_word = "the stream name is missing; run streamld streams to list the streams";
     command.add_options = [](boost::program_options::options_description& to) {
         for (const char* const flag : {"yes", "even-unhandled"})
             to.add_options()(flag, boost::program_options::bool_switch());

@@ -13,12 +13,12 @@ namespace streamld::app {
 namespace {
 
 constexpr std::string_view choice_help =
-    "  --last N           begin so that N events follow\n"
-    "  --since TIME       begin at this time (2026-01-31T08:00, in UTC) or so long ago (15m)\n"
-    "  --consumer NAME    begin behind what this consumer has saved\n"
-    "  --latest           begin with the newest event of each key\n"
-    "  --limit N          end after N events\n"
-    "  --key KEY          only events with this key\n";
+    "  --last N         start with the last N events\n"
+    "  --since TIME     start at a time (2026-01-31T08:00, in UTC) or a duration ago (15m)\n"
+    "  --consumer NAME  start after this consumer's saved offset; the offset is not changed\n"
+    "  --latest         start with the newest event of each key\n"
+    "  --limit N        stop after N events\n"
+    "  --key KEY        print only events with this key\n";
 
 } // namespace
 
@@ -41,7 +41,7 @@ daily_command event_command(
     command.summary = summary;
     command.help.append(help).append(choice_help).append(format_help);
     command.words_min = command.words_max = 1;
-    command.missing_word = "say which stream; streamld streams lists them";
+    command.missing_word = "the stream name is missing; run streamld streams to list the streams";
     command.add_options = &add_event_options;
     command.run = run;
     return command;
@@ -75,12 +75,12 @@ std::int64_t trimmed_through(const boost::json::object& bounds) {
 
 std::string lost_events_message(std::int64_t after, std::int64_t through) {
     return "events " + std::to_string(after + 1) + " to " + std::to_string(through) +
-           " were deleted before they were read here";
+           " were deleted before they could be read";
 }
 
 std::string
 cursor_ahead_message(const std::string& stream, std::int64_t cursor, std::int64_t head) {
-    return stream + " has no event " + std::to_string(cursor) + " yet; its newest is " +
+    return stream + " has no event " + std::to_string(cursor) + " yet; its newest event is " +
            std::to_string(head);
 }
 

@@ -36,9 +36,10 @@ struct envelope_members {
 
 envelope_members members_of(std::string_view envelope) {
     const auto check = store::check_json(envelope, envelope_depth_max);
-    if (!check || !check.is_object) throw std::runtime_error("an event arrived damaged");
+    if (!check || !check.is_object)
+        throw std::runtime_error("the gateway sent an event that is not valid JSON");
     auto read = read_members(envelope);
-    if (!read) throw std::runtime_error("an event arrived damaged");
+    if (!read) throw std::runtime_error("the gateway sent an event that is not valid JSON");
     return {std::move(*read)};
 }
 
@@ -82,10 +83,9 @@ std::string without_type(std::string_view envelope) {
 } // namespace
 
 const std::string_view format_help =
-    "  --format FORMAT    text: number, time, key and payload (default); json: the whole event, "
-    "one\n"
-    "                     a line; payload: only what was published\n"
-    "  --json             the same as --format json\n";
+    "  --format FORMAT  text (sequence number, time, key and payload), json (one JSON object\n"
+    "                   per event) or payload (only the payload) (default: text)\n"
+    "  --json           the same as --format json\n";
 
 void add_format_options(boost::program_options::options_description& to) {
     to.add_options()("format", boost::program_options::value<std::string>());
@@ -97,7 +97,7 @@ event_format read_format(const daily_words& words) {
     if (name == "json" || (name.empty() && words.has("json"))) return event_format::json;
     if (name == "payload") return event_format::payload;
     if (name != "text" && !name.empty())
-        throw wrong_call("--format is text, json or payload, not '" + name + "'");
+        throw wrong_call("--format must be text, json or payload, not '" + name + "'");
     return event_format::text;
 }
 

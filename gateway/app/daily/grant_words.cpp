@@ -25,11 +25,14 @@ std::string in_one_line(const patterns& all) {
 } // namespace
 
 const std::string_view grant_help =
-    "  --publish PATTERN    streams it may publish to; * is any run of characters; repeatable\n"
-    "  --subscribe PATTERN  streams it may read; repeatable\n"
-    "  --consumers PATTERN  only these consumers' places may be seen and saved; repeatable\n"
-    "  --admin              it may also trim what it may publish to, and forget consumers\n"
-    "  --json               print the token and what it grants as JSON, for programs\n";
+    "  --publish PATTERN    allow publishing to matching streams, where * matches any text;\n"
+    "                       can be repeated\n"
+    "  --subscribe PATTERN  allow reading matching streams; can be repeated\n"
+    "  --consumers PATTERN  allow reading and saving the offsets of matching consumers only;\n"
+    "                       can be repeated (default: all consumers)\n"
+    "  --admin              for the streams of --publish, also allow trimming, deleting, and\n"
+    "                       changing retention rules and schemas\n"
+    "  --json               print the token and its permissions as JSON\n";
 
 void add_grant_options(boost::program_options::options_description& to) {
     for (const char* const member : pattern_members)
@@ -48,7 +51,8 @@ std::string read_grant_words(const daily_words& words) {
         grant[member] = std::move(list);
     }
     if (!grant.contains("publish") && !grant.contains("subscribe"))
-        throw wrong_call("say what it may do, such as --subscribe 'orders.*' or --publish orders");
+        throw wrong_call("the token needs at least one permission, such as --subscribe 'orders.*' "
+                         "or --publish orders");
     if (words.has("admin")) grant["admin"] = true;
     try {
         (void)auth::read_grant(grant); // As the gateway will.
@@ -73,7 +77,7 @@ std::string describe_grant(const auth::grant& allowed) {
     std::string text = "publish to:  " + in_one_line(allowed.publish) + "\n" +
                        "read:        " + in_one_line(allowed.subscribe) + "\n";
     if (allowed.consumers) text += "consumers:   " + in_one_line(*allowed.consumers) + "\n";
-    if (allowed.is_admin) text += "admin:       may trim what it may publish to\n";
+    if (allowed.is_admin) text += "admin:       yes, for the streams that it can publish to\n";
     return text;
 }
 

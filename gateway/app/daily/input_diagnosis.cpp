@@ -1,6 +1,7 @@
 #include "app/daily/input_diagnosis.hpp"
 
 #include "api/exchange/json_fault.hpp"
+#include "app/daily/answer.hpp"
 #include "base/ascii.hpp"
 #include "hub/json_members.hpp"
 #include "store/event.hpp"
@@ -50,7 +51,7 @@ void check_object(const input_line& line, bool is_envelope) {
     if (!is_envelope && !value_of("streamId").empty() && !value_of("sequence").empty() &&
         !value_of("payload").empty())
         std::cerr << "streamld: warning: line " << line.number
-                  << " is an event envelope and becomes a payload as a whole; to copy the events, "
+                  << " is an event envelope and is published as a payload; to copy the events, "
                      "use --envelope instead of --ndjson\n";
 }
 
@@ -79,6 +80,23 @@ std::string_view advice_for_format(std::string_view line, std::size_t fault_at) 
            "through jq -R .";
 }
 
+/// The gateway's diagnosis, with advice for this command wherever the gateway's is for curl.
+std::string describe_json_error(std::string_view text, const store::json_check& check) {
+    const std::string error = std::string{check.fault} + " at byte " + std::to_string(check.at);
+    const std::string_view before = text.substr(0, check.at);
+    const bool follows_value = static_cast<bool>(store::check_json(before, line_depth_max));
+    if (follows_value && trimmed(text, " \t\r\n").find('\n') != std::string_view::npos)
+        return error + "; if each line is an event, add --ndjson";
+    std::string diagnosis = api::describe_fault(text, check);
+    if (without_http_advice(diagnosis) == diagnosis) return diagnosis;
+    if (follows_value || !store::is_utf8(text)) return without_http_advice(diagnosis);
+    if (before.find_first_of("{[") == std::string_view::npos && !text.starts_with('\''))
+        return error +
+               "; to publish something other than JSON, add --type, as in --type text/plain";
+    return error + "; JSON requires double quotes around names and strings; if your shell removes "
+                   "them, put the JSON in a file and use: streamld publish STREAM < FILE";
+}
+
 } // namespace
 
 void check_first_line(input_lines& input, bool is_envelope, bool has_idempotency_key) {
@@ -97,7 +115,21 @@ std::string describe_invalid_line(std::string_view line) {
     const bool is_text = store::is_utf8(value) && value.find('\0') == std::string_view::npos;
     const std::string_view advice = is_text ? advice_for_format(value, check.at) : "";
     if (!advice.empty()) return std::string{advice};
-    return api::describe_fault(line, store::check_json(line, line_depth_max));
+    return without_http_advice(api::describe_fault(line, store::check_json(line, line_depth_max)));
+}
+
+std::string describe_invalid_payload(std::string_view payload, std::string_view type) {
+    const bool is_json = type.empty() || store::is_json_type(type);
+    if (payload.empty()) return "the payload is empty";
+    if (type.starts_with("application/x-ndjson"))
+        return "the payload is not valid NDJSON; to see why, use --ndjson instead of --type";
+    if (!is_json && !type.starts_with("text/")) return {};
+    if (!store::is_utf8(payload))
+        return "the payload is not valid UTF-8; convert it, or publish the bytes with --type "
+               "application/octet-stream";
+    const auto check = store::check_json(payload, store::json_depth_max);
+    if (!is_json || check) return {};
+    return "the payload is not valid JSON: " + describe_json_error(payload, check);
 }
 
 } // namespace streamld::app

@@ -14,6 +14,9 @@ namespace streamld::app {
 /// gateway, it accepts a lone array of objects only from a caller that has an idempotency key.
 void check_first_line(input_lines& input, bool is_envelope, bool has_idempotency_key);
 
+/// Why a single payload is not valid for its content type, and how to fix that. Empty if it is.
+[[nodiscard]] std::string describe_invalid_payload(std::string_view payload, std::string_view type);
+
 /// Why the line is not one JSON value, and how to fix that. Empty if it is one.
 [[nodiscard]] std::string describe_invalid_line(std::string_view line);
 

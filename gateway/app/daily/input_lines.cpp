@@ -61,7 +61,7 @@ void input_lines::read_more() {
     if (partial_.size() > event_bytes_max)
         throw std::runtime_error(
             "line " + std::to_string(lines_read_ + 1) +
-            " has more than 16 MiB, which no gateway accepts; lines must end with LF, and jq -c "
+            " is longer than the maximum of 16 MiB; lines must end with LF, and jq -c "
             "'.[]' splits a JSON array into lines"
         );
     std::string piece;
@@ -90,8 +90,8 @@ std::string read_whole_input() {
     std::string all;
     while (read_piece(all))
         if (all.size() > event_bytes_max)
-            throw std::runtime_error("the input has more than 16 MiB, which no gateway takes; for "
-                                     "one event a line use --ndjson");
+            throw std::runtime_error("the input is larger than the maximum of 16 MiB; if each line "
+                                     "is an event, add --ndjson");
     return all;
 }
 

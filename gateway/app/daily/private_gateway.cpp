@@ -61,11 +61,12 @@ std::string read_url(int its_output) {
 
 void require_store(const std::string& store) {
     const std::string fault = store::fault_of_store_url(store);
-    if (!fault.empty()) throw std::runtime_error("--store names no store: " + fault);
+    if (!fault.empty()) throw std::runtime_error("--store is not valid: " + fault);
     // A slip of the pen must not make a new one.
     if (!store::is_postgres_url(store) && !std::filesystem::exists(store::sqlite_path(store)))
         throw std::runtime_error(
-            "there is no store at " + store::sqlite_path(store) + "; streamld serve makes one"
+            "there is no store at " + store::sqlite_path(store) +
+            "; check the path, or create the store with streamld serve"
         );
 }
 
@@ -103,13 +104,13 @@ void private_gateway::start(const std::string& store) {
     const std::vector<char*> variables = environment_without_settings();
     std::array<int, 2> pipe{};
     if (::pipe2(pipe.data(), O_CLOEXEC) != 0)
-        throw std::system_error(errno, std::generic_category(), "a pipe");
+        throw std::system_error(errno, std::generic_category(), "cannot create a pipe");
     output_ = pipe[0];
     process_ = ::fork();
     if (process_ == 0) become_gateway(arguments.data(), variables.data(), pipe[1]);
     ::close(pipe[1]);
     if (process_ > 0) url_ = read_url(output_);
-    if (url_.empty()) throw std::runtime_error("no gateway could be started for the store");
+    if (url_.empty()) throw std::runtime_error("the store could not be opened");
 }
 
 void private_gateway::end() noexcept {

@@ -2,6 +2,7 @@
 
 #include "app/daily/answer.hpp"
 #include "app/daily/command.hpp"
+#include "app/daily/input_diagnosis.hpp"
 #include "app/daily/input_lines.hpp"
 #include "app/daily/publish_lines.hpp"
 #include "app/daily/publisher.hpp"
@@ -21,10 +22,9 @@ namespace {
 constexpr std::string_view publish_help =
     "usage: streamld publish STREAM [JSON...] [options]\n"
     "\n"
-    "Publishes each JSON, or else what stands on standard input, and prints the numbers that the\n"
-    "events got. The stream begins with its first event. If the connection breaks, it tries "
-    "again,\n"
-    "and nothing is stored twice.\n"
+    "Publishes each JSON argument as an event and prints its sequence number. Without a JSON\n"
+    "argument, it publishes standard input. The stream is created if it does not exist. If the\n"
+    "connection breaks, the command retries without storing duplicates.\n"
     "\n"
     "examples:\n"
     "  echo '{\"a\":1}' | streamld publish orders\n"
@@ -33,19 +33,21 @@ constexpr std::string_view publish_help =
     "  echo hello | streamld publish notes --type text/plain\n"
     "  streamld publish job-7 '{\"done\":true}' --close\n"
     "\n"
-    "  --ndjson               the input has one event per line; lines are stored as they arrive\n"
-    "  --envelope             the same, as `streamld read --json` prints events; keys,\n"
-    "                         content types and deletions are kept\n"
-    "  --batch N              with these, events in one request (default: 1000)\n"
-    "  --key KEY              readers can ask for the events with this key\n"
-    "  --snapshot             the event stands for all before it\n"
-    "  --type TYPE            content type, if it is not JSON\n"
-    "  --if-match N           only if the newest event is still N (0: there is none)\n"
-    "  --idempotency-key KEY  a command that is repeated with it stores nothing twice\n"
-    "  --close                the stream ends behind these events, for good; `streamld close` "
-    "ends\n"
-    "                         one without an event\n"
-    "  --json                 print the gateway's answers\n";
+    "options:\n"
+    "  --ndjson               publish each line of standard input as an event, as it arrives\n"
+    "  --envelope             like --ndjson, for the output of `streamld read --json`; keeps\n"
+    "                         keys, content types and tombstones\n"
+    "  --batch N              maximum events per request with --ndjson or --envelope\n"
+    "                         (default: 1000)\n"
+    "  --key KEY              set the key of the events; readers can filter by key\n"
+    "  --snapshot             mark the event as a snapshot, which summarizes earlier events\n"
+    "  --type TYPE            content type of the payload (default: application/json)\n"
+    "  --if-match N           publish only if the newest event has sequence number N; use 0\n"
+    "                         for a stream that has never had an event\n"
+    "  --idempotency-key KEY  store no duplicates if the command is run again with this KEY\n"
+    "  --close                close the stream permanently after these events; to close it\n"
+    "                         without an event, use `streamld close`\n"
+    "  --json                 print the gateway's responses as JSON\n";
 
 publish_wish read_wish(const daily_words& words) {
     publish_wish wish;
@@ -59,15 +61,31 @@ publish_wish read_wish(const daily_words& words) {
     return wish;
 }
 
+/// Prints the sequence number at once: if a later event is rejected, this one is still stored.
+void publish_and_print(
+    publisher& to,
+    const daily_words& words,
+    const std::string& payload,
+    std::string_view part,
+    bool is_last
+) {
+    try {
+        const published_range stored = to.publish_event(payload, part, is_last);
+        std::cout << (words.has("json") ? stored.json : std::to_string(stored.first)) << std::endl;
+    } catch (const refusal& error) {
+        if (error.slug() != "invalid-payload") throw;
+        const std::string cause = describe_invalid_payload(payload, words.text("type"));
+        throw std::runtime_error(cause.empty() ? error.what() : cause);
+    }
+}
+
 int publish_words(const daily_words& words) {
     publisher to(words.gateway(), read_wish(words));
     const std::size_t count = words.words.size() - 1;
-    for (std::size_t i = 1; i <= count; ++i) {
-        const published_range stored =
-            to.publish_event(words.words[i], count > 1 ? std::to_string(i) : "", i == count);
-        // At once and one by one: if a later one is refused, these are stored.
-        std::cout << (words.has("json") ? stored.json : std::to_string(stored.first)) << std::endl;
-    }
+    for (std::size_t i = 1; i <= count; ++i)
+        publish_and_print(
+            to, words, words.words[i], count > 1 ? std::to_string(i) : "", i == count
+        );
     return exit_done;
 }
 
@@ -80,23 +98,18 @@ int close_stream(const daily_words& words) {
 int publish_document(const daily_words& words) {
     const bool has_input = ::isatty(STDIN_FILENO) != 1;
     if (!has_input && !words.has("close"))
-        throw wrong_call("say what to publish: the JSON behind the stream, or standard input");
+        throw wrong_call(
+            "there is nothing to publish; give JSON after the stream name or on standard input"
+        );
     std::string document = has_input ? read_whole_input() : std::string{};
     const publish_wish wish = read_wish(words);
     // The line break behind an `echo` is no part of a JSON value.
     if (wish.content_type.empty() || store::is_json_type(wish.content_type))
         document = trimmed(document, " \t\r\n");
     if (document.empty() && wish.closes) return close_stream(words);
-    if (document.empty()) throw wrong_call("standard input is empty; it has to hold the event");
-    const bool has_lines = document.find('\n') != std::string::npos;
+    if (document.empty()) throw wrong_call("standard input is empty; it must contain the payload");
     publisher to(words.gateway(), wish);
-    try {
-        const published_range stored = to.publish_event(std::move(document), "");
-        std::cout << (words.has("json") ? stored.json : std::to_string(stored.first)) << std::endl;
-    } catch (const refusal& fault) {
-        if (fault.status() != 400 || !has_lines) throw;
-        throw refusal(400, fault.what() + std::string{"; if each line is an event, add --ndjson"});
-    }
+    publish_and_print(to, words, document, "", true);
     return exit_done;
 }
 
@@ -104,9 +117,12 @@ int run_publish(const daily_words& words) {
     const bool has_lines = words.has("ndjson") || words.has("envelope");
     if (!has_lines) return words.words.size() > 1 ? publish_words(words) : publish_document(words);
     if (words.words.size() > 1)
-        throw wrong_call("--ndjson reads standard input; leave out what stands behind the stream");
+        throw wrong_call("--ndjson and --envelope read standard input; remove the arguments after "
+                         "the stream name");
     if (!words.text("type").empty())
-        throw wrong_call("--type is for single events; lines are JSON");
+        throw wrong_call(
+            "--type cannot be used with --ndjson or --envelope, because each line must be JSON"
+        );
     publish_input_lines(words, read_wish(words));
     return exit_done;
 }
@@ -117,11 +133,11 @@ daily_command publish_command() {
     daily_command command;
     command.name = "publish";
     command.arguments = "STREAM [JSON...]";
-    command.summary = "publish events from the call or standard input";
+    command.summary = "publish events from arguments or standard input";
     command.help = publish_help;
     command.words_min = 1;
     command.words_max = std::numeric_limits<std::size_t>::max();
-    command.missing_word = "say which stream: streamld publish STREAM JSON";
+    command.missing_word = "the stream name is missing; use: streamld publish STREAM JSON";
     command.add_options = [](boost::program_options::options_description& to) {
         for (const char* const flag : {"ndjson", "envelope", "snapshot", "close", "json"})
             to.add_options()(flag, boost::program_options::bool_switch());

@@ -1,5 +1,6 @@
 #include "app/daily/publish_lines.hpp"
 
+#include "app/daily/advice.hpp"
 #include "app/daily/answer.hpp"
 #include "app/daily/input_diagnosis.hpp"
 #include "app/daily/line_batches.hpp"
@@ -48,7 +49,7 @@ private:
 
 batch_rules batch_rules_of(const daily_words& words) {
     const std::int64_t events = words.number("batch").value_or(1000);
-    if (events == 0) throw wrong_call("--batch wants a number from 1 on");
+    if (events == 0) throw wrong_call("--batch must be at least 1");
 
     struct stat input {};
 
@@ -62,7 +63,7 @@ batch_rules batch_rules_of(const daily_words& words) {
 class line_publishing {
 public:
     line_publishing(const daily_words& words, const publish_wish& wish)
-        : wish_(wish), rules_(batch_rules_of(words)), is_json_(words.has("json")),
+        : words_(words), wish_(wish), rules_(batch_rules_of(words)), is_json_(words.has("json")),
           to_(words.gateway(), wish), batches_(input_, rules_), numbers_(is_json_) {}
 
     void run() {
@@ -103,8 +104,8 @@ private:
         }
         throw std::runtime_error(
             "line " + std::to_string(input_[0].number) +
-            " or a later one differs from what was published with this idempotency key; repeat the "
-            "command with the same input and options, or use a new key"
+            " or a later one differs from what was published with this idempotency key; run the "
+            "command again with the same input and options, or use a new key"
         );
     }
 
@@ -113,7 +114,7 @@ private:
         try {
             numbers_.add(send(count));
         } catch (const refusal& fault) {
-            if (fault.is_idempotency_conflict()) return false;
+            if (fault.slug() == "idempotency-conflict") return false;
             throw std::runtime_error(describe_refusal(fault, count));
         } catch (const remote::no_answer& fault) {
             throw std::runtime_error(line_range(count) + fault.what());
@@ -152,7 +153,9 @@ private:
             if (line >= 1 && line <= count)
                 return "line " + std::to_string(input_[line - 1].number) + std::string(rest, end);
         }
-        return line_range(count) + fault.what();
+        const bool is_batch_too_large = fault.status() == 413 && count > 1;
+        return line_range(count) + explain_with_arguments(fault, words_) +
+               (is_batch_too_large ? "; use a smaller --batch" : "");
     }
 
     [[nodiscard]] std::string line_range(std::size_t count) const {
@@ -167,11 +170,13 @@ private:
                              std::to_string(stored_through_line_) + " (" +
                              counted(stored_events_, "event") + ")";
         if (rules_.is_repeatable)
-            stored += "; to store nothing twice, repeat the command with --idempotency-key " +
-                      to_.idempotency_key();
+            stored +=
+                "; to resume without duplicates, run the command again with --idempotency-key " +
+                to_.idempotency_key();
         return stored;
     }
 
+    const daily_words& words_;
     const publish_wish& wish_;
     batch_rules rules_;
     bool is_json_;

@@ -20,16 +20,20 @@ constexpr std::chrono::seconds read_patience{60};
 constexpr std::string_view read_help =
     "usage: streamld read STREAM [options]\n"
     "\n"
-    "Prints the events that a stream has now, oldest first. To wait for more: streamld tail.\n"
-    "If events after --after or --consumer were deleted, it names them on standard error, prints\n"
-    "the remaining events and exits with status 1 (with --after 0, status 0).\n"
+    "Prints the stored events of a stream, oldest first, and exits. To wait for new events, use\n"
+    "`streamld tail`.\n"
+    "\n"
+    "If events after the start given by --after or --consumer were deleted, the command\n"
+    "reports them on standard error, prints the remaining events and exits with status 1.\n"
+    "With --after 0, it prints the same report but exits with status 0.\n"
     "\n"
     "examples:\n"
     "  streamld read orders --last 10\n"
     "  streamld read orders --after 41 --json\n"
     "  streamld read orders --key eu --format payload --limit 100\n"
     "\n"
-    "  --after N          begin behind event N\n";
+    "options:\n"
+    "  --after N        start after event N\n";
 
 constexpr int gap_status = 409;
 
@@ -37,8 +41,7 @@ void require_single_start(const daily_words& words) {
     int starts = words.has("latest") ? 1 : 0;
     for (const char* const option : {"after", "last", "since", "consumer"})
         if (!words.text(option).empty()) ++starts;
-    if (starts > 1)
-        throw wrong_call("use only one of --after, --last, --since, --consumer and --latest");
+    if (starts > 1) throw wrong_call(std::string{single_start_advice});
 }
 
 class range_reading {
@@ -93,7 +96,7 @@ private:
         }
         if (!is_stop_wanted()) return;
         out_.flush();
-        throw std::runtime_error("stopped before the end");
+        throw std::runtime_error("stopped before the end of the stream");
     }
 
     /// A range that is asked for anew begins at the oldest event that is left.
@@ -121,9 +124,10 @@ private:
         const std::string lost = lost_events_message(*cursor_, deleted_through);
         if (has_printed_)
             throw std::runtime_error(
-                lost + "; go on with --after " + std::to_string(deleted_through)
+                lost + "; resume with --after " + std::to_string(deleted_through)
             );
-        std::cerr << "streamld: " << lost << "; going on with " << deleted_through + 1 << "\n";
+        std::cerr << "streamld: " << lost << "; continuing with event " << deleted_through + 1
+                  << "\n";
         cursor_ = deleted_through;
         has_gap_ = true;
     }

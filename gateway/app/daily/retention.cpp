@@ -1,5 +1,6 @@
 // streamld retention: shows, sets and removes the rules by which old events and streams go.
 
+#include "app/daily/retention_preview.hpp"
 #include "app/daily/rule_command.hpp"
 #include "app/daily/table.hpp"
 #include "app/rule_text.hpp"
@@ -15,25 +16,36 @@ namespace {
 constexpr std::string_view retention_help =
     "usage: streamld retention [STREAMS] [options]\n"
     "\n"
-    "Lists the rules by which old events and streams are deleted. STREAMS is a name, or a prefix\n"
-    "with a * behind it: alone it shows their rule, and with limits it replaces that rule, which\n"
-    "then deletes within seconds. A stream has its own rule, else that of the longest prefix.\n"
+    "Lists, sets or removes retention rules, which delete old events and streams automatically.\n"
+    "STREAMS is a stream name, or a prefix followed by *. Without options, the command shows\n"
+    "the rules for STREAMS. With a limit, it replaces the rule for STREAMS. A stream uses its\n"
+    "own rule or, if it has none, the rule with the longest matching prefix.\n"
+    "\n"
+    "A rule starts deleting at once, without confirmation. Use --dry-run first to see what it\n"
+    "would delete. See docs/operations/retention.md.\n"
     "\n"
     "examples:\n"
     "  streamld retention\n"
+    "  streamld retention orders --count 100000 --guard-consumers --dry-run\n"
     "  streamld retention orders --count 100000 --guard-consumers\n"
     "  streamld retention 'job.*' --bytes 10MB --expire-after 7d\n"
     "  streamld retention 'job.*' --remove\n"
     "\n"
-    "  --count N          keep the newest N events of each stream\n"
-    "  --age TIME         keep events for so long, such as 12h or 30d\n"
-    "  --bytes SIZE       keep the newest events whose payloads fit, such as 500MB\n"
-    "  --expire-after T   delete a stream that has had no event for so long\n"
-    "  --expire-at WHEN   delete it at a time such as 2030-01-31T12:00:00Z\n"
-    "  --guard-consumers  but keep what a consumer has not handled\n"
-    "  --keep-all         no limit: an exception from the rule of a prefix\n"
-    "  --remove           remove the rule\n"
-    "  --json             a JSON object for each rule, one a line\n";
+    "options:\n"
+    "  --count N                keep the newest N events of each stream\n"
+    "  --age DURATION           delete events that are older than this, such as 12h or 30d\n"
+    "  --bytes SIZE             keep the newest events of each stream, up to this total\n"
+    "                           payload size, such as 500MB\n"
+    "  --expire-after DURATION  delete a stream that has had no new event for this long\n"
+    "  --expire-at TIME         delete the streams at this time, such as 2030-01-31T12:00:00Z\n"
+    "  --guard-consumers        keep events that a consumer has not processed, even if they\n"
+    "                           exceed a limit\n"
+    "  --keep-all               set a rule without limits, to exempt STREAMS from the rule of\n"
+    "                           a prefix\n"
+    "  --remove                 remove the rule; the rule of a prefix may then apply instead\n"
+    "  --dry-run                show what the change would delete now, and change nothing\n"
+    "  --json                   print one JSON object per rule; with --dry-run, one per\n"
+    "                           affected stream and one with the totals\n";
 
 std::optional<new_rule> read_new_rule(const daily_words& words) {
     boost::json::object limits;
@@ -45,9 +57,12 @@ std::optional<new_rule> read_new_rule(const daily_words& words) {
         throw wrong_call(fault.what());
     }
     const int changes = !limits.empty() + words.has("keep-all") + words.has("remove");
-    if (changes > 1) throw wrong_call("give limits, or --keep-all, or --remove");
+    if (changes > 1)
+        throw wrong_call("limits, --keep-all and --remove cannot be combined; use only one of them"
+        );
     if (words.has("guard-consumers")) {
-        if (limits.empty()) throw wrong_call("--guard-consumers needs a limit, such as --count 0");
+        if (limits.empty())
+            throw wrong_call("--guard-consumers requires a limit, such as --count 0");
         limits["guardConsumers"] = true;
     }
     if (limits.empty() && !words.has("keep-all")) return std::nullopt;
@@ -81,9 +96,17 @@ std::string rules_in_columns(const boost::json::array& rules) {
 }
 
 int run_retention(const daily_words& words) {
-    return run_rule_command(
-        {"/retention", "/retention", &rules_in_columns}, words, read_new_rule(words)
-    );
+    const rule_kind kind{"/retention", "/retention", &rules_in_columns};
+    const std::optional<new_rule> wanted = read_new_rule(words);
+    if (!words.has("dry-run")) return run_rule_command(kind, words, wanted);
+    if (!wanted && !words.has("remove"))
+        throw wrong_call(
+            "--dry-run requires a limit such as --count 1000, or --keep-all or --remove"
+        );
+    const remote::request change = change_request(kind, words, wanted);
+    remote::connection gateway(words.gateway());
+    print_retention_preview(gateway, change, words.has("json"));
+    return exit_done;
 }
 
 } // namespace
@@ -92,14 +115,14 @@ daily_command retention_command() {
     daily_command command;
     command.name = "retention";
     command.arguments = "[STREAMS]";
-    command.summary = "show or set how long events and streams are kept";
+    command.summary = "list, preview, set or remove retention rules";
     command.help = retention_help;
     command.words_max = 1;
     command.add_options = [](boost::program_options::options_description& to) {
         for (const auto& limit : retention::rule_limits)
             to.add_options(
             )(std::string(limit.word).c_str(), boost::program_options::value<std::string>());
-        for (const char* const flag : {"guard-consumers", "keep-all", "remove", "json"})
+        for (const char* const flag : {"guard-consumers", "keep-all", "remove", "dry-run", "json"})
             to.add_options()(flag, boost::program_options::bool_switch());
     };
     command.run = &run_retention;

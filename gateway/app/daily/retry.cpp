@@ -43,7 +43,7 @@ bool retry::waits_after(const std::exception& fault) {
     if (!failing_since_) {
         failing_since_ = now;
         pause_ = first_pause;
-        std::cerr << "streamld: trying again: " << fault.what() << "\n";
+        std::cerr << "streamld: retrying: " << fault.what() << "\n";
     }
     if (patience_ && now - *failing_since_ > *patience_) return false;
     sleep_unless_stopped(pause_);

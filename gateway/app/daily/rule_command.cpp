@@ -15,7 +15,8 @@ namespace {
 
 store::retention_scope named_scope(const daily_words& words, bool is_change) {
     if (is_change && words.words.empty())
-        throw wrong_call("say for which streams: a name, a prefix such as 'orders.*', or '*'");
+        throw wrong_call("STREAMS is missing; give a stream name, a prefix such as 'orders.*', or "
+                         "'*' for all streams");
     try {
         return parse_scope(words.words.empty() ? "*" : words.words.front());
     } catch (const std::invalid_argument& fault) {
@@ -72,6 +73,19 @@ store::retention_scope scope_in(const boost::json::object& answer) {
     return {std::string(answer.at(is_prefix ? "prefix" : "stream").as_string()), is_prefix};
 }
 
+remote::request change_request(
+    const rule_kind& kind, const daily_words& words, const std::optional<new_rule>& wanted
+) {
+    const auto scope = named_scope(words, true);
+    if (!wanted) return rule_request(kind, "DELETE", scope);
+    remote::request change = rule_request(kind, "PUT", scope);
+    if (!wanted->parameter.empty())
+        change.path += (scope.is_prefix ? '&' : '?') + wanted->parameter;
+    change.headers = {"Content-Type: application/json"};
+    change.body = wanted->body;
+    return change;
+}
+
 int run_rule_command(
     const rule_kind& kind, const daily_words& words, const std::optional<new_rule>& wanted
 ) {
@@ -79,15 +93,10 @@ int run_rule_command(
     remote::connection gateway(words.gateway());
     boost::json::array rules;
     if (wanted) {
-        remote::request change = rule_request(kind, "PUT", scope);
-        if (!wanted->parameter.empty())
-            change.path += (scope.is_prefix ? '&' : '?') + wanted->parameter;
-        change.headers = {"Content-Type: application/json"};
-        change.body = wanted->body;
-        rules.push_back(ask(gateway, change));
+        rules.push_back(ask(gateway, change_request(kind, words, wanted)));
     } else {
         if (words.has("remove"))
-            require_success(gateway.send(rule_request(kind, "DELETE", scope)), gateway.where());
+            require_success(gateway.send(change_request(kind, words, wanted)), gateway.where());
         rules = fetch_rules(gateway, kind, scope); // After a removal another one may hold.
     }
 

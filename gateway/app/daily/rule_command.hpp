@@ -20,6 +20,11 @@ struct new_rule {
     std::string parameter = {}; // name=value
 };
 
+/// The request that sets the wanted rule or, without one, removes the rule. Throws wrong_call.
+[[nodiscard]] remote::request change_request(
+    const rule_kind& kind, const daily_words& words, const std::optional<new_rule>& wanted
+);
+
 /// Sets the rule, or removes it, or neither, and prints what holds.
 [[nodiscard]] int run_rule_command(
     const rule_kind& kind, const daily_words& words, const std::optional<new_rule>& wanted

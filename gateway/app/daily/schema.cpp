@@ -17,10 +17,13 @@ namespace {
 constexpr std::string_view schema_help =
     "usage: streamld schema [STREAMS [FILE]] [options]\n"
     "\n"
-    "Lists the JSON Schemas that published events must fit. STREAMS is a name, or a prefix with\n"
-    "a * behind it: alone it shows their schema, and with a FILE (- for standard input) it\n"
-    "replaces that schema. A stream has its own, else that of the longest prefix.\n"
-    "Warnings on standard error name the keywords and formats that are not checked.\n"
+    "Lists, sets or removes the JSON Schemas that validate published events. STREAMS is a\n"
+    "stream name, or a prefix followed by *. Without FILE, the command shows the schemas for\n"
+    "STREAMS. With FILE (- for standard input), it replaces the schema for STREAMS. A stream\n"
+    "uses its own schema or, if it has none, the schema with the longest matching prefix.\n"
+    "\n"
+    "MISFITS is the number of events that failed validation at this gateway. Keywords and\n"
+    "formats that the gateway does not validate are reported on standard error.\n"
     "\n"
     "examples:\n"
     "  streamld schema 'orders.*' order.json --mode count\n"
@@ -28,9 +31,11 @@ constexpr std::string_view schema_help =
     "  streamld schema 'orders.*' order.json\n"
     "  streamld schema 'orders.*' --remove\n"
     "\n"
-    "  --mode MODE        enforce (the default), or count: store what does not fit\n"
-    "  --remove           remove the schema\n"
-    "  --json             a JSON object for each, with the schema itself, one a line\n";
+    "options:\n"
+    "  --mode MODE  enforce rejects invalid events; count stores and counts them\n"
+    "               (default: enforce)\n"
+    "  --remove     remove the schema\n"
+    "  --json       print one JSON object per schema, including the schema itself\n";
 
 std::string read_schema_text(const std::string& path) {
     try {
@@ -46,12 +51,12 @@ std::string read_schema_text(const std::string& path) {
 std::optional<new_rule> read_new_schema(const daily_words& words) {
     const std::string mode = words.text("mode");
     if (!mode.empty() && mode != "enforce" && mode != "count")
-        throw wrong_call("--mode is enforce or count");
+        throw wrong_call("--mode must be enforce or count, not '" + mode + "'");
     if (words.words.size() < 2) {
-        if (!mode.empty()) throw wrong_call("--mode goes with STREAMS and a FILE");
+        if (!mode.empty()) throw wrong_call("--mode requires STREAMS and a FILE");
         return std::nullopt;
     }
-    if (words.has("remove")) throw wrong_call("give a FILE, or --remove");
+    if (words.has("remove")) throw wrong_call("use either a FILE or --remove, not both");
     return new_rule{read_schema_text(words.words[1]), mode.empty() ? "" : "mode=" + mode};
 }
 
@@ -83,7 +88,7 @@ daily_command schema_command() {
     daily_command command;
     command.name = "schema";
     command.arguments = "[STREAMS]";
-    command.summary = "show or set the JSON Schema that events must fit";
+    command.summary = "list, set or remove JSON Schemas for events";
     command.help = schema_help;
     command.words_max = 2;
     command.add_options = [](boost::program_options::options_description& to) {

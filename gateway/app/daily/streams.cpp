@@ -17,14 +17,16 @@ namespace {
 constexpr std::string_view streams_help =
     "usage: streamld streams [PREFIX] [options]\n"
     "\n"
-    "Lists the streams, or those whose names begin with PREFIX: the numbers of the oldest event\n"
-    "that is left and of the newest one, when that came, and whether the stream has ended.\n"
+    "Lists all streams, or the streams whose names start with PREFIX. OLDEST and NEWEST are the\n"
+    "sequence numbers of the oldest available event and the newest event. LAST EVENT is the\n"
+    "time of the newest event, followed by \"ended\" if the stream is closed.\n"
     "\n"
     "examples:\n"
     "  streamld streams\n"
     "  streamld streams orders. --json\n"
     "\n"
-    "  --json             a JSON object for each stream, one a line\n";
+    "options:\n"
+    "  --json  print one JSON object per stream\n";
 
 /// Empty if the member is absent.
 std::string number_text(const boost::json::object& from, std::string_view member) {
@@ -79,7 +81,7 @@ daily_command streams_command() {
     daily_command command;
     command.name = "streams";
     command.arguments = "[PREFIX]";
-    command.summary = "list the streams";
+    command.summary = "list streams";
     command.help = streams_help;
     command.words_max = 1;
     command.add_options = [](boost::program_options::options_description& to) {

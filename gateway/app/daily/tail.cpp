@@ -25,10 +25,9 @@ constexpr std::chrono::seconds silence_max{60};
 constexpr std::string_view tail_help =
     "usage: streamld tail STREAM [options]\n"
     "\n"
-    "Prints events as they are published, until Ctrl-C or the stream's end. After a broken\n"
-    "connection it goes on where it was; if events were deleted before it could read them, it "
-    "says\n"
-    "so on standard error.\n"
+    "Prints events as they are published, until you press Ctrl-C or the stream is closed. If\n"
+    "the connection breaks, the command reconnects and resumes after the last printed event.\n"
+    "If events were deleted before it could read them, it reports that on standard error.\n"
     "\n"
     "examples:\n"
     "  streamld tail orders\n"
@@ -36,9 +35,10 @@ constexpr std::string_view tail_help =
     "  streamld tail orders --after 0 --format payload | head -n 3\n"
     "  streamld tail --match 'orders.*'\n"
     "\n"
-    "  --match            STREAM is a pattern, with * for any characters; --after takes a "
-    "position\n"
-    "  --after N          begin behind event N (default: with the next one that is published)\n";
+    "options:\n"
+    "  --match          treat STREAM as a pattern, where * matches any text; --after then\n"
+    "                   requires 0 or a position that an earlier `streamld tail` printed\n"
+    "  --after N        start after event N (default: print only new events)\n";
 
 /// In `{"@type":"ReplicationFrame","cursor":41,"event":{...}}`; empty if it is none.
 std::string_view event_in_frame(std::string_view frame) {
@@ -59,14 +59,14 @@ public:
         : words_(words), stream_(words.words.front()), is_pattern_(words.has("match")),
           format_(read_format(words)), left_(words.number("limit")),
           seen_(is_pattern_ ? 0 : words.number("after").value_or(0)), gateway_(words.gateway()) {
-        if (left_ == 0) throw wrong_call("--limit wants a number from 1 on");
+        if (left_ == 0) throw wrong_call("--limit must be at least 1");
     }
 
     void run() {
         while (left_ != 0 && !has_ended_ && !is_tail_over())
             follow_on();
         if (left_ != 0 && !has_ended_ && seen_ > 0 && ::isatty(STDERR_FILENO) == 1)
-            std::cerr << "\nstreamld: to go on later: --after "
+            std::cerr << "\nstreamld: to resume later, use --after "
                       << (is_pattern_ ? place_ : std::to_string(seen_)) << "\n";
     }
 
@@ -94,7 +94,9 @@ private:
     }
 
     [[nodiscard]] remote::no_answer ended_early() const {
-        return {remote::trouble::cut, "the gateway at " + gateway_.where().name() + " hung up"};
+        return {
+            remote::trouble::cut,
+            "the gateway at " + gateway_.where().name() + " closed the connection"};
     }
 
     [[nodiscard]] remote::request next_request() const {
@@ -134,12 +136,15 @@ private:
     static void tell_pattern_gap(const std::string& signal) {
         const boost::json::object gap = boost::json::parse(signal).as_object();
         if (!gap.contains("stream"))
-            throw std::runtime_error("the store was put back to an earlier state; begin anew");
+            throw std::runtime_error(
+                "the store was restored to an earlier state, so the position is no longer valid; "
+                "run the command again with --after 0, or without --after"
+            );
         const std::string_view stream = gap.at("stream").as_string();
         std::cerr << "streamld: " << stream
                   << (gap.contains("deleted")
                           ? " was deleted\n"
-                          : ": events were deleted before they were read here\n");
+                          : ": events were deleted before they could be read\n");
     }
 
     /// Says what is missing, and goes on behind it.
@@ -166,12 +171,12 @@ private:
         const auto* const epoch = gap.if_contains("epoch");
         if (gap.at("reason") == "epoch" && epoch != nullptr &&
             !store::is_renewed(epoch->as_string()))
-            return stream_ + " was deleted and made again; going on with event " + from;
+            return stream_ + " was deleted and created again; continuing with event " + from;
         if (gap.at("reason") == "epoch")
-            return "the store was put back to an earlier state, and numbers are given anew; going "
-                   "on with event " +
+            return "the store was restored to an earlier state, so sequence numbers are reused; "
+                   "continuing with event " +
                    from;
-        return lost_events_message(seen_, next) + "; going on with " + from;
+        return lost_events_message(seen_, next) + "; continuing with event " + from;
     }
 
     const daily_words& words_;

@@ -28,9 +28,12 @@ namespace {
 constexpr std::string_view token_help =
     "usage: streamld token make|sign|explain [options]\n"
     "\n"
-    "  make      a new line for the file of --tokens\n"
-    "  sign      a JWT that ends by itself, for a gateway with --jwt-keys\n"
-    "  explain   what a token may do, or why a gateway refuses it\n"
+    "Creates access tokens, or checks an existing token.\n"
+    "\n"
+    "commands:\n"
+    "  make     create a random token for the token file (--tokens)\n"
+    "  sign     create a JWT that expires, for a gateway with --jwt-keys\n"
+    "  explain  show the permissions of a token, or why a gateway rejects it\n"
     "\n"
     "examples:\n"
     "  streamld token make --subscribe '*'\n"
@@ -39,31 +42,33 @@ constexpr std::string_view token_help =
 constexpr std::string_view make_help =
     "usage: streamld token make [options]\n"
     "\n"
-    "Prints a new token and what it grants, as a line for the file of --tokens. The gateway takes\n"
-    "it after SIGHUP.\n"
+    "Prints a new random token and its permissions as one line. Append the line to the\n"
+    "gateway's token file (--tokens), then reload the gateway with SIGHUP.\n"
     "\n"
     "examples:\n"
     "  (umask 077; streamld token make --publish 'orders.*' --subscribe '*' >> tokens)\n"
     "  (umask 077; streamld token make --subscribe orders --consumers billing >> tokens)\n"
-    "\n";
+    "\n"
+    "options:\n";
 
 constexpr std::string_view sign_help =
     "usage: streamld token sign --key-file FILE [options]\n"
     "\n"
-    "Prints a JWT that is signed with the key: a private key (PEM: RSA, EC P-256, Ed25519), or a\n"
-    "secret of 32 bytes or more. The gateway has the public key, or the same secret, in the file "
-    "of\n"
-    "--jwt-keys.\n"
+    "Prints a signed JWT. The key file contains a private key in PEM format (RSA, EC P-256 or\n"
+    "Ed25519) or a shared secret of at least 32 bytes. The gateway needs the matching public\n"
+    "key, or the same secret, in its --jwt-keys file.\n"
     "\n"
     "examples:\n"
     "  (umask 077; openssl rand -hex 32 > jwt.key)\n"
     "  streamld token sign --key-file jwt.key --subscribe 'orders.*'\n"
     "  streamld token sign --key-file jwt.key --publish orders --expires 8h\n"
     "\n"
-    "  --key-file FILE      the key to sign with\n"
-    "  --expires TIME       from now, such as 90s, 15m, 8h or 30d (default: 1h)\n"
-    "  --audience URL       the gateway it is for: its --jwt-audience, or --public-url\n"
-    "  --issuer NAME        who signs: the gateway's --jwt-issuer, if it has one\n";
+    "options:\n"
+    "  --key-file FILE      the signing key\n"
+    "  --expires DURATION   how long the token is valid, such as 15m or 30d (default: 1h)\n"
+    "  --audience URL       the aud claim; must match the gateway's --jwt-audience or\n"
+    "                       --public-url\n"
+    "  --issuer NAME        the iss claim; must match the gateway's --jwt-issuer, if set\n";
 
 /// For programs: the token, what it grants, and until when.
 std::string token_json(
@@ -91,14 +96,17 @@ std::int64_t expiry_of(const std::string& text) {
     using std::chrono::system_clock;
     const auto time = parse_duration(text);
     if (!time || *time < seconds{1})
-        throw wrong_call("--expires is a time such as 90s, 15m, 8h or 30d");
+        throw wrong_call(
+            "--expires must be a duration of at least 1s, not '" + text +
+            "'; the units are ms, s, m, h, d and w, as in 90s or 1h30m"
+        );
     return system_clock::to_time_t(system_clock::now()) +
            std::chrono::duration_cast<seconds>(*time).count();
 }
 
 int run_sign(const daily_words& words) {
     const std::string file = words.text("key-file");
-    if (file.empty()) throw wrong_call("say which key signs: --key-file FILE");
+    if (file.empty()) throw wrong_call("the signing key is missing; add --key-file FILE");
     const std::string expires = words.text("expires");
     const std::int64_t until = expiry_of(expires.empty() ? "1h" : expires);
     const std::string grant = read_grant_words(words);
@@ -151,7 +159,9 @@ int run_token(command_arguments arguments) {
     if (which == "sign") return run_daily_command(sign_command(), arguments.subspan(1));
     if (which == "explain") return explain_token(arguments.subspan(1));
     if (which != "--help" && which != "-h")
-        return refuse_call("token", "say what to do with it: token make, sign or explain");
+        return refuse_call(
+            "token", "use streamld token make, streamld token sign or streamld token explain"
+        );
     std::cout << token_help;
     return exit_done;
 }

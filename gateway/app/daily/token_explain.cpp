@@ -27,18 +27,22 @@ namespace {
 constexpr std::string_view explain_help =
     "usage: streamld token explain [options of serve] < FILE\n"
     "\n"
-    "Says what a token may do, or why the gateway refuses it. The token is the first word on\n"
-    "standard input, else STREAMLD_TOKEN. The gateway's options, file and environment say what it\n"
-    "is judged by: --config, or --tokens, --jwt-keys, --jwt-audience and --jwt-issuer.\n"
+    "Shows the permissions of a token, or why a gateway rejects it. The token is the first word\n"
+    "on standard input or, if there is none, the value of STREAMLD_TOKEN.\n"
+    "\n"
+    "The command does not contact a gateway. Give it the gateway's settings: either --config,\n"
+    "or --tokens, --jwt-keys, --jwt-audience and --jwt-issuer. It also reads the same\n"
+    "environment variables as `streamld serve`.\n"
     "\n"
     "examples:\n"
     "  streamld token explain --tokens tokens < tokens\n"
     "  streamld token sign --key-file jwt.key --subscribe '*' | streamld token explain --jwt-keys "
     "jwt.key\n"
     "\n"
-    "  --json   print the verdict, and what the token grants, as JSON, for programs\n"
+    "options:\n"
+    "  --json  print the result and the token's permissions as JSON\n"
     "\n"
-    "exit status: 0 the token is valid, 1 it is not, 2 the call or a setting is wrong\n";
+    "exit status: 0 the token is valid, 1 the token is invalid, 2 invalid usage or settings\n";
 
 std::string read_shown_token() {
     std::string token;
@@ -67,9 +71,9 @@ int report_grant(const auth::grant& allowed, bool is_json) {
 
 int report_refusal(const auth::credential_files& files, const std::string& why, bool is_json) {
     boost::json::array reasons;
-    if (!files.tokens.empty()) reasons.emplace_back("it stands in no line of " + files.tokens);
+    if (!files.tokens.empty()) reasons.emplace_back("it is not listed in " + files.tokens);
     if (!files.jwt_keys.empty())
-        reasons.emplace_back("with the keys of " + files.jwt_keys + ": " + why);
+        reasons.emplace_back("as a JWT for the keys in " + files.jwt_keys + ": " + why);
     if (is_json) {
         const boost::json::object answer{{"valid", false}, {"reasons", std::move(reasons)}};
         std::cout << boost::json::serialize(answer) << "\n";
@@ -101,10 +105,15 @@ int explain_token(command_arguments arguments) {
     const auth::credential_files& files = settings.value.credentials;
     if (!files.are_given())
         return refuse_call(
-            "token explain", "say what the gateway judges it by: --tokens FILE or --jwt-keys FILE"
+            "token explain",
+            "the gateway's settings are missing; add --config FILE, --tokens FILE or --jwt-keys "
+            "FILE"
         );
     const std::string token = read_shown_token();
-    if (token.empty()) return refuse_call("token explain", "there is no token on standard input");
+    if (token.empty())
+        return refuse_call(
+            "token explain", "there is no token on standard input or in STREAMLD_TOKEN"
+        );
     try {
         std::string why;
         const auth::credentials known{files};

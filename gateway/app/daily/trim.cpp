@@ -18,19 +18,22 @@ namespace {
 
 constexpr std::string_view trim_help =
     "usage: streamld trim STREAM BEFORE [options]\n"
+    "       streamld trim STREAM --keep N [options]\n"
     "\n"
-    "Says which events would be deleted: those before event BEFORE. With --yes it deletes them,\n"
-    "unless a consumer has not handled them yet. The others keep their numbers.\n"
+    "Deletes the events whose sequence numbers are lower than BEFORE. The remaining events\n"
+    "keep their sequence numbers. Without --yes, the command only shows what it would delete.\n"
+    "It refuses to delete events that a consumer has not processed.\n"
     "\n"
     "examples:\n"
     "  streamld trim orders 1000\n"
     "  streamld trim orders 1000 --yes\n"
     "  streamld trim orders --keep 100000 --yes\n"
     "\n"
-    "  --keep N           in place of BEFORE: all but the newest N events\n"
-    "  --yes              delete them\n"
-    "  --even-unhandled   also what consumers have not handled\n"
-    "  --json             print the gateway's answer\n";
+    "options:\n"
+    "  --keep N          delete all events except the newest N\n"
+    "  --yes             delete the events\n"
+    "  --even-unhandled  delete them even if a consumer has not processed them\n"
+    "  --json            print the gateway's response as JSON\n";
 
 struct trim_bounds {
     std::optional<std::int64_t> before;
@@ -42,8 +45,8 @@ struct trim_bounds {
         if (keep) return std::max<std::int64_t>(0, head - *keep);
         if (*before > head + 1)
             throw std::runtime_error(
-                "the newest event is " + std::to_string(head) + "; to delete all, say " +
-                std::to_string(head + 1)
+                "the newest event is " + std::to_string(head) +
+                "; to delete all events, set BEFORE to " + std::to_string(head + 1)
             );
         return *before - 1;
     }
@@ -54,11 +57,15 @@ trim_bounds read_trim_bounds(const daily_words& words) {
     bounds.keep = words.number("keep");
     const bool has_before = words.words.size() > 1;
     if (has_before == bounds.keep.has_value())
-        throw wrong_call("say up to where: the first number that stays, or --keep N");
+        throw wrong_call(
+            "give either BEFORE (the sequence number of the first event to keep) or --keep N"
+        );
     if (!has_before) return bounds;
     bounds.before = api::parse_offset(words.words[1]);
     if (!bounds.before || *bounds.before == 0)
-        throw wrong_call("'" + words.words[1] + "' is not the number of an event");
+        throw wrong_call(
+            "'" + words.words[1] + "' is not a sequence number; BEFORE must be at least 1"
+        );
     return bounds;
 }
 
@@ -67,15 +74,16 @@ void print_trim(const boost::json::object& answer, bool is_done) {
     const auto* const oldest = answer.if_contains("oldestAvailable");
     std::cout << counted(removed, "event") << (is_done ? " deleted; " : " would be deleted; ");
     if (oldest == nullptr)
-        std::cout << "none is left\n";
+        std::cout << (is_done ? "no events remain\n" : "no events would remain\n");
     else
-        std::cout << oldest->as_int64() << " to " << answer.at("head").as_int64()
-                  << (is_done ? " are left\n" : " would be left\n");
+        std::cout << "events " << oldest->as_int64() << " to " << answer.at("head").as_int64()
+                  << (is_done ? " remain\n" : " would remain\n");
     if (is_done) return;
     for (const boost::json::value& each : answer.at("consumers").as_array())
         std::cout << "consumer " << std::string_view{each.as_object().at("consumer").as_string()}
-                  << " has handled only up to " << each.as_object().at("offset").as_int64() << "\n";
-    if (removed > 0) std::cout << "nothing was deleted yet: add --yes\n";
+                  << " has only processed events up to " << each.as_object().at("offset").as_int64()
+                  << "\n";
+    if (removed > 0) std::cout << "nothing was deleted; add --yes to delete the events\n";
 }
 
 int run_trim(const daily_words& words) {
@@ -100,8 +108,8 @@ int run_trim(const daily_words& words) {
     if (answer.status == 409)
         throw refusal(
             409,
-            "a consumer has not handled all of these yet, and nothing was deleted; "
-            "without --yes the command says which, --even-unhandled deletes them"
+            "nothing was deleted, because a consumer has not processed all of these events; omit "
+            "--yes to see which consumer, or add --even-unhandled to delete them anyway"
         );
     const boost::json::object trimmed = object_of(answer, gateway.where());
     if (words.has("json"))
@@ -117,11 +125,11 @@ daily_command trim_command() {
     daily_command command;
     command.name = "trim";
     command.arguments = "STREAM BEFORE";
-    command.summary = "delete old events, after saying which";
+    command.summary = "delete the oldest events of a stream";
     command.help = trim_help;
     command.words_min = 1;
     command.words_max = 2;
-    command.missing_word = "say which stream; streamld streams lists them";
+    command.missing_word = "the stream name is missing; run streamld streams to list the streams";
     command.add_options = [](boost::program_options::options_description& to) {
         to.add_options()("keep", boost::program_options::value<std::string>());
         for (const char* const flag : {"yes", "even-unhandled", "json"})

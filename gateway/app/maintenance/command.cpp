@@ -31,17 +31,19 @@ command_words read_words(const store_command& command, command_arguments argumen
 
 /// No option but -h has one letter, and nobody means a file named "-f".
 std::string fault_of_dash(const std::string& word) {
-    return "'" + word + "' is not an option; a file of that name is ./" + word;
+    return "'" + word + "' is not an option; for a file with that name, write ./" + word;
 }
 
 std::string fault_of_words(const store_command& command, const command_words& words) {
     for (const std::string& word : words.words)
         if (word.starts_with('-')) return fault_of_dash(word);
     if (words.store.starts_with('-')) return fault_of_dash(words.store);
-    if (words.store.empty()) return "say which store: sqlite:PATH or postgres://USER@HOST/DB";
-    if (words.words.size() < command.words_min) return "a word is missing behind the store";
+    if (words.store.empty())
+        return "the store is missing; give sqlite:PATH or postgres://USER@HOST/DB";
+    if (words.words.size() < command.words_min)
+        return "the file name is missing; give it after the store";
     if (words.words.size() > command.words_max)
-        return "'" + words.words.back() + "' is one word too many";
+        return "'" + words.words.back() + "' is an unexpected argument";
     return {};
 }
 

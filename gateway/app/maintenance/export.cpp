@@ -19,19 +19,24 @@ constexpr std::string_view export_help =
     "usage: streamld export STORE [options] > FILE\n"
     "       streamld export STORE | streamld import OTHER-STORE\n"
     "\n"
-    "Writes streams as text, for `streamld import` into another store, of either engine. Events\n"
-    "keep number, time, key, content type and payload byte for byte; streams their trims, epoch,\n"
-    "consumers and idempotency keys. Gateways may go on meanwhile: the export is of one moment.\n"
+    "Writes streams as NDJSON, which `streamld import` loads into a SQLite or Postgres store.\n"
+    "Each event keeps its sequence number, time, key, content type and exact payload. Each\n"
+    "stream keeps its epoch, consumers and idempotency keys. Retention rules and schemas are\n"
+    "included. The export is consistent even while gateways use the store.\n"
     "\n"
-    "  STORE             sqlite:PATH or postgres://USER@HOST/DB, as for serve; also --store STORE\n"
-    "  --stream PREFIX   only streams whose names begin with it\n"
+    "arguments:\n"
+    "  STORE  sqlite:PATH or postgres://USER@HOST/DB; can also be given as --store STORE\n"
     "\n"
-    "example:\n"
-    "  streamld export streamld.db --stream orders. > orders.ndjson\n";
+    "examples:\n"
+    "  streamld export streamld.db --stream orders. > orders.ndjson\n"
+    "\n"
+    "options:\n"
+    "  --stream PREFIX  export only streams whose names start with PREFIX\n";
 
 int run_export(const command_words& words) {
     if (::isatty(STDOUT_FILENO) == 1) {
-        std::cerr << "streamld: this would fill your terminal; write it to a file: streamld export "
+        std::cerr << "streamld: an export cannot be written to a terminal; redirect it to a file: "
+                     "streamld export "
                      "STORE > FILE\n";
         return 2;
     }
@@ -53,7 +58,7 @@ store_command export_command() {
     store_command command;
     command.name = "export";
     command.arguments = "STORE > FILE";
-    command.summary = "write streams as text, with all that is theirs";
+    command.summary = "export streams as NDJSON";
     command.help = export_help;
     command.add_options = [](boost::program_options::options_description& to) {
         to.add_options()("stream", boost::program_options::value<std::string>()->default_value(""));

@@ -13,24 +13,26 @@ namespace {
 constexpr std::string_view import_help =
     "usage: streamld import STORE < FILE\n"
     "\n"
-    "Reads what `streamld export` wrote into a store, which is created where there is none.\n"
-    "Events that are there already are compared and skipped. So an import that was cut goes on\n"
-    "when you start it again, and importing a newer export adds what is new. A store that has\n"
-    "other events under the name of a stream is refused. Running gateways deliver the events at\n"
-    "once.\n"
+    "Loads the output of `streamld export` into a store, and creates the store if necessary.\n"
+    "Running gateways deliver the imported events immediately.\n"
     "\n"
-    "  STORE   sqlite:PATH or postgres://USER@HOST/DB, as for serve; also --store STORE\n"
+    "Events that the store already has are compared and skipped. You can therefore run an\n"
+    "interrupted import again, or import a newer export to add the new events. The import\n"
+    "fails if the store has different events in a stream of the same name. An import never\n"
+    "removes a stream or a retention rule.\n"
     "\n"
-    "To move a store without missing an event: export and import while it is in use, stop its\n"
-    "publishers, then do both once more, which takes only as long as reading. An import\n"
-    "removes no stream and no rule: in between remove none, and run with --apply-retention off.\n"
+    "To move a store without losing events, see docs/operations/backup.md.\n"
     "\n"
-    "example:\n"
+    "arguments:\n"
+    "  STORE  sqlite:PATH or postgres://USER@HOST/DB; can also be given as --store STORE\n"
+    "\n"
+    "examples:\n"
     "  streamld import postgres://streamld@127.0.0.1/streamld < streams.ndjson\n";
 
 int run_import(const command_words& words) {
     if (::isatty(STDIN_FILENO) == 1) {
-        std::cerr << "streamld: say what to import: streamld import STORE < FILE\n";
+        std::cerr
+            << "streamld: the export must be on standard input: streamld import STORE < FILE\n";
         return 2;
     }
     store::move_report report;
@@ -40,7 +42,7 @@ int run_import(const command_words& words) {
     }
     std::cout << counted(report.streams, "stream") << ", " << counted(report.events, "event");
     if (report.events_there_already > 0)
-        std::cout << ", " << report.events_there_already << " of them there already";
+        std::cout << ", " << report.events_there_already << " of them already in the store";
     std::cout << "\n";
     return EXIT_SUCCESS;
 }
@@ -51,7 +53,7 @@ store_command import_command() {
     store_command command;
     command.name = "import";
     command.arguments = "STORE < FILE";
-    command.summary = "read them into another store, of either engine";
+    command.summary = "import an export into a SQLite or Postgres store";
     command.help = import_help;
     command.run = &run_import;
     return command;

@@ -11,15 +11,16 @@ namespace {
 constexpr std::string_view migrate_help =
     "usage: streamld migrate STORE\n"
     "\n"
-    "Brings the tables of a store up to date with this program. `streamld serve` adds only what\n"
-    "an older gateway can do without. So you can go back to it, and upgrade gateways that share\n"
-    "a store one by one. What an older one could not read, only this command changes: run it\n"
-    "when all are upgraded. With this release there is no such change, so every release can use\n"
-    "the store.\n"
+    "Updates the database schema of a store for this version of streamld.\n"
     "\n"
-    "  STORE   sqlite:PATH or postgres://USER@HOST/DB, as for serve; also --store STORE\n"
+    "`streamld serve` applies backward-compatible schema changes itself. Only this command\n"
+    "applies incompatible changes, so run it after you have upgraded all gateways of the\n"
+    "store. This version has no incompatible changes.\n"
     "\n"
-    "example:\n"
+    "arguments:\n"
+    "  STORE  sqlite:PATH or postgres://USER@HOST/DB; can also be given as --store STORE\n"
+    "\n"
+    "examples:\n"
     "  streamld migrate sqlite:/var/lib/streamld/streamld.db\n";
 
 int run_migrate(const command_words& words) {
@@ -36,7 +37,7 @@ store_command migrate_command() {
     store_command command;
     command.name = "migrate";
     command.arguments = "STORE";
-    command.summary = "bring the tables of a store up to date";
+    command.summary = "update the database schema of a store";
     command.help = migrate_help;
     command.run = &run_migrate;
     return command;

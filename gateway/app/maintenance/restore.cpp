@@ -15,20 +15,23 @@ constexpr std::string_view restore_help =
     "usage: streamld restore STORE BACKUP [options]\n"
     "       streamld restore STORE\n"
     "\n"
-    "Puts a backup of a SQLite store in its place, in one step, also below running gateways. What\n"
-    "was published after the backup is gone from the store. Readers learn it: each gets a gap\n"
-    "signal instead of other events under numbers that it knows. The store as it was is kept\n"
-    "beside it, under a name that is printed.\n"
+    "Replaces a SQLite store with a backup in one atomic step, even while gateways are running.\n"
+    "Events that were published after the backup are removed from the store. Their sequence\n"
+    "numbers will be reused, so every stream gets a new epoch and readers receive a gap.\n"
+    "The command keeps a copy of the replaced store and prints its file name.\n"
     "\n"
-    "Without BACKUP: tells readers the same about a store that you have put back by other means,\n"
-    "such as a copied file, pg_restore or a point-in-time recovery.\n"
+    "Without BACKUP, the command only gives every stream a new epoch. Run this form after you\n"
+    "restore a store in another way, such as a file copy, pg_restore or point-in-time recovery.\n"
     "\n"
-    "  STORE       sqlite:PATH or postgres://USER@HOST/DB, as for serve; also --store STORE\n"
-    "  BACKUP      a file that `streamld backup` made\n"
-    "  --discard   do not keep the store as it was\n"
+    "arguments:\n"
+    "  STORE   sqlite:PATH or postgres://USER@HOST/DB; can also be given as --store STORE\n"
+    "  BACKUP  a file created by `streamld backup`\n"
     "\n"
-    "example:\n"
-    "  streamld restore sqlite:/var/lib/streamld/streamld.db copy.db\n";
+    "examples:\n"
+    "  streamld restore sqlite:/var/lib/streamld/streamld.db copy.db\n"
+    "\n"
+    "options:\n"
+    "  --discard  do not keep a copy of the replaced store\n";
 
 int put_back(const command_words& words) {
     store::restore_report report;
@@ -41,15 +44,16 @@ int put_back(const command_words& words) {
     }
     std::cout << counted(report.streams, "stream") << " restored\n";
     if (!report.kept.empty())
-        std::cout << "The store as it was is now " << report.kept
-                  << "; delete it when you need it no more\n";
+        std::cout << "The previous store was saved as " << report.kept
+                  << "; delete it when you no longer need it\n";
     return EXIT_SUCCESS;
 }
 
 int run_restore(const command_words& words) {
     if (!words.words.empty()) return put_back(words);
     const auto streams = store::renew_epochs(words.store);
-    std::cout << counted(streams, "new epoch") << ", so that readers learn of the restore\n";
+    std::cout << counted(streams, "stream")
+              << " got a new epoch, so that readers detect the restore\n";
     return EXIT_SUCCESS;
 }
 
@@ -59,7 +63,7 @@ store_command restore_command() {
     store_command command;
     command.name = "restore";
     command.arguments = "STORE [FILE]";
-    command.summary = "put a backup in the place of a store";
+    command.summary = "restore a store from a backup";
     command.help = restore_help;
     command.words_max = 1;
     command.add_options = [](boost::program_options::options_description& to) {

@@ -22,7 +22,7 @@ using steady = std::chrono::steady_clock;
 void begin_libcurl() {
     std::signal(SIGPIPE, SIG_IGN); // OpenSSL may write to a connection that was closed.
     static const CURLcode begun = curl_global_init(CURL_GLOBAL_DEFAULT);
-    if (begun != CURLE_OK) throw std::runtime_error("libcurl does not start");
+    if (begun != CURLE_OK) throw std::runtime_error("libcurl could not be initialized");
 }
 
 /// A proxy that the environment names does not know this machine's own addresses.
@@ -105,16 +105,17 @@ std::string text_of(trouble why, const target& to, const std::string& cause) {
     const std::string where = to.name();
     switch (why) {
     case trouble::unreachable:
-        return "nobody answers at " + where + " (" + cause +
-               "); start a gateway there (streamld serve), or name another with --url";
+        return "cannot connect to " + where + " (" + cause +
+               "); start a gateway there (streamld serve), or check the URL";
     case trouble::untrusted:
-        return "no safe connection to " + where + " (" + cause +
-               "); --ca FILE names the certificate to trust";
+        return "cannot verify the TLS certificate of " + where + " (" + cause +
+               "); to trust a private certificate, add --ca FILE";
     case trouble::no_tls:
         return "the TLS handshake with " + where + " failed (" + cause +
-               "); if the gateway does not use TLS, its URL begins with http://";
+               "); if the gateway does not use TLS, use an http:// URL";
     case trouble::silent:
-        return "the gateway at " + where + " stopped answering; is there a proxy that waits?";
+        return "the gateway at " + where +
+               " stopped responding; if there is a proxy, check that it does not buffer responses";
     case trouble::cut:
         break;
     }
@@ -207,7 +208,7 @@ std::string_view response::header(std::string_view name) const noexcept {
 connection::connection(target to) : target_(std::move(to)), curl_(nullptr, &curl_easy_cleanup) {
     begin_libcurl();
     curl_.reset(curl_easy_init());
-    if (!curl_) throw std::runtime_error("libcurl does not start");
+    if (!curl_) throw std::runtime_error("libcurl could not be initialized");
 }
 
 connection::~connection() = default;

@@ -25,7 +25,10 @@ std::string variable(const char* name) {
 }
 
 target target_of_socket(std::string_view path) {
-    if (path.empty()) throw std::invalid_argument("unix: must name a socket: unix:/run/x.sock");
+    if (path.empty())
+        throw std::invalid_argument(
+            "unix: must be followed by the path of a socket, as in unix:/run/x.sock"
+        );
     target found;
     found.url = "http://localhost"; // A gateway without tokens serves this host only.
     found.socket = path;
@@ -36,7 +39,7 @@ target target_of_socket(std::string_view path) {
 void check_token(std::string_view token) {
     for (const char c : token)
         if (c <= ' ' || c > '~')
-            throw std::invalid_argument("a token has visible ASCII characters only");
+            throw std::invalid_argument("the token must contain only visible ASCII characters");
 }
 
 std::string text_option(const boost::program_options::variables_map& options, const char* name) {
@@ -56,10 +59,11 @@ target gateway_beside() {
 } // namespace
 
 const std::string_view target_help =
-    "  --url URL          where the gateway is: http://HOST:PORT, https://HOST or unix:PATH\n"
-    "                     (default: STREAMLD_URL, else the gateway on this machine)\n"
-    "  --token-file FILE  its first word is the token to show (default: STREAMLD_TOKEN)\n"
-    "  --ca FILE          certificates (PEM) to trust in place of this machine's\n";
+    "  --url URL          address of the gateway: http://HOST:PORT, https://HOST or unix:PATH\n"
+    "                     (default: STREAMLD_URL, or the gateway on this machine)\n"
+    "  --token-file FILE  send the first word of this file as the token\n"
+    "                     (default: the token in STREAMLD_TOKEN)\n"
+    "  --ca FILE          trust these CA certificates (PEM) instead of the system's\n";
 
 std::string target::name() const {
     return socket.empty() ? url : std::string{unix_mark} + socket;
@@ -71,7 +75,7 @@ void add_target_options(boost::program_options::options_description& to) {
 }
 
 std::string token_in(const std::string& path, const std::string& option) {
-    const std::string subject = "the file that " + option + " names ";
+    const std::string subject = "the file given with " + option + " ";
     std::ifstream file{path};
     std::string word;
     if (!file.is_open()) throw std::invalid_argument(subject + "cannot be read");
@@ -79,7 +83,7 @@ std::string token_in(const std::string& path, const std::string& option) {
     if (word.starts_with("\xFF\xFE") || word.starts_with("\xFE\xFF"))
         throw std::invalid_argument(subject + "is UTF-16; save it as UTF-8");
     const std::string_view token = without_byte_order_mark(word);
-    if (token.empty()) throw std::invalid_argument(subject + "holds no token");
+    if (token.empty()) throw std::invalid_argument(subject + "contains no token");
     check_token(token);
     return std::string{token};
 }
@@ -93,12 +97,15 @@ target target_at(std::string_view url) {
     const auto fault =
         curl_url_set(parsed.get(), CURLUPART_URL, whole.c_str(), CURLU_DISALLOW_USER);
     if (fault == CURLUE_USER_NOT_ALLOWED)
-        throw std::invalid_argument("a URL has no place for a password; use --token-file");
+        throw std::invalid_argument(
+            "the URL must not contain a user name or password; use --token-file"
+        );
     const bool is_http = whole.starts_with("http://") || whole.starts_with("https://");
     if (fault != CURLUE_OK || !is_http || whole.find_first_of("?#") != std::string::npos)
         throw std::invalid_argument(
             "'" + std::string{url} +
-            "' is no address of a gateway, such as http://127.0.0.1:8080 or unix:/run/x.sock"
+            "' is not a valid gateway address; use a form such as http://127.0.0.1:8080 or "
+            "unix:/run/x.sock"
         );
     target found;
     found.url = whole.substr(0, whole.find_last_not_of('/') + 1);
