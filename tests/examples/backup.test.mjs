@@ -1,0 +1,44 @@
+// engine: sqlite
+// docs/operations/backup.md. postgres_backup.test.mjs runs its Postgres commands.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { startGateway } from "../integration/support/gateway.mjs";
+import { openManualPage } from "./support/manual_page.mjs";
+
+const page = "docs/operations/backup.md";
+
+for (const isRunning of [true, false]) {
+  test(`a reader gets a gap after a restore while the gateway is ${isRunning ? "running" : "stopped"}`, async (t) => {
+    const manual = await openManualPage(t, page);
+    await manual.run({ until: "Restore SQLite" });
+    await manual.shell("seq 2 | streamld publish orders --ndjson");
+    const before = JSON.parse(await manual.shell("streamld streams --json"));
+
+    if (!isRunning) await manual.stop("gateway", "SIGTERM");
+    await manual.run({ until: "Back up and restore Postgres" });
+    const { base } = isRunning ? { base: manual.url() } : await startGateway(t, { store: `sqlite:${manual.dir}/data/streamld.db` });
+    await manual.shell(`seq 4 | streamld publish orders --ndjson --url ${base}`);
+
+    const response = await fetch(`${base}/streams/orders/events?after=${before.head}&epoch=${before.epoch}`);
+    const { reason, head } = await response.json();
+    assert.deepEqual([response.status, reason, head], [409, "epoch", 7]);
+  });
+}
+
+test("an import preserves events, sequence numbers, the epoch and trims", async (t) => {
+  const manual = await openManualPage(t, page);
+  await manual.run();
+  await manual.shell("streamld trim orders 2 --yes; streamld export data/streamld.db | streamld import trimmed.db");
+
+  for (const command of ["streamld streams --json", "streamld read orders --json"]) {
+    assert.equal(await manual.shell(`${command} --store trimmed.db`), await manual.shell(command));
+  }
+});
+
+test("verify prints a store path with a newline on one line", async (t) => {
+  const manual = await openManualPage(t, page);
+  await manual.run({ until: "Verify a store or a backup" });
+
+  assert.match(await manual.shell("mv copy.db $'a\\nb.db'; streamld verify $'a\\nb.db'"), /^a\\\w+b\.db is intact: .*\n$/);
+});

@@ -1,0 +1,21 @@
+// engine: sqlite
+// docs/guides/command-line.md.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { openManualPage } from "./support/manual_page.mjs";
+
+test("the examples print what the guide shows, and its troubleshooting table quotes real messages", async (t) => {
+  const manual = await openManualPage(t, "docs/guides/command-line.md");
+  await manual.run();
+
+  await manual.shell("streamld read orders --consumer billing");
+  assert.equal(JSON.parse(await manual.shell("streamld consumers orders billing --json")).offset, 1);
+
+  await manual.shell("streamld trim numbers 6 --yes");
+  const fail = (command) => manual.shell(command, { fails: true });
+  assert.match(await fail("streamld read numbers --after 1 --limit 1"), /events 2 to 5 were deleted before they could be read/);
+  assert.match(await fail('streamld publish orders {"id":7}'), /the payload is not valid JSON: /);
+  await manual.stop("gateway");
+  assert.match(await fail("streamld streams"), /cannot connect to /);
+});

@@ -1,0 +1,16 @@
+// engine: sqlite
+// docs/operations/retention.md.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { until } from "../integration/support/wait.mjs";
+import { openManualPage } from "./support/manual_page.mjs";
+
+test("the examples print what the page shows, and the rule deletes what the preview predicted", async (t) => {
+  const manual = await openManualPage(t, "docs/operations/retention.md");
+  await manual.run();
+
+  const count = async (stream) => (await (await fetch(`${manual.url()}/streams/${stream}`)).json()).count;
+  await until(async () => (await count("orders.eu")) === 400 && (await count("orders.us")) === 100, "the rule is applied");
+  assert.match(await manual.shell("streamld check --config streamld.conf"), /job\.\*\?bytes=10MB&expire-after=(7d|1w)/);
+});
