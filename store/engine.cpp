@@ -117,4 +117,9 @@ boost::asio::awaitable<stream_info> engine::amend(amend_request, deadline_t) {
     throw error(errc::unavailable, "this engine cannot keep attributes");
 }
 
+boost::asio::awaitable<std::vector<consumer_progress>>
+engine::consumers_by_lag(std::size_t, deadline_t) {
+    throw error(errc::unavailable, "this engine cannot list the consumers of all streams");
+}
+
 } // namespace streamld::store

@@ -163,6 +163,15 @@ struct consumer_offset {
     offset_t offset = 0;
 };
 
+/// A consumer's saved offset and the bounds of its stream, read in one snapshot.
+struct consumer_progress {
+    std::string stream;
+    std::string consumer;
+    offset_t offset = 0;
+    offset_t head = 0;
+    offset_t horizon = 0;
+};
+
 struct save_outcome {
     offset_t offset = 0; // The stored one.
     bool advanced = false;
@@ -375,7 +384,7 @@ public:
     virtual boost::asio::awaitable<std::vector<event_page>>
     read_many(std::vector<read_request> requests, std::size_t bytes_max, deadline_t deadline);
 
-    // An engine that leaves out one of the following twelve answers it with errc::unavailable.
+    // An engine that leaves out one of the following thirteen answers it with errc::unavailable.
 
     /// The cost grows with the number of the stream's keys, not with that of its events.
     virtual boost::asio::awaitable<latest_offsets>
@@ -422,6 +431,11 @@ public:
     describe(std::string stream, std::vector<std::string> attributes, deadline_t deadline);
     /// Returns the stream as it is then. Refuses what append() refuses.
     virtual boost::asio::awaitable<stream_info> amend(amend_request request, deadline_t deadline);
+
+    /// The consumers of all streams, at most `limit`: the greatest lag (head - offset) first, then
+    /// in byte order of stream and consumer names. The cost grows with the number of consumers.
+    virtual boost::asio::awaitable<std::vector<consumer_progress>>
+    consumers_by_lag(std::size_t limit, deadline_t deadline);
 
     [[nodiscard]] virtual engine_figures figures() const noexcept = 0;
 

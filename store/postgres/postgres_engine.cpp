@@ -298,6 +298,16 @@ public:
         co_return found;
     }
 
+    awaitable<std::vector<consumer_progress>>
+    consumers_by_lag(std::size_t limit, deadline_t deadline) override {
+        auto work = [limit, deadline](connection& db) {
+            return list_consumers_by_lag(db, limit, deadline);
+        };
+        auto found =
+            co_await lane_.look_up<std::vector<consumer_progress>>(std::move(work), deadline);
+        co_return found;
+    }
+
     awaitable<void>
     forget_consumer(std::string stream, std::string consumer, deadline_t deadline) override {
         require_stream_name(stream);

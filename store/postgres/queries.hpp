@@ -175,6 +175,13 @@ LEFT JOIN streamld.consumer AS c ON c.stream_id = s.id
 WHERE s.name = $1
 ORDER BY c.name)";
 
+inline constexpr const char* consumers_by_lag = R"(
+SELECT s.name, c.name, c.saved, s.head, s.horizon
+FROM streamld.consumer AS c
+JOIN streamld.stream AS s ON s.id = c.stream_id
+ORDER BY s.head - c.saved DESC, s.name, c.name
+LIMIT $1)";
+
 // What the watcher asks: the streams that were published to since the last look, whose snapshot is
 // $1. Whatever was not visible to that snapshot has a transaction number of its xmin or above, so
 // this is a range of the index. (A number of our own that rises with the commits would need one

@@ -232,4 +232,21 @@ list_consumers(connection& db, std::string stream, deadline_t deadline) {
     co_return saved;
 }
 
+awaitable<std::vector<consumer_progress>>
+list_consumers_by_lag(connection& db, std::size_t limit, deadline_t deadline) {
+    query what(queries::consumers_by_lag);
+    what.integer(static_cast<std::int64_t>(limit));
+    const result rows = co_await ask(db, std::move(what), deadline);
+    std::vector<consumer_progress> found;
+    for (int row = 0; row < rows.rows(); ++row) {
+        consumer_progress& added = found.emplace_back();
+        added.stream = rows.text(row, 0);
+        added.consumer = rows.text(row, 1);
+        added.offset = rows.integer(row, 2);
+        added.head = rows.integer(row, 3);
+        added.horizon = rows.integer(row, 4);
+    }
+    co_return found;
+}
+
 } // namespace streamld::store::postgres

@@ -40,6 +40,9 @@ read_saved_offset(connection& db, std::string stream, std::string consumer, dead
 boost::asio::awaitable<std::vector<consumer_offset>>
 list_consumers(connection& db, std::string stream, deadline_t deadline);
 
+boost::asio::awaitable<std::vector<consumer_progress>>
+list_consumers_by_lag(connection& db, std::size_t limit, deadline_t deadline);
+
 /// Does the schema have the addition that lets streams end?
 boost::asio::awaitable<bool> can_close(connection& db, deadline_t deadline);
 

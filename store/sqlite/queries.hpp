@@ -204,6 +204,13 @@ FROM streamld_consumer
 WHERE stream = ?1
 ORDER BY name)";
 
+inline constexpr const char* consumers_by_lag = R"(
+SELECT s.name, c.name, c.saved, s.head, s.horizon
+FROM streamld_consumer AS c
+JOIN streamld_stream AS s ON s.id = c.stream
+ORDER BY s.head - c.saved DESC, s.name, c.name
+LIMIT ?1)";
+
 inline constexpr const char* save_consumer = R"(
 INSERT INTO streamld_consumer (stream, name, saved)
 VALUES (?1, ?2, ?3)

@@ -270,4 +270,23 @@ std::vector<consumer_offset> reader::consumers(const std::string& stream) {
     });
 }
 
+std::vector<consumer_progress> reader::consumers_by_lag(std::size_t limit) {
+    return in_snapshot([&](opened& open) {
+        open.look_at_whole_store();
+        std::vector<consumer_progress> found;
+        statement query(*open.db, queries::consumers_by_lag);
+        query.bind(1, static_cast<std::int64_t>(limit));
+        const row_scope scope(query);
+        while (query.step()) {
+            consumer_progress& added = found.emplace_back();
+            added.stream = query.bytes(0);
+            added.consumer = query.bytes(1);
+            added.offset = query.integer(2);
+            added.head = query.integer(3);
+            added.horizon = query.integer(4);
+        }
+        return found;
+    });
+}
+
 } // namespace streamld::store::sqlite

@@ -41,6 +41,7 @@ public:
     std::vector<stream_info> named_streams(std::vector<std::string> names);
     offset_t saved_offset(const std::string& stream, const std::string& consumer);
     std::vector<consumer_offset> consumers(const std::string& stream);
+    std::vector<consumer_progress> consumers_by_lag(std::size_t limit);
 
 private:
     struct opened;

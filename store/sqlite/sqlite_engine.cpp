@@ -311,6 +311,13 @@ public:
         co_return found;
     }
 
+    awaitable<std::vector<consumer_progress>>
+    consumers_by_lag(std::size_t limit, deadline_t deadline) override {
+        auto work = [limit](reader& from) { return from.consumers_by_lag(limit); };
+        auto found = co_await readers_.run(std::move(work), deadline);
+        co_return found;
+    }
+
     awaitable<void>
     forget_consumer(std::string stream, std::string consumer, deadline_t deadline) override {
         require_stream_name(stream);
