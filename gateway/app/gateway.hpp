@@ -4,6 +4,7 @@
 
 #include "api/durable/append_lines.hpp"
 #include "api/exchange/shared_limits.hpp"
+#include "api/exchange/store_sampler.hpp"
 #include "api/exchange/watched_streams.hpp"
 #include "app/config.hpp"
 #include "app/drain.hpp"
@@ -94,6 +95,7 @@ private:
     const std::unique_ptr<mirror_thread> mirror_; // Null: it is none.
     auth::tickets tickets_;
     api::watched_streams watched_;
+    api::store_sampler sampler_{*engine_};
     api::durable::append_lines appends_;
     schemas::schema_book schemas_;
     schemas::schema_watch schema_watch_;

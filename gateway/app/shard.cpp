@@ -57,6 +57,7 @@ shard::shard(const config& settings, const shard_links& links)
           .clients = client_log_,
           .readers = readers_,
           .watched = links.watched,
+          .sampler = links.sampler,
           .appends = links.appends,
           .rules = links.rules,
           .limits = api_settings_,

@@ -43,6 +43,7 @@ struct shard_links {
     schemas::schema_book& schema_rules;
     auth::tickets& tickets;
     api::watched_streams& watched;
+    api::store_sampler& sampler;
     api::durable::append_lines& appends;
     retention::rule_book& rules;
     api::shared_limits& limits;

@@ -138,6 +138,7 @@ describe("the gateway's descriptions", () => {
       [409, "DELETE", events, "?through=3&guard=consumers"],
       [204, "DELETE", consumer],
       [426, "GET", ["/replication", "/replication"]],
+      [200, "GET", ["/overview", "/overview"]],
       [200, "GET", ["/subscriptions", "/subscriptions"]],
       [400, "GET", ["/subscriptions", "/subscriptions"], "?limit=0"],
       [201, "POST", ["/tickets", "/tickets"]],

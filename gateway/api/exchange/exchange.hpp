@@ -50,6 +50,7 @@ namespace streamld::api {
 
 class client_log;
 class live_readers;
+class store_sampler;
 class watched_streams;
 struct listed_reader;
 struct reader_query;
@@ -75,6 +76,7 @@ struct services {
     client_log& clients;
     live_readers& readers;
     watched_streams& watched;             // All shards'.
+    store_sampler& sampler;               // All shards'.
     durable::append_lines& appends;       // All shards'.
     retention::rule_book& rules;          // All shards'.
     const settings& limits;               // May change between two turns of the shard.

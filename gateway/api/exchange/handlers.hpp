@@ -8,6 +8,7 @@ namespace streamld::api {
 
 // api/streams/
 answer_t list_streams(exchange& request);       // GET    /streams
+answer_t get_overview(exchange& request);       // GET    /overview
 answer_t get_stream(exchange& request);         // GET    /streams/{s}
 answer_t create_stream(exchange& request);      // PUT    /streams/{s}
 answer_t publish_events(exchange& request);     // POST   /streams/{s}/events

@@ -6,6 +6,7 @@
 #include "api/exchange/client_log.hpp"
 #include "api/exchange/exchange.hpp"
 #include "api/exchange/live_readers.hpp"
+#include "api/exchange/store_sampler.hpp"
 #include "api/exchange/watched_streams.hpp"
 #include "retention/rule_book.hpp"
 #include "schemas/schema_book.hpp"
@@ -78,6 +79,7 @@ private:
     const std::string address_ = "127.0.0.1:8080";
     api::client_log client_log_{shard_.dog};
     api::watched_streams watched_{engine_, {}};
+    api::store_sampler sampler_{engine_};
     api::durable::append_lines appends_;
     schemas::schema_book schemas_;
     retention::rule_book rules_;
@@ -97,6 +99,7 @@ private:
         .clients = client_log_,
         .readers = readers_,
         .watched = watched_,
+        .sampler = sampler_,
         .appends = appends_,
         .rules = rules_,
         .limits = limits,
