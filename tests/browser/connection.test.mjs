@@ -80,7 +80,7 @@ describe("the dashboard's connection", { concurrency: 2 }, () => {
     await gateway.start("--listen", `127.0.0.1:${gateway.port}`, "--store", `${gateway.store}.new`);
 
     for (const page of [live, paused]) {
-      await page.getByRole("row", { name: /log was deleted/ }).waitFor();
+      await page.getByRole("row", { name: /stream was deleted/ }).waitFor();
       assert.deepEqual(await eventNumbers(page), []);
     }
     await publish(gateway, "orders", { first: "again" });

@@ -28,7 +28,7 @@ describe("daily work", () => {
     assert.deepEqual(await eventNumbers(page), [1, 4502, 4504]);
     await page.getByLabel("Find").fill("nobody");
     await page.keyboard.press("Enter");
-    await page.getByText("No payload has “nobody”").waitFor();
+    await page.getByText("No payload contains “nobody”").waitFor();
   });
 
   test("a time leads to the first event since then", async (t) => {
@@ -47,7 +47,7 @@ describe("daily work", () => {
     await page.getByRole("complementary", { name: "Event 100" }).waitFor();
     await goTo("soon");
 
-    assert.match(await page.getByLabel("Go to").evaluate((field) => field.validationMessage), /event's number, or a time/);
+    assert.match(await page.getByLabel("Go to").evaluate((field) => field.validationMessage), /sequence number, or a time/);
   });
 
   test("an event is published again as it was", async (t) => {
@@ -61,9 +61,9 @@ describe("daily work", () => {
       [2, /x-thing/],
     ]) {
       await page.getByRole("row", { name: text }).first().click();
-      await page.getByRole("button", { name: "Send again" }).click();
+      await page.getByRole("button", { name: "Publish again" }).click();
       await page.getByRole("complementary", { name: "Publish" }).getByRole("button", { name: "Publish" }).click();
-      await page.getByText(`Stored as event ${number + 2} of orders`).waitFor();
+      await page.getByText(`Published as event ${number + 2} of orders`).waitFor();
     }
 
     const partsOf = async (number) => {
@@ -112,7 +112,7 @@ describe("daily work", () => {
     await page.getByRole("button", { name: "Download" }).click();
 
     assert.equal((await download).suggestedFilename(), "orders-401-1000.ndjson");
-    await page.getByText("Events 401 to 1,000").waitFor();
+    await page.getByText("Downloaded events 401 to 1,000").waitFor();
   });
 
   test("a trim says first what it does", async (t) => {
@@ -121,13 +121,13 @@ describe("daily work", () => {
     await call(gateway, "PUT", at("orders", "/consumers/mailer"), { body: '{"offset":20}' });
     const page = await open(t, linkTo(gateway, "orders", "/range"));
 
-    await page.getByLabel("Up to and with event").fill("60");
-    await page.getByRole("button", { name: "Check" }).click();
-    await page.getByText("40 events stay.").waitFor();
-    await page.getByText("mailer, at 20").waitFor();
+    await page.getByLabel("Delete through event").fill("60");
+    await page.getByRole("button", { name: "Preview" }).click();
+    await page.getByText("40 events will remain.").waitFor();
+    await page.getByText("mailer (offset 20)").waitFor();
     assert.equal((await streamInfo(gateway, "orders")).oldestAvailable, 1);
-    await page.getByRole("button", { name: "Remove 60 events for good" }).click();
-    await page.getByText("60 events removed.").waitFor();
+    await page.getByRole("button", { name: "Delete 60 events permanently" }).click();
+    await page.getByText("60 events deleted.").waitFor();
 
     assert.equal((await streamInfo(gateway, "orders")).oldestAvailable, 61);
   });
@@ -144,17 +144,17 @@ describe("daily work", () => {
     const page = await open(t, linkTo(gateway, "orders", "/consumers"));
     await page.getByRole("row", { name: /mailer/ }).click();
 
-    await page.getByLabel("Go on with event").fill("11");
-    await page.getByRole("button", { name: "Move" }).click();
-    await page.getByText("It goes on with event 11.").waitFor();
+    await page.getByLabel("Resume at event").fill("11");
+    await page.getByRole("button", { name: "Move", exact: true }).click();
+    await page.getByText("The consumer will resume at event 11.").waitFor();
     assert.equal(await offset(), 10);
-    await page.getByRole("button", { name: "To the end" }).click();
-    await page.getByText("It goes on with event 101.").waitFor();
-    await page.getByRole("row", { name: "mailer 0 At the head 100" }).waitFor();
-    await page.getByRole("button", { name: "Forget" }).click();
+    await page.getByRole("button", { name: "Skip to end" }).click();
+    await page.getByText("The consumer will resume at event 101.").waitFor();
+    await page.getByRole("row", { name: "mailer 0 Caught up 100" }).waitFor();
+    await page.getByRole("button", { name: "Delete consumer" }).click();
     assert.equal(await offset(), 100);
-    await page.getByRole("button", { name: "Forget it for good?" }).click();
-    await page.getByText(/^Forgotten\./).waitFor();
+    await page.getByRole("button", { name: "Confirm deletion" }).click();
+    await page.getByText(/^Consumer deleted\./).waitFor();
 
     assert.equal(await offset(), 0);
   });

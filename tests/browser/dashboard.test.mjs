@@ -71,7 +71,7 @@ describe("the dashboard", () => {
     await gateway.start("--listen", `127.0.0.1:${gateway.port}`);
 
     await page.getByRole("row", { name: /"n":100/ }).waitFor();
-    await page.getByRole("row", { name: "Events 61 to 80: trimmed from the log" }).waitFor();
+    await page.getByRole("row", { name: "Events 61 to 80: trimmed" }).waitFor();
     const numbers = await eventNumbers(page);
     assertDense(
       numbers.filter((number) => number > 60),
@@ -89,7 +89,7 @@ describe("the dashboard", () => {
     await page.getByLabel("Go to").fill("1205");
     await page.keyboard.press("Enter");
 
-    await page.getByRole("row", { name: "Events 1 to 1,200: trimmed from the log" }).waitFor();
+    await page.getByRole("row", { name: "Events 1 to 1,200: trimmed" }).waitFor();
     await page.getByRole("row", { name: /"n":1205/, selected: true }).waitFor();
     await page.getByText("1,596 newer").waitFor();
   });
@@ -144,7 +144,7 @@ describe("the dashboard", () => {
   test("streams that are gone leave the list", async (t) => {
     const gateway = await startGateway(t);
     for (const stream of ["invoices", "orders"]) await fill(gateway, stream, 1);
-    const page = await open(t, gateway.base);
+    const page = await open(t, `${gateway.base}/#/streams`);
     await page.getByText("2 streams", { exact: true }).waitFor();
 
     await gateway.kill9();
@@ -158,6 +158,10 @@ describe("the dashboard", () => {
     await fill(gateway, "a/b", 3);
     const base = await startPrefixProxy(t, gateway, "/events-admin");
     const page = await open(t, base);
+    await page
+      .locator(".overview__figure", { hasText: /^Streams1/ })
+      .getByRole("link")
+      .click();
 
     await page.getByRole("row", { name: "a/b" }).click();
     await page.getByText("Live", { exact: true }).waitFor();
@@ -175,12 +179,12 @@ describe("the dashboard", () => {
     await save("mailer", 60);
     await save("warehouse", 5);
     const page = await open(t, linkTo(gateway, "orders", "/consumers"));
-    await page.getByRole("row", { name: "mailer 40 Standing still 60" }).waitFor();
-    await page.getByRole("row", { name: "warehouse 95 Missed 15 events, trimmed 5" }).waitFor();
+    await page.getByRole("row", { name: "mailer 40 Stalled 60" }).waitFor();
+    await page.getByRole("row", { name: "warehouse 95 15 events lost to trimming 5" }).waitFor();
 
     await save("mailer", 100);
 
-    await page.getByRole("row", { name: "mailer 0 At the head 100" }).waitFor();
+    await page.getByRole("row", { name: "mailer 0 Caught up 100" }).waitFor();
   });
 
   test("the charts follow what the gateway does", async (t) => {
@@ -210,13 +214,13 @@ describe("the dashboard", () => {
 
     await page.goto(linkTo(gateway, "orders"));
 
-    await page.getByText("3 events, all trimmed from the log").waitFor();
+    await page.getByText("All events have been trimmed").waitFor();
   });
 
   test("text that turns its direction cannot pass for another", async (t) => {
     const gateway = await startGateway(t);
     await publish(gateway, "\u202eevil", { pay: "\u2067001" });
-    const page = await open(t, gateway.base);
+    const page = await open(t, `${gateway.base}/#/streams`);
 
     await page.getByRole("row", { name: "\\u202eevil" }).click();
 
@@ -229,7 +233,7 @@ describe("the dashboard", () => {
     const gateway = await startGateway(t);
     const page = await open(t, linkTo(gateway, "orders", `?key=${"k".repeat(600)}`));
 
-    await page.getByText(/^Ended: .*1 to 512 bytes/).waitFor();
+    await page.getByText(/^Stopped: .*1 to 512 bytes/).waitFor();
     await page.getByRole("button", { name: "Try again" }).waitFor();
   });
 

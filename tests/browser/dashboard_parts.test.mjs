@@ -31,7 +31,7 @@ describe("a window onto a stream", () => {
     window.setOldestAvailable(5);
     window.append([event(5), event(7)]);
 
-    const expected = [1, 2, "Events 3 to 4: trimmed from the log", 5, "Event 6: not received", 7];
+    const expected = [1, 2, "Events 3 to 4: trimmed", 5, "Event 6: not received", 7];
     assert.deepEqual(shown(window.rows), expected);
   });
 
@@ -135,7 +135,7 @@ describe("a tail", () => {
 
     assert.deepEqual(gap({ reason: "trimmed", after: 1, oldestAvailable: 9, head: 10 }), { after: 8 });
     receive(9);
-    assert.deepEqual(shown(tail.window.rows), [1, "Events 2 to 8: trimmed from the log", 9]);
+    assert.deepEqual(shown(tail.window.rows), [1, "Events 2 to 8: trimmed", 9]);
     assert.deepEqual(gap({ reason: "epoch", after: 9, oldestAvailable: 1, head: 80 }), { after: 30 });
     assert.match(shown(tail.window.rows)[0], /was replaced/);
   });
@@ -249,7 +249,7 @@ describe("figures", () => {
 
     assert.equal(progressOf(0, pace(0), pace(5)).movement, "at-head");
     assert.equal(progressOf(900, pace(0), pace(5)).movement, "standing-still");
-    assert.equal(progressOf(900, pace(5), pace(50)).words, "Falling behind, 45/s");
+    assert.equal(progressOf(900, pace(5), pace(50)).words, "Falling behind by 45/s");
     assert.equal(progressOf(900, pace(15), pace(5)).words, "Catching up, 2 min left");
     assert.equal(progressOf(9, pace(100), pace(100)).movement, "keeping-up");
   });
@@ -340,7 +340,7 @@ describe("names and addresses", () => {
   });
 
   test("what no stream can be called is refused before a browser makes another path of it", async () => {
-    for (const name of [".", ".."]) await assert.rejects(publish(name, "{}", {}), /cannot be called/);
+    for (const name of [".", ".."]) await assert.rejects(publish(name, "{}", {}), /cannot be named/);
   });
 
   test("an address leads back to the view that it was made for", () => {
@@ -353,6 +353,8 @@ describe("names and addresses", () => {
       { view: "readers", stream: "", order: "lag" },
       { view: "readers", stream: "a/b", order: "since" },
       { view: "activity" },
+      { view: "overview" },
+      { view: "schema", stream: "a/b" },
     ];
 
     for (const route of routes) assert.deepEqual(parseRoute(formatRoute(route)), route);

@@ -13,11 +13,11 @@ const end = (gateway, stream) => publish(gateway, stream, { last: true }, { quer
 
 async function assertEnded(page, numbers) {
   const words = page.locator(".bar__status");
-  await until(async () => (await words.textContent()) === "The stream has ended", "the end in words", 60);
+  await until(async () => (await words.textContent()) === "Stream closed", "the end in words", 60);
   await until(async () => (await eventNumbers(page)).length === numbers.length, "all events", 60);
   assert.deepEqual(await eventNumbers(page), numbers);
   assert.equal(await page.locator(".bar__follow").isVisible(), false, "there is nothing to pause or to try again");
-  await page.locator(".stream__facts").getByText("ended").waitFor();
+  await page.locator(".stream__facts").getByText("closed").waitFor();
 }
 
 describe("in the dashboard, a stream that is closed", () => {
@@ -27,9 +27,9 @@ describe("in the dashboard, a stream that is closed", () => {
   test("is marked in the list and on its page, which does not ask for more", async (t) => {
     await publish(gateway, "done", 1);
     await end(gateway, "done");
-    const page = await open(t, gateway.base);
+    const page = await open(t, `${gateway.base}/#/streams`);
 
-    await page.getByRole("row", { name: "done" }).getByText("ended").waitFor();
+    await page.getByRole("row", { name: "done" }).getByText("closed").waitFor();
     await page.getByRole("link", { name: "done" }).click();
 
     await assertEnded(page, [1, 2]);

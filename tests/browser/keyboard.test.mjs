@@ -1,16 +1,15 @@
 // The dashboard without a mouse, and as assistive technology finds it.
 
 import assert from "node:assert/strict";
-import { createRequire } from "node:module";
 import { describe, test } from "node:test";
 import { startClosedGateway } from "../integration/support/closed_gateway.mjs";
 import { startGateway } from "../integration/support/gateway.mjs";
 import { at, call, fill, publish } from "../integration/support/http.mjs";
+import { setSchema } from "../integration/support/schemas.mjs";
 import { openSse } from "../integration/support/sse.mjs";
+import { assertAccessible } from "./support/accessibility.mjs";
 import { sharedBrowser } from "./support/browser.mjs";
 import { linkTo } from "./support/dashboard.mjs";
-
-const axe = createRequire(import.meta.url).resolve("axe-core/axe.min.js");
 
 describe("the dashboard by keyboard", () => {
   const open = sharedBrowser();
@@ -18,7 +17,7 @@ describe("the dashboard by keyboard", () => {
   test("from the list of streams to one event's payload, and back", async (t) => {
     const gateway = await startGateway(t);
     for (const stream of ["invoices", "orders", "payments"]) await fill(gateway, stream, 20);
-    const page = await open(t, gateway.base);
+    const page = await open(t, `${gateway.base}/#/streams`);
     const { keyboard } = page;
     const focused = (role, name) => page.locator(`[role=${role}]:focus`).and(page.getByRole(role, { name })).waitFor();
     await page.getByRole("row", { name: "payments" }).waitFor();
@@ -68,7 +67,7 @@ describe("the dashboard by keyboard", () => {
     await page.keyboard.type('{"price": 12345678901234567890.10}');
     await page.keyboard.press("Control+Enter");
 
-    await page.getByText("Stored as event 2 of orders").waitFor();
+    await page.getByText("Published as event 2 of orders").waitFor();
     const stored = await call(gateway, "GET", at("orders", "/events/2"));
     assert.match(stored.text, /"payload":\{"price": 12345678901234567890\.10\}/, "as it was typed");
   });
@@ -83,20 +82,25 @@ describe("the dashboard by keyboard", () => {
       await fill(gateway, "orders", 100, 20);
       await publish(gateway, "orders", { total: 1 }, { query: "?snapshot=true&key=eu" });
       await call(gateway, "PUT", at("orders", "/consumers/mailer"), { body: '{"offset":50}' });
+      await call(gateway, "PUT", at("orders", "/consumers/archive"), { body: '{"offset":5}' });
+      await setSchema(gateway, "orders", { type: "object", maximun: 3 });
       const reader = await openSse(gateway, at("orders", "/events"));
       t.after(() => reader.close());
       const page = await open(t, gateway.base, { colorScheme, bypassCSP: true });
       const views = {
+        "#/overview": "mailer",
+        "#/streams/orders/schema": "Warnings",
+        "#/streams/none/schema": "No schema",
         "#/streams": "orders",
         "#/streams/orders": '"total":1',
-        "#/streams/orders?at=21": "Events 1 to 20: trimmed from the log",
+        "#/streams/orders?at=21": "Events 1 to 20: trimmed",
         "#/streams/orders/consumers": "mailer",
-        "#/streams/orders/range": "Removes the oldest events",
-        "#/streams/orders?find=nothing": "No payload has",
+        "#/streams/orders/range": "Deletes the oldest events",
+        "#/streams/orders?find=nothing": "No payload contains",
         "#/streams/none": "No events yet",
         "#/readers": "orders",
-        "#/streams/orders/readers": "1 reader at",
-        "#/activity": "Readers by transport",
+        "#/streams/orders/readers": "1 subscriber on this gateway",
+        "#/activity": "Subscribers by transport",
       };
       for (const [hash, text] of Object.entries(views)) {
         await page.goto(`${gateway.base}/${hash}`);
@@ -120,18 +124,8 @@ describe("the dashboard by keyboard", () => {
       await page.getByRole("row", { name: "snapshot" }).click();
       await assertAccessible(page, "one event on a phone", rules);
       await page.goto((await startClosedGateway(t)).base);
-      await page.getByRole("heading", { name: "This gateway asks for a token" }).waitFor();
+      await page.getByRole("heading", { name: "This gateway requires a token" }).waitFor();
       await assertAccessible(page, "the token form", rules);
     });
   }
 });
-
-/** `rules`: all by default. */
-async function assertAccessible(page, view, rules) {
-  if (!(await page.evaluate(() => "axe" in window))) await page.addScriptTag({ path: axe });
-  const look = (runOnly) => window.axe.run(runOnly ? { runOnly } : {});
-  const { violations, passes } = await page.evaluate(look, rules);
-  assert.ok(passes.length >= (rules?.length ?? 20), `${view}: axe has looked`);
-  const faults = violations.map(({ id, nodes }) => `${id}: ${nodes.map(({ html }) => html).join(" ")}`);
-  assert.deepEqual(faults, [], view);
-}

@@ -18,9 +18,9 @@ describe("the past activity of a stream", () => {
     await fill(gateway, "orders", 3);
     const page = await open(t, linkTo(gateway, "orders"));
 
-    await page.getByText("Activity", { exact: true }).last().click();
+    await page.getByText("Events over time").click();
     await page.getByText(/^3 events in the last hour/).waitFor();
-    await page.getByLabel("Span of time").selectOption("The last week");
+    await page.getByLabel("Time range").selectOption("Last week");
     await page.getByText(/^3 events in the last week/).waitFor();
     await page.locator(".past__bar[href]").last().click();
 
@@ -33,18 +33,18 @@ describe("the past activity of a stream", () => {
     await publish(gateway, "orders", { n: 1 });
     const page = await open(t, linkTo(gateway, "orders"));
 
-    await page.getByText("Activity", { exact: true }).last().click();
+    await page.getByText("Events over time").click();
     await page.getByText(/^1 event in the last hour/).waitFor();
     await page.goto(linkTo(gateway, "none"));
 
-    await page.getByText("Nothing was published yet.").waitFor();
+    await page.getByText("No events have been published yet.").waitFor();
   });
 
   test("names its busiest step, and says what was trimmed", () => {
     const from = new Date(2030, 0, 1, 12).getTime();
     const activity = { from, until: from + 180_000, after: 4, counts: [1, 7, 2], oldestAvailable: 5 };
 
-    assert.match(inWords(activity, "last hour"), /^10 events in the last hour, 7 of them from .*12:01 on; trimmed ones/);
+    assert.match(inWords(activity, "last hour"), /^10 events in the last hour\. The peak was 7 events between .*12:01 and 12:02\. Trimmed events/);
     assert.equal(inWords({ ...activity, counts: [0, 3, 0], after: 7 }, "last day"), "3 events in the last day.");
     assert.equal(inWords({ ...activity, counts: [0, 0, 0], after: 7 }, "last day"), "0 events in the last day.");
   });

@@ -51,7 +51,7 @@ describe("reading events", () => {
     await page.getByRole("row", { name: /warehouse/ }).click();
     await full.getByText("08 01 00 ff 77 61 72 65").waitFor();
     await page.getByRole("button", { name: "Next event" }).click();
-    const image = full.getByRole("img", { name: "The payload as a picture" });
+    const image = full.getByRole("img", { name: "Image preview of the payload" });
     await until(() => image.evaluate((shown) => shown.naturalWidth === 1), "the picture");
     const download = page.waitForEvent("download");
     await page.getByRole("button", { name: "Download" }).click();
@@ -87,7 +87,7 @@ describe("reading events", () => {
       await page.getByText("Live", { exact: true }).waitFor();
       await page.getByRole("button", { name: "Publish" }).click();
       await page.keyboard.press("Control+Enter");
-      await page.getByText(/Stored as event 4/).waitFor();
+      await page.getByText(/Published as event 4/).waitFor();
 
       const outside = await page.evaluate(() => {
         const controls = [...document.querySelectorAll("a, button, input, textarea")];

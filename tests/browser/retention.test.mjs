@@ -35,42 +35,42 @@ describe("the dashboard", () => {
     await fill(gateway, "log.web", 10);
     await client.setRetention({ prefix: "log." }, inherited);
     const page = await open(t, linkTo(gateway, "log.web", "/retention"), { timezoneId: "Europe/Berlin" });
-    await says(page, "Keeps an event for 7 d.");
+    await says(page, "Keeps each event for 7 d.");
 
-    await page.getByLabel("Events at most").fill("few");
-    await press(page, "Check");
-    await says(page, "write it as 10,000");
-    await page.getByLabel("Events at most").fill("3");
-    await press(page, "Check");
-    await press(page, "Set this rule");
-    await says(page, "since this gateway started: 7 events.");
+    await page.getByLabel("Maximum events").fill("few");
+    await press(page, "Preview");
+    await says(page, "enter a value such as 10,000");
+    await page.getByLabel("Maximum events").fill("3");
+    await press(page, "Preview");
+    await press(page, "Save rule");
+    await says(page, "Since this gateway started, the rule has deleted 7 events.");
     const { count, age, expireAt } = await client.getRetention("log.web");
     assert.deepEqual({ count, age, expireAt }, { count: 3, ...inherited });
 
     await press(page, "Remove rule");
-    await press(page, "Remove it?");
-    await says(page, "whose names begin with “log.”");
+    await press(page, "Confirm");
+    await says(page, "Inherited from log.*");
   });
 
   it("deletes a stream for who names it, and minds its consumers", async (t) => {
     await fill(gateway, "old", 2);
     await connect(t, gateway).saveOffset("old", "slow", 1);
     const page = await open(t, linkTo(gateway, "old", "/retention"), { bypassCSP: true, viewport: { width: 320, height: 640 } });
-    await says(page, "None: events stay");
+    await says(page, "No rule applies");
     await page.addScriptTag({ path: createRequire(import.meta.url).resolve("axe-core/axe.min.js") });
     assert.deepEqual((await page.evaluate(() => window.axe.run())).violations, []);
     assert.equal(await page.evaluate(() => document.documentElement.scrollWidth), 320, "it fits a phone");
     const attempt = async (name, words, status) => {
-      await page.getByLabel("Its name").fill(name);
-      await press(page, "Delete for good");
+      await page.getByLabel("Type the stream name").fill(name);
+      await press(page, "Delete stream");
       await says(page.locator(".outcome"), words);
       assert.equal((await call(gateway, "GET", at("old"))).status, status);
     };
 
-    await attempt("other", "not the name", 200);
+    await attempt("other", "does not match", 200);
     await attempt("old", "consumer", 200);
-    await page.getByLabel("Only if no consumer").uncheck();
-    await attempt("old", "The stream is deleted.", 404);
+    await page.getByLabel("Delete only if all consumers").uncheck();
+    await attempt("old", "Stream deleted.", 404);
   });
 
   for (const passesSockets of [true, false]) {
@@ -79,12 +79,12 @@ describe("the dashboard", () => {
       await client.publish(stream, 1, { key: "k" });
       await client.deleteKey(stream, "k");
       const page = await open(t, `${await startPrefixProxy(t, gateway, "/prefix", { passesSockets })}#/streams/${stream}`);
-      await page.getByText("key deleted").click();
+      await page.getByText("tombstone").click();
       await says(page, "Tombstone");
-      assert.equal(await page.getByText("Send again").count(), 0, "that would publish a row");
+      assert.equal(await page.getByText("Publish again").count(), 0, "that would publish a row");
 
       await client.deleteStream(stream);
-      await says(page, "its log was deleted");
+      await says(page, "This stream was deleted");
       await shows(page);
       await client.publish(stream, 3);
 

@@ -20,12 +20,16 @@ const flags = [
 
 export const deadline = patient(60) * 1000; // Milliseconds: two busy cores are slow, a wait ends when it may.
 
+export function launchBrowser(...more) {
+  assert.ok(program, "Chromium is missing (./dev setup installs it)");
+  return chromium.launch({ executablePath: program, args: [...flags, ...more], timeout: deadline });
+}
+
 /** For a `describe`: `open(t, url)` gives a page of its own, whose faults are the test's. */
 export function sharedBrowser(...more) {
   let browser;
   before(async () => {
-    assert.ok(program, "Chromium is missing (./dev setup installs it)");
-    browser = await chromium.launch({ executablePath: program, args: [...flags, ...more], timeout: deadline });
+    browser = await launchBrowser(...more);
   });
   after(() => browser?.close());
 

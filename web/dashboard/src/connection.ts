@@ -18,20 +18,20 @@ export function describeConnection(
   isPolling: boolean,
 ): ConnectionWords {
   if (live.state === "offline")
-    return { tone: "bad", words: "Offline", detail: "This device has no network." };
+    return { tone: "bad", words: "Offline", detail: "This device has no network connection." };
   if (reach.state === "lost") {
     const since = time(reach.since / 1000);
     return {
       tone: "bad",
       words: "Disconnected",
-      detail: `Since ${since}: ${reach.reason}. What you see is from before. Trying again.`,
+      detail: `The gateway has been unreachable since ${since} (${reach.reason}). The data on this page may be out of date. Retrying.`,
     };
   }
   if (isWanted)
     return {
       tone: "busy",
-      words: "Token wanted",
-      detail: "The gateway tells nothing without one.",
+      words: "Signed out",
+      detail: "This gateway requires a token.",
     };
   switch (live.state) {
     case "waiting":
@@ -46,27 +46,27 @@ export function describeConnection(
       return {
         tone: "bad",
         words: "Not live",
-        detail: live.reason ?? "The live connection was refused.",
+        detail: live.reason ?? "The gateway refused the live connection.",
       };
     case "open":
       return {
         tone: "good",
         words: "Connected",
         detail: isPolling
-          ? "The gateway is asked each second, since no WebSocket gets through."
-          : "Live over WebSocket.",
+          ? "The WebSocket connection failed, so the dashboard polls the gateway every second."
+          : "Receiving live events over WebSocket.",
       };
     case "idle":
       return reach.state === "unknown"
-        ? { tone: "busy", words: "Connecting", detail: "Asking the gateway." }
+        ? { tone: "busy", words: "Connecting", detail: "Waiting for the gateway to respond." }
         : {
             tone: "good",
             words: "Connected",
-            detail: "The gateway answers. Nothing is being followed live.",
+            detail: "The gateway is responding.",
           };
   }
 }
 
 function broken(reason = "no connection"): string {
-  return `The live connection broke (${reason}). Trying again.`;
+  return `The live connection was lost (${reason}). Retrying.`;
 }

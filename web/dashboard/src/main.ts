@@ -12,6 +12,7 @@ import { repeat } from "./dom/schedule.js";
 import { access, currentToken, forgetToken, shareToken } from "./gateway/access.js";
 import { isPolling, LiveSocket } from "./gateway/live_socket.js";
 import { reach, readText } from "./gateway/rest.js";
+import { showOverview } from "./overview/overview_view.js";
 import { showReaders } from "./readers/readers_view.js";
 import { parseRoute, type Route } from "./route.js";
 import { showStream } from "./streams/stream_page.js";
@@ -34,8 +35,9 @@ const app: App = {
 };
 const outlet = element("main", "page");
 const links: readonly (readonly [Route["view"], HTMLAnchorElement])[] = [
+  ["overview", element("a", "top__link", { href: "#/overview" }, "Overview")],
   ["streams", element("a", "top__link", { href: "#/streams" }, "Streams")],
-  ["readers", element("a", "top__link", { href: "#/readers" }, "Readers")],
+  ["readers", element("a", "top__link", { href: "#/readers" }, "Subscribers")],
   ["activity", element("a", "top__link", { href: "#/activity" }, "Activity")],
 ];
 
@@ -89,19 +91,21 @@ function show(): void {
   const section = "stream" in route && route.stream ? "streams" : route.view;
   for (const [view, link] of links) setAttribute(link, "aria-current", view === section && "page");
   document.title = `${titleOf(route)} · streamld`;
-  if (route.view === "streams") showStreams(outlet, route, shown.signal);
+  if (route.view === "overview") showOverview(outlet, app, shown.signal);
+  else if (route.view === "streams") showStreams(outlet, route, shown.signal);
   else if (route.view === "activity") showActivity(outlet, app, shown.signal);
   else if (route.view === "readers" && !route.stream) showReaders(outlet, route, shown.signal);
   else showStream(outlet, route, app, shown.signal);
 }
 
 function titleOf(route: Route): string {
+  if (route.view === "overview") return "Overview";
   if (route.view === "streams") return "Streams";
-  return route.view === "activity" ? "Activity" : route.stream || "Readers";
+  return route.view === "activity" ? "Activity" : route.stream || "Subscribers";
 }
 
 function header(): HTMLElement {
-  const name = element("a", "top__name", { href: "#/streams" }, "streamld");
+  const name = element("a", "top__name", { href: "#/overview" }, "streamld");
   const nav = element(
     "nav",
     "top__links",
@@ -119,7 +123,7 @@ function header(): HTMLElement {
     words.title = said.detail;
     setText(detail, said.tone === "bad" ? said.detail : "");
   };
-  const forget = button("button button--quiet top__forget", "Forget token", forgetToken);
+  const forget = button("button button--quiet top__forget", "Sign out", forgetToken);
   access.watch(({ token }) => {
     forget.hidden = token === undefined;
     tell();

@@ -4,6 +4,7 @@ import { type ReaderOrder, readerOrders } from "./readers/reader_list.js";
 import { type Order, orders } from "./streams/order.js";
 
 export type Route =
+  | { readonly view: "overview" }
   | { readonly view: "streams"; readonly search: string; readonly order: Order }
   | {
       readonly view: "events";
@@ -16,6 +17,7 @@ export type Route =
   | { readonly view: "consumers"; readonly stream: string }
   | { readonly view: "range"; readonly stream: string }
   | { readonly view: "retention"; readonly stream: string }
+  | { readonly view: "schema"; readonly stream: string }
   /** An empty stream: those of all. */
   | { readonly view: "readers"; readonly stream: string; readonly order: ReaderOrder }
   | { readonly view: "activity" };
@@ -25,6 +27,7 @@ export function parseRoute(hash: string): Route {
   const [, view, name, part] = path.split("/");
   const options = new URLSearchParams(query);
   const stream = decode(name ?? "");
+  if (view === "overview" || (!view && !query)) return { view: "overview" };
   if (view === "activity") return { view: "activity" };
   if (view === "readers") return readersOf("", options);
   if (!stream) {
@@ -32,7 +35,7 @@ export function parseRoute(hash: string): Route {
     return { view: "streams", search: options.get("search") ?? "", order };
   }
   if (part === "readers") return readersOf(stream, options);
-  if (part === "consumers" || part === "range" || part === "retention")
+  if (part === "consumers" || part === "range" || part === "retention" || part === "schema")
     return { view: part, stream };
   return eventsOf(stream, options);
 }
@@ -62,13 +65,15 @@ export function formatRoute(route: Route): string {
     case "consumers":
     case "range":
     case "retention":
+    case "schema":
       return `#/streams/${encodeURIComponent(route.stream)}/${route.view}`;
     case "readers": {
       const place = route.stream ? `#/streams/${encodeURIComponent(route.stream)}` : "#";
       return `${place}/readers${query({ order: route.order === "lag" ? "" : route.order })}`;
     }
+    case "overview":
     case "activity":
-      return "#/activity";
+      return `#/${route.view}`;
   }
 }
 

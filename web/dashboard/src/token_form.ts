@@ -47,7 +47,7 @@ function tokenForm(reason: string): HTMLElement {
     autocomplete: "off",
     "aria-describedby": outcome.id,
   });
-  const open = element("button", "button button--main", { type: "submit" }, "Open");
+  const open = element("button", "button button--main", { type: "submit" }, "Sign in");
 
   const fail = (why: string) => {
     setText(outcome, why);
@@ -59,7 +59,7 @@ function tokenForm(reason: string): HTMLElement {
     open.disabled = true;
     setText(outcome, ""); // The same words again would not be read out.
     try {
-      if (!(await offerToken(token.value))) fail("The gateway does not take this token.");
+      if (!(await offerToken(token.value))) fail("The gateway rejected this token.");
     } catch (error) {
       fail(error instanceof Error ? error.message : String(error));
     }
@@ -69,10 +69,16 @@ function tokenForm(reason: string): HTMLElement {
     "form",
     "token__form",
     {},
-    element("h1", "", {}, "This gateway asks for a token"),
+    element("h1", "", {}, "This gateway requires a token"),
     element("label", "field", {}, element("span", "field__label", {}, "Token"), token),
     outcome,
-    element("div", "token__actions", {}, open, "Kept until you close the gateway's tabs."),
+    element(
+      "div",
+      "token__actions",
+      {},
+      open,
+      "You stay signed in until you close all dashboard tabs.",
+    ),
   );
   form.addEventListener("submit", (event) => {
     event.preventDefault();

@@ -4,17 +4,18 @@ import type { App } from "../app.js";
 import { element, setText } from "../dom/element.js";
 import { bytes, count, duration, rate } from "../dom/format.js";
 import { type ChartOptions, chart } from "./chart.js";
-import { type Metrics, total } from "./metrics.js";
+import type { Point } from "./history.js";
+import { type Metrics, storeBytes, total } from "./metrics.js";
 
-const charts: readonly ChartOptions[] = [
+const charts: readonly ChartOptions<Point>[] = [
   {
-    title: "Published, events/s",
+    title: "Events published per second",
     format: rate,
     least: 10,
     lines: [{ label: "Published", of: (point) => point.published }],
   },
   {
-    title: "Delivered, events/s",
+    title: "Events delivered per second",
     format: rate,
     least: 10,
     lines: [{ label: "Delivered", of: (point) => point.delivered }],
@@ -31,13 +32,13 @@ const charts: readonly ChartOptions[] = [
     ],
   },
   {
-    title: "Readers by transport",
+    title: "Subscribers by transport",
     format: count,
     least: 5,
     lines: [
       { label: "WebSocket", of: (point) => point.websocket },
       { label: "SSE", of: (point) => point.sse },
-      { label: "Long-poll", of: (point) => point.longpoll },
+      { label: "Long polling", of: (point) => point.longpoll },
       { label: "NDJSON", of: (point) => point.ndjson },
     ],
   },
@@ -45,27 +46,27 @@ const charts: readonly ChartOptions[] = [
 
 const figures: readonly (readonly [string, (metrics: Metrics) => string])[] = [
   ["Connections", (metrics) => count(total(metrics, "connections"))],
-  ["Publishes refused", (metrics) => count(total(metrics, "publishes_refused_total"))],
-  ["Gaps told", (metrics) => count(total(metrics, "gaps_total"))],
-  ["Store", (metrics) => bytes(total(metrics, "store_bytes"))],
+  ["Publishes rejected", (metrics) => count(total(metrics, "publishes_refused_total"))],
+  ["Gaps reported", (metrics) => count(total(metrics, "gaps_total"))],
+  ["Store size", (metrics) => bytes(storeBytes(metrics))],
   ["Memory", (metrics) => bytes(total(metrics, "process_resident_memory_bytes"))],
 ];
 
 export function showActivity(outlet: HTMLElement, { history }: App, signal: AbortSignal): void {
   const list = element("dl", "activity__figures");
   const values = figures.map(([name]) => {
-    const value = element("dd");
-    list.append(element("div", "activity__figure", {}, element("dt", "", {}, name), value));
+    const value = element("dd", "activity__value");
+    list.append(element("div", "card", {}, element("dt", "card__title", {}, name), value));
     return value;
   });
-  const fault = element("p", "activity__fault", { role: "status" });
+  const fault = element("p", "notice", { role: "status", "data-tone": "bad" });
   const plots = charts.map((options) => chart(options, signal));
   const grid = element("div", "activity__charts", {}, ...plots.map((plot) => plot.element));
-  const title = element("h1", "bar__title", {}, "Activity of this gateway");
+  const title = element("h1", "", {}, "Activity on this gateway");
   outlet.append(element("div", "activity", { tabindex: 0 }, title, fault, list, grid));
 
   history.watch(({ points, latest, fault: why }) => {
-    setText(fault, why ?? "");
+    setText(fault, why ? `The metrics could not be loaded: ${why}` : "");
     for (const plot of plots) plot.show(points);
     figures.forEach(([, read], index) => {
       const value = values[index];

@@ -2,35 +2,41 @@
 
 import uPlot from "uplot";
 import { element, setText } from "../dom/element.js";
-import { hourAndMinute } from "../dom/format.js";
-import type { Point } from "./history.js";
+import { hourAndMinute, time } from "../dom/format.js";
 
-export interface Line {
+interface Timed {
+  /** Unix seconds. */
+  readonly at: number;
+}
+
+export interface Line<Point> {
   readonly label: string;
   readonly of: (point: Point) => number | undefined;
 }
 
-export interface ChartOptions {
+export interface ChartOptions<Point> {
   readonly title: string;
-  readonly lines: readonly Line[];
+  readonly lines: readonly Line<Point>[];
   readonly format: (value: number) => string;
   /** The height of the value axis while all is quiet, so that noise does not look like a storm. */
   readonly least: number;
 }
 
-export interface Chart {
+export interface Chart<Point> {
   readonly element: HTMLElement;
   show(points: readonly Point[]): void;
 }
 
-const shortest = 180; // Seconds that the time axis spans at least.
-const height = 180;
+const shortest = 60; // Seconds that the time axis spans at least.
 // 0.001, 0.002, 0.005, 0.01, ...
 const steps = Array.from({ length: 13 }, (_, power) =>
   [1, 2, 5].map((digit) => digit * 10 ** (power - 3)),
 ).flat();
 
-export function chart(options: ChartOptions, signal: AbortSignal): Chart {
+export function chart<Point extends Timed>(
+  options: ChartOptions<Point>,
+  signal: AbortSignal,
+): Chart<Point> {
   const { title, lines, format } = options;
   const legend = element("dl", "chart__legend");
   const values = lines.map(({ label }, index) => {
@@ -42,8 +48,8 @@ export function chart(options: ChartOptions, signal: AbortSignal): Chart {
     return value;
   });
   const canvas = element("div", "chart__canvas", { "aria-hidden": "true" });
-  const heading = element("h2", "chart__title", {}, title);
-  const frame = element("section", "chart", { "aria-label": title }, heading, legend, canvas);
+  const heading = element("h2", "card__title", {}, title);
+  const frame = element("section", "card chart", { "aria-label": title }, heading, legend, canvas);
   let shown: readonly Point[] = [];
   let plot: uPlot | undefined;
 
@@ -56,7 +62,7 @@ export function chart(options: ChartOptions, signal: AbortSignal): Chart {
     });
   };
   const draw = () => {
-    const width = canvas.clientWidth;
+    const { clientWidth: width, clientHeight: height } = canvas;
     if (width === 0 || shown.length === 0) return;
     plot ??= new uPlot(plotOptions(canvas, options, tell), columnsOf(shown, lines), canvas);
     if (plot.width !== width) plot.setSize({ width, height });
@@ -79,14 +85,21 @@ export function chart(options: ChartOptions, signal: AbortSignal): Chart {
   return { element: frame, show };
 }
 
-function columnsOf(points: readonly Point[], lines: readonly Line[]): uPlot.AlignedData {
+function columnsOf<Point extends Timed>(
+  points: readonly Point[],
+  lines: readonly Line<Point>[],
+): uPlot.AlignedData {
   return [
     points.map(({ at }) => at),
     ...lines.map(({ of }) => points.map((point) => of(point) ?? null)),
   ];
 }
 
-function plotOptions(canvas: HTMLElement, options: ChartOptions, moved: () => void): uPlot.Options {
+function plotOptions<Point>(
+  canvas: HTMLElement,
+  options: ChartOptions<Point>,
+  moved: () => void,
+): uPlot.Options {
   const { lines, format, least } = options;
   const colour = (name: string) => () => colourOf(canvas, name);
   const axis = {
@@ -96,7 +109,8 @@ function plotOptions(canvas: HTMLElement, options: ChartOptions, moved: () => vo
   const rule = { stroke: colour("--line-quiet"), width: 1 };
   return {
     width: canvas.clientWidth,
-    height,
+    height: canvas.clientHeight,
+    padding: [8, 24, 0, 0],
     legend: { show: false },
     cursor: {
       sync: { key: "activity" },
@@ -114,15 +128,17 @@ function plotOptions(canvas: HTMLElement, options: ChartOptions, moved: () => vo
         ...axis,
         grid: { show: false },
         ticks: { ...rule, size: 4 },
-        incrs: [60, 120, 300, 600],
+        incrs: [15, 30, 60, 120, 300, 600],
+        space: 90,
         size: 28,
-        values: (_, marks) => marks.map(hourAndMinute),
+        values: (_, marks, __, ___, step) => marks.map(step < 60 ? time : hourAndMinute),
       },
       {
         ...axis,
         grid: rule,
         ticks: { show: false },
-        size: 56,
+        size: 52,
+        space: 22,
         incrs: steps,
         values: (_, marks) => marks.map(format),
       },
@@ -131,6 +147,7 @@ function plotOptions(canvas: HTMLElement, options: ChartOptions, moved: () => vo
       {},
       ...lines.map((_, index) => ({
         stroke: colour(`--series-${index + 1}`),
+        ...(lines.length === 1 && { fill: colour("--series-area") }),
         width: 1.5,
         points: { show: false },
       })),

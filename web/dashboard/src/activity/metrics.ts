@@ -20,6 +20,10 @@ export function total(metrics: Metrics, name: string): number {
   return sum;
 }
 
+/** The size of the store, including SQLite's write-ahead log. */
+export const storeBytes = (metrics: Metrics): number =>
+  total(metrics, "store_bytes") + total(metrics, "store_log_bytes");
+
 /**
  * The time in seconds that this share of what was measured between two readings stayed under, taking each
  * bucket as evenly filled. Undefined where nothing was measured.

@@ -21,7 +21,7 @@ export interface Line extends Consumer {
   readonly oldest: number;
 }
 
-export const consumerColumns = ["Consumer", "Lag", "Movement", "Place"].map((title) => ({ title }));
+export const consumerColumns = ["Consumer", "Lag", "Status", "Offset"].map((title) => ({ title }));
 
 export function consumerLine(): RowView<Line> {
   const cell = (name: string) =>
@@ -48,7 +48,7 @@ export function movementOf(line: Line): {
   readonly words: string;
 } {
   return line.lost > 0
-    ? { movement: "lost", words: `Missed ${plural(line.lost, "event")}, trimmed` }
+    ? { movement: "lost", words: `${plural(line.lost, "event")} lost to trimming` }
     : progressOf(line.lag, line.pace, line.headPace);
 }
 

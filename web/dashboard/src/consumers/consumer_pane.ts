@@ -36,36 +36,41 @@ export function consumerPane(
   const move = (place: () => Promise<number> | number) => async () => {
     const to = Math.max(1, await place()) - 1;
     const saved = await moveConsumer(stream, consumer, { from: shown.value?.offset ?? 0, to });
-    if (saved === to) return `It goes on with event ${count(to + 1)}.`;
-    return `It has saved a place of its own meanwhile: ${count(saved)}.`;
+    if (saved === to) return `The consumer will resume at event ${count(to + 1)}.`;
+    return `A running client saved offset ${count(saved)} in the meantime. Stop the client and try again.`;
   };
   const oldest = () => shown.value?.oldest ?? 1;
   const end = () => (shown.value ? shown.value.offset + shown.value.lag + 1 : 1);
-  const forget = confirmButton("Forget", "Forget it for good?", () =>
+  const forget = confirmButton("Delete consumer", "Confirm deletion", () =>
     act(async () => {
       await forgetConsumer(stream, consumer);
-      return "Forgotten. It appears again if a reader saves its place.";
+      return "Consumer deleted. It reappears if a client saves an offset under this name.";
     }),
   );
 
-  const place = placeField(stream, "number or time", signal);
+  const place = placeField(stream, "sequence number or time", signal);
   place.input.required = true;
   const form = element(
     "form",
     "pane__form",
     {},
-    field("Go on with event", place.input),
+    field("Resume at event", place.input),
     element(
       "div",
       "actions",
       {},
       element("button", "button button--main", { type: "submit" }, "Move"),
-      button("button", "To the oldest", () => act(move(oldest))),
-      button("button", "To the end", () => act(move(end))),
+      button("button", "Move to oldest", () => act(move(oldest))),
+      button("button", "Skip to end", () => act(move(end))),
       forget,
     ),
     outcome.element,
-    element("p", "hint", {}, "Stop its readers first: one that runs keeps its own place."),
+    element(
+      "p",
+      "hint",
+      {},
+      "Stop the clients that use this consumer first. A running client continues from its own cursor and can overwrite the offset.",
+    ),
   );
   onSubmit(form, outcome, () => act(move(() => place.read(1))));
 
@@ -86,13 +91,13 @@ function factsOf(
     list.append(element("dt", "", {}, name), place);
     return place;
   };
-  const link = element("a", "", { title: "Show the event" });
-  const [lag, lost, movement] = [add("Lag"), add("Lost"), add("Movement")];
-  add("Handled up to", link);
+  const link = element("a", "", { title: "Show this event" });
+  const [lag, lost, movement] = [add("Lag"), add("Lost events"), add("Status")];
+  add("Offset", link);
   shown.watch((line) => {
     setText(lag, line ? count(line.lag) : "–");
     setText(lost, line ? count(line.lost) : "–");
-    setText(movement, line ? movementOf(line).words : "Forgotten");
+    setText(movement, line ? movementOf(line).words : "Deleted");
     setText(link, line ? count(line.offset) : "–");
     link.href = linkToStream(stream, { at: Math.max(1, line?.offset ?? 1) });
   }, signal);

@@ -6,6 +6,7 @@ import { Observable } from "../dom/observable.js";
 import { repeat } from "../dom/schedule.js";
 import { SidePane } from "../dom/side_pane.js";
 import { VirtualGrid } from "../dom/virtual_grid.js";
+import { commandLine } from "../events/first_steps.js";
 import { curl } from "../gateway/curl.js";
 import { advance } from "../gateway/pace.js";
 import { complaintOf, GatewayError, readJson, streamPath } from "../gateway/rest.js";
@@ -97,7 +98,12 @@ function noConsumers(stream: string): HTMLElement {
     "first",
     {},
     element("h2", "first__title", {}, "No consumers yet"),
-    element("p", "", {}, "A consumer is a name under which a reader saves how far it got:"),
-    element("div", "first__line", {}, element("code", "first__command", { tabindex: 0 }, command)),
+    element(
+      "p",
+      "",
+      {},
+      "A consumer is a name under which a client saves its offset. To create one, save an offset:",
+    ),
+    commandLine(command),
   );
 }

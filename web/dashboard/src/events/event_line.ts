@@ -6,7 +6,7 @@ import { count, moment } from "../dom/format.js";
 import { wordsOf } from "./content.js";
 import type { TailRow } from "./event_row.js";
 
-export const eventColumns = ["Number", "Time", "Key", "Payload"].map((title) => ({ title }));
+export const eventColumns = ["Sequence", "Time", "Key", "Payload"].map((title) => ({ title }));
 
 const previewLength = 400; // Characters; more do not fit on any screen.
 
@@ -40,7 +40,7 @@ export function eventLine(): RowView<TailRow> {
 /** What the preview does not tell. */
 function kindOf(row: TailRow): string {
   if (row.kind === "mark") return "";
-  if (row.isTombstone) return "key deleted";
+  if (row.isTombstone) return "tombstone";
   return row.form === "bytes" ? (row.contentType ?? "bytes") : "";
 }
 

@@ -114,7 +114,7 @@ export class EventWindow {
 
   #missing(from: number, to: number): MarkRow {
     const which = from === to ? `Event ${count(from)}` : `Events ${count(from)} to ${count(to)}`;
-    const why = to < this.#oldestAvailable ? "trimmed from the log" : "not received";
+    const why = to < this.#oldestAvailable ? "trimmed" : "not received";
     return { kind: "mark", text: `${which}: ${why}`, beside: to + 1 };
   }
 

@@ -2,6 +2,7 @@
 
 import { copyButton } from "../dom/copy_button.js";
 import { element } from "../dom/element.js";
+import { access } from "../gateway/access.js";
 import { curl } from "../gateway/curl.js";
 import { streamPath } from "../gateway/rest.js";
 
@@ -9,27 +10,46 @@ export function firstSteps(title: string, stream: string, key = ""): HTMLElement
   const query = key && `?${new URLSearchParams({ key })}`;
   // Good for every curl: `--json` came with 7.82.
   const command = curl(`-d '{"hello":"world"}'`, streamPath(stream, `/events${query}`));
-  const copy = copyButton("button", () => command);
-  const code = element("code", "first__command", { tabindex: 0 }, command);
   return element(
     "section",
     "first",
     {},
     element("h2", "first__title", {}, title),
-    element("p", "", {}, "Publish an event from a terminal. It appears here by itself."),
-    element("div", "first__line", {}, code, copy),
+    element(
+      "p",
+      "",
+      {},
+      "Run this command in a terminal to publish an event. This page updates automatically.",
+    ),
+    commandLine(command),
   );
 }
 
+/** A shell command with a button that copies it. */
+export function commandLine(command: string): HTMLElement {
+  const code = element("code", "first__command", { tabindex: 0 }, command);
+  const copy = copyButton("button", () => command);
+  return element("div", "first__line", {}, code, copy);
+}
+
+export function noStreams(): HTMLElement {
+  // The store may have streams that the token cannot read, and the example pages send no token.
+  if (access.value.token !== undefined)
+    return firstSteps("No streams are visible to your token", "demo");
+  const steps = firstSteps("No streams yet", "demo");
+  steps.append(examples());
+  return steps;
+}
+
 /** Pages that the gateway serves for people to copy. */
-export function examples(): HTMLElement {
+function examples(): HTMLElement {
   const link = (file: string, name: string) =>
     element("a", "", { href: `./examples/${file}` }, name);
   return element(
     "p",
     "",
     {},
-    "To read it in a page of your own, copy one of these: ",
+    "To subscribe from your own web page, start from an example: ",
     link("eventsource.html", "EventSource"),
     ", ",
     link("websocket.html", "WebSocket"),

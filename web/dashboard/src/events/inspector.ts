@@ -24,7 +24,7 @@ export function inspector(
   const itself = linkToStream(stream, { at: event.sequence });
   const number = element("a", "", { href: itself }, `Event ${count(event.sequence)}`);
   const title = element("h2", "pane__title", {}, number);
-  const again = button("button", "Send again", publishAgain);
+  const again = button("button", "Publish again", publishAgain);
   const closing = button("button button--quiet", "Close", close);
   const bar = element("header", "pane__bar", {}, title, ...steps(step), closing);
   const actions = element("div", "inspector__actions", {}, takeButton(stream, event), again);
@@ -40,7 +40,7 @@ function steps(step: InspectorActions["step"]): readonly HTMLElement[] {
     for (const name of ["aria-label", "title"]) made.setAttribute(name, label);
     return made;
   };
-  return [make(-1, "↑", "Event before"), make(1, "↓", "Next event")];
+  return [make(-1, "↑", "Previous event"), make(1, "↓", "Next event")];
 }
 
 function takeButton(stream: string, event: EventRow): HTMLElement {
@@ -54,17 +54,17 @@ function facts(stream: string, event: EventRow): HTMLElement {
   const list = element("dl", "inspector__facts");
   const add = (name: string, value: Node | string) =>
     list.append(element("dt", "", {}, name), element("dd", "", {}, value));
-  add("Stored", dateAndTime(event.createdAt));
+  add("Stored at", dateAndTime(event.createdAt));
   if (key !== undefined) {
-    const title = "Show this key's events alone";
+    const title = "Show only events with this key";
     add("Key", element("a", "", { href: linkToStream(stream, { key }), title }, key));
   }
   if (event.isTombstone) {
-    add("Kind", "Tombstone: the key was deleted");
+    add("Kind", "Tombstone (marks the key as deleted)");
     return list;
   }
   if (event.isSnapshot) add("Kind", "Snapshot");
-  add("Type", contentType);
+  add("Content type", contentType);
   add("Size", bytes(sizeOf(event)));
   return list;
 }

@@ -1,7 +1,6 @@
 // What stands in the place of a list without events: why it is empty, and what to do about it.
 
 import { element } from "../dom/element.js";
-import { plural } from "../dom/format.js";
 import { linkToStream } from "../route.js";
 import type { EventList } from "./event_list.js";
 import { firstSteps } from "./first_steps.js";
@@ -28,14 +27,14 @@ export function emptiness(
 }
 
 function whyEmpty({ key, find }: EventsRoute, head: number): string {
-  if (find) return `No payload has “${find}”${key && ` among those with the key ${key}`}`;
-  if (key) return `No events with the key ${key} yet`;
-  return head > 0 ? `${plural(head, "event")}, all trimmed from the log` : "No events yet";
+  if (find) return `No payload contains “${find}”${key && ` among events with the key “${key}”`}`;
+  if (key) return `No events with the key “${key}” yet`;
+  return head > 0 ? "All events have been trimmed" : "No events yet";
 }
 
 function nothingFound(words: string, stream: string): HTMLElement {
   const title = element("h2", "first__title", {}, words);
   const all = element("a", "", { href: linkToStream(stream) }, "Show all events");
-  const hint = element("p", "", {}, "An event that has it appears here by itself. ", all);
+  const hint = element("p", "", {}, "New events that match will appear here. ", all);
   return element("section", "first", {}, title, hint);
 }

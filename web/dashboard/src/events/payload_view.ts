@@ -18,7 +18,7 @@ export function payloadView(content: Content, contentType = ""): HTMLElement {
 function written({ form, text }: Content): readonly (Node | string)[] {
   const shown = legible(text.slice(0, shownLength));
   const left = text.length - shownLength;
-  const rest = left > 0 ? [`\n… ${bytes(left)} more; Copy takes all.`] : [];
+  const rest = left > 0 ? [`\n… ${bytes(left)} more. Use Copy to get the full text.`] : [];
   if (form === "text") return [shown, ...rest];
   const tokens = layOut(shown);
   if (text.length > colouredLength) return [tokens.map((token) => token.text).join(""), ...rest];
@@ -30,11 +30,11 @@ function written({ form, text }: Content): readonly (Node | string)[] {
 /** Only what browsers show as a still picture: it runs no script. */
 function dumped(base64: string, contentType: string): readonly (Node | string)[] {
   const dump = hexDump(bytesOf(base64.slice(0, dumpedLength)));
-  const rest = base64.length > dumpedLength ? "\n… Download takes all." : "";
+  const rest = base64.length > dumpedLength ? "\n… Use Download to get the full payload." : "";
   if (!/^image\/(png|jpeg|gif|webp|avif|bmp)$/.test(contentType)) return [dump, rest];
   const src = `data:${contentType};base64,${base64}`;
   return [
-    element("img", "inspector__picture", { src, alt: "The payload as a picture" }),
+    element("img", "inspector__picture", { src, alt: "Image preview of the payload" }),
     dump,
     rest,
   ];

@@ -6,7 +6,7 @@ import { readJson, streamPath } from "../gateway/rest.js";
 export type Place = { readonly number: number } | { readonly time: number };
 
 export const placeForms =
-  "Write an event's number, or a time as 14:05, 2 h ago or 2026-01-31 14:05.";
+  "Enter a sequence number, or a time such as 14:05, 2 h ago or 2026-01-31 14:05.";
 
 const months = ["jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec"];
 const units: Readonly<Record<string, number>> = { s: 1, m: 60, h: 3600, d: 86_400 };

@@ -33,7 +33,7 @@ export function openPublishForm(side: SidePane, stream: string, draft: Draft): v
 function publishForm(stream: string, draft: Draft): HTMLElement {
   const { contentType = usualType } = draft;
   const name = textField("stream", { required: true, value: stream });
-  const key = textField("key", { placeholder: "none", value: draft.key });
+  const key = textField("key", { placeholder: "optional", value: draft.key });
   const payload = payloadField(draft, contentType);
   const isSnapshot = element("input", "", { name: "snapshot", type: "checkbox" });
   isSnapshot.checked = draft.isSnapshot;
@@ -46,7 +46,13 @@ function publishForm(stream: string, draft: Draft): HTMLElement {
     field("Stream", name),
     payload.element,
     field("Key", key),
-    element("label", "pane__check", {}, isSnapshot, "Snapshot: replaces what came before"),
+    element(
+      "label",
+      "pane__check",
+      {},
+      isSnapshot,
+      "Mark as a snapshot (contains the complete state)",
+    ),
     element("div", "actions", {}, send, outcome.element),
   );
 
@@ -62,7 +68,7 @@ function publishForm(stream: string, draft: Draft): HTMLElement {
     const { sequence } = await publish(name.value, payload.read(), options);
     attempt = newAttempt();
     const link = element("a", "", { href: linkToStream(name.value) }, name.value);
-    outcome.succeed(`Stored as event ${count(sequence)} of `, link);
+    outcome.succeed(`Published as event ${count(sequence)} of `, link);
   });
   return form;
 }
@@ -73,7 +79,7 @@ function payloadField(
   contentType: string,
 ): { readonly element: HTMLElement; readonly read: () => string | Uint8Array<ArrayBuffer> } {
   if (draft.form === "bytes") {
-    const words = `Payload: ${bytes(sizeOf(draft))} of ${contentType}, as stored`;
+    const words = `Payload: ${bytes(sizeOf(draft))} of ${contentType}, sent unchanged`;
     return { element: element("p", "", {}, words), read: () => bytesOf(draft.text) };
   }
   const attributes = { name: "payload", rows: 8, spellcheck: false };
@@ -98,10 +104,12 @@ const textField = (
 ): HTMLInputElement => element("input", "field__input", { name, maxlength: 512, ...attributes });
 
 function checkJson(text: string): void {
-  if (!text.trim()) throw new Error("An event needs a payload.");
+  if (!text.trim()) throw new Error("Enter a payload.");
   try {
     JSON.parse(text);
   } catch (error) {
-    throw new Error(`Not JSON: ${error instanceof Error ? error.message : error}`);
+    throw new Error(
+      `The payload is not valid JSON: ${error instanceof Error ? error.message : error}`,
+    );
   }
 }

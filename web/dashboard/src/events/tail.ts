@@ -213,8 +213,7 @@ export class Tail {
     const oldest = gap.oldestAvailable ?? gap.head + 1;
     if (gap.reason === "trimmed" && !gap.deleted) {
       this.window.setOldestAvailable(oldest);
-      if (!this.window.isDense)
-        this.window.mark(`Events up to ${count(oldest - 1)}: trimmed from the log`);
+      if (!this.window.isDense) this.window.mark(`Events up to ${count(oldest - 1)}: trimmed`);
       this.#changed();
       return { after: oldest - 1 };
     }
@@ -227,6 +226,6 @@ export class Tail {
   }
 }
 
-const gone = "The events of this stream are gone: its log was deleted. What is new appears here.";
+const gone = "This stream was deleted. If it is created again, its events will appear here.";
 const replaced =
-  "The log of this stream was replaced, as by restoring a backup or by deleting it. This is the new one.";
+  "This stream was replaced: it was restored from a backup, or deleted and created again.";

@@ -1,7 +1,7 @@
 // What governs a tail: live or paused, what is looked for, which key, which place.
 
 import { button, element, setAttribute, setText } from "../dom/element.js";
-import { count } from "../dom/format.js";
+import { count, plural } from "../dom/format.js";
 import { reach } from "../gateway/rest.js";
 import { navigate, type Route } from "../route.js";
 import type { EventList } from "./event_list.js";
@@ -19,7 +19,7 @@ export function followControls(
   const toggle = button("button bar__follow", "Pause", () => list.toggle());
   const status = element("span", "bar__status", { role: "status" });
   const newer = element("span", "bar__newer");
-  toggle.title = "Space, in the list";
+  toggle.title = "Shortcut: press Space in the event list";
   const show = () => {
     const state = list.tail.state.value;
     const isLive = state.mode === "live";
@@ -56,17 +56,17 @@ function wordsFor(state: TailState): string {
     case "live":
       return "Live";
     case "ended":
-      return "The stream has ended";
+      return "Stream closed";
     case "closed":
-      return state.reason ? `Ended: ${state.reason}` : "Ended";
+      return state.reason ? `Stopped: ${state.reason}` : "Stopped";
   }
 }
 
 function wordsBeside(list: EventList, head: number): string {
   const searched = list.tail.searched.value;
-  if (searched !== undefined) return `searching at ${count(searched)}`;
+  if (searched !== undefined) return `searching near event ${count(searched)}`;
   const waiting = list.tail.state.value.mode === "live" ? 0 : list.countNewer(head);
-  return waiting > 0 ? `${count(waiting)} newer` : "";
+  return waiting > 0 ? plural(waiting, "newer event") : "";
 }
 
 /** Fields that change the address, and so the view. */
@@ -122,6 +122,6 @@ async function findEvent(
   const place = parsePlace(text);
   if (!place) throw new Error(placeForms);
   if ("number" in place && head > 0 && place.number > head)
-    throw new Error(`The newest event is ${count(head)}.`);
+    throw new Error(`That event does not exist. The newest event is ${count(head)}.`);
   return Math.max(1, await findPlace(stream, place, signal));
 }

@@ -34,7 +34,7 @@ export function refuseToken(shown: string | undefined): void {
   const { isWanted, token } = access.value;
   if (isWanted || token !== shown) return;
   refused = shown;
-  const reason = shown === undefined ? "" : "The token has expired, or was withdrawn.";
+  const reason = shown === undefined ? "" : "The token has expired or was revoked.";
   access.set({ isWanted: true, reason });
 }
 

@@ -19,7 +19,10 @@ export async function publish(
 ): Promise<{ readonly sequence: number }> {
   // As a part of a path these two are a way up, encoded or not: the request would go elsewhere.
   if (stream === "." || stream === "..")
-    throw new GatewayError("invalid-name", `A stream cannot be called "${stream}".`);
+    throw new GatewayError(
+      "invalid-name",
+      `A stream cannot be named "${stream}". Choose another name.`,
+    );
   const query = new URLSearchParams();
   if (options.key) query.set("key", options.key);
   if (options.isSnapshot) query.set("snapshot", "true");

@@ -94,12 +94,13 @@ async function send(
     const answer = await fetch(addressOf(path), { ...request, headers, signal: ending });
     if (isEndless) clearTimeout(timer);
     // A proxy answers 502 or 504 for a gateway that is away.
-    if (answer.status === 502 || answer.status === 504) lose(`the proxy answers ${answer.status}`);
+    if (answer.status === 502 || answer.status === 504)
+      lose(`the proxy returned HTTP ${answer.status}`);
     else if (reach.value.state !== "reached") reach.set({ state: "reached" });
     return answer;
   } catch (error) {
     if (signal?.aborted) throw error;
-    const reason = late.signal.aborted ? "no answer in time" : "no connection";
+    const reason = late.signal.aborted ? "the request timed out" : "no connection";
     lose(reason);
     throw new GatewayError("unreachable", `The gateway cannot be reached: ${reason}.`);
   }
@@ -114,8 +115,8 @@ export function problemOf(status: number, text: string): GatewayError {
   try {
     const problem = JSON.parse(text) as { readonly type?: string; readonly detail?: string };
     const code = (problem.type ?? "").replace(/^.*\//, "");
-    return new GatewayError(code || "unknown", problem.detail ?? `status ${status}`, status);
+    return new GatewayError(code || "unknown", problem.detail ?? `HTTP ${status}`, status);
   } catch {
-    return new GatewayError("unknown", `The answer was ${status}.`, status);
+    return new GatewayError("unknown", `The server returned HTTP ${status}.`, status);
   }
 }

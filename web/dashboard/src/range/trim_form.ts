@@ -9,17 +9,17 @@ import { type Trimmed, trim } from "../gateway/commands.js";
 const namesShown = 10;
 
 export function trimForm(stream: string, signal: AbortSignal): HTMLElement {
-  const place = placeField(stream, "number or time", signal);
+  const place = placeField(stream, "sequence number or time", signal);
   place.input.required = true;
   const outcome = new Outcome();
-  const check = element("button", "button", { type: "submit" }, "Check");
+  const check = element("button", "button", { type: "submit" }, "Preview");
   const effects = element("div", "range__effects", { hidden: true });
 
   const remove = async (through: number) => {
     effects.hidden = true;
     try {
       const { removed } = await trim(stream, through, false);
-      outcome.succeed(`${plural(removed, "event")} removed.`);
+      outcome.succeed(`${plural(removed, "event")} deleted.`);
     } catch (error) {
       outcome.fail(error);
     }
@@ -29,10 +29,10 @@ export function trimForm(stream: string, signal: AbortSignal): HTMLElement {
     const through = await place.read(0);
     const found = await trim(stream, through, true);
     if (found.removed === 0) {
-      outcome.say("There is nothing to remove up to there.");
+      outcome.say("There are no events to delete in this range.");
       return;
     }
-    const label = `Remove ${plural(found.removed, "event")} for good`;
+    const label = `Delete ${plural(found.removed, "event")} permanently`;
     const go = button("button button--danger", label, () => void remove(through));
     effects.replaceChildren(...effectsOf(found), go);
     effects.hidden = false;
@@ -43,8 +43,13 @@ export function trimForm(stream: string, signal: AbortSignal): HTMLElement {
     "range__form",
     {},
     element("h2", "", {}, "Trim"),
-    element("p", "hint", {}, "Removes the oldest events. The others keep their numbers."),
-    field("Up to and with event", place.input),
+    element(
+      "p",
+      "hint",
+      {},
+      "Deletes the oldest events. The remaining events keep their sequence numbers.",
+    ),
+    field("Delete through event", place.input),
     element("div", "actions", {}, check, outcome.element),
     effects,
   );
@@ -59,16 +64,18 @@ function effectsOf(found: Trimmed): readonly HTMLElement[] {
   const { head, oldestAvailable, consumers = [], subscriptions = 0 } = found;
   const line = (words: string) => element("li", "", {}, words);
   const left = oldestAvailable === undefined ? 0 : head - oldestAvailable + 1;
-  const lines = [line(left > 0 ? `${plural(left, "event")} stay.` : "No event stays.")];
+  const lines = [
+    line(left > 0 ? `${plural(left, "event")} will remain.` : "No events will remain."),
+  ];
   if (subscriptions > 0)
-    lines.push(line(`${plural(subscriptions, "reader")} of this gateway are connected.`));
+    lines.push(line(`The stream has ${plural(subscriptions, "subscriber")} on this gateway.`));
   const list = element("ul", "", {}, ...lines);
   if (consumers.length === 0) return [list];
   const behind = consumers
     .slice(0, namesShown)
-    .map(({ consumer, offset }) => line(`${consumer}, at ${count(offset)}`));
+    .map(({ consumer, offset }) => line(`${consumer} (offset ${count(offset)})`));
   if (consumers.length > namesShown)
     behind.push(line(`and ${count(consumers.length - namesShown)} more`));
-  const warning = `${plural(consumers.length, "consumer")} would miss events:`;
+  const warning = `${plural(consumers.length, "consumer")} would lose unprocessed events:`;
   return [list, element("p", "range__warning", {}, warning), element("ul", "", {}, ...behind)];
 }

@@ -1,7 +1,7 @@
 // All that is known of one subscription.
 
 import { button, element, setText } from "../dom/element.js";
-import { count, dateAndTime, named } from "../dom/format.js";
+import { count, dateAndTime, named, plural } from "../dom/format.js";
 import type { Observable } from "../dom/observable.js";
 import { linkToStream } from "../route.js";
 import { nameOf, transportNames } from "./reader_line.js";
@@ -21,17 +21,17 @@ export function readerPane(
     return place;
   };
   const { stream, consumer, subject, key } = reader;
-  const state = add("State");
-  const cursor = element("a", "", { title: "Show the event" });
+  const state = add("Status");
+  const cursor = element("a", "", { title: "Show this event" });
   add("Stream", element("a", "", { href: linkToStream(stream) }, named(stream)));
-  add("Sent up to", cursor);
+  add("Cursor", cursor);
   if (key !== undefined)
-    add("Only the key", element("a", "", { href: linkToStream(stream, { key }) }, named(key)));
+    add("Key filter", element("a", "", { href: linkToStream(stream, { key }) }, named(key)));
   if (consumer !== undefined) add("Consumer", named(consumer));
-  if (subject !== undefined) add("Token of", subject);
-  add("Address", reader.client);
+  if (subject !== undefined) add("Token subject", subject);
+  add("Client address", reader.client);
   add("Transport", transportNames[reader.transport]);
-  add("Since", dateAndTime(reader.since));
+  add("Connected at", dateAndTime(reader.since));
   shown.watch((now) => {
     setText(state, stateOf(now));
     const at = now?.cursor ?? reader.cursor;
@@ -45,6 +45,6 @@ export function readerPane(
 }
 
 function stateOf(reader: Reader | undefined): string {
-  if (!reader) return "Has left";
-  return reader.lag === 0 ? "At the head" : `${count(reader.lag)} behind`;
+  if (!reader) return "Disconnected";
+  return reader.lag === 0 ? "Caught up" : `${plural(reader.lag, "event")} behind`;
 }

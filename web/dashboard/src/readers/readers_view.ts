@@ -21,18 +21,23 @@ import { readerPane } from "./reader_pane.js";
 export type ReadersRoute = Route & { readonly view: "readers" };
 
 const columns: readonly { readonly title: string; readonly order?: ReaderOrder }[] = [
-  { title: "Reader" },
+  { title: "Subscriber" },
   { title: "Stream" },
   { title: "Lag", order: "lag" },
   { title: "Cursor" },
   { title: "Transport" },
-  { title: "Since", order: "since" },
+  { title: "Connected", order: "since" },
 ];
 
 export function showReaders(outlet: HTMLElement, route: ReadersRoute, signal: AbortSignal): void {
   const { stream } = route;
   const status = element("span", "bar__status", { role: "status" });
-  const none = element("p", "split__empty hint", { hidden: true }, "Nobody reads at the moment.");
+  const none = element(
+    "p",
+    "split__empty hint",
+    { hidden: true },
+    "No subscribers are connected to this gateway.",
+  );
   const selected = new Observable<Reader | undefined>(undefined);
   let { order } = route;
   let list: ReaderList = { gateway: "", readers: [], isCut: false };
@@ -62,14 +67,14 @@ export function showReaders(outlet: HTMLElement, route: ReadersRoute, signal: Ab
   const open = (reader: Reader) => {
     opened = reader.id;
     selected.set(reader);
-    side.open(`Reader ${nameOf(reader)}`, (close, until) =>
+    side.open(`Subscriber ${nameOf(reader)}`, (close, until) =>
       readerPane(reader, selected, close, until),
     );
   };
   const grid = new VirtualGrid<Reader>(
     {
       name: stream ? "readers readers--of-one" : "readers",
-      label: stream ? `Readers of ${stream}` : "Readers",
+      label: stream ? `Subscribers of ${stream}` : "Subscribers",
       columns: columns.map(({ title, order: by }) => ({ title, ...(by && { sort: sortBy(by) }) })),
       makeRow: readerLine,
       keyOf: ({ id }) => id,
@@ -80,7 +85,7 @@ export function showReaders(outlet: HTMLElement, route: ReadersRoute, signal: Ab
   );
   const side = new SidePane(() => grid.element, signal);
   const bar = element("div", "bar");
-  if (!stream) bar.append(element("h1", "bar__title", {}, "Readers of this gateway"));
+  if (!stream) bar.append(element("h1", "bar__title", {}, "Subscribers"));
   bar.append(status);
   outlet.append(bar, element("div", "split", {}, none, grid.element, side.element));
 
@@ -99,7 +104,7 @@ export function showReaders(outlet: HTMLElement, route: ReadersRoute, signal: Ab
 /** Each gateway of a store knows its own. */
 function wordsOf({ gateway, readers, isCut }: ReaderList): string {
   const all = isCut
-    ? `The first ${count(readers.length)} readers`
-    : plural(readers.length, "reader");
-  return `${all} at ${gateway}`;
+    ? `The first ${count(readers.length)} subscribers`
+    : plural(readers.length, "subscriber");
+  return `${all} on this gateway (${gateway})`;
 }

@@ -8,28 +8,28 @@ export function deleteForm(stream: string, deleted: () => Promise<void>): HTMLEl
   const name = element("input", "field__input", { required: true, autocomplete: "off" });
   const guard = element("input", "", { type: "checkbox", checked: true });
   const outcome = new Outcome();
-  const send = element("button", "button button--danger", { type: "submit" }, "Delete for good");
+  const send = element("button", "button button--danger", { type: "submit" }, "Delete stream");
   const form = element(
     "form",
     "range__form",
     {},
-    element("h2", "", {}, "Delete the stream"),
+    element("h2", "", {}, "Delete this stream"),
     element(
       "p",
       "hint",
       {},
-      "Its events, its consumers and its own rule go with it. Readers are told.",
+      "Permanently deletes the stream with its events, its consumers and its own retention rule. Subscribers are notified.",
     ),
-    field("Its name, to be sure", name),
-    element("label", "pane__check", {}, guard, "Only if no consumer is behind"),
+    field("Type the stream name to confirm", name),
+    element("label", "pane__check", {}, guard, "Delete only if all consumers have caught up"),
     element("div", "actions", {}, send, outcome.element),
   );
   onSubmit(form, outcome, async () => {
-    if (name.value !== stream) throw new Error("That is not the name of this stream.");
+    if (name.value !== stream) throw new Error("The name does not match this stream.");
     await deleteStream(stream, guard.checked);
     form.reset();
     await deleted();
-    outcome.succeed("The stream is deleted.");
+    outcome.succeed("Stream deleted.");
   });
   return form;
 }

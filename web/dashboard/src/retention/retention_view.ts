@@ -8,6 +8,7 @@ import { repeat } from "../dom/schedule.js";
 import { complaintOf, readJson, streamPath } from "../gateway/rest.js";
 import { refreshPause, type StreamFacts } from "../gateway/stream_info.js";
 import { deleteForm } from "./delete_form.js";
+import { describeOrigin } from "./origin.js";
 import { ruleForm, ruleList } from "./rule_form.js";
 
 /** Without a `source` there is no rule. */
@@ -24,7 +25,12 @@ export function showRetention(
   let looks = 0;
 
   const show = ({ removed, ...rule }: Answer) => {
-    setText(origin, originOf(rule));
+    setText(
+      origin,
+      rule.source
+        ? describeOrigin(rule)
+        : "No rule applies. Events are kept until you delete them.",
+    );
     tally.hidden = !removed;
     if (removed) setText(tally, tallyOf(removed));
     if (shown === JSON.stringify(rule)) return;
@@ -48,19 +54,12 @@ export function showRetention(
     return look();
   });
 
-  const title = "The rule that holds";
+  const title = "Current retention rule";
   const current = element("section", "range__form range__form--wide", { "aria-label": title });
   current.append(element("h2", "", {}, title), origin, limits, tally);
   outlet.append(element("div", "range", {}, current, form.element, deletion));
   void repeat(look, refreshPause, signal);
 }
 
-function originOf({ source, prefix }: Answer): string {
-  if (!source) return "None: events stay until somebody removes them.";
-  const where = source === "configuration" ? ", from the gateway's configuration" : "";
-  if (prefix === undefined) return `This stream's own${where}.`;
-  return `That of all streams${prefix && ` whose names begin with “${prefix}”`}${where}.`;
-}
-
 const tallyOf = ({ events, streams }: RetentionRule["removed"]): string =>
-  `Removed by it since this gateway started: ${plural(events, "event")}${streams > 0 ? ` and ${plural(streams, "stream")}` : ""}.`;
+  `Since this gateway started, the rule has deleted ${plural(events, "event")}${streams > 0 ? ` and ${plural(streams, "stream")}` : ""}.`;

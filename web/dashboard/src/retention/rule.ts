@@ -43,13 +43,15 @@ export function sentencesOf(rule: Retention): readonly string[] {
     if (value !== undefined) said.push(words(value));
   };
   say(rule.count, (many) => `Keeps at most ${plural(many, "event")}.`);
-  say(rule.age, (age) => `Keeps an event for ${writeAmount(age, times)}.`);
+  say(rule.age, (age) => `Keeps each event for ${writeAmount(age, times)}.`);
   say(rule.bytes, (size) => `Keeps at most ${writeAmount(size, sizes)} of payloads.`);
   say(
     rule.expireAfter,
-    (rest) => `Deletes the stream after ${writeAmount(rest, times)} without an event.`,
+    (rest) => `Deletes the stream after ${writeAmount(rest, times)} without a new event.`,
   );
   say(rule.expireAt, (at) => `Deletes the stream on ${dateAndTime(Math.min(at, timeMax) / 1000)}.`);
-  if (said.length === 0) return ["Keeps everything."];
-  return rule.guardConsumers ? [...said, "Keeps what a consumer has not handled."] : said;
+  if (said.length === 0) return ["Keeps all events."];
+  return rule.guardConsumers
+    ? [...said, "Keeps events until all consumers have processed them."]
+    : said;
 }

@@ -7,12 +7,12 @@ import { removeRule, setRule } from "../gateway/commands.js";
 import { pieces, readAmount, sentencesOf, sizes, timeMax, times, writeAmount } from "./rule.js";
 
 const amounts = [
-  { name: "count", label: "Events at most", units: pieces, example: "10,000" },
-  { name: "bytes", label: "Size at most", units: sizes, example: "500 KiB, 20 MiB or 1 GiB" },
-  { name: "age", label: "Age at most", units: times, example: "90 s, 15 min, 12 h or 7 d" },
+  { name: "count", label: "Maximum events", units: pieces, example: "10,000" },
+  { name: "bytes", label: "Maximum size", units: sizes, example: "500 KiB, 20 MiB or 1 GiB" },
+  { name: "age", label: "Maximum age", units: times, example: "90 s, 15 min, 12 h or 7 d" },
   {
     name: "expireAfter",
-    label: "Delete if silent for",
+    label: "Delete stream if idle for",
     units: times,
     example: "15 min, 12 h or 7 d",
   },
@@ -44,21 +44,26 @@ export function ruleForm(stream: string, changed: () => Promise<void>): RuleForm
   const look = async () => {
     outcome.say("");
     const rule = fields.read();
-    const save = () => void change(setRule(stream, rule), "The rule is set.");
-    effects.replaceChildren(ruleList(rule), button("button button--danger", "Set this rule", save));
+    const save = () => void change(setRule(stream, rule), "Rule saved.");
+    effects.replaceChildren(ruleList(rule), button("button button--danger", "Save rule", save));
     effects.hidden = false;
   };
-  const drop = () => void change(removeRule(stream), "The rule is removed.");
-  const remove = confirmButton("Remove rule", "Remove it? A prefix's may hold then", drop);
+  const drop = () => void change(removeRule(stream), "Rule removed.");
+  const remove = confirmButton("Remove rule", "Confirm (an inherited rule may apply)", drop);
   remove.hidden = true;
-  const check = element("button", "button", { type: "submit" }, "Check");
+  const check = element("button", "button", { type: "submit" }, "Preview");
 
   const form = element(
     "form",
     "range__form",
     {},
-    element("h2", "", {}, "Set a rule"),
-    element("p", "hint", {}, "For this stream alone. What is beyond a limit goes for good."),
+    element("h2", "", {}, "Set a retention rule"),
+    element(
+      "p",
+      "hint",
+      {},
+      "Applies to this stream only. Events that exceed a limit are deleted permanently.",
+    ),
     ...fields.elements,
     element("div", "actions", {}, check, remove, outcome.element),
     effects,
@@ -86,7 +91,10 @@ export const ruleList = (rule: Retention): HTMLElement =>
 function ruleFields() {
   const limits = amounts.map((amount) => ({
     ...amount,
-    input: element("input", "field__input", { placeholder: "no limit", title: amount.example }),
+    input: element("input", "field__input", {
+      placeholder: "no limit",
+      title: `For example, ${amount.example}`,
+    }),
   }));
   const end = element("input", "field__input", { type: "datetime-local", step: 1 });
   const guard = element("input", "", { type: "checkbox" });
@@ -96,7 +104,7 @@ function ruleFields() {
     for (const { name, label, units, example, input } of limits) {
       if (input.value.trim() === "") continue;
       const value = readAmount(input.value, units);
-      if (value === undefined) throw new Error(`${label}: write it as ${example}.`);
+      if (value === undefined) throw new Error(`${label}: enter a value such as ${example}.`);
       rule[name] = value;
     }
     if (end.value) rule.expireAt = new Date(end.value).getTime();
@@ -111,8 +119,14 @@ function ruleFields() {
   };
   const elements = [
     element("div", "range__fields", {}, ...limits.map(({ label, input }) => field(label, input))),
-    field("Delete on", end),
-    element("label", "pane__check", {}, guard, "Keep what a consumer has not handled"),
+    field("Delete stream on", end),
+    element(
+      "label",
+      "pane__check",
+      {},
+      guard,
+      "Keep events until all consumers have processed them",
+    ),
   ];
   return { elements, read, write };
 }

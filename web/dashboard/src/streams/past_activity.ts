@@ -1,7 +1,7 @@
 // When a stream was busy: the last hour, day or week, as the store has it.
 
 import { element, setText } from "../dom/element.js";
-import { count, hourAndMinute, moment, plural } from "../dom/format.js";
+import { hourAndMinute, moment, plural } from "../dom/format.js";
 import { repeat } from "../dom/schedule.js";
 import { GatewayError, readJson, streamPath } from "../gateway/rest.js";
 import { linkToStream } from "../route.js";
@@ -23,24 +23,24 @@ interface Span {
 
 const minute = 60_000;
 const spans: readonly Span[] = [
-  { label: "last hour", step: minute, steps: 60 },
-  { label: "last day", step: 15 * minute, steps: 96 },
-  { label: "last week", step: 120 * minute, steps: 84 },
+  { label: "Last hour", step: minute, steps: 60 },
+  { label: "Last day", step: 15 * minute, steps: 96 },
+  { label: "Last week", step: 120 * minute, steps: 84 },
 ];
 let isOpen = false; // As it was left, from one stream to the next.
 
 export function pastActivity(stream: string, signal: AbortSignal): HTMLElement {
-  const options = spans.map(({ label }, value) => element("option", "", { value }, `The ${label}`));
+  const options = spans.map(({ label }, value) => element("option", "", { value }, label));
   const choice = element(
     "select",
     "field__input past__span",
-    { "aria-label": "Span of time" },
+    { "aria-label": "Time range" },
     ...options,
   );
   const words = element("p", "past__words", { role: "status" });
   const bars = element("div", "past__bars", { "aria-hidden": "true" });
   const ends = element("div", "past__ends", { "aria-hidden": "true" });
-  const summary = element("summary", "past__title", {}, "Activity");
+  const summary = element("summary", "past__title", {}, "Events over time");
   const chosen = element("div", "past__choice", {}, choice, words);
   const frame = element("details", "past", {}, summary, chosen, bars, ends);
   frame.open = isOpen;
@@ -56,8 +56,8 @@ export function pastActivity(stream: string, signal: AbortSignal): HTMLElement {
     if (!frame.open || !span) return;
     const activity = await readActivity(stream, span, signal);
     if (span !== spans[Number(choice.value)]) return; // Another was chosen meanwhile.
-    if (activity) show(activity, span.label);
-    else setText(words, "Nothing was published yet.");
+    if (activity) show(activity, span.label.toLowerCase());
+    else setText(words, "No events have been published yet.");
   };
   const lookNow = () => void look().catch(() => undefined);
   choice.addEventListener("change", lookNow);
@@ -91,10 +91,14 @@ export function describe(activity: Activity, label: string): string {
   const total = counts.reduce((sum, one) => sum + one, 0);
   const most = Math.max(...counts);
   const busiest = (from + stepOf(activity) * counts.indexOf(most)) / 1000;
+  const end = hourAndMinute(busiest + stepOf(activity) / 1000);
   const isCut = oldestAvailable > 1 && after + 1 === oldestAvailable;
-  const peak = total > most ? `, ${count(most)} of them from ${when(busiest)} on` : "";
-  const trimmed = isCut ? "; trimmed ones are not counted" : "";
-  return `${plural(total, "event")} in the ${label}${peak}${trimmed}.`;
+  const peak =
+    total > most
+      ? ` The peak was ${plural(most, "event")} between ${when(busiest)} and ${end}.`
+      : "";
+  const trimmed = isCut ? " Trimmed events are not counted." : "";
+  return `${plural(total, "event")} in the ${label}.${peak}${trimmed}`;
 }
 
 /** Each leads to the first event of its step; by keyboard "Go to" does. */

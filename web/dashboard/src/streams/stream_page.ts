@@ -10,11 +10,12 @@ import { showRange } from "../range/range_view.js";
 import { showReaders } from "../readers/readers_view.js";
 import { showRetention } from "../retention/retention_view.js";
 import { formatRoute, linkToStream, type Route } from "../route.js";
+import { showSchema } from "../schema/schema_view.js";
 import { pastActivity } from "./past_activity.js";
 import { retainedRange } from "./stream_line.js";
 
 export type StreamRoute = Route & {
-  readonly view: "events" | "consumers" | "readers" | "range" | "retention";
+  readonly view: "events" | "consumers" | "readers" | "schema" | "retention" | "range";
 };
 
 export function showStream(
@@ -31,13 +32,14 @@ export function showStream(
 
   const link = (view: StreamRoute["view"], label: string, href: string) =>
     element("a", "tabs__link", { href, "aria-current": view === route.view && "page" }, label);
-  const tabs = element("nav", "tabs", { "aria-label": "Views of the stream" });
+  const tabs = element("nav", "tabs", { "aria-label": "Stream views" });
   tabs.append(
     link("events", "Events", linkToStream(stream)),
     link("consumers", "Consumers", formatRoute({ view: "consumers", stream })),
-    link("readers", "Readers", formatRoute({ view: "readers", stream, order: "lag" })),
-    link("range", "Range", formatRoute({ view: "range", stream })),
+    link("readers", "Subscribers", formatRoute({ view: "readers", stream, order: "lag" })),
+    link("schema", "Schema", formatRoute({ view: "schema", stream })),
     link("retention", "Retention", formatRoute({ view: "retention", stream })),
+    link("range", "Download and trim", formatRoute({ view: "range", stream })),
   );
   const title = element("h1", "stream__name", { title: stream }, stream);
   outlet.append(element("header", "stream", {}, title, figures, tabs));
@@ -46,6 +48,7 @@ export function showStream(
   else if (route.view === "consumers") showConsumers(outlet, stream, facts, signal);
   else if (route.view === "readers") showReaders(outlet, route, signal);
   else if (route.view === "retention") showRetention(outlet, stream, facts, signal);
+  else if (route.view === "schema") showSchema(outlet, stream, signal);
   else showRange(outlet, stream, facts, signal);
 }
 
@@ -65,7 +68,7 @@ function showFigures(list: HTMLElement): (facts: StreamFacts | undefined) => voi
     const info = facts?.info;
     setText(head, info ? count(info.head) : "–");
     const perSecond = facts?.pace.perSecond;
-    setText(pace, info?.closed ? "ended" : perSecond === undefined ? "–" : rate(perSecond));
+    setText(pace, info?.closed ? "closed" : perSecond === undefined ? "–" : rate(perSecond));
     setText(kept, info ? retainedRange(info) : "–");
     setText(last, info?.lastEventAt ? ago(info.lastEventAt) : "–");
   };

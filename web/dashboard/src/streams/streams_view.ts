@@ -5,9 +5,8 @@ import { count, plural } from "../dom/format.js";
 import { repeat } from "../dom/schedule.js";
 import { SidePane } from "../dom/side_pane.js";
 import { VirtualGrid } from "../dom/virtual_grid.js";
-import { examples, firstSteps } from "../events/first_steps.js";
+import { noStreams } from "../events/first_steps.js";
 import { publishButton } from "../events/publish_form.js";
-import { access } from "../gateway/access.js";
 import { complaintOf } from "../gateway/rest.js";
 import { formatRoute, linkToStream, type Route } from "../route.js";
 import { Catalogue, type CatalogueEntry } from "./catalogue.js";
@@ -37,13 +36,6 @@ export function showStreams(outlet: HTMLElement, route: StreamsRoute, signal: Ab
     () => (view.isEmpty ? 500 : 2000),
     signal,
   );
-}
-
-function noStreams(): HTMLElement {
-  const steps = firstSteps("No streams yet", "demo");
-  // Those pages have no token to show.
-  if (access.value.token === undefined) steps.append(examples());
-  return steps;
 }
 
 class StreamsView {
@@ -139,7 +131,7 @@ class StreamsView {
   #words(): string {
     if (catalogue.entries.length === 0) return "";
     const all = plural(catalogue.entries.length, "stream");
-    if (!catalogue.isComplete) return `${all} so far`;
+    if (!catalogue.isComplete) return `${all} loaded so far`;
     return this.#route.search.trim() ? `${count(this.#listed.length)} of ${all}` : all;
   }
 
