@@ -111,7 +111,7 @@ describe("the dashboard by keyboard", () => {
       await page.getByRole("row", { name: "snapshot" }).click();
       await page.getByRole("complementary").getByText("Stored").waitFor();
       await assertAccessible(page, "one event", rules);
-      await page.getByRole("button", { name: "Publish" }).click();
+      await page.getByRole("button", { name: "Publish", exact: true }).click();
       await assertAccessible(page, "the publish form", rules);
       await page.goto(linkTo(gateway, "orders", "/consumers"));
       await page.getByRole("row", { name: /mailer/ }).click();

@@ -8,6 +8,7 @@ import { startGateway } from "../integration/support/gateway.mjs";
 import { at, call, fill } from "../integration/support/http.mjs";
 import { publishBySql } from "../integration/support/sql_publisher.mjs";
 import { openSse } from "../integration/support/sse.mjs";
+import { until } from "../integration/support/wait.mjs";
 import { assertAccessible } from "./support/accessibility.mjs";
 import { sharedBrowser } from "./support/browser.mjs";
 import { load } from "./support/sources.mjs";
@@ -20,7 +21,6 @@ const saveOffset = (gateway, stream, consumer, offset) =>
 const figure = (page, name, value) => page.locator(".overview__figure", { hasText: name }).getByText(value, { exact: true });
 const busiest = (page) => page.getByRole("table", { name: "Busiest streams" });
 const lagging = (page) => page.getByRole("table", { name: "Consumers with the most lag" });
-const isMeasuring = (page) => page.getByText("Rates are averages").waitFor();
 
 async function signIn(page, role) {
   await page.getByLabel("Token").fill(tokenOf(role));
@@ -54,21 +54,23 @@ describe("the overview", () => {
   test("shows hostile names as text, within the width of a phone", async (t) => {
     const gateway = await startGateway(t);
     const names = ['<img src=x onerror="alert(1)">', "a/b?c#d%", "\u202eevil", "w".repeat(512)];
-    await fill(gateway, "first", 1);
-    const page = await open(t, gateway.base, { viewport: { width: 320, height: 640 }, bypassCSP: true });
-    await isMeasuring(page);
-
     for (const name of names) {
       await fill(gateway, name, 3);
       await saveOffset(gateway, name, name, 1);
     }
 
-    for (const name of names) {
-      const link = { name: name.replace("\u202e", "\\u202e"), exact: true };
-      const address = `#/streams/${encodeURIComponent(name)}`;
-      assert.equal(await busiest(page).getByRole("link", link).getAttribute("href"), address);
-      assert.equal(await lagging(page).getByRole("link", link).getAttribute("href"), `${address}/consumers`);
-    }
+    const page = await open(t, gateway.base, { viewport: { width: 320, height: 640 }, bypassCSP: true });
+    const expected = (rest) => names.map((name) => `${name.replace("\u202e", "\\u202e")} #/streams/${encodeURIComponent(name)}${rest}`).sort();
+    const linksOf = (table) => table.locator("a").evaluateAll((links) => links.map((a) => `${a.textContent} ${a.getAttribute("href")}`).sort());
+    let links;
+    await until(async () => {
+      // A stream leaves the ranking after ten idle seconds.
+      for (const name of names) await fill(gateway, name, 1);
+      links = [await linksOf(busiest(page)), await linksOf(lagging(page))];
+      return links.every(({ length }) => length === names.length);
+    }, "all names in both rankings");
+
+    assert.deepEqual(links, [expected(""), expected("/consumers")]);
     assert.equal(await page.locator("img").count(), 0);
     assert.equal(await page.locator(".overview").evaluate((view) => view.scrollWidth - view.clientWidth), 0);
     await assertAccessible(page, "the overview on a phone");

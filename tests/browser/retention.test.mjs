@@ -80,7 +80,7 @@ describe("the dashboard", () => {
       await client.deleteKey(stream, "k");
       const page = await open(t, `${await startPrefixProxy(t, gateway, "/prefix", { passesSockets })}#/streams/${stream}`);
       await page.getByText("tombstone").click();
-      await says(page, "Tombstone");
+      await says(page, "Tombstone (marks the key as deleted)");
       assert.equal(await page.getByText("Publish again").count(), 0, "that would publish a row");
 
       await client.deleteStream(stream);
