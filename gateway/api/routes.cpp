@@ -94,6 +94,7 @@ constexpr route table[] = {
     {"GET", "/healthz", right::public_, {}, tell_health},
     {"GET", "/readyz", right::public_, {}, tell_readiness},
     {"GET", "/metrics", right::subscribe, {}, tell_metrics},
+    {"GET", "/overview", right::subscribe, {}, get_overview},
     {"GET", "/streams", right::subscribe, list_names, list_streams},
     {"GET", "/streams/{s}", right::subscribe, {}, get_stream},
     {"PUT", "/streams/{s}", right::publish, {}, create_stream, work},

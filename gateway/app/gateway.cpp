@@ -62,6 +62,7 @@ gateway::gateway(
           .schema_rules = schemas_,
           .tickets = tickets_,
           .watched = watched_,
+          .sampler = sampler_,
           .appends = appends_,
           .rules = rules_,
           .limits = limits_,
