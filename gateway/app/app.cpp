@@ -146,7 +146,12 @@ private:
         gateway_.leave();
         const std::chrono::milliseconds delay = reloader_.in_force().drain_delay;
         if (delay.count() == 0) co_return;
-        log::write(log::level::info, "app", "not ready any more", {{"delay_ms", delay.count()}});
+        log::write(
+            log::level::info,
+            "app",
+            "reporting not ready before the drain",
+            {{"delay_ms", delay.count()}}
+        );
         boost::asio::steady_timer timer{loop_, delay};
         co_await timer.async_wait(nothrow);
     }

@@ -25,12 +25,19 @@ struct command_group {
     std::vector<command> commands;
 };
 
+int run_version(command_arguments arguments) {
+    const auto is_help = [](std::string_view word) { return word == "--help" || word == "-h"; };
+    if (std::ranges::any_of(arguments, is_help))
+        std::cout << "usage: streamld version\n\n"
+                     "Prints the versions of streamld and of the SQLite library that it uses.\n";
+    else
+        std::cout << "streamld " << STREAMLD_VERSION << "\nSQLite " << store::sqlite_version()
+                  << "\n";
+    return exit_done;
+}
+
 command version_command() {
-    return {"version", "", "print the version; also -V", [](command_arguments /*none*/) {
-                std::cout << "streamld " << STREAMLD_VERSION << "\nSQLite "
-                          << store::sqlite_version() << "\n";
-                return int{exit_done};
-            }};
+    return {"version", "", "print the version (also --version or -V)", &run_version};
 }
 
 std::vector<command> commands_of_stores() {
@@ -44,7 +51,7 @@ const std::vector<command_group>& all_commands() {
         {"run a gateway",
          {serve_command(), mirror_command(), check_command(), health_command(), doctor_command()}},
         {"work with a running gateway", daily_commands()},
-        {"look after a store", commands_of_stores()},
+        {"maintain a store", commands_of_stores()},
         {"other", {version_command()}}};
     return all;
 }
@@ -59,19 +66,25 @@ const command* find_command(std::string_view name) {
 void print_usage(std::ostream& out) {
     constexpr int name_columns = 26;
     out << "usage: streamld COMMAND [options]\n"
-           "       streamld COMMAND --help     options and examples of one command\n";
+           "       streamld COMMAND --help\n"
+           "\n"
+           "streamld stores streams of events in SQLite or Postgres and serves them over HTTP, SSE "
+           "and\n"
+           "WebSocket. Run a command with --help to see its options and examples.\n";
     for (const command_group& group : all_commands()) {
         out << "\n" << group.title << ":\n";
         for (const command& each : group.commands)
             out << "  " << std::left << std::setw(name_columns) << each.name + " " + each.arguments
                 << each.summary << "\n";
     }
-    out << "\nexit status: 0 done, 1 it failed, 2 the call or a setting is wrong\n";
+    out << "\nexit status: 0 success, 1 failure, 2 invalid arguments or settings\n";
 }
 
 int refuse_unknown(const std::string& word) {
     if (word.starts_with('-'))
-        return refuse_call("", "a command comes first, as in: streamld serve " + word);
+        return refuse_call(
+            "", "the first argument must be a command, as in: streamld serve " + word
+        );
     std::vector<std::string> names;
     for (const command_group& group : all_commands())
         for (const command& each : group.commands)

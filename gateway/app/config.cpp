@@ -8,9 +8,6 @@
 #include "net/inherited_sockets.hpp"
 #include "net/sender.hpp"
 
-#include <boost/program_options/options_description.hpp>
-#include <boost/program_options/value_semantic.hpp>
-
 #include <algorithm>
 #include <fstream>
 #include <sstream>
@@ -77,7 +74,7 @@ void read_webhooks(const given_values& given, config_result& result) {
         to.webhooks = auth::read_webhook_file(to.webhooks_file);
     } catch (const std::invalid_argument& fault) {
         result.faults.push_back(
-            place_of(given, "webhooks") + " names a file that is of no use: " + fault.what()
+            place_of(given, "webhooks") + " specifies a file that cannot be used: " + fault.what()
         );
     }
 }
@@ -85,9 +82,7 @@ void read_webhooks(const given_values& given, config_result& result) {
 void check_certificate(const given_values& given, config_result& result) {
     const net::tls_files& files = result.value.tls;
     if (!files.key.empty() && !files.are_given())
-        result.faults.push_back(
-            place_of(given, "tls-key") + " is of use with --tls-certificate only"
-        );
+        result.faults.push_back(place_of(given, "tls-key") + " requires --tls-certificate");
     if (!files.are_given()) return;
     try {
         const net::tls_identity sound{files};
@@ -109,8 +104,8 @@ void check_access(const given_values& given, config_result& result) {
     if (!to.api.is_loopback && !to.credentials.are_given() && !to.is_insecure_open)
         result.faults.push_back(
             place_of(given, "listen") +
-            " beyond loopback would let anyone read and publish; ask for tokens with --tokens or "
-            "--jwt-keys, keep it on 127.0.0.1 behind a proxy, or add --insecure-open"
+            " is not a loopback address, so anyone could read and publish; require tokens with "
+            "--tokens or --jwt-keys, listen on 127.0.0.1 behind a proxy, or add --insecure-open"
         );
 }
 
@@ -118,9 +113,11 @@ void check_mirror(const given_values& given, config_result& result) {
     const mirror::settings& settings = result.value.mirror;
     for (const std::string name : {"mirror-stream", "mirror-token-file", "mirror-ca"})
         if (settings.upstream.empty() && given.contains(name))
-            result.faults.push_back(place_of(given, name) + " is of use with --mirror only");
+            result.faults.push_back(place_of(given, name) + " requires --mirror");
     if (!settings.ca_file.empty() && !std::ifstream(settings.ca_file))
-        result.faults.push_back(place_of(given, "mirror-ca") + " names a file that cannot be read");
+        result.faults.push_back(
+            place_of(given, "mirror-ca") + " specifies a file that cannot be read"
+        );
     try {
         if (!settings.token_file.empty())
             static_cast<void>(
@@ -215,36 +212,6 @@ config_change take_changes(const config& newer, config& in_force) {
     }
     in_force.schema_files = newer.schema_files; // A file of the same name may hold another one.
     return change;
-}
-
-std::string options_help() {
-    namespace options = boost::program_options;
-    constexpr unsigned line_columns = 100;
-    constexpr unsigned text_columns = 60; // Of these, for what an option does.
-    options::options_description all{line_columns, text_columns};
-    const auto argument = [](const std::string& shown_default) {
-        auto* const value = options::value<std::string>();
-        return shown_default.empty() ? value : value->default_value(shown_default);
-    };
-    for (const setting_group& group : all_settings()) {
-        options::options_description shown{group.title, line_columns, text_columns};
-        for (const setting& row : group.settings) {
-            if (row.is_flag)
-                shown.add_options()(row.name.c_str(), row.help.c_str());
-            else
-                shown.add_options(
-                )(row.name.c_str(), argument(row.shown_default), row.help.c_str());
-        }
-        all.add(shown);
-    }
-    options::options_description others{"other", line_columns, text_columns};
-    others.add_options(
-    )("config", argument({}), "file of settings, as `streamld check` prints them");
-    others.add_options()("help", "print this; also -h");
-    all.add(others);
-    std::ostringstream out;
-    out << all;
-    return out.str();
 }
 
 std::string describe(const config& settings) {

@@ -82,9 +82,6 @@ struct config_change {
 /// Puts into `in_force` what may change while serving.
 config_change take_changes(const config& newer, config& in_force);
 
-/// The options of `streamld serve`: for each subject an empty line, its title, its options.
-[[nodiscard]] std::string options_help();
-
 /// One `name = value` a line, as the gateway would run: a valid file, but for the passwords.
 [[nodiscard]] std::string describe(const config& settings);
 

@@ -119,7 +119,7 @@ bool gateway::take_certificate(const net::tls_files& files) {
         log::write(
             log::level::error,
             "app",
-            "certificate not read, the old one stays",
+            "cannot reload the TLS certificate; keeping the previous one",
             {{"reason", fault.what()}}
         );
         return false;

@@ -41,7 +41,7 @@ std::string greeting(const greeting_facts& facts) {
         << "watch:    " << curl << token << "-N -H 'Accept: text/event-stream' '" << url
         << "/streams/demo/events?after=0'\n";
     if (!needs_socket)
-        out << "or:       npx --yes wscat " << token << "-c 'ws" << url.substr(4)
+        out << "or watch: npx --yes wscat " << token << "-c 'ws" << url.substr(4)
             << "/replication?stream=demo&after=0'\n";
     out << "\n";
     return out.str();

@@ -20,8 +20,10 @@ std::string ask_in_the_clear(const Endpoint& at, std::chrono::milliseconds timeo
     std::string version;
     std::string status;
     gateway >> version >> status;
-    if (!gateway) return gateway.error() ? gateway.error().message() : "it hung up";
-    if (status != "200") return "it answered " + status;
+    if (!gateway)
+        return gateway.error() ? gateway.error().message()
+                               : "the connection was closed without a response";
+    if (status != "200") return "the response has status " + status;
     return {};
 }
 
@@ -31,7 +33,8 @@ std::string ask_over_tls(const std::string& url, std::chrono::milliseconds timeo
         remote::connection gateway{{.url = url, .is_anyone_trusted = true}};
         const remote::response answer =
             gateway.send({.path = "/healthz", .connect_timeout = timeout, .silence_max = timeout});
-        return answer.status == 200 ? "" : "it answered " + std::to_string(answer.status);
+        return answer.status == 200 ? ""
+                                    : "the response has status " + std::to_string(answer.status);
     } catch (const remote::no_answer& fault) {
         return fault.what();
     }

@@ -35,11 +35,11 @@ void memory_watch::look_later() {
             log::write(
                 log::level::warning,
                 "app",
-                "memory is nearly used up: new clients are refused; give the container more, or "
-                "lower --max-connections"
+                "memory is nearly exhausted, so new clients are refused; raise the container's "
+                "memory limit or lower --max-connections"
             );
         if (!is_short && gate_.is_short_of_memory())
-            log::write(log::level::info, "app", "there is memory again: new clients are served");
+            log::write(log::level::info, "app", "memory is available again; accepting new clients");
         gate_.set_short_of_memory(is_short);
         look_later();
     });

@@ -14,8 +14,8 @@ namespace {
 [[noreturn]] void throw_not_opened(const net::listen_address& at, const std::string& cause) {
     throw std::runtime_error(
         "cannot listen on " + net::to_string(at) + ": " + cause +
-        (at.is_unix() ? "; --listen unix:PATH takes another path"
-                      : "; --listen takes another address and port")
+        (at.is_unix() ? "; choose another path with --listen unix:PATH"
+                      : "; choose another address or port with --listen")
     );
 }
 

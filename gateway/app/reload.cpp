@@ -41,7 +41,10 @@ bool reloader::take_settings() {
     const config_result read = read_();
     for (const std::string& fault : read.faults)
         log::write(
-            log::level::error, "app", "settings not read, the old ones stay", {{"reason", fault}}
+            log::level::error,
+            "app",
+            "cannot reload the settings; keeping the previous ones",
+            {{"reason", fault}}
         );
     config_change change;
     if (read.faults.empty()) change = take_changes(read.value, in_force_);
@@ -49,13 +52,13 @@ bool reloader::take_settings() {
     const bool are_taken = hand_out_(in_force_) && are_secrets_good;
     if (!read.faults.empty()) return false;
     log::write(
-        log::level::info, "app", "settings read anew", {{"changed", joined_names(change.taken)}}
+        log::level::info, "app", "settings reloaded", {{"changed", joined_names(change.taken)}}
     );
     if (!change.need_restart.empty())
         log::write(
             log::level::warning,
             "app",
-            "settings were changed that need a restart",
+            "some changed settings need a restart",
             {{"settings", joined_names(change.need_restart)}}
         );
     return are_taken;
@@ -70,7 +73,7 @@ bool reloader::take_webhooks() {
         log::write(
             log::level::error,
             "auth",
-            "secrets of webhooks not read, the old ones stay",
+            "cannot reload the webhook secrets; keeping the previous ones",
             {{"reason", fault.what()}}
         );
         return false;
@@ -83,13 +86,13 @@ bool reloader::take_credentials() {
         log::write(
             log::level::error,
             "auth",
-            "credentials not read, the old ones stay",
+            "cannot reload the credentials; keeping the previous ones",
             {{"reason", fault}}
         );
     for (const std::string& key : who_.unusable_keys())
         log::write(log::level::warning, "auth", "--jwt-keys: " + key);
     if (faults.size() < in_force_.credentials.count())
-        log::write(log::level::info, "auth", "credentials read anew");
+        log::write(log::level::info, "auth", "credentials reloaded");
     return faults.empty();
 }
 

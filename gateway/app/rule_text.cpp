@@ -3,10 +3,10 @@
 #include "api/exchange/parameters.hpp"
 #include "base/moment.hpp"
 #include "base/percent_encoding.hpp"
+#include "base/units.hpp"
 #include "base/utc_time.hpp"
 
 #include <algorithm>
-#include <span>
 #include <stdexcept>
 
 namespace streamld::app {
@@ -16,48 +16,55 @@ namespace {
 using retention::rule_limit;
 using retention::rule_limits;
 
-struct unit_suffix {
-    std::string_view text;
-    std::int64_t factor;
-};
+[[noreturn]] void reject_limit(const rule_limit& limit, const std::string& error) {
+    throw std::invalid_argument(std::string(limit.word) + " " + error);
+}
 
-// The largest first: a value is printed with the first one that divides it.
-constexpr unit_suffix time_suffixes[] = {{"d", 86'400}, {"h", 3600}, {"m", 60}, {"s", 1}};
-constexpr unit_suffix size_suffixes[] = {
-    {"GiB", 1 << 30},
-    {"GB", 1'000'000'000},
-    {"MiB", 1 << 20},
-    {"MB", 1'000'000},
-    {"KiB", 1 << 10},
-    {"KB", 1000},
-    {"", 1}};
-constexpr unit_suffix no_suffixes[] = {{"", 1}};
+std::int64_t parse_seconds_limit(const rule_limit& limit, std::string_view text) {
+    const auto duration = parse_duration(text);
+    if (!duration || duration->count() % 1000 != 0 || duration->count() / 1000 > store::offset_max)
+        reject_limit(limit, duration_error(text, "in whole seconds, less than 2^53"));
+    return duration->count() / 1000;
+}
 
-struct limit_form {
-    std::span<const unit_suffix> suffixes;
-    std::string_view example;
-};
+std::int64_t parse_bytes_limit(const rule_limit& limit, std::string_view text) {
+    const auto bytes = parse_size(text);
+    if (!bytes || *bytes > store::offset_max)
+        reject_limit(limit, size_error(text, "of less than 8192TiB"));
+    return *bytes;
+}
 
-limit_form form_of(const rule_limit& limit) noexcept {
-    using retention::unit;
-    if (limit.counted_in == unit::seconds)
-        return {time_suffixes, "a duration such as 90s, 12h or 7d"};
-    if (limit.counted_in == unit::bytes)
-        return {size_suffixes, "a size such as 4096, 500MB or 2GiB"};
-    if (limit.counted_in == unit::events)
-        return {no_suffixes, "a number of events in plain digits"};
-    return {no_suffixes, "a time such as 2030-01-31T12:00:00Z"};
+std::int64_t parse_count_limit(const rule_limit& limit, std::string_view text) {
+    const auto count = api::parse_offset(text);
+    if (!count)
+        reject_limit(
+            limit, "must be a number of events in plain digits, not '" + std::string(text) + "'"
+        );
+    return *count;
+}
+
+std::int64_t parse_time_limit(const rule_limit& limit, std::string_view text) {
+    // An age such as `15m` would lie in the past; counted from 1970 it is refused.
+    const auto moment = parse_moment(text, 0);
+    if (!moment || *moment < store::expire_at_min || *moment > store::offset_max)
+        reject_limit(
+            limit, "must be a time such as 2030-01-31T12:00:00Z, not '" + std::string(text) + "'"
+        );
+    return *moment;
 }
 
 std::string limit_text(const rule_limit& limit, std::int64_t value) {
+    using retention::unit;
     constexpr std::int64_t year_10000 = 253'402'300'800'000; // A date has four digits for its year.
-    if (limit.counted_in == retention::unit::moment && value % 1000 == 0 && value < year_10000)
+    if (limit.counted_in == unit::moment && value % 1000 == 0 && value < year_10000)
         return utc_time(value / 1000);
-    const auto suffixes = form_of(limit).suffixes;
-    const auto suffix = std::ranges::find_if(suffixes, [value](const unit_suffix& each) {
-        return each.factor == 1 || (value > 0 && value % each.factor == 0);
-    });
-    return std::to_string(value / suffix->factor).append(suffix->text);
+    // `streamld retention` also prints values from a gateway's response, which may be anything.
+    if (limit.counted_in == unit::seconds && value >= 0 && value <= store::offset_max)
+        return format_duration(std::chrono::seconds{value});
+    // The unit B is omitted, because "bytes=100" already names it.
+    if (limit.counted_in == unit::bytes && value > 0 && (value % 1000 == 0 || value % 1024 == 0))
+        return format_size(value);
+    return std::to_string(value);
 }
 
 bool has_limit(const store::retention_rule& rule) {
@@ -77,9 +84,11 @@ void take_rule_word(std::string_view text, store::retention_rule& to) {
     if (limit == rule_limits.end() || equals == std::string_view::npos)
         throw std::invalid_argument(
             "'" + std::string(text) +
-            "' is none of count=, age=, bytes=, expire-after=, expire-at= and guard-consumers"
+            "' is not a limit; use count=, age=, bytes=, expire-after=, expire-at= or "
+            "guard-consumers"
         );
-    if (to.*limit->value) throw std::invalid_argument(std::string(limit->word) + " is given twice");
+    if (to.*limit->value)
+        throw std::invalid_argument(std::string(limit->word) + " is specified twice");
     to.*limit->value = parse_limit(*limit, text.substr(equals + 1));
 }
 
@@ -96,7 +105,8 @@ store::retention_rule parse_rule(std::string_view text) {
         take_rule_word(text.substr(1, end - 1), rule);
         text.remove_prefix(end);
     }
-    if (!has_limit(rule)) throw std::invalid_argument("behind a ? it needs a limit, or keep-all");
+    if (!has_limit(rule))
+        throw std::invalid_argument("the rule needs a limit or keep-all after the ?");
     return rule;
 }
 
@@ -109,10 +119,13 @@ store::retention_scope parse_scope(std::string_view text) {
     if (is_prefix) text.remove_suffix(1);
     const auto name = percent_decode(text, false);
     if (!name || text.find('*') != std::string_view::npos)
-        throw std::invalid_argument("a * can only end a prefix; in a name write %2A, and %25 for %"
+        throw std::invalid_argument(
+            "a * can only end a prefix; inside a name, write %2A for * and %25 for %"
         );
     if (is_prefix ? !name->empty() && !store::is_valid_key(*name) : !store::is_valid_name(*name))
-        throw std::invalid_argument("name a stream, a prefix such as orders.*, or * for all");
+        throw std::invalid_argument(
+            "specify a stream name, a prefix such as orders.*, or * for all streams"
+        );
     return {*name, is_prefix};
 }
 
@@ -127,21 +140,11 @@ std::string scope_text(const store::retention_scope& scope) {
 }
 
 std::int64_t parse_limit(const rule_limit& limit, std::string_view text) {
-    const limit_form form = form_of(limit);
-    if (limit.counted_in == retention::unit::moment) {
-        // An age such as `15m` would lie in the past; counted from 1970 it is refused.
-        const auto moment = parse_moment(text, 0);
-        if (moment >= store::expire_at_min && moment <= store::offset_max) return *moment;
-    } else {
-        const auto digits = std::min(text.find_first_not_of("0123456789"), text.size());
-        const auto number = api::parse_offset(text.substr(0, digits));
-        const auto suffix =
-            std::ranges::find(form.suffixes, text.substr(digits), &unit_suffix::text);
-        if (number && suffix != form.suffixes.end() &&
-            *number <= store::offset_max / suffix->factor)
-            return *number * suffix->factor;
-    }
-    throw std::invalid_argument(std::string(limit.word).append(" is ").append(form.example));
+    using retention::unit;
+    if (limit.counted_in == unit::seconds) return parse_seconds_limit(limit, text);
+    if (limit.counted_in == unit::bytes) return parse_bytes_limit(limit, text);
+    if (limit.counted_in == unit::events) return parse_count_limit(limit, text);
+    return parse_time_limit(limit, text);
 }
 
 std::string limits_text(const store::retention_rule& rule, char separator) {

@@ -4,6 +4,7 @@
 #include "app/command.hpp"
 #include "app/config.hpp"
 #include "app/health.hpp"
+#include "app/settings/help.hpp"
 #include "store/errors.hpp"
 #include "store/maintenance.hpp"
 
@@ -17,46 +18,56 @@ namespace {
 
 constexpr std::chrono::seconds health_timeout{3};
 
-constexpr std::string_view serve_examples =
-    "\n"
-    "Each option is also a variable (STREAMLD_HEARTBEAT=20s) and a line of the file that --config\n"
-    "names (heartbeat = 20s). Options count more than variables, and those more than the file.\n"
-    "\n"
-    "examples:\n"
-    "  streamld serve --store sqlite:/var/lib/streamld/streamld.db\n"
-    "  streamld serve --config /etc/streamld/streamld.conf\n"
-    "\n"
-    "exit status: 0 it was stopped, 1 it could not start, 2 a setting is wrong\n";
+constexpr std::string_view serve_introduction = R"(usage: streamld serve [options]
 
-constexpr std::string_view check_help =
-    "usage: streamld check [options]\n"
-    "\n"
-    "Takes the options of `streamld serve`, and reads the same file and environment. Names every\n"
-    "fault of them at once, or prints all settings as they would hold. The output is a valid\n"
-    "file of settings, but for the passwords, which it hides. Then it looks whether the store\n"
-    "opens, and creates and changes nothing.\n"
-    "\n"
-    "examples:\n"
-    "  streamld check --config /etc/streamld/streamld.conf\n"
-    "  STREAMLD_HEARTBEAT=20s streamld check > streamld.conf\n"
-    "\n"
-    "exit status: 0 it can be served so, 1 the store cannot be opened, 2 a setting is wrong\n";
+Runs a gateway until it receives SIGTERM or SIGINT.
 
-constexpr std::string_view health_help =
-    "usage: streamld health [options]\n"
-    "\n"
-    "Asks the gateway on this machine whether it is alive. It looks for it where `streamld serve`\n"
-    "would listen with the same options, file and environment, and needs no token.\n"
-    "\n"
-    "examples:\n"
-    "  streamld health\n"
-    "  streamld health --listen 127.0.0.1:8081\n"
-    "\n"
-    "exit status: 0 it is alive, 1 it does not answer, 2 a setting is wrong\n";
+Every option is a setting that you can also put in an environment variable
+(`STREAMLD_HEARTBEAT=20s`) or in the config file (`heartbeat = 20s`). Options override
+environment variables, which override the config file. SIGHUP applies changes to the settings
+that are marked as reloadable. The other settings require a restart.
 
-void print_serve_help() {
-    std::cout << "usage: streamld serve [options]\n" << options_help() << serve_examples;
-}
+Write a SIZE as 512KiB, 2MB or 1.5GB, and a DURATION as 500ms, 90s, 1h30m or 7d. For details,
+see docs/operations/configuration.md.
+)";
+
+constexpr std::string_view serve_examples = R"(
+examples:
+  streamld serve --store sqlite:/var/lib/streamld/streamld.db
+  streamld serve --config /etc/streamld/streamld.conf
+
+exit status: 0 stopped by a signal, 1 failed to start, 2 invalid settings
+)";
+
+constexpr std::string_view check_help = R"(usage: streamld check [options]
+
+Validates the settings without starting a gateway. It accepts the options of `streamld serve`
+and reads the same config file and environment variables.
+
+If any settings are invalid, it reports all errors at once. Otherwise it prints the effective
+settings as a valid config file, with passwords hidden, and then tests whether the store can be
+opened. It never creates or changes the store.
+
+examples:
+  streamld check --config /etc/streamld/streamld.conf
+  STREAMLD_HEARTBEAT=20s streamld check > streamld.conf
+
+exit status: 0 valid settings, 1 the store cannot be opened, 2 invalid settings
+)";
+
+constexpr std::string_view health_help = R"(usage: streamld health [options]
+
+Tests whether the gateway on this machine is alive by requesting /healthz. No token is needed.
+
+To find the gateway, it reads the same options, config file and environment variables as
+`streamld serve`, and connects to the first listen address.
+
+examples:
+  streamld health
+  streamld health --listen 127.0.0.1:8081
+
+exit status: 0 the gateway is alive, 1 no healthy response within 3s, 2 invalid settings
+)";
 
 int report_faults(std::string_view command, const config_result& settings) {
     for (const std::string& fault : settings.faults)
@@ -68,7 +79,7 @@ int report_faults(std::string_view command, const config_result& settings) {
 int run_serve(command_arguments arguments) {
     const config_result settings = read_config(arguments);
     if (settings.wants_help) {
-        print_serve_help();
+        std::cout << serve_introduction << settings_help() << serve_examples;
         return exit_done;
     }
     log::set_level(settings.value.log_level);
@@ -118,15 +129,17 @@ int run_health(command_arguments arguments) {
 } // namespace
 
 command serve_command() {
-    return {"serve", "[options]", "serve events; the options are its settings", &run_serve};
+    return {"serve", "[options]", "run a gateway", &run_serve};
 }
 
 command check_command() {
-    return {"check", "[options]", "name every fault of the settings, or print them", &run_check};
+    return {
+        "check", "[options]", "validate the settings and print their effective values", &run_check};
 }
 
 command health_command() {
-    return {"health", "[options]", "ask the gateway on this machine if it is alive", &run_health};
+    return {
+        "health", "[options]", "test whether the gateway on this machine is alive", &run_health};
 }
 
 } // namespace streamld::app

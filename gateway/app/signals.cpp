@@ -11,7 +11,7 @@ namespace {
 
 /// Nothing was served yet, and a store bears an end at any moment.
 void end_start(int /*signal*/) {
-    constexpr std::string_view line = "streamld: stopped before it could serve\n";
+    constexpr std::string_view line = "streamld: stopped during startup\n";
     [[maybe_unused]] const auto written = ::write(STDERR_FILENO, line.data(), line.size());
     std::_Exit(EXIT_SUCCESS);
 }

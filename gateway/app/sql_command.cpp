@@ -15,19 +15,23 @@ namespace {
 
 namespace options = boost::program_options;
 
-constexpr std::string_view sql_help =
-    "usage: streamld sql --engine sqlite | sqlite3 -bail <file>\n"
-    "       streamld sql --engine postgres [--roles | --additions] | psql -v ON_ERROR_STOP=1 "
-    "<database>\n"
-    "\n"
-    "Prints the SQL that serve runs in an empty database, for databases in which only the owner\n"
-    "may change schemas. The gateway then needs no right to create anything.\n"
-    "\n"
-    "  --engine NAME   sqlite or postgres\n"
-    "  --roles         also the roles streamld_publisher, streamld_reader, streamld_gateway "
-    "(postgres)\n"
-    "  --additions     only what this version adds to a schema that is there; serve does it by\n"
-    "                  itself where its role owns the schema (postgres)\n";
+constexpr std::string_view sql_help = R"(usage: streamld sql --engine NAME [options]
+
+Prints the SQL that `streamld serve` runs to set up an empty database. Use it if only the
+database owner may change the schema. After the owner has run the SQL, the gateway needs no
+privilege to create database objects.
+
+options:
+  --engine NAME  the database engine: sqlite or postgres
+  --roles        also create the roles streamld_publisher, streamld_reader and streamld_gateway
+                 (Postgres only)
+  --additions    print only what this version adds to an existing schema (Postgres only); a
+                 gateway whose role owns the schema applies these additions when it starts
+
+examples:
+  streamld sql --engine sqlite | sqlite3 -bail streamld.db
+  streamld sql --engine postgres --roles | psql -v ON_ERROR_STOP=1 streamld
+)";
 
 options::variables_map
 read_sql_arguments(command_arguments arguments, std::vector<std::string>& faults) {
@@ -52,12 +56,20 @@ int print_schema(command_arguments arguments) {
     if (engine.empty()) return refuse_call("sql", "--engine must be sqlite or postgres");
     const bool is_addition = values["additions"].as<bool>();
     if (engine == "sqlite" && has_roles)
-        return refuse_call("sql", "--roles is for postgres: SQLite has no roles");
+        return refuse_call(
+            "sql", "--roles requires --engine postgres, because SQLite has no roles"
+        );
     if (engine == "sqlite" && is_addition)
-        return refuse_call("sql", "--additions is for postgres: SQLite's are made by each start");
+        return refuse_call(
+            "sql",
+            "--additions requires --engine postgres; on SQLite, the gateway applies additions when "
+            "it starts"
+        );
     if (has_roles && is_addition)
         return refuse_call(
-            "sql", "--additions goes without --roles: it keeps the rights that are granted"
+            "sql",
+            "--additions cannot be combined with --roles; the additions preserve existing "
+            "privileges"
         );
     store::schema_part part = store::schema_part::tables;
     if (has_roles) part = store::schema_part::tables_and_roles;
@@ -80,7 +92,7 @@ int run_sql(command_arguments arguments) {
 } // namespace
 
 command sql_command() {
-    return {"sql", "--engine NAME", "print the database schema, for its owner to run", &run_sql};
+    return {"sql", "--engine NAME", "print the SQL that creates the database schema", &run_sql};
 }
 
 } // namespace streamld::app

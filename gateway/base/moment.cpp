@@ -1,5 +1,7 @@
 #include "base/moment.hpp"
 
+#include "base/units.hpp"
+
 #include <algorithm>
 #include <charconv>
 #include <chrono>
@@ -106,31 +108,10 @@ std::int64_t read_zone(moment_reader& from) noexcept {
     return sign == '-' ? -ahead : ahead;
 }
 
-std::int64_t unit_ms(char unit) noexcept {
-    switch (unit) {
-    case 's':
-        return second_ms;
-    case 'm':
-        return minute_ms;
-    case 'h':
-        return hour_ms;
-    case 'd':
-        return day_ms;
-    case 'w':
-        return 7 * day_ms;
-    default:
-        return 0;
-    }
-}
-
 std::optional<std::int64_t> read_age(std::string_view text, std::int64_t now) noexcept {
-    std::int64_t count = 0;
-    const char* const end = text.data() + text.size();
-    const auto read = std::from_chars(text.data(), end, count);
-    if (read.ec != std::errc{} || read.ptr + 1 != end || count < 0) return std::nullopt;
-    const std::int64_t unit = unit_ms(*read.ptr);
-    if (unit == 0) return std::nullopt;
-    return count > now / unit ? 0 : now - count * unit; // Longer ago than all: everything.
+    const auto age = parse_clamped_duration(text);
+    if (!age) return std::nullopt;
+    return age->count() > now ? 0 : now - age->count(); // Longer ago than all: everything.
 }
 
 std::optional<std::int64_t> read_number(std::string_view text) noexcept {

@@ -18,7 +18,7 @@ namespace streamld {
 ///   2026-01-31T12:00:00.250+01:00  RFC 3339; without an offset it is UTC, and the seconds or the
 ///                                  whole time may be left out. A space is taken for the `+` that
 ///                                  a query turns into one.
-///   -15m, 15m                      so long before `now`, in s, m, h, d or w
+///   -15m, 15m                      a duration (base/units.hpp) before `now`
 ///   1769857200                     seconds from 10^8 on, milliseconds from 10^11 on
 /// What lies before 1970 is 0. Nothing where it is none of them.
 [[nodiscard]] std::optional<std::int64_t>

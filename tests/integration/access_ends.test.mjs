@@ -115,7 +115,7 @@ describe("a token that the operator takes away", () => {
     const path = operatorFile(tokenLines({ ...grants, ...before_ }), t);
     const gateway = await startGateway(t, { args: ["--tokens", path] });
     const put = async (after_) => {
-      const times = () => gateway.stderr.split("credentials read anew").length;
+      const times = () => gateway.stderr.split("credentials reloaded").length;
       const before = times();
       writeFileSync(path, tokenLines({ ...grants, ...after_ }));
       gateway.signal("SIGHUP");

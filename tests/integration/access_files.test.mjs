@@ -154,9 +154,9 @@ describe("SIGHUP", () => {
     writeFileSync(keys, "<html>\n<h1>502 Bad Gateway</h1>\n</html>\n");
 
     gateway.signal("SIGHUP");
-    await until(() => /credentials read anew/.test(gateway.stderr), "the files are read");
+    await until(() => /credentials reloaded/.test(gateway.stderr), "the files are read");
 
-    assert.match(gateway.stderr, /credentials not read.*--jwt-keys/);
+    assert.match(gateway.stderr, /cannot reload the credentials.*--jwt-keys/);
     assert.equal(await statusFor(gateway, tokenOf("leaked")), 401);
     assert.equal(await statusFor(gateway, tokenOf("stays")), 200);
     assert.equal(await statusFor(gateway, claimed), 200);

@@ -18,7 +18,7 @@ test("it is off unless asked for, and takes no path of the gateway's", async (t)
   for (const path of ["ds", "/", "/a?b", "/streams/ds"]) {
     const { code, stderr } = await runToEnd(["check", "--durable-streams", path]);
     assert.notEqual(code, 0);
-    assert.match(stderr, /durable-streams.* is a path/);
+    assert.match(stderr, /durable-streams.* must be a path/);
   }
 });
 

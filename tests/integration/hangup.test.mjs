@@ -1,5 +1,5 @@
 // engine: sqlite
-// SIGHUP, by which the operator has settings and credentials read anew.
+// SIGHUP, by which the operator has settings and credentials reloaded.
 
 import assert from "node:assert/strict";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
@@ -29,11 +29,11 @@ test("each SIGHUP reads the files anew, and a fault leaves it running", async (t
 
   for (const times of [1, 2]) {
     gateway.signal("SIGHUP");
-    await until(() => lines("credentials read anew") === times, `${times} readings`);
+    await until(() => lines("credentials reloaded") === times, `${times} readings`);
   }
   await writeFile(path, `${token} {}\n${token} {}\n`);
   gateway.signal("SIGHUP");
-  await until(() => lines("credentials not read") === 1, "the fault");
+  await until(() => lines("cannot reload the credentials") === 1, "the fault");
 
   assert.match(gateway.stderr, /line 2: this token stands in a line before/);
   assert.ok(!gateway.stderr.includes(token));
@@ -64,14 +64,14 @@ test("settings are read anew, and a fault changes nothing but the metrics", asyn
   await reload(`max-payload = 1000\n${tls}`, "need a restart settings=tls-certificate,tls-key", 1);
   await reload("max-payload = 100\nheartbeet = 1s\n", "streamld.conf:2: heartbeet", 0);
   assert.equal((await post()).status, 201);
-  await reload("max-payload = 100\n", "settings read anew", 1);
+  await reload("max-payload = 100\n", "settings reloaded", 1);
   assert.equal((await post()).status, 413);
 });
 
 test("a hundred SIGHUPs under load drop nobody", async (t) => {
   const gateway = await startGateway(t);
   const readers = await Promise.all(Array.from({ length: 20 }, () => openSse(gateway, "/streams/s/events?after=0")));
-  const lines = () => gateway.stderr.split("\n").filter((line) => line.includes("settings read anew")).length;
+  const lines = () => gateway.stderr.split("\n").filter((line) => line.includes("settings reloaded")).length;
 
   const times = 100;
   for (let i = 1; i <= times; i += 1) {

@@ -104,7 +104,7 @@ describe("a limit that is reached", () => {
 
     await writeFile(path, "max-subscriptions = 2\n");
     gateway.signal("SIGHUP");
-    await until(() => gateway.stderr.includes("settings read anew"), "the reload");
+    await until(() => gateway.stderr.includes("settings reloaded"), "the reload");
 
     assert.ok((await publishAtOnce(gateway, 20)).every((status) => status === 201));
     assert.equal(await subscribe("b"), "Subscribed");

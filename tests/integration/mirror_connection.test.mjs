@@ -113,10 +113,10 @@ test("two gateways may mirror each other's streams, but not the same ones", asyn
 test("wrong settings are named before anything starts", async (t) => {
   const check = ["check", "--mirror", "http://127.0.0.1:1"];
   for (const [args, words] of [
-    [["mirror", "--stream", "s"], /URL .* comes first/],
-    [["check", "--mirror", "127.0.0.1:1"], /begins with https/],
+    [["mirror", "--stream", "s"], /first argument must be the URL/],
+    [["check", "--mirror", "127.0.0.1:1"], /must start with https/],
     [["check", "--mirror", "ws://127.0.0.1:1/replication?stream=s"], /no query/],
-    [["check", "--mirror-stream", "s"], /with --mirror only/],
+    [["check", "--mirror-stream", "s"], /requires --mirror/],
     [[...check, "--mirror-token-file", operatorFile(Buffer.from("\ufefftoken", "utf16le"), t)], /UTF-16/],
     [[...check, "--mirror-ca", `${operatorFile("", t)}.none`], /cannot be read/],
   ]) {

@@ -100,7 +100,7 @@ describe("regressions", () => {
 
     assert.equal(end.code, 1);
     assert.deepEqual(told, [
-      `streamld: cannot listen on 127.0.0.1:${gateway.port}: Address already in use; --listen takes another address and port`,
+      `streamld: cannot listen on 127.0.0.1:${gateway.port}: Address already in use; choose another address or port with --listen`,
       "",
     ]);
   });

@@ -120,7 +120,7 @@ describe("rules of retention", { concurrency: 2 }, () => {
     reload("retention = *?count=3\nretention = audit?keep-all\n");
     await trimmedTo(gateway, "log", 3);
     reload("retention = *?count=1&age=soon\n");
-    await until(() => gateway.stderr.includes("settings not read"), "the fault is told");
+    await until(() => gateway.stderr.includes("cannot reload the settings"), "the fault is told");
     await fill(gateway, "log", 2);
 
     await trimmedTo(gateway, "log", 3);
@@ -134,10 +134,10 @@ describe("rules of retention", { concurrency: 2 }, () => {
 
     const faulty = {
       a: /needs a limit/,
-      "b?age=7": /age is a duration/,
+      "b?age=7": /age must be a duration/,
       "c*d?count=1": /only end a prefix/,
-      "e?expire-at=15m": /is a time/,
-      "f?size=1": /none of/,
+      "e?expire-at=15m": /must be a time/,
+      "f?size=1": /'size=1' is not a limit/,
       "g?count=2": /two rules for g/,
     };
     const refused = await runToEnd(["check", ...["g?count=1", ...Object.keys(faulty)].flatMap((rule) => ["--retention", rule])]);

@@ -41,7 +41,7 @@ test("the same settings give the same answer by file, environment and options", 
 
   for (const answer of answers) assert.deepEqual(answer, answers[0]);
   assert.equal(answers[0].code, 0, answers[0].stderr);
-  for (const [name, value] of each.filter(([name]) => name !== "heartbeat")) assert.ok(answers[0].stdout.includes(`${name} = ${value}\n`));
+  for (const [name, value] of each) assert.ok(answers[0].stdout.includes(`${name} = ${value}\n`));
   const printed = await check([], "--config", file("printed.conf", answers[0].stdout));
   assert.deepEqual(printed, answers[0]);
 });
@@ -54,10 +54,10 @@ test("faults of file, environment and options are told at once, each with its pl
   assert.equal(end.code, 2);
   for (const told of [
     "faulty.conf:1: lisen is not a setting; did you mean listen?",
-    "faulty.conf:3: max-payload is a number",
-    "STREAMLD_HEARTBEAT is a duration",
+    "faulty.conf:3: max-payload must be a size",
+    "STREAMLD_HEARTBEAT must be a duration",
     "--drian is not an option; did you mean --drain?",
-    "--log-level is debug",
+    "--log-level must be debug",
   ]) {
     assert.ok(end.stderr.includes(told), `${told} in: ${end.stderr}`);
   }

@@ -9,23 +9,27 @@ namespace streamld::app {
 
 namespace {
 
-constexpr std::string_view mirror_help =
-    "usage: streamld mirror URL [options]\n"
-    "\n"
-    "Serves read-only copies of the streams of the gateway at URL, with the same numbers, epochs,\n"
-    "times and bytes, and keeps them up to date. It is short for `streamld serve --mirror URL`,\n"
-    "and takes all options of that.\n"
-    "\n"
-    "options:\n"
-    "  --stream PATTERN   which streams, such as 'orders.*'; repeatable (default: all)\n"
-    "  --token-file FILE  its first word is the token to show there\n"
-    "  --ca FILE          certificates (PEM) to trust in place of this machine's\n"
-    "\n"
-    "examples:\n"
-    "  streamld mirror wss://events.example/replication --stream 'orders.*' --token-file token\n"
-    "  streamld mirror http://127.0.0.1:8080 --listen 127.0.0.1:8081 --store sqlite:edge.db\n"
-    "\n"
-    "exit status: 0 it was stopped, 1 it could not start, 2 a setting is wrong\n";
+constexpr std::string_view mirror_help = R"(usage: streamld mirror URL [options]
+
+Runs a gateway that serves read-only copies of the streams of the upstream gateway at URL, and
+keeps the copies up to date. Copied events keep their sequence numbers, epochs, timestamps and
+payloads.
+
+This command is short for `streamld serve --mirror URL` and accepts all options of
+`streamld serve`. See docs/operations/mirrors.md.
+
+options:
+  --stream PATTERN   copy only the matching streams, such as 'orders.*'; repeatable
+                     (default: all streams)
+  --token-file FILE  send the first word of this file to the upstream as the token
+  --ca FILE          trust the CA certificates in this PEM file instead of the system's
+
+examples:
+  streamld mirror wss://events.example/replication --stream 'orders.*' --token-file token
+  streamld mirror http://127.0.0.1:8080 --listen 127.0.0.1:8081 --store sqlite:edge.db
+
+exit status: 0 stopped by a signal, 1 failed to start, 2 invalid settings
+)";
 
 int run_mirror(command_arguments arguments) {
     std::vector<std::string> words(arguments.begin(), arguments.end());
@@ -39,7 +43,7 @@ int run_mirror(command_arguments arguments) {
             word.insert(2, "mirror-");
     }
     if (words.empty() || words.front().empty() || words.front().starts_with('-'))
-        return refuse_call("mirror", "the URL of the gateway to copy from comes first");
+        return refuse_call("mirror", "the first argument must be the URL of the upstream gateway");
     std::vector<const char*> options{"--mirror"};
     for (const std::string& word : words)
         options.push_back(word.c_str());

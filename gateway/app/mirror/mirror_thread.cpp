@@ -108,8 +108,8 @@ mirror::answer mirror_thread::ask(const mirror::question& asked, const std::stop
 
 void mirror_thread::take(mirror::answer given) {
     if (!status_.follow(given.hops))
-        throw std::runtime_error("this gateway mirrors itself, directly or through others; let "
-                                 "--mirror lead to where the streams are published");
+        throw std::runtime_error("this gateway mirrors itself, directly or through other mirrors; "
+                                 "set --mirror to the gateway where the streams are published");
     token_check_.take(given);
     copier_.take(std::move(given));
     status_.is_receiving = false;
@@ -135,7 +135,7 @@ void mirror_thread::recover(const std::string& cause, bool was_cut, const std::s
     if (std::exchange(told_cause_, kind) != kind || now - told_at_ >= 1min) {
         told_at_ = now;
         must_log_connection_ = true;
-        log::write(log::level::warning, "mirror", "not copying, and trying again: " + cause);
+        log::write(log::level::warning, "mirror", "not copying, will retry: " + cause);
     }
     upstream_.reset();
     is_link_unstable_ = was_cut;

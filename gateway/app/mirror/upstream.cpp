@@ -11,12 +11,14 @@ namespace {
 constexpr std::size_t answer_bytes_max = 4 * store::payload_bytes_max;
 
 std::string refusal_text(const remote::response& got) {
-    const std::string text = "upstream answers " + std::to_string(got.status);
+    const std::string text = "the upstream responded with status " + std::to_string(got.status);
     if (got.status == 404 || got.status == 405)
-        return text + " to POST /streamld/mirror: it is no streamld, or one too old for mirrors";
+        return text + " to POST /streamld/mirror; check that --mirror is the URL of a streamld "
+                      "gateway that supports mirrors";
     if (got.status == 401)
-        return text + ": --mirror-token-file must hold a token that is valid there";
-    if (got.status / 100 == 3) return text + ": give --mirror the address to which it redirects";
+        return text + ": --mirror-token-file must contain a token that the upstream accepts";
+    if (got.status / 100 == 3)
+        return text + "; set --mirror to the URL that the upstream redirects to";
     const std::string detail = remote::detail_in(got);
     return detail.empty() ? text : text + ": " + detail;
 }
@@ -26,7 +28,7 @@ std::string silence_text(const remote::no_answer& fault) {
     const std::string text = fault.what();
     const bool is_untrusted = fault.why() == remote::trouble::untrusted;
     return text.substr(0, text.rfind("; ")) +
-           (is_untrusted ? "; --mirror-ca FILE names the certificate to trust" : "");
+           (is_untrusted ? "; specify the CA certificate to trust with --mirror-ca FILE" : "");
 }
 
 } // namespace
@@ -37,11 +39,12 @@ remote::target upstream_at(std::string url) {
     std::string scheme = lower_case(url.substr(0, end));
     if (scheme.starts_with("ws")) scheme.replace(0, 2, "http");
     if (end == std::string::npos || (scheme != "http" && scheme != "https"))
-        throw std::invalid_argument("it begins with https://, http://, wss://, ws:// or unix:");
-    if (url.find_first_of("@?") != std::string::npos)
         throw std::invalid_argument(
-            "it has no password and no query; see --mirror-token-file and --mirror-stream"
+            "the URL must start with https://, http://, wss://, ws:// or unix:"
         );
+    if (url.find_first_of("@?") != std::string::npos)
+        throw std::invalid_argument("the URL must have no password and no query; use "
+                                    "--mirror-token-file and --mirror-stream instead");
     remote::target found = remote::target_at(scheme + url.substr(end));
     if (found.url.ends_with("/replication") && !found.url.ends_with("//replication"))
         found.url.erase(found.url.rfind('/'));
@@ -85,9 +88,8 @@ mirror::answer ask_upstream(
     if (!got.is_success()) throw std::runtime_error(refusal_text(got));
     auto given = mirror::parse_answer(body);
     if (!given)
-        throw std::runtime_error(
-            "upstream's answer to POST /streamld/mirror is not that of a streamld"
-        );
+        throw std::runtime_error("the upstream's response to POST /streamld/mirror is invalid; "
+                                 "check that --mirror is the URL of a streamld gateway");
     return std::move(*given);
 }
 

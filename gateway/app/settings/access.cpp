@@ -10,10 +10,11 @@ namespace {
 
 std::string read_origin(const std::string& text, std::vector<std::string>& to) {
     const auto origin = auth::to_ascii_url(text); // As browsers send it.
-    if (!origin) return "has a host's name that browsers do not know";
+    if (!origin) return "has an invalid host name";
     if (!auth::is_origin_rule(*origin))
-        return "is an origin such as https://app.example, https://*.app.example or "
-               "capacitor://localhost, without a path; `null`, or `*` for every other";
+        return "must be an origin without a path, such as https://app.example, "
+               "https://*.app.example or capacitor://localhost, or one of the values `null` and "
+               "`*`";
     to.push_back(*origin);
     return {};
 }
@@ -29,8 +30,9 @@ setting secrets(setting row) {
 setting jwt_audience() {
     using rule = auth::audience_rule;
     return reloadable(one_value(
-        "jwt-audience",
-        "the `aud` that JWTs must have (default: --public-url or none)",
+        {"jwt-audience", "AUDIENCE"},
+        "Require this value in the `aud` claim of every JWT. If not set, a JWT must either have no "
+        "`aud` claim or have the value of --public-url in that claim.",
         [](auto& all) -> auto& { return all.credentials.claims.audience; },
         [](const std::string& text, rule& to) {
             if (!text.empty()) to = {.names = {text}, .is_required = true};
@@ -42,8 +44,8 @@ setting jwt_audience() {
 
 setting jwt_issuer() {
     return reloadable(text_setting(
-        "jwt-issuer",
-        "the `iss` that JWTs must have (default: any or none)",
+        {"jwt-issuer", "ISSUER"},
+        "Require this value in the `iss` claim of every JWT. If not set, the claim is not checked.",
         [](auto& all) -> auto& { return all.credentials.claims.issuer; },
         [](const std::string& text, std::string& to) {
             to = text;
@@ -54,13 +56,14 @@ setting jwt_issuer() {
 
 setting token_cookie() {
     return reloadable(text_setting(
-        "token-cookie",
-        "the cookie that browsers may show a token in (default: none)",
+        {"token-cookie", "NAME"},
+        "Accept a token in the cookie with this name if the request has no other credentials. If "
+        "not set, cookies are ignored.",
         [](auto& all) -> auto& { return all.api.token_cookie; },
         [](const std::string& text, std::string& to) {
             to = text;
             const bool is_name = text.empty() || is_token(text);
-            return std::string(is_name ? "" : "is a cookie's name, such as __Host-streamld");
+            return std::string(is_name ? "" : "must be a cookie name, such as __Host-streamld");
         }
     ));
 }
@@ -75,8 +78,10 @@ std::string read_flag(const std::string& text, bool& to) {
 
 setting insecure_open() {
     setting row = one_value(
-        "insecure-open",
-        "serve beyond loopback without authentication",
+        {"insecure-open", "on|off"},
+        "Allow listening on a non-loopback address without authentication. Anyone who can reach "
+        "the gateway can then read, publish and delete events. In the config file or the "
+        "environment, use the value `on`.",
         [](auto& all) -> auto& { return all.is_insecure_open; },
         &read_flag,
         [](bool value) { return std::string(value ? "on" : "off"); }
@@ -90,29 +95,40 @@ setting insecure_open() {
 
 setting_group access_settings() {
     return {
-        "access",
+        "authentication and CORS",
         {
             secrets(file_setting(
                 "tokens",
-                "file of tokens and what each may do; SIGHUP reloads it",
+                "File of static tokens. Each line has a token and its permissions, as printed by "
+                "`streamld token make`. Setting this file turns authentication on. A reload reads "
+                "the file again, but turning authentication on or off requires a restart. See "
+                "docs/reference/authentication.md.",
                 [](auto& all) -> auto& { return all.credentials.tokens; }
             )),
             secrets(file_setting(
                 "jwt-keys",
-                "file of keys that verify JWTs: PEM, JWK, JWKS or a secret",
+                "File with the keys that verify JWTs: public keys in PEM format, a JWK, a JWKS, or "
+                "a shared secret of at least 32 bytes. URLs are not supported. Setting this file "
+                "turns authentication on. A reload reads the file again, but turning "
+                "authentication on or off requires a restart.",
                 [](auto& all) -> auto& { return all.credentials.jwt_keys; }
             )),
             jwt_audience(),
             secrets(file_setting(
                 "webhooks",
-                "file of streams and the secrets that sign webhooks for them; SIGHUP reloads it",
+                "File of webhook secrets. Each line has a stream pattern, a signature scheme and a "
+                "secret. A correctly signed request can publish to the matching streams without a "
+                "token. A reload reads the file again. See docs/guides/webhooks.md.",
                 [](auto& all) -> auto& { return all.api.webhooks_file; }
             )),
             jwt_issuer(),
             token_cookie(),
             reloadable(list_setting(
-                "allow-origin",
-                "a web origin that may read and publish; repeatable",
+                {"allow-origin", "ORIGIN"},
+                "Allow cross-origin (CORS) requests from web pages at this origin, such as "
+                "https://app.example. The origin can contain a wildcard, as in "
+                "https://*.app.example or http://localhost:*. A single * allows every origin "
+                "except `null`, but without cookies.",
                 [](auto& all) -> auto& { return all.api.allowed_origins; },
                 &read_origin,
                 [](const std::string& origin) { return origin; }

@@ -39,7 +39,7 @@ std::size_t closing_quote(std::string_view line, std::size_t opening) {
     for (auto at = line.find(quote, opening + 1); at != std::string_view::npos;
          at = line.find(quote, at + 1))
         if (is_end_or_comment(line.substr(at + 1))) return at;
-    throw std::invalid_argument("the quote is not closed");
+    throw std::invalid_argument("the closing quote is missing");
 }
 
 /// For Boost a # always begins a comment, which would cut a password in two.
@@ -47,7 +47,7 @@ void refuse_cut_value(std::string_view value) {
     const std::size_t mark = value.find('#');
     if (mark == std::string_view::npos || mark == 0) return;
     if (value[mark - 1] != ' ' && value[mark - 1] != '\t')
-        throw std::invalid_argument("a value with a # needs quotes around it");
+        throw std::invalid_argument("a value that contains # must be in quotes");
 }
 
 /// Boost knows no quotes, so a value in quotes is taken off the line.
@@ -76,11 +76,11 @@ file_line parse_line(std::string line) {
         std::istringstream text{line};
         const auto parsed = options::parse_config_file(text, options::options_description{}, true);
         if (parsed.options.empty()) // For Boost it is the title of a section.
-            throw std::invalid_argument("leave out [sections]: each name stands for itself");
+            throw std::invalid_argument("[sections] are not supported; remove this line");
         const auto& option = parsed.options.front();
         return {option.string_key, quoted.value_or(option.value.front())};
     } catch (const options::error&) {
-        throw std::invalid_argument("this is not a `name = value` line");
+        throw std::invalid_argument("expected a line of the form `name = value`");
     }
 }
 
@@ -118,16 +118,18 @@ private:
         if (row == nullptr) return tell_of_unknown(line);
         std::vector<given_value>& given = to_.values[row->name];
         if (!given.empty() && !row->is_list)
-            throw std::invalid_argument(row->name + " stands in a line before, too");
+            throw std::invalid_argument(row->name + " is already set on an earlier line");
         given.push_back({line.value, here() + row->name});
     }
 
     void tell_of_unknown(const file_line& line) {
         if (lower_case(line.name) == "config")
-            throw std::invalid_argument("a file cannot name another one");
+            throw std::invalid_argument("a config file cannot include another config file");
         if (line.name.find("\xC2\xA0") != std::string::npos)
-            throw std::invalid_argument("the line has a no-break space; type a plain one");
-        if (!is_like_a_name(line)) throw std::invalid_argument("there is no such setting");
+            throw std::invalid_argument(
+                "the line contains a no-break space; replace it with a normal space"
+            );
+        if (!is_like_a_name(line)) throw std::invalid_argument("unknown setting");
         throw std::invalid_argument(
             line.name + " is not a setting" + did_you_mean(nearest_setting(line.name))
         );
@@ -146,7 +148,7 @@ void read_file(const std::string& path, source_result& to) {
     try {
         settings_file(path, to).take(read_text_file(path));
     } catch (const std::invalid_argument& fault) {
-        to.faults.push_back("the file of settings, " + path + ", cannot be read: " + fault.what());
+        to.faults.push_back("the config file " + path + " cannot be read: " + fault.what());
     }
 }
 

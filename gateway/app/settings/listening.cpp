@@ -20,7 +20,7 @@ namespace {
 
 std::string read_address(const std::string& text, std::vector<net::listen_address>& to) {
     const auto at = net::parse_listen_address(text);
-    if (!at) return "is ADDRESS:PORT, e.g. 127.0.0.1:8080 or [::1]:8080, or unix:PATH";
+    if (!at) return "must be IP:PORT, such as 127.0.0.1:8080 or [::1]:8080, or unix:PATH";
     to.push_back(*at);
     return {};
 }
@@ -31,7 +31,7 @@ std::string read_mode(const std::string& text, mode_t& to) {
     const char* const end = text.data() + text.size();
     const auto read = std::from_chars(text.data(), end, mode, 8);
     if (read.ptr != end || read.ec != std::errc{} || mode == 0 || mode > 0777)
-        return "is an octal mode such as 0660";
+        return "must be an octal mode such as 0660";
     to = mode;
     return {};
 }
@@ -52,7 +52,7 @@ std::string read_group(const std::string& text, std::optional<gid_t>& to) {
         return {};
     }
     const group* const found = ::getgrnam(text.c_str());
-    if (found == nullptr) return "names a group that this machine does not have";
+    if (found == nullptr) return "specifies the group '" + text + "', which does not exist";
     to = found->gr_gid;
     return {};
 }
@@ -71,11 +71,12 @@ bool has_host(std::string_view url) {
 
 std::string read_public_url(const std::string& text, std::string& to) {
     const auto url = auth::to_ascii_url(text);
-    if (!url) return "has a host's name that browsers do not know";
+    if (!url) return "has an invalid host name";
     using boost::algorithm::istarts_with;
     if (!url->empty() && !istarts_with(*url, "http://") && !istarts_with(*url, "https://"))
-        return "begins with http:// or https://";
-    if (!url->empty() && !has_host(*url)) return "needs a host, as in https://events.example";
+        return "must start with http:// or https://";
+    if (!url->empty() && !has_host(*url))
+        return "must include a host, as in https://events.example";
     to = *url;
     while (to.ends_with('/'))
         to.pop_back();
@@ -90,9 +91,9 @@ std::string read_durable_path(const std::string& text, std::string& to) {
             return is_letter_or_digit(c) || c == '/' || c == '-' || c == '_';
         });
         if (!is_plain || !path.starts_with('/') || text.find("//") != std::string::npos)
-            return "is a path such as /ds or /v1/stream";
+            return "must be a path such as /ds or /v1/stream";
         if (api::is_first_segment(path.substr(1, path.find('/', 1) - 1)))
-            return "is a path that the gateway uses itself; take another, such as /ds";
+            return "must be a path that the gateway does not already use, such as /ds";
     }
     to = path;
     return {};
@@ -100,7 +101,7 @@ std::string read_durable_path(const std::string& text, std::string& to) {
 
 std::string read_proxy(const std::string& text, net::trusted_proxies& to) {
     if (to.add(text)) return {};
-    return "is an address such as 10.0.0.1, a network such as 10.0.0.0/8, or unix";
+    return "must be an IP address such as 10.0.0.1, a network such as 10.0.0.0/8, or unix";
 }
 
 setting tls_file(setting row) {
@@ -115,51 +116,63 @@ setting_group listening_settings() {
         "listening",
         {
             list_setting(
-                "listen",
-                "address and port (0: a free one), or unix:PATH; repeatable",
+                {"listen", "ADDRESS"},
+                "Address to listen on: IP:PORT, such as 0.0.0.0:8080 or [::1]:8080, or unix:PATH "
+                "for a Unix socket. Port 0 selects a free port. An IP address other than loopback "
+                "requires --tokens, --jwt-keys or --insecure-open.",
                 [](auto& all) -> auto& { return all.listen; },
                 &read_address,
                 [](const net::listen_address& at) { return to_string(at); }
             ),
             one_value(
-                "socket-mode",
-                "who may connect to a unix:PATH",
+                {"socket-mode", "MODE"},
+                "File permissions of Unix sockets, in octal. A client needs write permission to "
+                "connect.",
                 [](auto& all) -> auto& { return all.socket_rights.mode; },
                 &read_mode,
                 &print_mode
             ),
             one_value(
-                "socket-group",
-                "group of a unix:PATH (default: the gateway's own)",
+                {"socket-group", "GROUP"},
+                "Name or number of the group that owns Unix sockets. If not set, the sockets get "
+                "the gateway's group.",
                 [](auto& all) -> auto& { return all.socket_rights.group; },
                 &read_group,
                 &print_group
             ),
             tls_file(file_setting(
                 "tls-certificate",
-                "PEM file with the chain: speak TLS on all ports; SIGHUP reloads it",
+                "PEM file with the full certificate chain. Enables TLS on all TCP ports; Unix "
+                "sockets stay unencrypted. A reload reads the file again, but turning TLS on or "
+                "off requires a restart.",
                 [](auto& all) -> auto& { return all.tls.certificate; }
             )),
             tls_file(file_setting(
                 "tls-key",
-                "PEM file of its key (default: in the certificate's file)",
+                "PEM file with the private key of the certificate. If not set, the key is read "
+                "from the certificate file.",
                 [](auto& all) -> auto& { return all.tls.key; }
             )),
             text_setting(
-                "public-url",
-                "URL that clients use, such as https://events.example",
+                {"public-url", "URL"},
+                "URL at which clients reach the gateway, including any path prefix, such as "
+                "https://example.com/events. Set it when the gateway runs behind a reverse proxy. "
+                "The gateway uses this URL in links and accepts requests for its host and origin.",
                 [](auto& all) -> auto& { return all.api.public_url; },
                 &read_public_url
             ),
             text_setting(
-                "durable-streams",
-                "path below which Durable Streams is spoken, such as /ds (default: none)",
+                {"durable-streams", "PATH"},
+                "Serve the Durable Streams protocol under this URL path, such as /ds. If not set, "
+                "the protocol is disabled. See docs/reference/durable-streams.md.",
                 [](auto& all) -> auto& { return all.api.durable_path; },
                 &read_durable_path
             ),
             reloadable(list_setting(
-                "trusted-proxy",
-                "address, network or `unix` whose X-Forwarded-* is believed; repeatable",
+                {"trusted-proxy", "ADDRESS"},
+                "Trust the Forwarded and X-Forwarded-* headers from this proxy, so that logs and "
+                "per-address limits use the client's address. Specify an IP address, a network "
+                "such as 10.0.0.0/8, or `unix` for all connections over Unix sockets.",
                 [](auto& all) -> auto& { return all.api.trusted_proxies; },
                 &read_proxy,
                 [](const std::string& proxy) { return proxy; }

@@ -8,11 +8,14 @@ namespace {
 
 setting metrics_stream() {
     return list_setting(
-        "metrics-stream",
-        "streams whose age and consumers are in /metrics, such as orders.*; repeatable",
+        {"metrics-stream", "PATTERN"},
+        "Export per-stream metrics (age of the newest event, consumer lag and lost events) for the "
+        "streams that match this name or pattern, such as orders.*. At most 100 streams and 1000 "
+        "consumers are exported.",
         [](auto& all) -> auto& { return all.metrics_streams; },
         [](const std::string& text, std::vector<std::string>& to) {
-            if (text.empty()) return std::string{"names a stream, or a pattern such as orders.*"};
+            if (text.empty())
+                return std::string{"must be a stream name or a pattern such as orders.*"};
             to.push_back(text);
             return std::string{};
         },
@@ -24,11 +27,11 @@ setting metrics_stream() {
 
 setting_group log_settings() {
     return {
-        "log and metrics",
+        "logging and metrics",
         {
             reloadable(choice_setting<log::level>(
                 "log-level",
-                "debug, info, warning or error",
+                "Lowest severity that is written to the log on standard error.",
                 {{"debug", log::level::debug},
                  {"info", log::level::info},
                  {"warning", log::level::warning},
@@ -37,7 +40,7 @@ setting_group log_settings() {
             )),
             reloadable(choice_setting<log::format>(
                 "log-format",
-                "text or json",
+                "Format of the log: one line of text or one JSON object for each entry.",
                 {{"text", log::format::text}, {"json", log::format::json}},
                 [](auto& all) -> auto& { return all.log_format; }
             )),

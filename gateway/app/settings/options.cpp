@@ -51,7 +51,7 @@ private:
 
     void give(const std::string& name, bool is_list, const std::string& value) {
         std::vector<given_value>& given = to_.values[name];
-        if (!given.empty() && !is_list) to_.faults.push_back("--" + name + " is given twice");
+        if (!given.empty() && !is_list) to_.faults.push_back("--" + name + " is specified twice");
         given.push_back({value, "--" + name});
     }
 
@@ -63,7 +63,8 @@ private:
         for (const std::string& word : strays_)
             to_.faults.push_back(
                 is_shown ? "'" + word + "' is not an option"
-                         : "a word behind --tokens or --jwt-keys is not an option"
+                         : "unexpected argument (not shown, because it may be a secret); --tokens, "
+                           "--jwt-keys and --webhooks each accept one file name"
             );
     }
 

@@ -12,24 +12,30 @@ using std::chrono::milliseconds;
 setting shards() {
     setting row = number_setting(
         "shards",
-        "event loops, one thread each (default: one per core)",
+        "Number of shards. A shard is a thread with its own event loop that serves a share of the "
+        "connections.",
         {1, 64},
         [](auto& all) -> auto& { return all.shards; }
     );
-    row.shown_default.clear(); // The help line says it, and is the same on every machine.
+    row.shown_default = "one per CPU core"; // The help must be the same on every machine.
     return row;
 }
 
 std::string read_io_uring(const std::string& text, bool& to) {
-    if (text != "auto" && text != "on" && text != "off") return "is auto, on or off";
+    if (text != "auto" && text != "on" && text != "off")
+        return "must be auto, on or off, not '" + text + "'";
     to = text != "off" && net::sender::can_batch();
-    return text == "on" && !to ? "is not allowed by this kernel or container" : "";
+    return text == "on" && !to
+               ? "is on, but this kernel or container does not allow io_uring; use auto or off"
+               : "";
 }
 
 setting io_uring() {
     setting row = one_value(
-        "io-uring",
-        "batch sends with io_uring: auto, on or off",
+        {"io-uring", "auto|on|off"},
+        "Whether the gateway uses io_uring to send to many clients with one system call. With "
+        "`auto`, it uses io_uring if the kernel allows it. With `on`, it refuses to start without "
+        "io_uring.",
         [](auto& all) -> auto& { return all.is_batching_sends; },
         &read_io_uring,
         [](bool value) { return std::string(value ? "on" : "off"); }
@@ -42,30 +48,35 @@ setting io_uring() {
 
 setting_group running_settings() {
     return {
-        "running",
+        "runtime and shutdown",
         {
             shards(),
             io_uring(),
             reloadable(duration_setting(
                 "heartbeat",
-                "longest silence before a keep-alive; above 30s clients leave",
+                "Interval between keep-alive messages on an idle subscription. Keep it shorter "
+                "than the idle timeout of any proxy. Clients may time out if it exceeds 30s.",
                 {milliseconds{500}, milliseconds{300'000}},
                 [](auto& all) -> auto& { return all.api.heartbeat; }
             )),
             reloadable(on_off_setting(
                 "websocket-compression",
-                "on: permessage-deflate for WebSocket clients that offer it",
+                "Whether the gateway compresses messages (permessage-deflate) for WebSocket "
+                "clients that offer compression.",
                 [](auto& all) -> auto& { return all.api.may_deflate_websockets; }
             )),
             reloadable(duration_setting(
                 "drain",
-                "how long to wait for clients at shutdown",
+                "Maximum time that the gateway waits at shutdown for requests to finish and "
+                "clients to disconnect.",
                 {milliseconds{0}, milliseconds{600'000}},
                 [](auto& all) -> auto& { return all.api.drain; }
             )),
             reloadable(duration_setting(
                 "drain-delay",
-                "how long to serve on before that, while /readyz says 503",
+                "How long the gateway continues to serve after SIGTERM or SIGINT before it starts "
+                "to disconnect clients. During this time /readyz returns 503, so that a load "
+                "balancer can stop sending new clients.",
                 {milliseconds{0}, milliseconds{600'000}},
                 [](auto& all) -> auto& { return all.drain_delay; }
             )),

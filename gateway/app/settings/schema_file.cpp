@@ -19,9 +19,12 @@ schemas::schema_file read_schema_file(std::string_view text) {
         else if (word == "mode=count" || word == "mode=enforce")
             file.rule.is_enforced = word == "mode=enforce";
         else
-            throw std::invalid_argument("'" + word + "' is not the one file=, nor a mode");
+            throw std::invalid_argument(
+                "'" + word +
+                "' is not allowed; use one file=PATH and optionally mode=count or mode=enforce"
+            );
     }
-    if (file.path.empty()) throw std::invalid_argument("behind a ? it needs file=");
+    if (file.path.empty()) throw std::invalid_argument("the rule needs file=PATH after the ?");
     try {
         file.rule.schema = read_text_file(file.path);
         file.warnings = schemas::json_schema(file.rule.schema).warnings();

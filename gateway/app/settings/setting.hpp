@@ -5,7 +5,7 @@
 // each subject. Constant; any thread.
 
 #include "app/config.hpp"
-#include "app/duration.hpp"
+#include "base/units.hpp"
 
 #include <chrono>
 #include <cstddef>
@@ -18,8 +18,9 @@
 namespace streamld::app {
 
 struct setting {
-    std::string name; // Lower case, with dashes.
-    std::string help; // One line of --help.
+    std::string name;       // Lower case, with dashes.
+    std::string value_name; // The placeholder in --help, such as SIZE.
+    std::string help;       // Complete sentences, for --help and the manual.
     std::string shown_default = {};
     bool is_list = false;       // May be given several times; each time adds a value.
     bool is_flag = false;       // On the command line its name alone means "on".
@@ -29,7 +30,7 @@ struct setting {
     // each connection was begun.
     bool (*is_door_on)(const config& of) = nullptr;
 
-    // Returns what is wrong with the text ("is on or off"), or nothing.
+    // Returns what is wrong with the text ("must be on or off"), or nothing.
     std::function<std::string(const std::string& text, config& to)> read = {};
     // As the file would have it, a text for each value; empty where it is not set.
     std::function<std::vector<std::string>(const config& from)> print = {};
@@ -51,6 +52,12 @@ struct setting_group {
     return row;
 }
 
+/// How --help shows a setting: {"public-url", "URL"}.
+struct option_syntax {
+    std::string name;
+    std::string value_name;
+};
+
 template <class Value>
 struct bounds {
     Value least;
@@ -59,10 +66,16 @@ struct bounds {
 
 // Each returns what is wrong, or nothing, and writes `to` only if nothing is.
 std::string read_number(const std::string& text, bounds<std::size_t> within, std::size_t& to);
+std::string read_size(const std::string& text, bounds<std::size_t> within, std::size_t& to);
 std::string read_duration(
     const std::string& text, bounds<std::chrono::milliseconds> within, std::chrono::milliseconds& to
 );
 std::string read_on_or_off(const std::string& text, bool& to);
+
+// The accepted range, for help and errors: "from 1B to 16MiB".
+[[nodiscard]] std::string number_range(bounds<std::size_t> within);
+[[nodiscard]] std::string size_range(bounds<std::size_t> within);
+[[nodiscard]] std::string duration_range(bounds<std::chrono::milliseconds> within);
 
 // ---------------------------------------------------------------- kinds of rows
 
@@ -72,8 +85,8 @@ std::string read_on_or_off(const std::string& text, bool& to);
 /// `read`: text and member, returns what is wrong. `print`: the member's value as text. A member
 /// that prints as nothing is not set.
 template <class Field, class Read, class Print>
-setting one_value(std::string name, std::string help, Field field, Read read, Print print) {
-    setting row{std::move(name), std::move(help)};
+setting one_value(option_syntax option, std::string help, Field field, Read read, Print print) {
+    setting row{std::move(option.name), std::move(option.value_name), std::move(help)};
     row.read = [=](const std::string& text, config& to) { return read(text, field(to)); };
     row.print = [=](const config& from) {
         const std::string text = print(field(from));
@@ -86,8 +99,8 @@ setting one_value(std::string name, std::string help, Field field, Read read, Pr
 
 /// The same for a member that is a vector; `read` appends to it.
 template <class Field, class Read, class Print>
-setting list_setting(std::string name, std::string help, Field field, Read read, Print print) {
-    setting row{std::move(name), std::move(help)};
+setting list_setting(option_syntax option, std::string help, Field field, Read read, Print print) {
+    setting row{std::move(option.name), std::move(option.value_name), std::move(help)};
     row.is_list = true;
     row.clear = [=](config& to) { field(to).clear(); };
     row.read = [=](const std::string& text, config& to) { return read(text, field(to)); };
@@ -105,10 +118,10 @@ setting list_setting(std::string name, std::string help, Field field, Read read,
 
 template <class Field>
 setting
-number_setting(std::string name, std::string help, bounds<std::size_t> within, Field field) {
+number_setting(std::string name, const std::string& help, bounds<std::size_t> within, Field field) {
     return one_value(
-        std::move(name),
-        std::move(help),
+        {std::move(name), "N"},
+        help + " Accepts values " + number_range(within) + ".",
         field,
         [=](const std::string& text, std::size_t& to) { return read_number(text, within, to); },
         [](std::size_t value) { return std::to_string(value); }
@@ -116,26 +129,40 @@ number_setting(std::string name, std::string help, bounds<std::size_t> within, F
 }
 
 template <class Field>
+setting
+size_setting(std::string name, const std::string& help, bounds<std::size_t> within, Field field) {
+    return one_value(
+        {std::move(name), "SIZE"},
+        help + " Accepts values " + size_range(within) + ".",
+        field,
+        [=](const std::string& text, std::size_t& to) { return read_size(text, within, to); },
+        [](std::size_t value) { return format_size(static_cast<std::int64_t>(value)); }
+    );
+}
+
+template <class Field>
 setting duration_setting(
-    std::string name, std::string help, bounds<std::chrono::milliseconds> within, Field field
+    std::string name, const std::string& help, bounds<std::chrono::milliseconds> within, Field field
 ) {
     using std::chrono::milliseconds;
-    setting row = one_value(
-        std::move(name),
-        std::move(help),
+    return one_value(
+        {std::move(name), "DURATION"},
+        help + " Accepts values " + duration_range(within) + ".",
         field,
         [=](const std::string& text, milliseconds& to) { return read_duration(text, within, to); },
-        [](milliseconds value) { return std::to_string(value.count()) + "ms"; }
+        &format_duration
     );
-    row.shown_default = short_duration(field(default_config()));
-    return row;
 }
 
 template <class Field>
 setting on_off_setting(std::string name, std::string help, Field field) {
-    return one_value(std::move(name), std::move(help), field, &read_on_or_off, [](bool value) {
-        return std::string(value ? "on" : "off");
-    });
+    return one_value(
+        {std::move(name), "on|off"},
+        std::move(help),
+        field,
+        &read_on_or_off,
+        [](bool value) { return std::string(value ? "on" : "off"); }
+    );
 }
 
 /// One of a few words.
@@ -156,20 +183,23 @@ setting choice_setting(
             const bool is_last = &word == &words.back().first;
             all += (all.empty() ? "" : is_last ? " or " : ", ") + word;
         }
-        return "is " + all;
+        return "must be " + all + ", not '" + text + "'";
     };
     const auto print = [words](Value value) {
         for (const auto& [word, meant] : words)
             if (meant == value) return word;
         return std::string{};
     };
-    return one_value(std::move(name), std::move(help), field, read, print);
+    std::string choices;
+    for (const auto& choice : words)
+        choices += (choices.empty() ? "" : "|") + choice.first;
+    return one_value({std::move(name), choices}, std::move(help), field, read, print);
 }
 
 /// Any text, put into the member by `read`; see one_value().
 template <class Field, class Read>
-setting text_setting(std::string name, std::string help, Field field, Read read) {
-    return one_value(std::move(name), std::move(help), field, read, [](const std::string& value) {
+setting text_setting(option_syntax option, std::string help, Field field, Read read) {
+    return one_value(std::move(option), std::move(help), field, read, [](const std::string& value) {
         return value;
     });
 }
@@ -179,12 +209,12 @@ setting text_setting(std::string name, std::string help, Field field, Read read)
 template <class Field>
 setting file_setting(std::string name, std::string help, Field field) {
     return text_setting(
-        std::move(name),
+        {std::move(name), "FILE"},
         std::move(help),
         field,
         [](const std::string& given, std::string& to) {
             to = given;
-            return std::string(given.empty() ? "names a file, and is empty" : "");
+            return std::string(given.empty() ? "is empty; specify a file" : "");
         }
     );
 }

@@ -12,7 +12,7 @@ std::string take_config_path(given_values& from, std::vector<std::string>& fault
     if (found == from.end()) return {};
     const given_value path = found->second.back();
     from.erase(found);
-    if (path.text.empty()) faults.push_back(path.place + " names a file, and is empty");
+    if (path.text.empty()) faults.push_back(path.place + " is empty; specify a file");
     return path.text;
 }
 

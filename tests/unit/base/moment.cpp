@@ -43,6 +43,8 @@ BOOST_AUTO_TEST_CASE(ages_count_back_from_now) {
     BOOST_TEST(moment_of("-15m") == now - 900'000);
     BOOST_TEST(moment_of("15m") == now - 900'000);
     BOOST_TEST(moment_of("-2h") == now - 7'200'000);
+    BOOST_TEST(moment_of("-1.5h") == now - 5'400'000);
+    BOOST_TEST(moment_of("1h30m") == now - 5'400'000);
     BOOST_TEST(moment_of("-1d") == now - 86'400'000);
     BOOST_TEST(moment_of("-1w") == now - 604'800'000);
 }
@@ -62,7 +64,7 @@ BOOST_AUTO_TEST_CASE(all_else_is_refused) {
           "-15x",
           "-1M",
           "--15m",
-          "-1.5h",
+          "-1h30",
           "yesterday",
           "2026",
           "2026-1-31",

@@ -91,12 +91,12 @@ BOOST_FIXTURE_TEST_CASE(a_fault_names_its_line_and_the_way_out, settings_file) {
     const std::pair<const char*, const char*> lines[] = {
         {"\n\nheartbeet = 7s", ":3: heartbeet is not a setting; did you mean heartbeat?"},
         {"quite-another = 7s", ":1: quite-another is not a setting"},
-        {"listen 127.0.0.1:80", ":1: this is not a `name = value` line"},
-        {"[limits]", ":1: leave out [sections]: each name stands for itself"},
-        {"heartbeat = \"7s", ":1: the quote is not closed"},
-        {"store = postgres://u:a#b@h/d", ":1: a value with a # needs quotes around it"},
-        {"drain = 1s\ndrain = 2s", ":2: drain stands in a line before, too"},
-        {"config = other.conf", ":1: a file cannot name another one"},
+        {"listen 127.0.0.1:80", ":1: expected a line of the form `name = value`"},
+        {"[limits]", ":1: [sections] are not supported; remove this line"},
+        {"heartbeat = \"7s", ":1: the closing quote is missing"},
+        {"store = postgres://u:a#b@h/d", ":1: a value that contains # must be in quotes"},
+        {"drain = 1s\ndrain = 2s", ":2: drain is already set on an earlier line"},
+        {"config = other.conf", ":1: a config file cannot include another config file"},
     };
 
     for (const auto& [text, fault] : lines)
