@@ -26,20 +26,24 @@ std::uint64_t readers_ended(shard_list shards, std::size_t by, std::size_t why) 
 }
 
 void write_connections(metric_writer& out, shard_list shards) {
-    out.gauge("connections", "Open connections.", sum(shards, [](const probes& shard) {
+    out.gauge("connections", "Open client connections.", sum(shards, [](const probes& shard) {
                   return shard.connections();
               }));
     out.counter(
         "connections_opened_total",
-        "Connections accepted.",
+        "Client connections accepted.",
         sum(shards, &probes::connections_opened)
     );
     out.counter(
         "accepts_failed_total",
-        "Connections that could not be accepted.",
+        "Failed attempts to accept a connection, for example for lack of file descriptors.",
         sum(shards, &probes::accepts_failed)
     );
-    out.family("refused_total", "counter", "Requests and messages refused because of a limit.");
+    out.family(
+        "refused_total",
+        "counter",
+        "Requests and WebSocket messages rejected because a limit was reached."
+    );
     for (std::size_t which = 0; which < limit_count; ++which)
         out.sample(
             label("limit", name_of(static_cast<limit>(which))),
@@ -47,9 +51,11 @@ void write_connections(metric_writer& out, shard_list shards) {
         );
     out.counter("sent_bytes_total", "Bytes written to clients.", sum(shards, &probes::sent_bytes));
     out.counter(
-        "send_calls_total", "System calls that wrote them.", sum(shards, &probes::send_calls)
+        "send_calls_total",
+        "System calls made to send data to clients.",
+        sum(shards, &probes::send_calls)
     );
-    out.family("http_responses_total", "counter", "Answers by class of status.");
+    out.family("http_responses_total", "counter", "HTTP responses sent, by status class.");
     for (std::size_t i = 1; i < 6; ++i)
         out.sample(label("class", std::to_string(i) + "xx"), sum(shards, [i](const probes& shard) {
                        return shard.answers[i].value();
@@ -59,12 +65,12 @@ void write_connections(metric_writer& out, shard_list shards) {
 void write_publishes(metric_writer& out, shard_list shards) {
     out.counter(
         "events_published_total",
-        "Events stored by this gateway.",
+        "Events published through this gateway.",
         sum(shards, &probes::events_published)
     );
     out.counter(
         "publishes_refused_total",
-        "Publishes refused as busy or while draining.",
+        "Publishes rejected because the gateway was overloaded or shutting down.",
         sum(shards, &probes::publishes_refused)
     );
 }
@@ -73,7 +79,7 @@ void write_readers(metric_writer& out, shard_list shards) {
     const auto opened = [shards](std::size_t by) {
         return sum(shards, [by](const probes& shard) { return shard.readers_opened[by].value(); });
     };
-    out.family("readers", "gauge", "Readers being served.");
+    out.family("readers", "gauge", "Active readers: subscriptions, long-polls and NDJSON reads.");
     for (std::size_t by = 0; by < transport_count; ++by) {
         // The endings first: a reader that ends in between must not make this negative.
         std::uint64_t ended = 0;
@@ -85,10 +91,10 @@ void write_readers(metric_writer& out, shard_list shards) {
             begun > ended ? begun - ended : 0
         );
     }
-    out.family("readers_opened_total", "counter", "Readers that began.");
+    out.family("readers_opened_total", "counter", "Readers started.");
     for (std::size_t by = 0; by < transport_count; ++by)
         out.sample(label("transport", name_of(static_cast<transport>(by))), opened(by));
-    out.family("readers_ended_total", "counter", "Readers that ended, and why.");
+    out.family("readers_ended_total", "counter", "Readers ended, by reason.");
     for (std::size_t by = 0; by < transport_count; ++by)
         for (std::size_t why = 0; why < ending_count; ++why)
             out.sample(
@@ -96,13 +102,13 @@ void write_readers(metric_writer& out, shard_list shards) {
                     label("reason", name_of(static_cast<ending>(why))),
                 readers_ended(shards, by, why)
             );
-    out.family("events_delivered_total", "counter", "Events given to readers.");
+    out.family("events_delivered_total", "counter", "Events delivered to readers.");
     for (std::size_t by = 0; by < transport_count; ++by)
         out.sample(
             label("transport", name_of(static_cast<transport>(by))),
             sum(shards, [by](const probes& shard) { return shard.deliveries[by].value(); })
         );
-    out.family("gaps_total", "counter", "Gap signals told to readers.");
+    out.family("gaps_total", "counter", "Gaps reported to readers, by reason.");
     for (std::size_t why = 0; why < gap_reason_count; ++why)
         out.sample(
             label("reason", name_of(static_cast<gap_reason>(why))),
@@ -135,76 +141,97 @@ void write_histogram(
 void write_store(metric_writer& out, shard_list shards, const store::engine_figures& figures) {
     out.counter(
         "store_reads_total",
-        "Pages read from the store for readers.",
+        "Pages of events read from the store for readers.",
         sum(shards, &probes::store_reads)
     );
-    out.gauge("store_bytes", "Size of the store.", figures.store_bytes);
-    out.gauge("store_log_bytes", "Size of the store's write-ahead log.", figures.log_bytes);
+    out.gauge("store_bytes", "Size of the store in bytes.", figures.store_bytes);
     out.gauge(
-        "store_waiting_appends", "Publishes waiting for the writer.", figures.waiting_appends
+        "store_log_bytes",
+        "Size of the SQLite write-ahead log in bytes. Always 0 on Postgres.",
+        figures.log_bytes
     );
+    out.gauge("store_waiting_appends", "Publishes queued for the store.", figures.waiting_appends);
     out.gauge(
         "store_wakes_by_polling",
-        "1 while commits of other processes are noticed by polling alone.",
+        "1 if the gateway can detect events from other processes only by polling, which delays "
+        "them; otherwise 0.",
         figures.is_woken_by_polling ? 1 : 0
     );
-    out.gauge("store_connections", "Connections to the database server.", figures.connections);
+    out.gauge(
+        "store_connections",
+        "Open connections to Postgres. Always 0 on SQLite.",
+        figures.connections
+    );
     out.counter(
         "store_reconnects_total",
-        "Times that the connection listening for notifications broke.",
+        "Times that the Postgres connection for notifications (LISTEN) was lost. Always 0 on "
+        "SQLite.",
         figures.reconnects
     );
     out.gauge(
         "store_held_streams",
-        "Streams whose publishes wait for another program's transaction.",
+        "Streams whose publishes are blocked by another program's open Postgres transaction. "
+        "Always 0 on SQLite.",
         figures.held_streams
     );
     out.gauge(
         "tail_bytes",
-        "Memory of the streams' newest frames.",
+        "Memory used to cache the newest events, in bytes.",
         sum(shards,
             [](const probes& shard) { return shard.tail_bytes.load(std::memory_order_relaxed); })
     );
 }
 
 void write_process(metric_writer& out, const process_figures& process, std::string_view version) {
-    out.family("build_info", "gauge", "The program's version.");
+    out.family("build_info", "gauge", "Always 1. The label contains the version of streamld.");
     out.sample(label("version", version), 1);
     out.gauge(
-        "connections_max", "Connections that are served at the same time.", process.connections_max
+        "connections_max",
+        "Maximum number of client connections that the gateway serves at once.",
+        process.connections_max
     );
     out.gauge(
         "memory_short",
-        "1 while new clients are refused, since the container's memory is nearly used up.",
+        "1 if new clients are refused because the container's memory is nearly exhausted; "
+        "otherwise 0.",
         process.is_memory_short ? 1 : 0
     );
-    out.gauge("process_resident_memory_bytes", "Resident memory.", process.resident_bytes);
+    out.gauge(
+        "process_resident_memory_bytes",
+        "Resident memory of the process in bytes.",
+        process.resident_bytes
+    );
     out.gauge("process_open_fds", "Open file descriptors.", process.open_files);
-    out.gauge("process_max_fds", "How many file descriptors may be open.", process.open_files_max);
+    out.gauge(
+        "process_max_fds", "Maximum number of open file descriptors.", process.open_files_max
+    );
     out.counter(
         "log_lines_lost_total",
-        "Lines of the log that found no room, since nobody read them in time.",
+        "Log lines dropped because standard error was not read fast enough.",
         log::lines_lost()
     );
-    out.family("process_cpu_seconds_total", "counter", "Processor time used.");
+    out.family(
+        "process_cpu_seconds_total", "counter", "User and system CPU time used, in seconds."
+    );
     out.sample({}, number_text(process.cpu_seconds));
 }
 
 void write_reloads(metric_writer& out, const reload_figures& reloads) {
     out.gauge(
         "config_last_reload_successful",
-        "0 if the settings or credentials had a fault when they were last read (SIGHUP).",
+        "0 if the last reload (SIGHUP) failed; otherwise 1.",
         reloads.is_last_good ? 1 : 0
     );
     out.gauge(
         "config_last_reload_success_timestamp_seconds",
-        "When they were last read without a fault.",
+        "Unix time of the last successful reload, or of the start if there was none.",
         static_cast<std::uint64_t>(reloads.last_good_at)
     );
     if (reloads.certificate_expires_at)
         out.gauge(
             "tls_certificate_expiry_timestamp_seconds",
-            "When the certificate expires, or the first one of its chain.",
+            "Unix time of the earliest expiry in the TLS certificate chain. Present only with "
+            "--tls-certificate.",
             static_cast<std::uint64_t>(*reloads.certificate_expires_at)
         );
 }
@@ -225,7 +252,7 @@ std::string exposition(
         out,
         shards,
         "publish_duration_seconds",
-        "From a publish to its durable answer.",
+        "Time from receiving a publish until its events are durably stored.",
         &probes::publish_time
     );
     write_readers(out, shards);
@@ -233,7 +260,7 @@ std::string exposition(
         out,
         shards,
         "commit_to_wire_seconds",
-        "From noticing a commit to the event's leaving.",
+        "Time from detecting a committed event until it is sent to subscribers.",
         &probes::commit_to_wire
     );
     write_store(out, shards, figures);

@@ -28,21 +28,28 @@ void sample_consumers(
 
 std::string exposition(const chosen_streams& chosen, std::int64_t now) {
     metric_writer out;
-    out.family("stream_age_seconds", "gauge", "Time since the stream's newest event.");
+    out.family(
+        "stream_age_seconds", "gauge", "Seconds since the stream's newest event was published."
+    );
     for (const stream_figures& one : chosen.streams)
         if (one.last_event_at)
             out.sample(label("stream", one.stream), not_negative(now - *one.last_event_at));
     out.family(
-        "consumer_lag_events", "gauge", "Events that wait behind the consumer's saved offset."
+        "consumer_lag_events",
+        "gauge",
+        "Events after the consumer's saved offset that it has yet to process."
     );
     sample_consumers(out, chosen, &consumer_lag::events);
     out.family(
-        "consumer_lost_events", "gauge", "Trimmed events after the consumer's saved offset."
+        "consumer_lost_events",
+        "gauge",
+        "Events that were trimmed before the consumer processed them."
     );
     sample_consumers(out, chosen, &consumer_lag::lost);
     out.gauge(
         "metrics_streams_cut",
-        "1 while --metrics-stream chooses more streams or consumers than are told.",
+        "1 if --metrics-stream matches more streams or consumers than can be exported; otherwise "
+        "0.",
         chosen.is_cut ? 1 : 0
     );
     return out.take();

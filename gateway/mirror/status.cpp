@@ -63,25 +63,30 @@ progress status::progress_for(const std::vector<std::string>& patterns) const {
 std::string status::metrics() const {
     metric_writer out;
     out.gauge(
-        "mirror_connected", "1 while upstream answers and its answers are stored.", is_connected
+        "mirror_connected",
+        "1 if the upstream responds and the mirror can store its events; otherwise 0.",
+        is_connected
     );
     out.gauge(
-        "mirror_lag_events", "Events that upstream has told of and that are not copied yet.", lag
+        "mirror_lag_events",
+        "Events that the upstream has reported and the mirror has not copied yet.",
+        lag
     );
     out.gauge(
         "mirror_refused_streams",
-        "Streams that are not copied, since they contradict this store.",
+        "Streams that are not copied because they conflict with a stream in the mirror's store.",
         refused
     );
-    out.counter("mirror_events_total", "Events copied from upstream.", events);
+    out.counter("mirror_events_total", "Events copied from the upstream.", events);
     out.counter(
         "mirror_gaps_total",
-        "Times that upstream had trimmed uncopied events, or lost copied ones.",
+        "Times that the upstream trimmed events before they were copied, or lost events that were "
+        "already copied.",
         gaps
     );
     out.counter(
         "mirror_failures_total",
-        "Times that upstream could not be asked, or its answer not stored.",
+        "Times that a request to the upstream failed or its response could not be stored.",
         failures
     );
     return out.take();

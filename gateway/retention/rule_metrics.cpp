@@ -9,25 +9,30 @@ namespace streamld::retention {
 namespace {
 
 void write_sums(metric_writer& out, const keeper_figures& figures, removals removed) {
-    out.family("retention_rules", "gauge", "Rules that this gateway applies.");
+    out.family("retention_rules", "gauge", "Retention rules that this gateway applies.");
     out.sample(label("scope", "stream"), figures.stream_rules);
     out.sample(label("scope", "prefix"), figures.prefix_rules);
     out.counter(
         "retention_removed_events_total",
-        "Events that this gateway has removed by a rule.",
+        "Events that this gateway deleted because of a retention rule.",
         static_cast<std::uint64_t>(removed.events)
     );
     out.counter(
         "retention_removed_streams_total",
-        "Expired streams that this gateway has deleted.",
+        "Expired streams that this gateway deleted.",
         static_cast<std::uint64_t>(removed.streams)
     );
     out.counter(
         "retention_failures_total",
-        "Times that the store failed while rules were read or applied; it is tried again.",
+        "Store errors while reading or applying retention rules. The gateway retries after each "
+        "error.",
         figures.failures
     );
-    out.family("retention_delay_seconds", "gauge", "How long streams wait for their rule's turn.");
+    out.family(
+        "retention_delay_seconds",
+        "gauge",
+        "How long streams wait before their retention rule is applied, in seconds."
+    );
     out.sample("", number_text(static_cast<double>(figures.delay_ms) / 1000));
 }
 
@@ -53,13 +58,13 @@ std::string rule_metrics(
     out.family(
         "retention_rule_removed_events_total",
         "counter",
-        "Events removed by each of the first 100 rules for prefixes."
+        "Events deleted by each prefix rule. Present for the first 100 prefix rules."
     );
     write_each(&removals::events);
     out.family(
         "retention_rule_removed_streams_total",
         "counter",
-        "Streams deleted by each of the first 100 rules for prefixes."
+        "Streams deleted by each prefix rule. Present for the first 100 prefix rules."
     );
     write_each(&removals::streams);
     return out.take();

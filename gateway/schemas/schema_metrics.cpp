@@ -14,10 +14,14 @@ std::string schema_metrics(schema_book& book) {
     out.gauge("schemas", "JSON Schemas that this gateway applies.", all.size());
     out.gauge(
         "schemas_unusable",
-        "Those of them that cannot be used, so that no event fits.",
+        "JSON Schemas that cannot be compiled, so that no event passes validation.",
         static_cast<std::uint64_t>(unusable)
     );
-    out.family("schema_misfits_total", "counter", "Events that did not fit their stream's schema.");
+    out.family(
+        "schema_misfits_total",
+        "counter",
+        "Events that failed validation against their stream's JSON Schema."
+    );
     out.sample(label("mode", "enforce"), book.misfits(true).load());
     out.sample(label("mode", "count"), book.misfits(false).load());
     return out.take();
