@@ -2,6 +2,7 @@
 // The Debian package, as an operator uses it: on a machine without the checkout.
 
 import assert from "node:assert/strict";
+import { existsSync } from "node:fs";
 import { copyFile, mkdir, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
@@ -63,6 +64,26 @@ describe("the Debian package", () => {
       [],
     );
     assert.ok(all.length > 30);
+  });
+
+  it("ships the manual, and its links lead to files in the package", async () => {
+    const unpacked = join(folder, "unpacked");
+    await runOk("bash", "-c", `dpkg-deb --extract ${folder}/old/*.deb ${unpacked}`);
+    const manual = join(unpacked, "usr/share/doc/streamld");
+    const filesIn = async (directory) => (await runOk("find", directory, "-type", "f", "-printf", "%P\\n")).trim().split("\n").sort();
+    assert.deepEqual(await filesIn(join(manual, "docs")), await filesIn(join(here, "../../docs")));
+
+    const links = [];
+    for (const page of (await filesIn(manual)).filter((name) => name.endsWith(".md"))) {
+      const prose = (await readFile(join(manual, page), "utf8")).replace(/^ *```[\s\S]*?^ *```$|`[^`\n]*`/gm, "");
+      for (const [, target] of prose.matchAll(/\]\((?![a-z]+:)([^)#\s]+)/g)) links.push(join(dirname(page), target));
+    }
+
+    assert.deepEqual(
+      links.filter((link) => !existsSync(join(manual, link))),
+      [],
+    );
+    assert.ok(links.includes("docs/reference/settings.md"));
   });
 
   it("keeps the service's runtime directory across a restart", async () => {

@@ -1,4 +1,4 @@
-# Completion for bash. It offers what the program lists in its help, so it knows every command and setting.
+# Completion for bash. It reads the commands and options from the program's help.
 
 _streamld() {
     local cur prev words cword

@@ -23,6 +23,7 @@ streamld_debian_file("${debian}/streamld.service" /lib/systemd/system)
 streamld_debian_file("${made}/streamld.1.gz" /usr/share/man/man1)
 streamld_debian_file("${made}/changelog.gz" /usr/share/doc/streamld)
 streamld_debian_file("${debian}/copyright" /usr/share/doc/streamld)
+install(DIRECTORY "${made}/manual/" DESTINATION /usr/share/doc/streamld COMPONENT debian EXCLUDE_FROM_ALL)
 streamld_debian_file("${completion}/streamld.bash" /usr/share/bash-completion/completions RENAME streamld)
 streamld_debian_file("${completion}/_streamld" /usr/share/zsh/vendor-completions)
 
@@ -41,9 +42,10 @@ set(CPACK_DEBIAN_FILE_NAME DEB-DEFAULT)
 set(CPACK_DEBIAN_PACKAGE_VERSION "${STREAMLD_PACKAGE_VERSION}")
 set(CPACK_DEBIAN_PACKAGE_SECTION net)
 set(CPACK_DEBIAN_PACKAGE_DESCRIPTION
-    "Programs publish events over HTTP, WebSocket or plain SQL. Others read them
-live, or from any point in the past, over Server-Sent Events, WebSocket,
-long-polling or NDJSON. They are kept in SQLite or Postgres."
+    "streamld stores streams of events in SQLite or Postgres. Applications publish
+events over HTTP, over WebSocket or with SQL. Clients read the events live, or
+resume from an earlier point, over Server-Sent Events, WebSocket, long-polling
+or NDJSON."
 )
 set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS ON)
 # libcurl only recommends the certificates, without which a mirror trusts no https:// upstream.

@@ -1,0 +1,81 @@
+"""Collects the metric families from a temporary gateway that has every optional metric enabled."""
+
+import os
+import re
+import socket
+import subprocess
+import tempfile
+import time
+from dataclasses import dataclass, field
+from http.client import HTTPConnection
+
+# With --tls-certificate, Unix sockets stay unencrypted. The mirror's upstream does not need to exist.
+SETTINGS = """--listen unix:{directory}/gateway --store sqlite:streamld.db --shards 1 --log-level error
+    --tls-certificate certificate.pem --tls-key key.pem --metrics-stream orders --retention orders*?count=10
+    --mirror unix:{directory}/upstream --mirror-stream copied"""
+CREATE_CERTIFICATE = """openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=localhost
+    -keyout key.pem -out certificate.pem"""
+
+
+@dataclass
+class Family:
+    name: str
+    help: str
+    type: str = ""
+    labels: dict[str, list[str]] = field(default_factory=dict)
+
+
+def request(directory: str, method: str, path: str, body: str | None = None) -> str:
+    connection = HTTPConnection("localhost")
+    with socket.socket(socket.AF_UNIX) as connection.sock:
+        connection.sock.settimeout(60)
+        connection.sock.connect(f"{directory}/gateway")
+        connection.request(method, path, body, {"Content-Type": "application/json"} if body else {})
+        response = connection.getresponse()
+        text = response.read().decode()
+    if response.status >= 300:
+        raise RuntimeError(f"{method} {path} failed with status {response.status}: {text}")
+    return text
+
+
+def scrape(directory: str) -> str:
+    request(directory, "POST", "/streams/orders/events", "{}")
+    request(directory, "PUT", "/streams/orders/consumers/billing", '{"offset":1}')
+    # The gateway loads its retention rules in the background.
+    deadline = time.monotonic() + 60
+    while time.monotonic() < deadline:
+        text = request(directory, "GET", "/metrics")
+        if 'rule="orders*"' in text and 'consumer="billing"' in text:
+            return text
+        time.sleep(0.05)
+    raise TimeoutError("/metrics does not show the retention rule and the consumer")
+
+
+def parse(exposition: str) -> list[Family]:
+    families: list[Family] = []
+    for line in exposition.splitlines():
+        if line.startswith("# HELP "):
+            name, text = line.split(" ", 3)[2:]
+            families.append(Family(name, text))
+        elif line.startswith("# TYPE "):
+            families[-1].type = line.split()[-1]
+        else:
+            for label, value in re.findall(r'(\w+)="([^"]*)"', line):
+                values = families[-1].labels.setdefault(label, [])
+                if value not in values:
+                    values.append(value)
+    return families
+
+
+def metric_families(program: str) -> list[Family]:
+    environment = {name: value for name, value in os.environ.items() if not name.startswith("STREAMLD_")}
+    with tempfile.TemporaryDirectory(prefix="streamld-") as directory:
+        subprocess.run(CREATE_CERTIFICATE.split(), cwd=directory, check=True, capture_output=True)
+        command = [os.path.abspath(program), "serve", *(word.format(directory=directory) for word in SETTINGS.split())]
+        with subprocess.Popen(command, cwd=directory, env=environment, stdout=subprocess.PIPE) as gateway:
+            try:
+                if not gateway.stdout or not gateway.stdout.readline().startswith(b"listening on"):
+                    raise RuntimeError("the gateway did not start")
+                return parse(scrape(directory))
+            finally:
+                gateway.kill()

@@ -1,0 +1,203 @@
+#!/usr/bin/env python3
+"""reference_pages.py PROGRAM DIRECTORY: writes settings.md, commands.md and metrics.md. `./dev docs` runs it."""
+
+import posixpath
+import re
+import sys
+import textwrap
+from collections.abc import Iterator
+from pathlib import Path
+
+from help_text import Block, Command, Row, commands_of, help_of
+from metric_families import Family, metric_families
+
+NOTICE = "<!-- Generated from the program by `./dev docs`. Do not edit. -->"
+
+SETTINGS_INTRODUCTION = """\
+This page lists every setting of `streamld serve`. You can give a setting as an option (`--max-payload 2MB`), as an
+environment variable (`STREAMLD_MAX_PAYLOAD=2MB`), or as a line in the config file (`max-payload = 2MB`).
+[Configuration](../operations/configuration.md) explains which source takes precedence, how to write
+[sizes and durations](../operations/configuration.md#sizes-and-durations), and how to
+[reload the settings](../operations/configuration.md#reload-the-settings)."""
+
+COMMANDS_INTRODUCTION = """\
+This page lists every command of the `streamld` program with its options. `streamld COMMAND --help` prints the same
+text. For an introduction, see the [command-line guide](../guides/command-line.md). All options that accept a size or
+a duration use [the same units](../operations/configuration.md#sizes-and-durations).
+
+Unless a command says otherwise, its exit status is 0 on success, 1 on failure, and 2 if the arguments or settings
+are invalid."""
+
+METRICS_INTRODUCTION = """\
+This page lists every metric that a gateway exports at `GET /metrics`, in the Prometheus text format. Each gateway
+reports its own values, and counters restart from 0 with the process.
+[Monitoring](../operations/monitoring.md) explains how to collect the metrics and which alerts to set up."""
+
+# Title, pattern for the names after "streamld_", and introduction. A metric belongs to the first section that matches.
+METRIC_SECTIONS = [
+    ("Connections", "connections|accepts|refused|sen[dt]|http", ""),
+    ("Publishing", "events_published|publish", ""),
+    ("Reading", "readers|events_delivered|gaps|commit_to_wire|tail", ""),
+    ("Store", "store", ""),
+    ("Streams and consumers", "stream|consumer|metrics_streams",
+     "These metrics are present only with [`--metrics-stream`](settings.md#--metrics-stream)."),
+    ("Retention", "retention", ""),
+    ("JSON Schema", "schema", ""),
+    ("Mirror", "mirror", "These metrics are present only on a [mirror](../operations/mirrors.md)."),
+    ("Process and configuration", "", ""),
+]
+OPEN_LABELS = {
+    "stream": "the name of the stream",
+    "consumer": "the name of the consumer",
+    "rule": "the prefix of the rule, followed by `*`",
+    "version": "the version number",
+}
+REASONS = {
+    "client_left": "the client disconnected or unsubscribed",
+    "finished": "the response was complete",
+    "gap": "a gap ended the subscription",
+    "replaced": "the same connection subscribed to the stream again",
+    "stuck": "the client stopped reading",
+    "shutdown": "the gateway shut down",
+    "store_failed": "the store could not be read",
+    "expired": "the token expired or was revoked",
+    "protocol_error": "the client violated the WebSocket protocol",
+    "timed_out": "the client did not respond to pings",
+    "trimmed": "events after the cursor were deleted",
+    "ahead": "the cursor is greater than the head of the stream",
+    "epoch": "the cursor belongs to another epoch of the stream",
+}
+
+SETTING = re.compile(r"--(?P<name>\S+)(?: (?P<value>[^\s(\[]+))?(?: \(default: (?P<default>.*)\))?(?: \[\w+\])*")
+# A span that is already code or in quotes, an option with its placeholder, or a word without surrounding punctuation.
+WORD = re.compile(r"`[^`]*`|(?<!\w)'[^']*'(?!\w)|--[a-z-]+ [A-Z]+\b|[^\s(]+?(?=[.,;:)]*(?:\s|$))")
+LOOKS_LIKE_CODE = re.compile(r"^(--?[a-z]|/|')|[*_<>=&\\|\[]|\w:[\w/]|^\d{4}-\d\d")
+
+
+def inline(text: str) -> str:
+    """Converts help text to Markdown: options, paths and patterns become code, and manual pages become links."""
+    def convert(match: re.Match[str]) -> str:
+        word = match[0]
+        if re.fullmatch(r"docs/[\w/-]+\.md(#[\w-]+)?", word):
+            return f"[{word}]({posixpath.relpath(word, 'docs/reference')})"
+        return f"`{word}`" if not word.startswith("`") and LOOKS_LIKE_CODE.search(word) else word
+    return WORD.sub(convert, text)
+
+
+def capitalized(text: str) -> str:
+    return text[:1].upper() + text[1:]
+
+
+def paragraph(text: str) -> str:
+    # A line break inside a code span or before a number would change how the text renders.
+    protected = re.sub(r"`[^`]*`| (?=\d+[.)] |[-+#] )", lambda match: match[0].replace(" ", "\0"), inline(text))
+    return textwrap.fill(protected, 120, break_long_words=False, break_on_hyphens=False).replace("\0", " ")
+
+
+def table(headings: tuple[str, str], rows: list[tuple[str, str]]) -> str:
+    lines = [" | ".join(cell.replace("|", r"\|") for cell in row) for row in (headings, ("---", "---"), *rows)]
+    return "\n".join(f"| {line} |" for line in lines)
+
+
+def setting_section(row: Row) -> Iterator[str]:
+    setting = SETTING.fullmatch(row.term)
+    if not setting:
+        raise ValueError(f"cannot parse this line of `streamld serve --help`: {row.term}")
+    name, value, default = setting.group("name", "value", "default")
+    facts = [f"Value: `{value}`" if value else "Value: none on the command line"]
+    if "[repeatable]" in row.term:
+        facts[0] += " (repeatable)"
+    if default:
+        facts.append(f"Default: {default}" if " " in default else f"Default: `{default}`")
+    else:
+        facts.append("Default: not set" if value else "Default: `off`")
+    facts.append(f"Environment variable: `STREAMLD_{name.upper().replace('-', '_')}`")
+    facts.append("A change requires: " + ("a reload" if "[reloadable]" in row.term else "a restart"))
+    yield from (f"### `--{name}`", paragraph(row.text), "\n".join(f"- {fact}" for fact in facts))
+
+
+def setting_links(group: Block) -> str:
+    return ", ".join(f"[`{option}`](#{option})" for option in (row.term.split()[0] for row in group.rows))
+
+
+def settings_page(program: str) -> Iterator[str]:
+    groups = [block for block in help_of(program, "serve") if block.kind == "rows"]
+    yield from ("# Settings", NOTICE, SETTINGS_INTRODUCTION)
+    yield table(("Group", "Settings"), [(capitalized(group.title), setting_links(group)) for group in groups])
+    for group in groups:
+        yield f"## {capitalized(group.title)}"
+        for row in group.rows:
+            yield from setting_section(row)
+
+
+def block_markdown(block: Block) -> Iterator[str]:
+    if block.kind == "prose":
+        yield paragraph(re.sub(r"^exit (status.*?)\.?$", r"Exit \1.", " ".join(block.lines)))
+    elif block.kind == "code":
+        if block.title not in ("", "usage"):
+            yield f"{capitalized(block.title)}:"
+        yield "\n".join(["```text" if block.title == "usage" else "```sh", *block.lines, "```"])
+    else:
+        if block.title.lower() not in ("", "options", "arguments", "commands"):
+            yield f"{capitalized(block.title)}:"
+        heading = "Option" if all(row.term.startswith("--") for row in block.rows) else "Argument"
+        yield table((heading, "Description"), [(f"`{row.term}`", inline(row.text)) for row in block.rows])
+
+
+def command_section(command: Command, shared: Block) -> Iterator[str]:
+    yield f"{'###' if ' ' in command.name else '##'} streamld {command.name}"
+    for block in command.blocks:
+        if block == shared:
+            yield "This command also accepts the [connection options](#connection-options)."
+        elif command.name == "serve" and block.kind == "rows":
+            if block.rows[0].term.startswith("--config "):
+                yield "[Settings](settings.md) lists all options of this command."
+        else:
+            yield from block_markdown(block)
+
+
+def commands_page(program: str) -> Iterator[str]:
+    commands = commands_of(program)
+    # The commands that talk to a gateway repeat one block of options. The page has that block only once.
+    tables = [block for command in commands for block in command.blocks if block.kind == "rows"]
+    shared = max(tables, key=tables.count)
+    yield from ("# Commands", NOTICE, COMMANDS_INTRODUCTION)
+    yield table(("Command", "Purpose"), [
+        (f"[`{command.name}`](#streamld-{command.name.replace(' ', '-')})", inline(command.summary))
+        for command in commands])
+    for command in commands:
+        yield from command_section(command, shared)
+    yield from ("## Connection options", "These options select the gateway or store that a command works with.")
+    yield from block_markdown(Block("rows", rows=shared.rows))
+
+
+def label_item(label: str, values: list[str]) -> str:
+    if label == "le":
+        return f"- Buckets: {float(values[0]) * 1e6:.0f} µs to {float(values[-2]):.1f} s, in powers of two"
+    if label == "reason":
+        return "\n".join([f"- Label `{label}`:", *(f"  - `{value}`: {REASONS[value]}" for value in values)])
+    return f"- Label `{label}`: " + OPEN_LABELS.get(label, ", ".join(f"`{value}`" for value in values))
+
+
+def section_of(family: Family) -> str:
+    return next(title for title, names, _ in METRIC_SECTIONS if re.match(f"streamld_({names})", family.name))
+
+
+def metrics_page(program: str) -> Iterator[str]:
+    families = metric_families(program)
+    yield from ("# Metrics", NOTICE, METRICS_INTRODUCTION)
+    for title, _, introduction in METRIC_SECTIONS:
+        yield from filter(None, (f"## {title}", introduction))
+        for family in (family for family in families if section_of(family) == title):
+            facts = [f"- Type: {family.type}", *(label_item(*label) for label in family.labels.items())]
+            yield from (f"### `{family.name}`", paragraph(family.help), "\n".join(facts))
+
+
+def main(program: str, directory: Path) -> None:
+    directory.mkdir(parents=True, exist_ok=True)
+    for name, page in (("settings", settings_page), ("commands", commands_page), ("metrics", metrics_page)):
+        (directory / f"{name}.md").write_text("\n\n".join(page(program)) + "\n", encoding="utf-8")
+
+
+if __name__ == "__main__":
+    main(sys.argv[1], Path(sys.argv[2]))
