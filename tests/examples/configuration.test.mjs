@@ -1,0 +1,46 @@
+// engine: sqlite
+// Runs docs/operations/configuration.md, and compares its tables of units with the program.
+
+import assert from "node:assert/strict";
+import { readFile } from "node:fs/promises";
+import { test } from "node:test";
+import { runToEnd } from "../integration/support/gateway.mjs";
+import { openManualPage } from "./support/manual_page.mjs";
+
+const path = "docs/operations/configuration.md";
+
+test("the examples work, and the reloaded limit applies", async (t) => {
+  const page = await openManualPage(t, path);
+  await page.run({ until: "Unix sockets" });
+
+  const publish = (count) =>
+    fetch(`${page.url()}/streams/a/events`, { method: "POST", headers: { "Content-Type": "application/x-ndjson" }, body: "1\n".repeat(count) });
+  assert.equal((await publish(501)).status, 413);
+  assert.equal((await publish(500)).status, 201);
+
+  await page.run();
+});
+
+test("every unit in the tables has its documented value", async () => {
+  const text = await readFile(new URL(`../../${path}`, import.meta.url), "utf8");
+  const rowsOf = (heading) =>
+    text
+      .split(`### ${heading}\n`)[1]
+      .split("\n#")[0]
+      .match(/^\| `.*/gm);
+  const unitsOf = (row) => row.match(/(?<=`)\w+(?=`)/g);
+  // Each pair must have the same value: a number with a documented unit, and the same amount in another unit.
+  const sizes = rowsOf("Sizes").flatMap((row) => unitsOf(row).map((unit) => [`bytes=1${unit}`, `bytes=${row.replace(/\D/g, "")}`]));
+  const seconds = { ms: 1, s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000, w: 604_800_000 };
+  const durations = rowsOf("Durations").flatMap((row) => unitsOf(row).map((unit) => [`age=1000${unit}`, `age=${seconds[unitsOf(row)[0]]}s`]));
+  const pairs = [...sizes, ...durations];
+  assert.ok(sizes.length > 15 && durations.length > 20, "the tables were found");
+
+  const printed = async (side) => {
+    const { code, stdout, stderr } = await runToEnd(["check", ...pairs.map((pair, index) => `--retention=s${index}?${pair[side]}`)]);
+    assert.equal(code, 0, stderr);
+    return stdout;
+  };
+
+  assert.equal(await printed(0), await printed(1));
+});
