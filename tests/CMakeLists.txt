@@ -267,7 +267,8 @@ target_link_libraries(
 find_package(Python3 COMPONENTS Interpreter)
 if(Python3_FOUND)
   foreach(
-    script IN ITEMS check_format check_comments check_documents check_layers lint_coroutines check_scripts
+    script IN ITEMS check_format check_comments check_documents check_reference check_layers
+                    lint_coroutines check_scripts
   )
     string(REGEX REPLACE "^[a-z]+_" "lint." name "${script}")
     add_test(NAME ${name} COMMAND "${Python3_EXECUTABLE}" "${CMAKE_CURRENT_SOURCE_DIR}/lint/${script}.py")
