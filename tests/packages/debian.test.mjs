@@ -9,7 +9,7 @@ import { dirname, join } from "node:path";
 import { after, before, describe, it } from "node:test";
 import { fileURLToPath } from "node:url";
 import { gunzipSync } from "node:zlib";
-import { block } from "../examples/support/operating.mjs";
+import { namedBlock } from "../examples/support/named_block.mjs";
 import { program } from "../integration/support/gateway.mjs";
 import { needsRight } from "../integration/support/tools.mjs";
 import { runOk } from "./support/run.mjs";
@@ -40,7 +40,8 @@ describe("the Debian package", () => {
 
   it("keeps the events when it is upgraded, put back, removed and purged", { skip: needsRight(machine, "/srv", "true") }, async () => {
     for (const file of ["use_package.sh", "systemctl"]) await copyFile(join(here, file), join(folder, file));
-    for (const name of ["install", "upgrade", "go-back"]) await writeFile(join(folder, name), block(name));
+    await writeFile(join(folder, "install"), namedBlock("docs/operations/install.md", "install"));
+    for (const name of ["upgrade", "go-back"]) await writeFile(join(folder, name), namedBlock("docs/operations/upgrade.md", name));
 
     const { events } = JSON.parse(await runOk(machine, folder, "/srv/use_package.sh"));
 
