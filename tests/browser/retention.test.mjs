@@ -22,7 +22,8 @@ it("a rule's limits are read as they are written, and nothing is guessed", () =>
   for (const units of [pieces, sizes, times])
     for (const value of [0, 1, 90, 86_400, 2 ** 30, 2 ** 53 - 1]) assert.equal(readAmount(writeAmount(value, units), units), value);
   assert.equal(readAmount(" 12H ", times), 43_200);
-  for (const text of ["7", "3 m", "1,5 h", "1.5 h", "-1 s", "h", "999999999999999 d"]) assert.equal(readAmount(text, times), undefined, text);
+  for (const text of ["7", "3 M", "2 months", "1,5 h", "1.5 s", "-1 s", "h", "999999999999999 d"])
+    assert.equal(readAmount(text, times), undefined, text);
 });
 
 describe("the dashboard", () => {

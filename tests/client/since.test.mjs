@@ -17,7 +17,7 @@ describe("the age where a subscription begins", () => {
   const sinceAfter = (waited, since) => nextStart(begin({ since }), waited).since;
 
   it("grows by the time that it waited", () => {
-    const ages = { "-15m": "-960s", "-1h": "-3660s", "-2d": "-172860s", "-1w": "-604860s", "30s": "-90s" };
+    const ages = { "-15m": "-960s", "-1h": "-3660s", "-2d": "-172860s", "-1w": "-604860s", "30s": "-90s", "-1h30m": "-5460s" };
 
     for (const [since, later] of Object.entries(ages)) assert.equal(sinceAfter(60 * second, since), later);
   });

@@ -4,11 +4,11 @@
 
 #include "app/daily/command.hpp"
 #include "app/daily/grant_words.hpp"
-#include "app/duration.hpp"
 #include "app/standard_streams.hpp"
 #include "auth/jwt.hpp"
 #include "base/json_string.hpp"
 #include "base/text_file.hpp"
+#include "base/units.hpp"
 #include "store/secret.hpp"
 
 #include <boost/json/object.hpp>

@@ -1,5 +1,6 @@
 // How a subscription moves on: pure functions from what was known and what happened to what is known now.
 
+import { parseDuration } from "./duration.js";
 import type { GapDecision, SubscriptionState } from "./types.js";
 import type { GapSignal, Start, Subscribed } from "./wire.js";
 
@@ -46,16 +47,13 @@ export function begin(asked: Omit<Start, "since"> & { readonly since?: string | 
 export const firstPart = (cursor: number, latestThrough = 0) =>
   cursor < latestThrough ? { latestThrough } : undefined;
 
-const ages = /^-?(\d+)([smhdw])$/;
-const secondsIn: Record<string, number> = { s: 1, m: 60, h: 3600, d: 86_400, w: 604_800 };
-
 /** What to ask the gateway for. It counts an age from now, and the program did `waited` milliseconds ago. */
 export function nextStart({ start, cursor, epoch, latestThrough }: Progress, waited = 0): Start {
   if (cursor !== undefined) return { after: cursor, epoch, ...firstPart(cursor, latestThrough) };
-  const [, count, unit = ""] = ages.exec(start.since ?? "") ?? [];
+  const age = parseDuration(start.since?.replace(/^-/, "") ?? "");
   const late = Math.round(waited / 1000);
-  if (!unit || late < 1) return start;
-  return { ...start, since: `-${Number(count) * (secondsIn[unit] ?? 1) + late}s` };
+  if (age === undefined || late < 1) return start;
+  return { ...start, since: `-${Math.ceil(age) + late}s` };
 }
 
 export function ask(progress: Progress, ref: number): Progress {

@@ -1,5 +1,6 @@
 // A place in a stream, as people say it: an event's number, or a time.
 
+import { parseDuration } from "../../../client/src/duration.js";
 import { readJson, streamPath } from "../gateway/rest.js";
 
 /** The time is in Unix seconds. */
@@ -9,7 +10,6 @@ export const placeForms =
   "Enter a sequence number, or a time such as 14:05, 2 h ago or 2026-01-31 14:05.";
 
 const months = ["jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec"];
-const units: Readonly<Record<string, number>> = { s: 1, m: 60, h: 3600, d: 86_400 };
 
 const forms: readonly (readonly [RegExp, (found: readonly string[], now: Date) => Place])[] = [
   [
@@ -17,12 +17,6 @@ const forms: readonly (readonly [RegExp, (found: readonly string[], now: Date) =
     ([, digits = ""]) => ({ number: Number(digits.replaceAll(",", "")) }),
   ],
   [/^(\d{1,2}):(\d\d)(?::(\d\d))?$/, ([, ...clock], now) => ({ time: lately(clock, now) })],
-  [
-    /^(\d{1,6}) ?([smhd])[a-z]*(?: ago)?$/,
-    ([, many, unit = ""], now) => ({
-      time: now.getTime() / 1000 - Number(many) * (units[unit] ?? 0),
-    }),
-  ],
   [
     /^(\d{4})-(\d\d)-(\d\d)(?:[t ](\d\d):(\d\d)(?::(\d\d))?)?$/,
     ([, year, month, ...rest]) => ({ time: timeOf(Number(year), Number(month) - 1, rest) }),
@@ -38,6 +32,8 @@ const forms: readonly (readonly [RegExp, (found: readonly string[], now: Date) =
 
 /** Undefined where it is neither. */
 export function parsePlace(text: string, now = new Date()): Place | undefined {
+  const age = parseDuration(text.trim().replace(/^-| ago$/gi, ""));
+  if (age !== undefined) return { time: Math.max(0, now.getTime() / 1000 - age) };
   const said = text.trim().toLowerCase();
   for (const [form, read] of forms) {
     const found = form.exec(said);

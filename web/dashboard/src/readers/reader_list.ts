@@ -6,6 +6,8 @@ export interface Reader {
   readonly id: number;
   readonly transport: "sse" | "websocket" | "longpoll" | "ndjson";
   readonly stream: string;
+  /** The pattern of a pattern subscription. `stream` then has the same value. */
+  readonly match?: string;
   readonly cursor: number;
   readonly lag: number;
   readonly since: number;

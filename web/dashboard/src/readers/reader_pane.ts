@@ -23,10 +23,15 @@ export function readerPane(
   const { stream, consumer, subject, key } = reader;
   const state = add("Status");
   const cursor = element("a", "", { title: "Show this event" });
-  add("Stream", element("a", "", { href: linkToStream(stream) }, named(stream)));
-  add("Cursor", cursor);
-  if (key !== undefined)
-    add("Key filter", element("a", "", { href: linkToStream(stream, { key }) }, named(key)));
+  if (reader.match === undefined) {
+    add("Stream", element("a", "", { href: linkToStream(stream) }, named(stream)));
+    add("Cursor", cursor);
+    if (key !== undefined)
+      add("Key filter", element("a", "", { href: linkToStream(stream, { key }) }, named(key)));
+  } else {
+    add("Pattern", named(reader.match));
+    if (key !== undefined) add("Key filter", named(key));
+  }
   if (consumer !== undefined) add("Consumer", named(consumer));
   if (subject !== undefined) add("Token subject", subject);
   add("Client address", reader.client);

@@ -1,6 +1,7 @@
 // The limits of a rule as people read and write them. What is shown can be typed again, and is the same number then.
 
 import type { Retention } from "@streamld/client";
+import { parseDuration } from "../../../client/src/duration.js";
 import { count, dateAndTime, plural } from "../dom/format.js";
 
 /** The largest first. */
@@ -25,13 +26,24 @@ export function writeAmount(value: number, units: Units): string {
   return `${count(value / size)} ${name}`.trim();
 }
 
-/** Undefined where it is none. Nothing is guessed, since a rule removes events: `1,5 h` and `3 m` are refused. */
+/** Accepts the gateway's units, and commas between thousands. Returns undefined for any other text. */
 export function readAmount(text: string, units: Units): number | undefined {
-  const [, digits, unit] =
-    /^(\d+|\d{1,3}(?:,\d{3})+) *([a-z]*)$/.exec(text.trim().toLowerCase()) ?? [];
-  const [, size] = units.find(([name]) => name.toLowerCase() === unit) ?? [];
-  const value = Number(digits?.replaceAll(",", "")) * Number(size);
+  const plain = text.trim().replace(/^\d{1,3}(,\d{3})+/, (digits) => digits.replaceAll(",", ""));
+  const parse = units === times ? parseDuration : units === sizes ? parseSize : parseCount;
+  const value = parse(plain);
   return Number.isSafeInteger(value) ? value : undefined;
+}
+
+const parseCount = (text: string) => (/^\d+$/.test(text) ? Number(text) : undefined);
+
+/** KB, MB, GB and TB are powers of 1000. KiB, Ki, K and so on are powers of 1024. */
+function parseSize(text: string): number | undefined {
+  const [, amount, prefix, suffix] = /^(\d*\.\d+|\d+) *([kmgt])(b|ib?)?$/i.exec(text) ?? [];
+  if (!prefix) return parseCount(text.replace(/ *b(ytes?)?$/i, ""));
+  const base = suffix?.toLowerCase() === "b" ? 1000 : 1024;
+  const bytes = Number(amount) * base ** ("kmgt".indexOf(prefix.toLowerCase()) + 1);
+  // Rounding first keeps 1.001KB from becoming 1000.999... and then 1000 bytes.
+  return Math.floor(Number(bytes.toFixed(3)));
 }
 
 /** Milliseconds: the last year that has four digits. The store takes later times than a `Date` does. */
