@@ -10,7 +10,7 @@ namespace streamld::store {
 namespace {
 
 void require_digest(bool is_done) {
-    if (!is_done) throw error(errc::unavailable, "no SHA-256 here");
+    if (!is_done) throw error(errc::unavailable, "OpenSSL does not provide SHA-256");
 }
 
 // OpenSSL takes longer to find the algorithm than to hash a token.

@@ -19,11 +19,11 @@ const char* text_of(errc code) noexcept {
     case errc::unknown_stream:
         return "unknown stream";
     case errc::precondition:
-        return "the head is not the expected one";
+        return "the stream's head or epoch is not the expected one";
     case errc::idempotency_conflict:
-        return "the idempotency key was used for another publish";
+        return "the idempotency key was used for a different publish";
     case errc::consumers_behind:
-        return "a consumer's saved offset is below the new horizon";
+        return "a consumer has not processed these events";
     case errc::busy:
         return "the store is busy";
     case errc::unavailable:

@@ -75,12 +75,12 @@ public:
     json_check run() noexcept {
         if (begin_ == end_) return failed("empty");
         if (std::string_view(begin_, end_).starts_with("\xEF\xBB\xBF"))
-            return failed("begins with a byte-order mark");
+            return failed("unexpected byte-order mark");
         skip_space();
         const bool is_object = at_ != end_ && *at_ == '{';
         if (!scan_values()) return failed(fault_);
         skip_space();
-        if (at_ != end_) return failed("text behind the value");
+        if (at_ != end_) return failed("unexpected text after the value");
         json_check result;
         result.is_object = is_object;
         result.has_line_breaks = has_line_breaks_;
@@ -127,7 +127,7 @@ private:
     // A scalar, an empty container, or the start of a container.
     bool scan_value(bool& is_open) noexcept {
         skip_space();
-        if (at_ == end_) return fail("ends before its value");
+        if (at_ == end_) return fail("unexpected end of input");
         switch (*at_) {
         case '{':
             return open(true, is_open);
@@ -148,7 +148,7 @@ private:
 
     bool open(bool is_object, bool& is_open) noexcept {
         if (depth_ >= depth_max_)
-            return fail(depth_max_ == 64 ? "nested deeper than 64" : "nested too deep");
+            return fail(depth_max_ == 64 ? "nested more than 64 levels deep" : "nested too deeply");
         ++at_;
         skip_space();
         if (at_ != end_ && *at_ == (is_object ? '}' : ']')) {
@@ -172,7 +172,7 @@ private:
     bool leave_values() noexcept {
         while (depth_ > 0) {
             skip_space();
-            if (at_ == end_) return fail("ends inside an object or array");
+            if (at_ == end_) return fail("unterminated object or array");
             const bool is_object = is_in_object();
             if (*at_ == ',') {
                 ++at_;
@@ -188,7 +188,7 @@ private:
 
     bool scan_name() noexcept {
         skip_space();
-        if (at_ == end_ || *at_ != '"') return fail("expected a member's name");
+        if (at_ == end_ || *at_ != '"') return fail("expected a field name");
         if (!scan_string()) return false;
         skip_space();
         if (at_ == end_ || *at_ != ':') return fail("expected a colon");
@@ -204,7 +204,7 @@ private:
                 at_ += run;
                 if (run != 8) break;
             }
-            if (at_ == end_) return fail("ends inside a string");
+            if (at_ == end_) return fail("unterminated string");
             const auto c = static_cast<byte>(*at_);
             if (c == '"') {
                 ++at_;
@@ -225,17 +225,17 @@ private:
     }
 
     bool scan_escape() noexcept {
-        if (end_ - at_ < 2) return fail("ends inside a string");
+        if (end_ - at_ < 2) return fail("unterminated string");
         const char kind = at_[1];
         if (kind != 'u') {
             if (kind == '\0' || std::strchr("\"\\/bfnrt", kind) == nullptr)
-                return fail("unknown escape");
+                return fail("invalid escape sequence");
             at_ += 2;
             return true;
         }
-        if (end_ - at_ < 6) return fail("ends inside a string");
+        if (end_ - at_ < 6) return fail("unterminated string");
         for (int i = 2; i < 6; ++i)
-            if (!is_hex(at_[i])) return fail("unknown escape");
+            if (!is_hex(at_[i])) return fail("invalid escape sequence");
         at_ += 6;
         return true;
     }
@@ -259,16 +259,16 @@ private:
         if (at_ != end_ && *at_ == '0') {
             ++at_;
         } else if (!scan_digits()) {
-            return fail(at_ == start ? "not a JSON value" : "bad number");
+            return fail(at_ == start ? "not a JSON value" : "invalid number");
         }
         if (at_ != end_ && *at_ == '.') {
             ++at_;
-            if (!scan_digits()) return fail("bad number");
+            if (!scan_digits()) return fail("invalid number");
         }
         if (at_ != end_ && (*at_ == 'e' || *at_ == 'E')) {
             ++at_;
             if (at_ != end_ && (*at_ == '+' || *at_ == '-')) ++at_;
-            if (!scan_digits()) return fail("bad number");
+            if (!scan_digits()) return fail("invalid number");
         }
         return true;
     }

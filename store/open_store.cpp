@@ -97,14 +97,14 @@ std::string fault_of_store_url(const std::string& url) {
     const auto scheme = scheme_of(url);
     const auto driver = scheme.find('+');
     if (driver != std::string_view::npos && is_postgres_scheme(scheme.substr(0, driver)))
-        return "the store's address names a driver, which is for other programs: write "
+        return "the store URL specifies a driver, which streamld does not use: write "
                "postgresql://... without the " +
                std::string(scheme.substr(driver));
     const std::string path = sqlite_path(url);
     const bool is_file =
         !path.empty() && path != ":memory:" && path.find('\0') == std::string::npos;
     if (!is_file || (!scheme.empty() && scheme != "sqlite"))
-        return "the store is sqlite:<path> or postgres://...";
+        return "the store must be sqlite:<path> or postgres://...";
     return {};
 }
 

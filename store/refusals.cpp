@@ -7,37 +7,37 @@ error unknown_stream() {
 }
 
 error another_head(offset_t head) {
-    return error(errc::precondition, "the stream's head is another", head);
+    return error(errc::precondition, "the stream's head is not the expected one", head);
 }
 
 error another_epoch(offset_t head) {
-    return error(errc::precondition, "the stream's epoch is another", head);
+    return error(errc::precondition, "the stream's epoch is not the expected one", head);
 }
 
 error beyond_head(offset_t head) {
-    return error(errc::invalid_cursor, "the offset is beyond the stream's head", head);
+    return error(errc::invalid_cursor, "the offset is greater than the stream's head", head);
 }
 
 error consumers_behind(offset_t head) {
-    return error(
-        errc::consumers_behind, "a consumer's saved offset is below the new horizon", head
-    );
+    return error(errc::consumers_behind, "a consumer has not processed these events", head);
 }
 
 error stream_closed(offset_t head) {
-    return error(errc::stream_closed, "the stream has ended and takes no more events", head);
+    return error(errc::stream_closed, "the stream is closed and accepts no more events", head);
 }
 
 error idempotency_conflict() {
-    return error(errc::idempotency_conflict, "this idempotency key was used for another publish");
+    return error(
+        errc::idempotency_conflict, "this idempotency key was already used for a different publish"
+    );
 }
 
 error no_numbers_left() {
-    return error(errc::full, "the stream has no numbers left");
+    return error(errc::full, "the stream has reached the highest possible sequence number");
 }
 
 error too_many_streams() {
-    return error(errc::full, "the store has no room for another stream");
+    return error(errc::full, "the store has reached the maximum number of streams");
 }
 
 error too_many_waiting() {
@@ -45,7 +45,7 @@ error too_many_waiting() {
 }
 
 error too_late() {
-    return error(errc::busy, "the deadline passed before the write's turn came");
+    return error(errc::busy, "the deadline passed while the write was queued");
 }
 
 error transaction_too_late() {
@@ -55,12 +55,12 @@ error transaction_too_late() {
 error somebody_else_publishes(const std::string& stream) {
     return error(
         errc::precondition,
-        "somebody else publishes to stream '" + stream + "'; stop that, and import again"
+        "another program is publishing to stream '" + stream + "'; stop it and run the import again"
     );
 }
 
 error transaction_over() {
-    return error(errc::busy, "the transaction is over");
+    return error(errc::busy, "the transaction has already ended");
 }
 
 } // namespace streamld::store

@@ -11,7 +11,7 @@ namespace streamld::store {
 std::string random_bytes(std::size_t count) {
     std::string bytes(count, '\0');
     if (::getentropy(bytes.data(), bytes.size()) != 0)
-        throw std::system_error(errno, std::generic_category(), "no random numbers");
+        throw std::system_error(errno, std::generic_category(), "cannot generate random numbers");
     return bytes;
 }
 

@@ -135,15 +135,15 @@ namespace {
 std::string_view reason_of(verdict judged) {
     switch (judged) {
     case verdict::ahead:
-        return "the cursor is beyond the head";
+        return "the cursor is greater than the stream's head";
     case verdict::foreign:
-        return "the stream was deleted, or the store was put back to an earlier state; subscribe "
-               "anew";
+        return "the stream was deleted, or the store was restored to an earlier state; subscribe "
+               "again";
     case verdict::trimmed:
     case verdict::resolvable:
         break;
     }
-    return "the events behind the cursor are trimmed or deleted";
+    return "events after the cursor were trimmed or deleted";
 }
 
 } // namespace

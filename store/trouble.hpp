@@ -38,7 +38,7 @@ public:
     void clear() noexcept {
         if (!current_.failed()) return;
         current_ = {};
-        observer_->trouble(current_, "the store works again");
+        observer_->trouble(current_, "the store has recovered");
     }
 
 private:

@@ -36,16 +36,17 @@ void require_payload(const new_event& event, bool is_json, bool is_object) {
 void require_settable(const retention_scope& scope) {
     require_valid(scope);
     if (scope.is_prefix && scope.name.ends_with('*'))
-        throw error(errc::invalid_name, "a prefix is no pattern; leave out the *");
+        throw error(errc::invalid_name, "a prefix is not a pattern; remove the *");
 }
 
 void require_limits(const retention_rule& rule) {
     for (const auto& limit : {rule.count, rule.age, rule.bytes, rule.expire_after, rule.expire_at})
         if (limit && (*limit < 0 || *limit > offset_max))
-            throw error(errc::invalid_payload, "a limit is a number from 0 to 2^53-1");
+            throw error(errc::invalid_payload, "a limit must be a number from 0 to 2^53-1");
     if (rule.expire_at && *rule.expire_at < expire_at_min)
         throw error(
-            errc::invalid_payload, "the time of expiry lies before 1973; it is in milliseconds"
+            errc::invalid_payload,
+            "the expiry time is before 1973; specify it in milliseconds, not seconds"
         );
 }
 
@@ -59,8 +60,8 @@ void require_stream_name(const std::string& name) {
     if (is_valid_name(name)) return;
     throw error(
         errc::invalid_name,
-        "a stream name is 1 to 512 bytes of UTF-8 without control characters, and not \".\" or "
-        "\"..\""
+        "a stream name must be 1 to 512 bytes of UTF-8 without control characters, and not \".\" "
+        "or \"..\""
     );
 }
 
@@ -68,19 +69,21 @@ void require_consumer_name(const std::string& name) {
     if (is_valid_name(name)) return;
     throw error(
         errc::invalid_name,
-        "a consumer name is 1 to 512 bytes of UTF-8 without control characters, and not \".\" or "
-        "\"..\""
+        "a consumer name must be 1 to 512 bytes of UTF-8 without control characters, and not \".\" "
+        "or \"..\""
     );
 }
 
 void require_key(const std::string& key) {
     if (is_valid_key(key)) return;
-    throw error(errc::invalid_name, "a key is 1 to 512 bytes of UTF-8 without control characters");
+    throw error(
+        errc::invalid_name, "a key must be 1 to 512 bytes of UTF-8 without control characters"
+    );
 }
 
 void require_offset(offset_t offset) {
     if (offset >= 0 && offset <= offset_max) return;
-    throw error(errc::invalid_cursor, "an offset is a number from 0 to 2^53-1");
+    throw error(errc::invalid_cursor, "an offset must be a number from 0 to 2^53-1");
 }
 
 void require_valid(const append_request& request) {
@@ -89,7 +92,7 @@ void require_valid(const append_request& request) {
         throw error(errc::invalid_payload, "there is no event to publish");
     const std::string& type = request.content_type;
     if (type.empty() || type.size() > content_type_bytes_max || !is_plain_utf8(type))
-        throw error(errc::invalid_payload, "the content type is not a media type");
+        throw error(errc::invalid_payload, "the content type is not a valid media type");
     if (request.expected_head) require_offset(*request.expected_head);
     const bool is_json = is_json_type(type);
     const bool is_object = type == "application/ld+json";
@@ -114,7 +117,7 @@ void require_valid(const retention_scope& scope) {
     if (!scope.is_prefix) return require_stream_name(scope.name);
     if (scope.name.empty() || is_valid_key(scope.name)) return;
     throw error(
-        errc::invalid_name, "a prefix is at most 512 bytes of UTF-8 without control characters"
+        errc::invalid_name, "a prefix must be at most 512 bytes of UTF-8 without control characters"
     );
 }
 
@@ -126,9 +129,9 @@ void require_valid(const retention_rule& rule) {
 void require_valid(const schema_rule& rule) {
     require_settable(rule.scope);
     if (rule.schema.size() > schema_bytes_max)
-        throw error(errc::too_large, "a schema is at most 256 KiB");
+        throw error(errc::too_large, "the schema exceeds the limit of 256 KiB");
     if (!is_storable_text(rule.schema))
-        throw error(errc::invalid_payload, "a schema is JSON text in UTF-8");
+        throw error(errc::invalid_payload, "a schema must be JSON text in UTF-8");
 }
 
 void require_valid(const amend_request& request) {
@@ -138,7 +141,9 @@ void require_valid(const amend_request& request) {
     for (const auto& [name, value] : request.attributes)
         if (name.size() > attribute_name_bytes_max || !is_storable_text(name) ||
             !is_storable_text(value))
-            throw error(errc::invalid_name, "an attribute is UTF-8, with a name of at most 1 KiB");
+            throw error(
+                errc::invalid_name, "an attribute must be UTF-8, with a name of at most 1 KiB"
+            );
 }
 
 } // namespace streamld::store

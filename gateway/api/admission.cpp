@@ -45,15 +45,17 @@ auth::origin_verdict guard(exchange& request) {
     if (!is_for_anyone && is_open && !auth::is_host_allowed(host, rules))
         throw problem(
             kind::forbidden,
-            "this server answers as localhost and as its --public-url only, so that no other name "
-            "can be pointed at it"
+            "the Host " + api::quoted(host.value_or("")) +
+                " is not allowed; without tokens, the gateway accepts only localhost and the host "
+                "of --public-url, to prevent DNS rebinding"
         );
     if (origin && request.request().count("Origin") > 1)
-        throw problem(kind::invalid_request, "send one Origin header");
+        throw problem(kind::invalid_request, "the request has more than one Origin header");
     if (verdict == auth::origin_verdict::refused && !is_for_anyone)
         throw problem(
             kind::forbidden,
-            "this origin may not use the server; its operator can list it with --allow-origin"
+            "the origin " + api::quoted(origin.value_or("")) +
+                " is not allowed (CORS); add it to the gateway's --allow-origin"
         );
     return verdict;
 }
@@ -77,7 +79,7 @@ net::response preflight_answer(const exchange& request) {
 }
 
 problem unknown_method(std::string_view method, const std::string& allow) {
-    std::string detail = "this path knows " + allow;
+    std::string detail = "this path supports only " + allow;
     if (method == "POST") detail += "; publish to /streams/{name}/events";
     problem refusal(kind::method_not_allowed, std::move(detail));
     refusal.with_allow(allow);

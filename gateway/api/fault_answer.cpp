@@ -39,7 +39,7 @@ problem problem_of(const exchange& request, const std::exception_ptr& fault) {
     } catch (const std::exception& failed) {
         log_failure(request, failed.what());
     }
-    return {kind::internal, "something went wrong here; it was logged"};
+    return {kind::internal, "an internal error occurred; the gateway's log has the details"};
 }
 
 /// A proxy sees no more of an answer than its status, and some 503s may have stored something: one

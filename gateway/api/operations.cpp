@@ -49,7 +49,7 @@ answer_t tell_health(exchange&) {
 }
 
 answer_t tell_readiness(exchange& request) {
-    if (request.here.is_leaving) throw problem(kind::shutting_down, "the server is about to stop");
+    if (request.here.is_leaving) throw problem(kind::shutting_down, "the gateway is shutting down");
     if (request.here.mirroring != nullptr && !request.here.mirroring->has_copied)
         throw problem(kind::store_unavailable, "this mirror has not completed its first copy");
     const auto deadline = std::chrono::steady_clock::now() + probe_timeout;

@@ -37,7 +37,7 @@ boost::asio::awaitable<bool> answer_request(exchange& request) {
         answer = std::move(admitted.answer);
         if (admitted.row != nullptr) {
             if (request.method == "DELETE")
-                co_await require_empty_body(request, "give the options in the query");
+                co_await require_empty_body(request, "pass the options as query parameters");
             auto given = co_await admitted.row->answer(request);
             answer = std::move(given);
         }

@@ -17,7 +17,7 @@ answer_t give_ticket(exchange& request) {
     refuse_conditions(request.request());
     std::string token; // Read here, since the head is gone behind the body.
     if (!request.here.who.is_open()) token = find_credential(request).text;
-    co_await require_empty_body(request, "a ticket always has the rights of your token");
+    co_await require_empty_body(request, "a ticket always has the same permissions as your token");
     net::response answer(201);
     answer.set("Content-Type", "application/json");
     answer.set("Cache-Control", "no-store");

@@ -1,6 +1,7 @@
 #include "auth/authenticator.hpp"
 
 #include "auth/digest.hpp"
+#include "auth/policy.hpp"
 
 #include <utility>
 
@@ -10,7 +11,7 @@ authenticator::authenticator(credential_files files)
     : is_open_(!files.are_given()), files_(std::move(files)),
       current_(std::make_shared<const credentials>(files_)) {}
 
-grant_ptr authenticator::identify(std::string_view token) {
+grant_ptr authenticator::identify(std::string_view token, std::string_view* rejection) {
     std::string digest = sha256(token);
     std::shared_ptr<const credentials> asked;
     {
@@ -22,8 +23,11 @@ grant_ptr authenticator::identify(std::string_view token) {
         }
         asked = current_;
     }
-    grant_ptr allowed = asked->identify(token); // Slow, so the others do not wait for it.
-    if (!allowed) return nullptr;
+    grant_ptr allowed = asked->verify(token); // Slow, so the others do not wait for it.
+    if (!allowed || !allowed->holds_at(grant::clock::now())) {
+        if (rejection != nullptr) *rejection = token_rejection(allowed.get());
+        return nullptr;
+    }
     const std::lock_guard lock{mutex_};
     if (asked == current_) { // Else the answer is from before reload().
         if (known_.size() >= known_max) known_.clear();

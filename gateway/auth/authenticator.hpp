@@ -22,8 +22,8 @@ public:
     /// No credentials were configured. Constant.
     [[nodiscard]] bool is_open() const noexcept { return is_open_; }
 
-    /// Null if the token is not valid now.
-    [[nodiscard]] grant_ptr identify(std::string_view token);
+    /// Null if the token is not valid now. `rejection` then receives the reason for the client.
+    [[nodiscard]] grant_ptr identify(std::string_view token, std::string_view* rejection = nullptr);
 
     /// Reads the files anew, on one thread at a time; the others are not kept waiting. Returns what
     /// is wrong with a file; what that one said before stays in force, and the other file counts.

@@ -38,15 +38,18 @@ void add_line(std::string_view line, token_table& tokens) {
     const auto rights = parse_object(trimmed(line.substr(token_end), line_space));
     if (!rights)
         throw std::invalid_argument(
-            "behind the token must stand its grant, such as {\"subscribe\":[\"*\"]}"
+            "the token must be followed by its grant, such as {\"subscribe\":[\"*\"]}"
         );
     if (!tokens.emplace(sha256(token), read_grant(*rights)).second)
-        throw std::invalid_argument("this token stands in a line before, too");
+        throw std::invalid_argument("this token already appears on an earlier line");
 }
 
 token_table read_tokens(std::string_view text) {
     // Somebody is just writing it, perhaps: that must not end everybody's connections.
-    if (text.empty()) throw std::invalid_argument("it is empty; a comment alone lets nobody in");
+    if (text.empty())
+        throw std::invalid_argument(
+            "the file is empty; to reject all tokens, leave only a comment in it"
+        );
     token_table tokens;
     std::size_t number = 0;
     for (std::size_t at = 0; at < text.size();) {
@@ -72,7 +75,10 @@ std::string describe_option(const char* option, const std::string& path) {
     const bool is_shown =
         std::filesystem::exists(path, ignored) ||
         (path.starts_with('/') && path.find_first_not_of(plain) == std::string::npos);
-    return std::string{option} + (is_shown ? ' ' + path : " must name a file (not shown here)");
+    return std::string{option} +
+           (is_shown
+                ? ' ' + path
+                : " must be the path of a file (the value is not shown, in case it is a secret)");
 }
 
 bool is_same(const grant& one, const grant& other) {
@@ -94,8 +100,9 @@ std::string describe_time(const grant& allowed, grant::clock::time_point now) {
     const auto seconds = [](grant::clock::duration time) {
         return std::to_string(std::chrono::ceil<std::chrono::seconds>(time).count()) + " s";
     };
-    if (now < allowed.from) return "it holds only in " + seconds(allowed.from - now) + " (`nbf`)";
-    return "it ran out " + seconds(now - allowed.until) + " ago (`exp`)";
+    if (now < allowed.from)
+        return "it is not valid for another " + seconds(allowed.from - now) + " (`nbf`)";
+    return "it expired " + seconds(now - allowed.until) + " ago (`exp`)";
 }
 
 } // namespace
@@ -148,14 +155,15 @@ std::unique_ptr<const credentials::impl> credentials::read(
 
 credentials::~credentials() = default;
 
-grant_ptr credentials::identify(std::string_view token, std::string* why) const {
-    grant_ptr allowed;
+grant_ptr credentials::verify(std::string_view token, std::string* why) const {
     const auto known = impl_->tokens->find(sha256(token));
-    if (known != impl_->tokens->end()) {
-        allowed = known->second;
-    } else if (const auto claims = open_jws(token, impl_->keys, why)) {
-        allowed = read_claims(*claims, impl_->claims, why);
-    }
+    if (known != impl_->tokens->end()) return known->second;
+    const auto claims = open_jws(token, impl_->keys, why);
+    return claims ? read_claims(*claims, impl_->claims, why) : nullptr;
+}
+
+grant_ptr credentials::identify(std::string_view token, std::string* why) const {
+    grant_ptr allowed = verify(token, why);
     const auto now = grant::clock::now();
     if (!allowed || allowed->holds_at(now)) return allowed;
     if (why != nullptr) *why = describe_time(*allowed, now);

@@ -44,6 +44,9 @@ public:
     /// refusal, in words for the operator; may be null.
     [[nodiscard]] grant_ptr identify(std::string_view token, std::string* why = nullptr) const;
 
+    /// Like identify(), but also returns the grant of a token that has expired or is not valid yet.
+    [[nodiscard]] grant_ptr verify(std::string_view token, std::string* why = nullptr) const;
+
     /// Keys of --jwt-keys that are passed over, each with the reason, in words for the operator.
     [[nodiscard]] const std::vector<std::string>& unusable_keys() const noexcept;
 

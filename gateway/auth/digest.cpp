@@ -27,7 +27,7 @@ std::string hmac_sha256(std::string_view secret, std::string_view text) {
         reinterpret_cast<unsigned char*>(code.data()),
         &size
     );
-    if (made == nullptr) throw std::runtime_error("no SHA-256 here");
+    if (made == nullptr) throw std::runtime_error("OpenSSL does not provide SHA-256");
     return code;
 }
 

@@ -43,9 +43,8 @@ std::shared_ptr<grant> read_grant(const boost::json::value& json) {
             allowed->is_admin = member.value().get_bool();
         } else {
             // One that we do not know could be a limit, so it is not passed over.
-            throw std::invalid_argument(
-                "a grant has no members but \"publish\", \"subscribe\", \"consumers\" and \"admin\""
-            );
+            throw std::invalid_argument("a grant can have only the fields \"publish\", "
+                                        "\"subscribe\", \"consumers\" and \"admin\"");
         }
     }
     return allowed;

@@ -91,29 +91,29 @@ bool read_bound(const json::object& claims, const char* claim, grant::clock::tim
 std::string_view fault_of_claims(const json::object& claims, const claim_rules& rules) {
     const json::value* const for_whom = claims.if_contains("aud");
     if (for_whom == nullptr && rules.audience.is_required)
-        return "it has no `aud`, and --jwt-audience asks for one";
+        return "it has no `aud` claim, which --jwt-audience requires";
     if (for_whom != nullptr && !names(*for_whom, rules.audience.names))
-        return "its `aud` names another audience than --jwt-audience (or --public-url)";
+        return "its `aud` claim does not match --jwt-audience (or --public-url)";
     const json::value* const issuer = claims.if_contains("iss");
     if (!rules.issuer.empty() && (issuer == nullptr || !equals(*issuer, rules.issuer)))
-        return "its `iss` is not what --jwt-issuer asks for";
+        return "its `iss` claim does not match --jwt-issuer";
     return {};
 }
 
 std::optional<grant_ptr>
 read_sound_claims(const json::object& claims, const claim_rules& rules, std::string* why) {
     const json::value* const rights = claims.if_contains("streamld");
-    if (rights == nullptr) return refuse(why, "it has no claim \"streamld\" with what it grants");
+    if (rights == nullptr) return refuse(why, "it has no \"streamld\" claim with its permissions");
     const std::string_view broken_rule = fault_of_claims(claims, rules);
     if (!broken_rule.empty()) return refuse(why, broken_rule);
     std::shared_ptr<grant> allowed;
     try {
         allowed = read_grant(*rights);
     } catch (const std::invalid_argument& fault) {
-        return refuse(why, std::string{"its claim \"streamld\": "} + fault.what());
+        return refuse(why, std::string{"its \"streamld\" claim is invalid: "} + fault.what());
     }
     if (!read_bound(claims, "nbf", allowed->from) || !read_bound(claims, "exp", allowed->until))
-        return refuse(why, "its `exp` or `nbf` is no number of seconds");
+        return refuse(why, "its `exp` or `nbf` claim is not a number of seconds");
     const json::value* const subject = claims.if_contains("sub");
     if (subject != nullptr && subject->is_string() && store::is_valid_name(subject->get_string()))
         allowed->subject = std::string_view{subject->get_string()};
@@ -127,30 +127,39 @@ open_jws(std::string_view token, const std::vector<jwt_key>& keys, std::string* 
     const std::size_t head_end = token.find('.');
     const std::size_t payload_end = token.rfind('.');
     if (token.size() > jwt_bytes_max || head_end == payload_end)
-        return refuse(why, "it is no JWT: three parts with dots between, of 16 KiB at most");
+        return refuse(
+            why, "it is not a JWT, which has three parts separated by dots and at most 16 KiB"
+        );
     const auto head = read_head(token.substr(0, head_end));
     // A dot more would stand in the payload, where base64url has none.
     auto payload = decode_base64url(token.substr(head_end + 1, payload_end - head_end - 1));
     const auto signature = decode_base64url(token.substr(payload_end + 1));
     if (!head || !payload || !signature)
-        return refuse(why, "it is damaged, or its header asks for what is not supported (crit)");
+        return refuse(
+            why, "it is malformed, or its header requires an unsupported extension (crit)"
+        );
     std::vector<const jwt_key*> fitting;
     for (const jwt_key& key : keys)
         if (may_have_signed(key, *head)) fitting.push_back(&key);
     if (fitting.empty())
-        return refuse(why, "no key of --jwt-keys has the algorithm and key id (kid) that it names");
+        return refuse(why, "no key in --jwt-keys matches its algorithm and key id (kid)");
     const std::string_view signed_text = token.substr(0, payload_end);
     const bool is_signed = std::any_of(fitting.begin(), fitting.end(), [&](const jwt_key* key) {
         return key->has_signed(signed_text, *signature);
     });
-    if (!is_signed) return refuse(why, "it was changed, or signed with a key that is not ours");
+    if (!is_signed)
+        return refuse(
+            why,
+            "its signature is invalid: it was modified, or signed with a key that is not in "
+            "--jwt-keys"
+        );
     return payload;
 }
 
 grant_ptr read_claims(std::string_view claims, const claim_rules& rules, std::string* why) {
     const auto members = parse_object(claims);
     if (!members) {
-        refuse(why, "its claims are no JSON object, or name one twice");
+        refuse(why, "its claims are not a JSON object, or a claim appears more than once");
         return nullptr;
     }
     return read_sound_claims(*members, rules, why).value_or(nullptr);

@@ -116,7 +116,7 @@ std::string jwt_key::sign(std::string_view text) const {
     signature.resize(is_signed ? size : 0);
     if (algorithm_ == "ES256") signature = es256_of_der(signature);
     if (!has_signed(text, signature))
-        throw std::invalid_argument("this key can only verify; signing takes the private one");
+        throw std::invalid_argument("this is a public key; signing requires the private key");
     return signature;
 }
 

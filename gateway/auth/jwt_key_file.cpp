@@ -37,7 +37,7 @@ key_ptr own(EVP_PKEY* key) {
 /// not taken: a file often holds those of its issuers, too, who must not sign tokens.
 key_ptr decode_block(std::string_view label, const unsigned char* bytes, long size) {
     if (label.find("CERTIFICATE") != std::string_view::npos)
-        throw std::invalid_argument("it is a certificate; take the key out of it with "
+        throw std::invalid_argument("the file is a certificate; extract its public key with: "
                                     "openssl x509 -in CERTIFICATE -noout -pubkey");
     if (label == "PUBLIC KEY") return own(d2i_PUBKEY(nullptr, &bytes, size));
     if (label == "RSA PUBLIC KEY") return own(d2i_PublicKey(EVP_PKEY_RSA, nullptr, &bytes, size));
@@ -73,8 +73,9 @@ std::vector<jwt_key> read_pem(std::string_view text) {
     ERR_clear_error();
     // OpenSSL passes over a block that does not begin a line.
     if (blocks != count_blocks(text) || keys.empty())
-        throw std::invalid_argument("the PEM text is damaged; -----BEGIN and -----END must begin a "
-                                    "line each");
+        throw std::invalid_argument(
+            "the PEM text is damaged; -----BEGIN and -----END must each start a line"
+        );
     return keys;
 }
 
@@ -111,7 +112,8 @@ key_ptr build_key(const char* type, OSSL_PARAM_BLD* parts) {
     EVP_PKEY* key = nullptr;
     if (values && context && EVP_PKEY_fromdata_init(context.get()) == 1)
         (void)EVP_PKEY_fromdata(context.get(), &key, EVP_PKEY_PUBLIC_KEY, values.get());
-    if (key == nullptr) throw std::invalid_argument("the numbers of a JWK are not a key");
+    if (key == nullptr)
+        throw std::invalid_argument("the parameters of a JWK do not form a valid key");
     return own(key);
 }
 
@@ -213,7 +215,7 @@ std::vector<jwt_key> read_set(const json::array& set, std::vector<std::string>* 
 
 std::vector<jwt_key> read_jwks(std::string_view text, std::vector<std::string>* unusable) {
     const std::optional<json::object> file = parse_object(text);
-    if (!file) throw std::invalid_argument("it begins with { but is not a sound JSON object");
+    if (!file) throw std::invalid_argument("the file begins with { but is not a valid JSON object");
     std::vector<jwt_key> keys;
     const json::value* const set = file->if_contains("keys");
     if (set == nullptr) {
@@ -223,7 +225,9 @@ std::vector<jwt_key> read_jwks(std::string_view text, std::vector<std::string>* 
         keys = read_set(set->get_array(), unusable);
     }
     if (keys.empty())
-        throw std::invalid_argument("it is JSON, but has no JWK for HS256, RS256, ES256 or EdDSA");
+        throw std::invalid_argument(
+            "the file is JSON but contains no JWK for HS256, RS256, ES256 or EdDSA"
+        );
     return keys;
 }
 

@@ -40,6 +40,13 @@ bool may_use_consumer(const grant& shown, std::string_view consumer) noexcept {
     return !shown.consumers || any_covers(*shown.consumers, consumer);
 }
 
+std::string_view token_rejection(const grant* authentic) noexcept {
+    if (authentic == nullptr) return "the token is invalid";
+    if (authentic->is_revoked) return "the token was revoked, or its permissions changed";
+    if (grant::clock::now() >= authentic->until) return "the token has expired";
+    return "the token is not valid yet";
+}
+
 // Patterns are UTF-8, which has no such byte: only a `*` at their end can cover it.
 std::string any_name_with(std::string_view prefix) {
     return std::string(prefix) + '\xff';

@@ -24,4 +24,8 @@ enum class decision {
 /// Stands for all names that begin so: a right to it is a right to each of them.
 [[nodiscard]] std::string any_name_with(std::string_view prefix);
 
+/// Explains to a client why its token is refused. `authentic` is the token's grant, or null if the
+/// token could not be verified. The text reveals nothing about the gateway's keys or settings.
+[[nodiscard]] std::string_view token_rejection(const grant* authentic) noexcept;
+
 } // namespace streamld::auth

@@ -131,19 +131,20 @@ bool is_error_message(std::string_view text) {
 const char* fault_of_secret(std::string_view text) {
     const bool is_line_of_ssh = text.starts_with("ssh-") || text.starts_with("ecdsa-");
     if (is_line_of_ssh || begins_as_der(text) || holds_key_or_token(text))
-        return "it looks like a key, a certificate or a token; a public key must be PEM "
+        return "the file looks like a key, a certificate or a token; a public key must be PEM "
                "(-----BEGIN PUBLIC KEY-----) or a JWK";
-    if (is_markup(text)) return "it is a web page or XML, perhaps a server's error";
-    if (text.starts_with("\x1f\x8b\x08")) return "it is compressed (gzip)";
+    if (is_markup(text)) return "the file is a web page or XML, possibly an error response";
+    if (text.starts_with("\x1f\x8b\x08")) return "the file is compressed (gzip)";
     if (!is_text(text)) return nullptr;
-    if (begins_as_json(text)) return "it is JSON, but no JWK or JWKS";
+    if (begins_as_json(text)) return "the file is JSON but not a JWK or JWKS";
     if (text.starts_with("http://") || text.starts_with("https://"))
-        return "it is a web address; download the keys into the file";
-    if (text.starts_with("# ")) return "it begins with a comment; a secret stands alone";
-    if (is_error_message(text)) return "it looks like the message of an error";
+        return "the file contains a URL; download the keys into the file";
+    if (text.starts_with("# "))
+        return "the file begins with a comment; it must contain only the secret";
+    if (is_error_message(text)) return "the file looks like an error message";
     const bool has_lines = text.find_first_of("\r\n") != npos;
     if (has_lines && text.find_first_not_of(encoded_lines) != npos)
-        return "it has several lines; a secret stands alone";
+        return "the file has several lines; it must contain only the secret";
     return nullptr;
 }
 
@@ -168,7 +169,7 @@ std::vector<std::string_view> read_shared_secret(std::string_view file) {
     if (const char* const fault = fault_of_secret(line))
         throw std::invalid_argument(
             std::string{fault} +
-            R"(. A secret that looks so must be a JWK: {"kty":"oct","k":"<in base64url>"})"
+            R"(. If this really is the secret, write it as a JWK: {"kty":"oct","k":"<in base64url>"})"
         );
     std::vector<std::string_view> readings{line};
     // Behind bytes a line end may be the last of them, or an editor's.

@@ -102,7 +102,7 @@ std::string ticket_seal::close(std::string_view token, clock::time_point now) co
     std::string bytes = store::random_bytes(id_bytes);
     std::string mark(mark_bytes, '\0');
     const auto secret_text = run_cipher(direction::encrypt, sha256(secret_ + bytes), text, mark);
-    if (!secret_text) throw std::runtime_error("no AES-256-GCM here");
+    if (!secret_text) throw std::runtime_error("OpenSSL does not provide AES-256-GCM");
     std::string ticket;
     append_base64url(ticket, bytes + mark + *secret_text);
     return ticket;

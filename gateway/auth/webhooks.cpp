@@ -56,7 +56,7 @@ std::string decode_standard_secret(std::string_view text) {
     if (text.starts_with(mark)) text.remove_prefix(mark.size());
     const auto decoded = store::from_base64(text);
     if (!decoded || decoded->empty())
-        throw std::invalid_argument("a secret of Standard Webhooks is whsec_ and base64");
+        throw std::invalid_argument("a Standard Webhooks secret must be whsec_ followed by base64");
     return *decoded;
 }
 
@@ -68,7 +68,7 @@ void read_line(std::string_view line, webhook_secrets& all) {
     const auto secret = unquoted(line);
     if (secret.empty() || (sender != "github" && sender != "standard"))
         throw std::invalid_argument(
-            "a line is a pattern of streams, `github` or `standard`, and the secret"
+            "each line must have a stream pattern, then `github` or `standard`, then the secret"
         );
     read_permissions(permissions, known);
     known.sender = sender == "github" ? webhook_sender::github : webhook_sender::standard;

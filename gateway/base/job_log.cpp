@@ -9,7 +9,7 @@ namespace streamld::log {
 
 std::function<void(std::string_view, std::exception_ptr)> failed_jobs_of(std::string_view area) {
     return [area](std::string_view job, std::exception_ptr fault) {
-        std::string reason = "no exception of ours";
+        std::string reason = "unknown exception";
         try {
             std::rethrow_exception(std::move(fault));
         } catch (const std::exception& error) {

@@ -43,7 +43,7 @@ std::string finished_line(const entry& told) {
 
 std::string loss_line(std::uint64_t lines) {
     const std::string message =
-        std::to_string(lines) + " lines lost, since standard error took no more";
+        std::to_string(lines) + " log lines lost because standard error did not accept more output";
     return finished_line(
         {std::chrono::system_clock::now(), level::warning, "log", message, {{"lines", lines}}}
     );

@@ -37,12 +37,13 @@ std::string read_key_file(const std::string& path) {
     if (!std::filesystem::is_regular_file(path, fault))
         throw std::invalid_argument(fault ? fault.message() : "it is not a regular file");
     if (std::filesystem::file_size(path, fault) > text_file_bytes_max)
-        throw std::invalid_argument("it has more than 64 MiB");
+        throw std::invalid_argument("the file is larger than 64 MiB");
     errno = 0;
     std::ifstream file{path, std::ios::binary};
     std::string text{std::istreambuf_iterator<char>{file}, {}};
     if (!file) throw std::invalid_argument(std::generic_category().message(errno));
-    if (is_utf16(text)) throw std::invalid_argument("it is UTF-16, or zeros; save it as UTF-8");
+    if (is_utf16(text))
+        throw std::invalid_argument("the file is UTF-16 or contains NUL bytes; save it as UTF-8");
     return std::string{without_byte_order_mark(text)};
 }
 

@@ -44,7 +44,7 @@ bool is_filled(std::string_view text) {
 struct member_rule {
     std::string_view name;
     bool (*fits)(std::string_view);
-    std::string_view wanted = "a string that is not empty";
+    std::string_view wanted = "a non-empty string";
 };
 
 constexpr member_rule member_rules[] = {
@@ -56,7 +56,9 @@ constexpr member_rule member_rules[] = {
     {"datacontenttype", is_filled},
     {"dataschema", is_absolute_uri, "an absolute URI"},
     {"time", is_timestamp, "a time such as 2026-01-31T08:00:00Z"},
-    {"schemaurl", [](std::string_view) { return false; }, "named `dataschema` since version 1.0"},
+    {"schemaurl",
+     [](std::string_view) { return false; },
+     "renamed to `dataschema` in CloudEvents 1.0"},
     {"data_base64",
      [](std::string_view text) { return store::from_base64(text).has_value(); },
      "base64"},
@@ -68,7 +70,7 @@ std::string_view unmet_rule(const json_member& member) {
     const auto text = string_value(member.raw);
     for (const member_rule& rule : member_rules)
         if (rule.name == member.name) return text && rule.fits(*text) ? "" : rule.wanted;
-    if (!is_attribute_name(member.name)) return "named with lower-case letters and digits only";
+    if (!is_attribute_name(member.name)) return "named with lowercase letters and digits only";
     const bool is_integer = member.raw.size() <= 20 &&
                             member.raw.find_first_not_of("-0123456789") == std::string_view::npos;
     if (text || is_integer || member.raw == "true" || member.raw == "false") return {};
@@ -100,9 +102,9 @@ std::string cloud_event::text(std::string_view name) const {
 }
 
 cloud_event read_cloud_event(std::string_view json) {
-    if (!trimmed(json, " \t\r\n").starts_with('{')) return {{}, "it is no JSON object"};
+    if (!trimmed(json, " \t\r\n").starts_with('{')) return {{}, "it is not a JSON object"};
     auto members = read_members(json);
-    if (!members) return {{}, "a member is given twice"};
+    if (!members) return {{}, "a field appears more than once"};
     std::erase_if(*members, [](const json_member& member) {
         return member.raw == "null" && member.name != "data";
     });

@@ -217,7 +217,9 @@ boost::asio::awaitable<store::stream_bounds> hub::wait_for_copy(
 
 void hub::refuse_diverged(const std::string& stream) const {
     if (limits_.mirrored.state_of(stream) != copy_state::diverged) return;
-    throw store::error(store::errc::unavailable, "this mirror's copy contradicts its upstream");
+    throw store::error(
+        store::errc::unavailable, "this mirror's copy has diverged from its upstream"
+    );
 }
 
 boost::asio::awaitable<std::string>

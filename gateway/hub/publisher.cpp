@@ -29,7 +29,7 @@ boost::asio::awaitable<store::append_outcome> publisher::publish(store::append_r
     const place_in_line place{waiting_.now};
     try {
         if (place.number > waiting_.most.load(std::memory_order_relaxed))
-            throw store::error{store::errc::busy, "too many publishes wait"};
+            throw store::error{store::errc::busy, "too many publishes are waiting"};
         const store::append_outcome outcome =
             co_await engine_.append(std::move(request), began + publish_timeout_);
         if (!outcome.replayed) probes_.published(events);

@@ -218,7 +218,7 @@ void copier::refuse(const store::stream_info& copy, const answer& given, refusal
     log::write(
         log::level::error,
         "mirror",
-        "stream refused: " + explain(why),
+        "cannot mirror the stream: " + explain(why),
         {{"stream", copy.stream},
          {"epoch", copy.bounds.epoch},
          {"head", copy.bounds.head},
@@ -235,15 +235,18 @@ void copier::note_done(const planned_change& change, const store::stream_bounds&
     else
         backlog_.remove(stream);
     if ((next.lag == 0 || next.piece) && backlog_.accept(stream))
-        log::write(log::level::info, "mirror", "stream no longer refused", {{"stream", stream}});
+        log::write(
+            log::level::info, "mirror", "mirroring of the stream has resumed", {{"stream", stream}}
+        );
     if (!next.has_gap) return;
     ++shown_.gaps;
     log::write(
         log::level::warning,
         "mirror",
         next.changes_epoch()
-            ? "gap: upstream no longer has the history that was copied; rewinding the copy"
-            : "gap: upstream has trimmed events that were not copied; going on with what it has",
+            ? "gap: the upstream no longer has the history that was copied; rewinding the copy"
+            : "gap: the upstream trimmed events before they were copied; continuing with its "
+              "oldest event",
         {{"stream", stream}, {"after", change.before.bounds.head}}
     );
 }

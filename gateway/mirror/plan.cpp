@@ -113,23 +113,25 @@ plan make_plan(const held_stream& held, stream_news news) {
 }
 
 std::string explain(refusal why) {
-    const std::string advice = "; if the origin was put back to an earlier state, run `streamld "
+    const std::string advice = "; if the upstream was restored to an earlier state, run `streamld "
                                "restore` there to give its streams new epochs";
     switch (why) {
     case refusal::own_stream:
-        return "this store has a stream of its own with that name; leave it out of "
-               "--mirror-stream, or delete it here";
+        return "this store has a local stream with the same name; exclude it from --mirror-stream, "
+               "or delete it on the mirror";
     case refusal::missing:
-        return "upstream has no such stream, or the token may not read it; mend that, or delete it "
-               "here";
+        return "the upstream has no such stream, or the token may not read it; fix the token's "
+               "permissions, or delete the stream on the mirror";
     case refusal::lower_head:
-        return "upstream has fewer events than the copy" + advice;
+        return "the upstream has fewer events than the copy" + advice;
     case refusal::other_event:
-        return "upstream has another event under the copy's last number" + advice;
+        return "the upstream has a different event at the copy's last sequence number" + advice;
     case refusal::other_end:
-        return "the copy has ended where upstream has not" + advice;
+        return "the copy is closed, but the upstream's stream is not closed at the same event" +
+               advice;
     case refusal::bad_event:
-        return "upstream lacks an event, or has one that cannot be stored; trim past it there";
+        return "an event is missing on the upstream or cannot be stored; trim the upstream's "
+               "stream through that event";
     case refusal::none:
         break;
     }

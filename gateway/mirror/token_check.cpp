@@ -15,8 +15,10 @@ token_check::token_check(std::vector<std::string> patterns, bool has_token)
 void token_check::take(const answer& given) {
     const auto is_denied = [&given](const std::string& one) { return given.denied.contains(one); };
     if (std::ranges::all_of(patterns_, is_denied))
-        throw std::runtime_error("the token may not read any stream that --mirror-stream names; "
-                                 "--mirror-token-file must hold one with `subscribe` for them");
+        throw std::runtime_error(
+            "the token may not read any stream that --mirror-stream specifies; put a token with "
+            "the `subscribe` permission for these streams in --mirror-token-file"
+        );
     std::erase_if(unmatched_, [&given](const std::string& pattern) {
         return std::ranges::any_of(given.streams, [&pattern](const auto& one) {
             return one.second.info.bounds.exists && covers(pattern, one.first);
@@ -36,7 +38,8 @@ void token_check::warn() {
         log::write(
             log::level::warning,
             "mirror",
-            "upstream has no matching stream that the token may read; check its `subscribe` grant",
+            "the upstream has no matching stream that the token may read; check the token's "
+            "`subscribe` permission",
             {{"pattern", pattern}}
         );
     }

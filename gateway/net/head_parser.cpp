@@ -120,11 +120,13 @@ std::optional<refusal> grammar_fault(const std::string& head, field_collector& p
     error_code ec;
     parser.put(boost::asio::buffer(head), ec);
     if (ec == http::error::bad_version) {
-        return invalid(400, "Speak HTTP/1.1 or HTTP/1.0.");
+        return invalid(400, "Only HTTP/1.1 and HTTP/1.0 are supported.");
     }
     if (ec == http::error::bad_transfer_encoding || ec == http::error::bad_content_length ||
         ec == http::error::multiple_content_length) {
-        return invalid(400, "Give the body's length once: one Content-Length or chunked.");
+        return invalid(
+            400, "Send either one Content-Length header or Transfer-Encoding: chunked, not both."
+        );
     }
     if (ec == http::error::bad_target) {
         return invalid(400, "Percent-encode the request target.");
@@ -140,17 +142,23 @@ std::optional<refusal> coding_fault(std::string_view codings) {
     if (equals_ignoring_case(codings, "chunked")) return std::nullopt;
     const auto last = trimmed(codings.substr(codings.rfind(',') + 1));
     const int status = equals_ignoring_case(last, "chunked") ? 501 : 400;
-    return invalid(status, "Send the body with Content-Length or chunked alone.");
+    return invalid(
+        status,
+        "This Transfer-Encoding is not supported. Use Content-Length, or chunked with no other "
+        "coding."
+    );
 }
 
 std::optional<refusal> length_fault(const framing_headers& given, request& out) {
     const auto lengths = given.content_length.count;
     const auto codings = given.transfer_encoding.count;
     if (lengths > 1 || codings > 1 || (lengths > 0 && codings > 0)) {
-        return invalid(400, "Give the body's length once: one Content-Length or chunked.");
+        return invalid(
+            400, "Send either one Content-Length header or Transfer-Encoding: chunked, not both."
+        );
     }
     if (codings > 0) {
-        if (out.version < 11) return invalid(400, "HTTP/1.0 has no Transfer-Encoding.");
+        if (out.version < 11) return invalid(400, "HTTP/1.0 does not support Transfer-Encoding.");
         if (auto fault = coding_fault(given.transfer_encoding.value)) return fault;
         out.has_body = true;
     }
@@ -159,7 +167,7 @@ std::optional<refusal> length_fault(const framing_headers& given, request& out) 
         std::uint64_t value = 0;
         const auto [end, fault] = std::from_chars(text.data(), text.data() + text.size(), value);
         if (fault != std::errc{} || end != text.data() + text.size()) {
-            return invalid(400, "Content-Length takes one decimal number.");
+            return invalid(400, "Content-Length must be a single decimal number.");
         }
         out.content_length = value;
         out.has_body = value > 0;
@@ -201,7 +209,7 @@ std::optional<refusal> host_fault(const framing_headers::header& host, int versi
     }
     // Not the whole grammar: clients also send a port alone, or an IPv6 address without brackets.
     if (host.value.find_first_of(" \t,/@?#\\\"") != std::string_view::npos) {
-        return invalid(400, "The Host header takes one host and port.");
+        return invalid(400, "The Host header must contain one host and an optional port.");
     }
     return std::nullopt;
 }
@@ -221,7 +229,11 @@ std::optional<refusal> target_fault(std::string& head, request& out) {
     auto* const bytes = head.data() + (out.target.data() - head.data());
     const auto authority_bytes = authority_end - authority_start;
     if (!is_authority(out.target.substr(authority_start, authority_bytes)))
-        return invalid(400, "An absolute target takes one host and port, and no user.");
+        return invalid(
+            400,
+            "An absolute request target must contain one host and an optional port, and no user "
+            "name."
+        );
     // One to the left makes room for the slash that an empty path leaves out.
     std::memmove(bytes + authority_start - 1, bytes + authority_start, authority_bytes);
     const std::string_view authority{bytes + authority_start - 1, authority_bytes};
@@ -246,7 +258,7 @@ std::optional<refusal> expectation_fault(const framing_headers::header& expect, 
             const auto expectation = take_until(rest, ',');
             if (expectation.empty()) continue;
             if (!equals_ignoring_case(expectation, "100-continue"))
-                return invalid(417, "The only expectation met here is 100-continue.");
+                return invalid(417, "The only supported Expect value is 100-continue.");
             out.expects_continue = true;
         }
     }
@@ -281,7 +293,7 @@ std::optional<refusal> parse_head(std::string& head, std::size_t target_bytes_ma
     if (auto fault = grammar_fault(head, parser)) return fault;
     const framing_headers& given = parser.framing;
     if (out.target.size() > target_bytes_max) {
-        return invalid(414, "Shorten the path or query; the target is too long.");
+        return invalid(414, "The URL is too long. Shorten the path or query.");
     }
     if (auto fault = length_fault(given, out)) return fault;
     if (auto fault = host_fault(given.host, out.version)) return fault;

@@ -92,7 +92,7 @@ asio::awaitable<head_state> http_connection::read_head() {
         const auto outcome = co_await link_->receive(input_, head_read_bytes);
         if (outcome == wire::received::more) continue;
         const bool is_slow = outcome == wire::received::timed_out && phase_ == phase::in_head;
-        co_return is_slow ? refuse(408, "Send the whole head of the request sooner.")
+        co_return is_slow ? refuse(408, "The request headers did not arrive in time.")
                           : head_state::closed;
     }
 }
@@ -107,14 +107,20 @@ std::optional<head_state> http_connection::look_for_head(std::size_t from) {
     }
     phase_ = phase::in_head;
     if (link_->lacks_tls())
-        return refuse(400, "This port speaks TLS: begin the URL with https://, or wss://.");
-    if (is_hopeless()) return refuse(400, "Speak HTTP/1.1 in the clear.");
+        return refuse(400, "This port requires TLS. Use an https:// or wss:// URL.");
+    if (is_hopeless())
+        return refuse(
+            400,
+            "The request is not HTTP/1.1. If you used an https:// URL, check that this port has "
+            "TLS enabled."
+        );
     const auto end = find_head_end(input_, from);
     if (end != std::string::npos && end <= limits().head_bytes_max) return take_head(end);
     if (input_.size() <= limits().head_bytes_max) return std::nullopt;
     const bool is_target = input_.find('\n') > limits().target_bytes_max;
-    return is_target ? refuse(414, "Shorten the path or query.")
-                     : refuse(431, "Send fewer or shorter headers.");
+    return is_target
+               ? refuse(414, "The URL is too long. Shorten the path or query.")
+               : refuse(431, "The request headers are too large. Send fewer or shorter headers.");
 }
 
 // A line break in front of a request line is to be ignored (RFC 9112, 2.2).

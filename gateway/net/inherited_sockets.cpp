@@ -51,8 +51,8 @@ listen_address address_of_inherited(int descriptor) {
     socklen_t bytes = sizeof address;
     if (!listens_for_streams(descriptor) ||
         ::getsockname(descriptor, reinterpret_cast<sockaddr*>(&address), &bytes) != 0)
-        throw std::runtime_error("the socket that systemd handed over does not listen for streams: "
-                                 "its unit needs ListenStream=, and Accept=no");
+        throw std::runtime_error("the socket passed by systemd is not a listening stream socket; "
+                                 "set ListenStream= and Accept=no in the socket unit");
     listen_address at;
     at.descriptor = descriptor;
     at.is_inherited = true;

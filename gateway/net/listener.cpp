@@ -172,10 +172,7 @@ void listener::tell_of_failure(const error_code& ec) {
     }
     told_at_ = now;
     log::write(
-        log::level::warning,
-        "net",
-        "cannot accept connections; trying on",
-        {{"error", ec.message()}}
+        log::level::warning, "net", "cannot accept connections; retrying", {{"error", ec.message()}}
     );
 }
 
@@ -185,7 +182,9 @@ void listener::hand_over(const handler& accepted, tcp::socket socket) {
         accepted(std::move(socket));
     } catch (const std::exception& fault) {
         // One connection is lost, not the listener.
-        log::write(log::level::error, "net", "connection not served", {{"error", fault.what()}});
+        log::write(
+            log::level::error, "net", "cannot serve a connection", {{"error", fault.what()}}
+        );
     }
 }
 

@@ -27,7 +27,8 @@ sockaddr_un address_of(const std::string& path) {
     sockaddr_un address{};
     address.sun_family = AF_UNIX;
     if (path.size() >= sizeof address.sun_path)
-        throw std::system_error{ENAMETOOLONG, std::generic_category(), "at most 107 bytes"};
+        throw std::system_error{
+            ENAMETOOLONG, std::generic_category(), "a socket path can have at most 107 bytes"};
     std::memcpy(address.sun_path, path.data(), path.size());
     return address;
 }
@@ -81,7 +82,7 @@ void socket_file::bind() {
 void socket_file::give_to(const socket_file_rights& rights) {
     constexpr auto as_it_is = static_cast<uid_t>(-1);
     if (rights.group && ::chown(path_.c_str(), as_it_is, *rights.group) != 0)
-        throw_last_error("the group cannot be set");
+        throw_last_error("cannot set the group of the socket file");
     if (::listen(descriptor_, SOMAXCONN) != 0) throw_last_error("listen");
     if (::chmod(path_.c_str(), rights.mode) != 0) throw_last_error("chmod");
 }

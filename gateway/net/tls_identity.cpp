@@ -49,8 +49,9 @@ bool is_der(std::string_view text) {
 
 std::vector<certificate_ptr> read_chain(const std::string& text) {
     if (is_der(text))
-        throw std::invalid_argument("it is DER, not PEM; openssl x509 -inform DER -in FILE -out "
-                                    "NEW writes it anew");
+        throw std::invalid_argument(
+            "the file is DER, not PEM; convert it with: openssl x509 -inform DER -in FILE -out NEW"
+        );
     std::vector<certificate_ptr> chain;
     const text_source from = read_from(text);
     while (X509* const next = PEM_read_bio_X509(from.get(), nullptr, nullptr, nullptr))
@@ -58,10 +59,11 @@ std::vector<certificate_ptr> read_chain(const std::string& text) {
     ERR_clear_error();
     const std::size_t count = count_certificates(text);
     if (count == 0)
-        throw std::invalid_argument("it has no certificate (-----BEGIN CERTIFICATE-----)");
+        throw std::invalid_argument("the file has no certificate (-----BEGIN CERTIFICATE-----)");
     if (chain.size() != count)
         throw std::invalid_argument(
-            "certificate " + std::to_string(chain.size() + 1) + " in it is damaged; copy it anew"
+            "certificate " + std::to_string(chain.size() + 1) +
+            " in the file is damaged; copy the file again"
         );
     return chain;
 }
@@ -75,19 +77,19 @@ int note_question(char*, int, int, void* was_asked) {
 key_ptr read_key(const std::string& text) {
     if (is_der(text))
         throw std::invalid_argument(
-            "it is DER, not PEM; openssl pkey -inform DER -in FILE -out NEW "
-            "writes it anew"
+            "the file is DER, not PEM; convert it with: openssl pkey -inform DER -in FILE -out NEW"
         );
     bool was_asked = false;
     const text_source from = read_from(text);
     EVP_PKEY* const key = PEM_read_bio_PrivateKey(from.get(), nullptr, &note_question, &was_asked);
     ERR_clear_error();
     if (was_asked)
-        throw std::invalid_argument("the key is encrypted, and nobody is there to type its "
-                                    "passphrase; openssl pkey -in FILE -out NEW writes it without");
+        throw std::invalid_argument("the key is encrypted, and the gateway cannot ask for a "
+                                    "passphrase; decrypt it with: openssl pkey -in FILE -out NEW");
     if (key == nullptr)
-        throw std::invalid_argument("it has no private key (-----BEGIN PRIVATE KEY-----), or a "
-                                    "damaged one");
+        throw std::invalid_argument(
+            "the file has no private key (-----BEGIN PRIVATE KEY-----), or the key is damaged"
+        );
     return {key, &EVP_PKEY_free};
 }
 
@@ -109,8 +111,9 @@ void require_match(const std::vector<certificate_ptr>& chain, const key_ptr& key
     if (found == chain.begin()) return;
     throw std::runtime_error(
         found == chain.end()
-            ? "--tls-key: the key does not belong to the certificate of --tls-certificate"
-            : "--tls-certificate: the server's own certificate must stand first, the others behind"
+            ? "--tls-key: the key does not belong to the certificate in --tls-certificate"
+            : "--tls-certificate: the server's own certificate must come first, followed by the "
+              "intermediate certificates"
     );
 }
 
@@ -135,8 +138,8 @@ int choose_protocol(SSL*, const unsigned char** chosen, unsigned char* chosen_by
     const char* const reason = ERR_reason_error_string(ERR_peek_last_error());
     ERR_clear_error();
     throw std::runtime_error(
-        "--tls-certificate: OpenSSL refuses the certificate or its key: " +
-        std::string{reason == nullptr ? "it does not say why" : reason}
+        "--tls-certificate: OpenSSL rejected the certificate or its key: " +
+        std::string{reason == nullptr ? "no reason given" : reason}
     );
 }
 

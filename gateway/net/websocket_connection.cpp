@@ -181,7 +181,7 @@ void websocket_connection::tick(clock::time_point now) {
     const auto patience = link_->context.limits.write_timeout;
     if (since != clock::time_point::max() && now - since >= patience) {
         link_->out.keep_only_started();
-        start_close(write_stuck, "no progress of a write");
+        start_close(write_stuck, "the client is not reading its messages");
         return;
     }
     if (listening_) look_for_life(now);

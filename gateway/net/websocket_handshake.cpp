@@ -27,10 +27,13 @@ bool is_websocket_key(std::string_view key) noexcept {
 
 std::optional<refusal> upgrade_fault(const request& head) {
     if (!head.wants_upgrade) {
-        return refusal{426, "Ask for Upgrade: websocket with Connection: Upgrade over HTTP/1.1."};
+        return refusal{
+            426,
+            "This path requires a WebSocket handshake: HTTP/1.1 with Upgrade: websocket and "
+            "Connection: Upgrade."};
     }
-    if (head.method != "GET") return refusal{400, "A WebSocket handshake is a GET."};
-    if (head.has_body) return refusal{400, "A WebSocket handshake has no body."};
+    if (head.method != "GET") return refusal{400, "A WebSocket handshake must be a GET request."};
+    if (head.has_body) return refusal{400, "A WebSocket handshake must not have a body."};
     if (head.count("Sec-WebSocket-Version") != 1 || *head.find("Sec-WebSocket-Version") != "13") {
         return refusal{426, "Send Sec-WebSocket-Version: 13."};
     }

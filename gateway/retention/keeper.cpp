@@ -100,7 +100,9 @@ void keeper::count_failure(const store::error& fault, int in_a_row) {
     ++failures_;
     const bool has_rules = lookout_.has_rules() || !book_.configured()->rules.empty();
     if (has_rules && in_a_row > quiet_failures_max)
-        warning_.happened("retention", "a rule cannot be applied for now: " + fault.detail());
+        warning_.happened(
+            "retention", "cannot apply a retention rule, will retry: " + fault.detail()
+        );
 }
 
 void keeper::report() {

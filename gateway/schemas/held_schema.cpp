@@ -27,7 +27,7 @@ std::vector<fault> faults_of_event(
     if (type == store::tombstone_content_type && payload == "null") return {};
     if (!held.usable) return {{"", "cannot be checked"}};
     if (held.usable->takes_anything()) return {};
-    if (!store::is_json_type(type)) return {{"", "is not published as JSON"}};
+    if (!store::is_json_type(type)) return {{"", "must be published with a JSON content type"}};
     return held.usable->check(payload, steps_left);
 }
 

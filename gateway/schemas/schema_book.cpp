@@ -147,7 +147,7 @@ void schema_book::note_change() {
 held_ptr schema_book::schema_for(std::string_view stream) const {
     const std::shared_lock lock{mutex_};
     if (!stored_.version)
-        throw store::error(store::errc::unavailable, "its schemas have not been read yet");
+        throw store::error(store::errc::unavailable, "the schemas have not been loaded yet");
     for (scope_key at{true, stream};; at.first = false) {
         for (const table* const each : {&stored_, &configured_})
             if (const auto found = each->entries.find(at); found != each->entries.end())

@@ -46,7 +46,7 @@ boost::asio::awaitable<void> schema_watch::run() {
                 log::write(
                     log::level::warning,
                     "schemas",
-                    "schemas not read, the old ones stay",
+                    "cannot load the schemas; the previous schemas remain in effect",
                     {{"reason", failed.what()}}
                 );
         }

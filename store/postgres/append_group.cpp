@@ -226,7 +226,8 @@ std::exception_ptr refusal_of(const append_answer& answer) {
 error cannot_close() {
     return error(
         errc::foreign,
-        "the database's schema lacks the addition that lets streams end; its owner has to make it"
+        "the database schema lacks the addition for closing streams; its owner must apply the "
+        "output of `streamld sql --engine postgres --additions`"
     );
 }
 

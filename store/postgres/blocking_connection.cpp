@@ -38,7 +38,7 @@ void blocking_connection::rethrow(const std::exception_ptr& fault) const {
     } catch (const postgres_fault& known) {
         std::string words = known.words();
         if (known.which() == errc::foreign)
-            words = "there are no tables of streamld, or not all (" + words + ")";
+            words = "some or all of streamld's tables are missing (" + words + ")";
         throw error(known.which(), "the database at " + where_.place() + ": " + words);
     }
 }

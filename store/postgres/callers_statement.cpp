@@ -98,9 +98,12 @@ query callers_query(const std::string& sql, const std::vector<tx_handle::sql_val
     constexpr std::array refused{
         "begin", "start", "commit", "end", "rollback", "abort", "savepoint", "release", "prepare"};
     const std::string word = first_word(sql);
-    if (skip_blanks(sql).empty()) throw error(errc::statement, "there is no statement in the text");
+    if (skip_blanks(sql).empty())
+        throw error(errc::statement, "the SQL text contains no statement");
     if (std::find(refused.begin(), refused.end(), word) != refused.end())
-        throw error(errc::statement, "the transaction's ends are not the statement's");
+        throw error(
+            errc::statement, "a statement must not begin, commit or roll back the transaction"
+        );
     query what(sql, answer_format::text);
     for (const auto& value : parameters) {
         if (const auto* integer = std::get_if<std::int64_t>(&value)) {
@@ -111,7 +114,7 @@ query callers_query(const std::string& sql, const std::vector<tx_handle::sql_val
             what.inferred(std::string_view(digits.data(), end));
         } else if (const auto* text = std::get_if<std::string>(&value)) {
             if (text->find('\0') != std::string::npos)
-                throw error(errc::statement, "a text parameter has a NUL byte");
+                throw error(errc::statement, "a text parameter contains a NUL byte");
             what.inferred(*text);
         } else {
             what.null(type_oid::inferred);

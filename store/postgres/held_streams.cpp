@@ -29,7 +29,8 @@ std::string words_for_holder(const result& row) {
     std::string words = "process " + std::to_string(row.integer(0, 0)) + " (user " +
                         row.text(0, 1) + ", application " + row.text(0, 2);
     if (!row.is_null(0, 3)) words += ", " + row.text(0, 3);
-    if (!row.is_null(0, 4)) words += ", since " + std::to_string(row.integer(0, 4)) + " s";
+    if (!row.is_null(0, 4))
+        words += ", transaction open for " + std::to_string(row.integer(0, 4)) + " s";
     return words + ")";
 }
 
@@ -75,9 +76,9 @@ void held_streams::push(pending_ptr next) {
 }
 
 void held_streams::refuse_late(deadline_t now) {
-    const auto fault = std::make_exception_ptr(
-        error(errc::busy, "another transaction holds the stream; the deadline passed first")
-    );
+    const auto fault = std::make_exception_ptr(error(
+        errc::busy, "another transaction has locked the stream and did not release it in time"
+    ));
     for (auto& [name, held] : streams_) {
         append_list late = held.queue.take_late(now);
         refuse(late, fault);
@@ -176,7 +177,8 @@ boost::asio::awaitable<void> held_streams::tell_who_holds(std::string stream, in
     }
     if (!holds(stream)) co_return;
     observer_.trouble(
-        make_error_code(errc::busy), "publishes to stream \"" + stream + "\" wait for " + holder
+        make_error_code(errc::busy),
+        "publishes to stream \"" + stream + "\" are blocked by " + holder
     );
 }
 
@@ -185,7 +187,7 @@ void held_streams::finish(const std::string& stream) {
     streams_.erase(stream);
     note_count();
     if (is_reported)
-        observer_.trouble({}, "publishes to stream \"" + stream + "\" need not wait any more");
+        observer_.trouble({}, "publishes to stream \"" + stream + "\" are no longer blocked");
     if (is_closing_ && streams_.empty()) has_turn_.notify();
 }
 

@@ -69,7 +69,7 @@ awaitable<journal_page> journal_reader::read(journal_request request, deadline_t
     const std::uint64_t needed = steps_begun_ + 1;
     while (step_done_ < needed) {
         if (std::chrono::steady_clock::now() >= deadline)
-            throw error(errc::busy, "the deadline passed before the journal was up to date");
+            throw error(errc::busy, "the journal was not updated in time");
         if (is_placing_) {
             co_await step_ended_.wait(deadline);
         } else {
@@ -102,7 +102,8 @@ awaitable<void> journal_reader::take_step(deadline_t deadline) {
     if (fault) std::rethrow_exception(fault);
     if (outcome == placing::hindered)
         throw error(
-            errc::unavailable, "the journal is behind, and the database takes no writes now"
+            errc::unavailable,
+            "the journal is out of date, and the database is read-only at the moment"
         );
 }
 

@@ -30,7 +30,8 @@ boost::asio::awaitable<void> known_additions::require(connection& db, deadline_t
 error additions_missing() {
     return error(
         errc::foreign,
-        "the database's schema lacks the additions that this needs; its owner has to make them"
+        "the database schema lacks the additions that this operation requires; its owner must "
+        "apply the output of `streamld sql --engine postgres --additions`"
     );
 }
 

@@ -115,7 +115,7 @@ void restore_detector::observe_journal(std::int64_t position) noexcept {
     if (is_verified()) journal_head_ = std::max(journal_head_, position);
 }
 
-awaitable<bool> restore_detector::check(connection& db, deadline_t until) {
+awaitable<std::optional<restore_cause>> restore_detector::check(connection& db, deadline_t until) {
     auto outages = outages_;
     const auto journal_head = journal_head_; // A later one may be newer than `now`.
     database_state now = co_await read_state(db, until);
@@ -123,19 +123,22 @@ awaitable<bool> restore_detector::check(connection& db, deadline_t until) {
     if (is_verified() && now.instance != known_->instance) outages = ++outages_;
 
     if (!is_verified() && !now.is_standby) now.timeline = co_await read_timeline(db, until);
-    bool has_lost = has_lost_commits_ || has_moved_back(now, journal_head);
-    if (!is_verified() && !has_lost) has_lost = co_await lacks_observed_events(db, now, until);
+    auto loss = pending_loss_ ? pending_loss_ : find_rollback(now, journal_head);
+    if (!is_verified() && !loss) {
+        const bool lacks_events = co_await lacks_observed_events(db, now, until);
+        if (lacks_events) loss = restore_cause::event_missing;
+    }
 
     // A standby may still catch up, unless its primary has already renewed the epochs.
-    if (now.is_standby && has_lost && known_ && now.renewal == known_->renewal) {
+    if (now.is_standby && loss && known_ && now.renewal == known_->renewal) {
         is_standby_behind_ = true;
-        co_return false;
+        co_return std::nullopt;
     }
-    if (has_lost && !now.is_standby) {
-        has_lost_commits_ = true;
+    if (loss && !now.is_standby) {
+        pending_loss_ = loss;
         // A dump that is being loaded would bring its old epochs after the renewal.
         if (!now.is_complete || (known_ && known_->has_streams && !now.has_streams))
-            co_return false;
+            co_return std::nullopt;
         co_await renew(db, now, until);
     }
     if (!now.is_standby && now.is_complete) {
@@ -146,7 +149,8 @@ awaitable<bool> restore_detector::check(connection& db, deadline_t until) {
     }
     verified_outages_ = outages;
     const bool has_new_epochs = accept(std::move(now));
-    co_return has_new_epochs || has_lost;
+    if (has_new_epochs && !loss) loss = restore_cause::epochs_changed;
+    co_return loss;
 }
 
 awaitable<restore_detector::database_state>
@@ -192,19 +196,22 @@ awaitable<std::string> restore_detector::read_timeline(connection& db, deadline_
     co_return std::string();
 }
 
-bool restore_detector::has_moved_back(const database_state& now, std::int64_t journal_head) const {
+std::optional<restore_cause>
+restore_detector::find_rollback(const database_state& now, std::int64_t journal_head) const {
     // What was observed on a standby says nothing about what readers saw on its primary.
     const bool has_seen_primary = known_ && !known_->timeline.empty();
     if (!has_seen_primary && is_other_timeline_of_same_cluster(now.recorded_timeline, now.timeline))
-        return true;
-    if (!known_) return false;
+        return restore_cause::timeline_changed;
+    if (!known_) return std::nullopt;
     // Another process renewed the epochs, or a renewal was lost. renew() does nothing in the first
     // case.
-    if (now.renewal != known_->renewal) return true;
+    if (now.renewal != known_->renewal) return restore_cause::epochs_changed;
     const bool has_journal = now.journal_head && known_->journal_head;
-    if (has_journal && *now.journal_head < journal_head) return true;
+    if (has_journal && *now.journal_head < journal_head) return restore_cause::journal_shortened;
     const bool is_same_journal = has_journal && now.journal_epoch == known_->journal_epoch;
-    return now.table_id != known_->table_id && !is_same_journal;
+    if (now.table_id != known_->table_id && !is_same_journal)
+        return restore_cause::tables_recreated;
+    return std::nullopt;
 }
 
 awaitable<bool> restore_detector::lacks_observed_events(
@@ -254,7 +261,7 @@ bool restore_detector::accept(database_state now) {
     const bool has_new_epochs = had_journal && now.journal_epoch != known_->journal_epoch;
     const bool has_journal_advanced =
         !known_ || !now.journal_head || now.journal_head != known_->journal_head;
-    if (has_new_epochs || has_lost_commits_ || (known_ && now.renewal != known_->renewal)) {
+    if (has_new_epochs || pending_loss_ || (known_ && now.renewal != known_->renewal)) {
         recent_heads_.clear();
         older_heads_.clear();
         journal_head_ = 0;
@@ -263,7 +270,7 @@ bool restore_detector::accept(database_state now) {
         older_heads_ = std::exchange(recent_heads_, {});
     }
     journal_head_ = std::max(journal_head_, now.journal_head.value_or(0));
-    has_lost_commits_ = false;
+    pending_loss_.reset();
     is_standby_behind_ = false;
     known_ = std::move(now);
     return has_new_epochs;

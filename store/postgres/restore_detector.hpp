@@ -18,6 +18,7 @@
 
 #include "store/postgres/known_additions.hpp"
 #include "store/postgres/libpq/connection.hpp"
+#include "store/restore_cause.hpp"
 
 #include <boost/asio/awaitable.hpp>
 
@@ -35,9 +36,9 @@ public:
     restore_detector(known_additions& additions, store_observer& observer)
         : additions_(additions), observer_(observer) {}
 
-    /// Returns true if epochs have changed since the last check, whether this call or another
+    /// Returns the cause if epochs have changed since the last check, whether this call or another
     /// process changed them. Throws store::error; the next call then repeats the check.
-    boost::asio::awaitable<bool> check(connection& db, deadline_t until);
+    boost::asio::awaitable<std::optional<restore_cause>> check(connection& db, deadline_t until);
 
     /// Records that `stream` has reached `head`, and whether it was closed or deleted there.
     void observe(const std::string& stream, offset_t head, bool has_ended = false);
@@ -49,7 +50,7 @@ public:
     void note_outage() noexcept { ++outages_; }
 
     /// Records that the database assigned a sequence number for the second time.
-    void note_reused_number() noexcept { has_lost_commits_ = true; }
+    void note_reused_number() noexcept { pending_loss_ = restore_cause::sequence_reused; }
 
     /// False until the first check, and from an outage until the next check, has reached a result.
     [[nodiscard]] bool is_verified() const noexcept { return verified_outages_ == outages_; }
@@ -79,7 +80,8 @@ private:
 
     boost::asio::awaitable<database_state> read_state(connection& db, deadline_t until);
     boost::asio::awaitable<std::string> read_timeline(connection& db, deadline_t until);
-    [[nodiscard]] bool has_moved_back(const database_state& now, std::int64_t journal_head) const;
+    [[nodiscard]] std::optional<restore_cause>
+    find_rollback(const database_state& now, std::int64_t journal_head) const;
     boost::asio::awaitable<bool>
     lacks_observed_events(connection& db, const database_state& now, deadline_t until);
     boost::asio::awaitable<void> renew(connection& db, database_state& now, deadline_t until);
@@ -97,7 +99,7 @@ private:
 
     std::uint64_t outages_ = 1; // The start counts as one.
     std::uint64_t verified_outages_ = 0;
-    bool has_lost_commits_ = false; // Stays set until the epochs are renewed.
+    std::optional<restore_cause> pending_loss_; // Stays set until the epochs are renewed.
     bool is_standby_behind_ = false;
     bool has_warned_ = false;
 };

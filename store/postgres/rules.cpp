@@ -94,7 +94,7 @@ boost::asio::awaitable<std::vector<retention_rule>> list_rules(
     std::size_t limit,
     deadline_t deadline
 ) {
-    if (!is_utf8(from.name)) throw error(errc::invalid_name, "the name is not UTF-8");
+    if (!is_utf8(from.name)) throw error(errc::invalid_name, "the name is not valid UTF-8");
     std::vector<retention_rule> found;
     const bool keeps_rules = co_await additions.are_there(db, deadline);
     if (!keeps_rules) co_return found;

@@ -40,8 +40,8 @@ std::string save_version() {
 }
 
 const char* advice() {
-    return "; let the database's owner run: streamld sql --engine postgres | psql -v "
-           "ON_ERROR_STOP=1 <database>";
+    return "; as the database owner, run: streamld sql --engine postgres | psql -v ON_ERROR_STOP=1 "
+           "<database>";
 }
 
 /// What an operator's session finds out and does about the schema.
@@ -80,11 +80,12 @@ private:
 
 void schema_check::check_server() const {
     if (db_.server_version() < oldest_server)
-        throw db_.refusal(errc::foreign, "streamld needs Postgres 13 or later");
+        throw db_.refusal(errc::foreign, "streamld requires Postgres 13 or later");
     if (db_.encoding() != "UTF8")
         throw db_.refusal(
             errc::foreign,
-            "streamld needs a database with the encoding UTF8, and this one has " + db_.encoding()
+            "streamld requires a database with the encoding UTF8, but this one has " +
+                db_.encoding()
         );
 }
 
@@ -102,7 +103,7 @@ int schema_check::schema_version() const {
     const auto [end, fault] = std::from_chars(text.data(), text.data() + text.size(), version);
     if (fault != std::errc() || end != text.data() + text.size() || version < 1)
         throw db_.refusal(
-            errc::foreign, "a schema named streamld is there and has no schema_version of ours"
+            errc::foreign, "a schema named streamld exists, but it has no streamld schema_version"
         );
     refuse_newer(version);
     return version;
@@ -112,8 +113,9 @@ void schema_check::refuse_newer(int version) const {
     if (version <= newest_version()) return;
     throw db_.refusal(
         errc::foreign,
-        "the schema has version " + std::to_string(version) + ", and this program knows " +
-            std::to_string(newest_version()) + " at most; use a newer streamld"
+        "the schema has version " + std::to_string(version) +
+            ", but the newest version that this program supports is " +
+            std::to_string(newest_version()) + "; use a newer streamld"
     );
 }
 
@@ -122,7 +124,7 @@ void schema_check::await_promotion(deadline_t until, store_observer& observer) c
     while (std::chrono::steady_clock::now() < until && schema_version() != newest_version() &&
            db_.value("SELECT pg_is_in_recovery()") == "t") {
         const error told = db_.refusal(
-            errc::unavailable, "this standby has no schema streamld and has not taken over yet"
+            errc::unavailable, "this standby has no streamld schema and has not been promoted yet"
         );
         waiting.raise(told, told.detail());
         std::this_thread::sleep_for(std::chrono::milliseconds(100));
@@ -132,9 +134,11 @@ void schema_check::await_promotion(deadline_t until, store_observer& observer) c
 
 void schema_check::require_right_to_migrate() const {
     if (schema_version() == newest_version()) return;
-    const std::string lack = "the schema streamld is absent or older, and ";
+    const std::string lack = "the streamld schema is missing or out of date, and ";
     if (db_.value("SHOW transaction_read_only") == "on")
-        throw db_.refusal(errc::unavailable, lack + "the server takes no writes now" + advice());
+        throw db_.refusal(
+            errc::unavailable, lack + "the server is read-only at the moment" + advice()
+        );
     const bool may_create =
         db_.value("SELECT has_database_privilege(current_database(), 'CREATE')") == "t" ||
         db_.value("SELECT to_regnamespace('streamld') IS NOT NULL") == "t";
@@ -194,7 +198,8 @@ std::string schema_check::add() {
 }
 
 std::string schema_check::obstacle_to_adding() const {
-    if (db_.value("SHOW transaction_read_only") == "on") return "the server takes no writes now";
+    if (db_.value("SHOW transaction_read_only") == "on")
+        return "the server is read-only at the moment";
     if (db_.value("SELECT pg_has_role(relowner, 'USAGE') FROM pg_class "
                   "WHERE oid = 'streamld.stream_head'::regclass") != "t")
         return "the role " + db_.user() + " does not own the schema";
@@ -251,9 +256,9 @@ prepare_database(const dsn& where, std::chrono::milliseconds patience, store_obs
     }
     const error missing(
         errc::foreign,
-        "additions to the schema are missing (" + obstacle +
-            "); all else works. Let the database's owner run: streamld sql --engine postgres "
-            "--additions | psql -v ON_ERROR_STOP=1 <database>"
+        "schema additions are missing (" + obstacle +
+            "); features that do not need them still work. As the database owner, run: streamld "
+            "sql --engine postgres --additions | psql -v ON_ERROR_STOP=1 <database>"
     );
     observer.trouble(missing.code(), missing.detail());
     return schema.secret();
@@ -268,14 +273,12 @@ void require_openable(const dsn& where, std::chrono::milliseconds patience) {
 }
 
 std::string schema_script(bool with_roles) {
-    std::string script =
-        "-- The schema of streamld for Postgres 13 or later, version " +
-        std::to_string(newest_version()) +
-        ". For an empty database, or one without a schema streamld:\n"
-        "--   streamld sql --engine postgres | psql -v ON_ERROR_STOP=1 <database>\n"
-        "-- Its owner will be whoever runs it.\n\n"
-        "BEGIN ISOLATION LEVEL READ COMMITTED;\n\n"
-        "-- Nobody else changes the schema meanwhile.\n";
+    std::string script = "-- The streamld schema for Postgres 13 or later, version " +
+                         std::to_string(newest_version()) +
+                         ". Apply it to a database that has no streamld schema:\n--   streamld sql "
+                         "--engine postgres | psql -v ON_ERROR_STOP=1 <database>\n-- The role that "
+                         "runs this script will own the schema.\n\nBEGIN ISOLATION LEVEL READ "
+                         "COMMITTED;\n\n-- Prevents concurrent changes to the schema.\n";
     script += std::string(lock_schema) + ";\n\n";
     script += script_of(migrations()) + script_of(additions());
     script += save_version() + ";\n" + save_number("additions", newest_addition()) + ";\n";
@@ -284,12 +287,10 @@ std::string schema_script(bool with_roles) {
 }
 
 std::string additions_script() {
-    return "-- Additions to the schema of streamld, for a database that has it. May be run again.\n"
-           "--   streamld sql --engine postgres --additions | psql -v ON_ERROR_STOP=1 "
-           "<database>\n\n"
-           "BEGIN ISOLATION LEVEL READ COMMITTED;\n\n"
-           "-- Who publishes waits behind this, should a long transaction be in its way.\n"
-           "SET LOCAL lock_timeout = '5s';\n" +
+    return "-- Additions to an existing streamld schema. It is safe to run this script again.\n--  "
+           " streamld sql --engine postgres --additions | psql -v ON_ERROR_STOP=1 "
+           "<database>\n\nBEGIN ISOLATION LEVEL READ COMMITTED;\n\n-- Limits how long publishers "
+           "are blocked if this script has to wait for a lock.\nSET LOCAL lock_timeout = '5s';\n" +
            std::string(lock_schema) + ";\n\n" + script_of(additions()) +
            save_number("additions", newest_addition()) + ";\n\nCOMMIT;\n";
 }

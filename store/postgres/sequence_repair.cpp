@@ -74,9 +74,9 @@ bool needs_repair(const std::string& diagnosis) {
     if (diagnosis == "not permitted")
         throw error(
             errc::foreign,
-            "the sequences in the schema streamld are behind its rows, as after logical "
-            "replication, so pattern subscriptions would miss events. Run `streamld migrate` as "
-            "the owner of the schema"
+            "the sequences in the streamld schema are lower than the values in its tables, as "
+            "after logical replication, so pattern subscriptions would miss events. Run `streamld "
+            "migrate` as the owner of the schema"
         );
     return !diagnosis.empty();
 }

@@ -117,7 +117,7 @@ boost::asio::awaitable<void> watcher::poll() {
         }
         if (is_closing_) co_return;
         if (fault) {
-            poll_trouble_.raise(fault->what, "looking for new events: " + fault->words);
+            poll_trouble_.raise(fault->what, "cannot poll for new events: " + fault->words);
             // Another server may answer next time, with other transaction numbers.
             snapshot_.clear();
             additions_.forget();
@@ -151,7 +151,11 @@ boost::asio::awaitable<void> watcher::look_after_outage(deadline_t until, bool i
     poke();
     while (looks_ended_ < wanted && !restores_.is_verified() && !is_closing_) {
         if (clock::now() >= until)
-            throw error(errc::busy, "the database is back, but was not checked in time");
+            throw error(
+                errc::busy,
+                "the database is reachable again, but the check for a restore did not finish in "
+                "time"
+            );
         co_await looked_.wait(until);
     }
 }
@@ -166,9 +170,9 @@ boost::asio::awaitable<void> watcher::look() {
         const result row = co_await ask(*db, std::move(now), until);
         snapshot = row.text(0, 0);
     }
-    const bool is_restored = co_await restores_.check(*db, until);
-    if (is_restored) {
-        tell_restored();
+    const auto restore = co_await restores_.check(*db, until);
+    if (restore) {
+        tell_restored(*restore);
         co_return;
     }
     // What is told from here on may be newer than the answer, and then must not be told again.
@@ -213,16 +217,16 @@ void watcher::tell_changes(const result& rows) {
     tell(std::move(grown));
 }
 
-void watcher::tell_restored() {
+void watcher::tell_restored(restore_cause cause) {
     heads_.clear();
     additions_.forget();
     snapshot_.clear(); // The next look, at once, begins anew.
     poke();
     observer_.restored();
     observer_.trouble(
-        errc::invalid_cursor,
-        "the database was put back to an earlier state or got new epochs; readers from before are "
-        "told that events may be missing"
+        make_error_code(cause),
+        "the database was restored to an earlier state or has new epochs; readers with an old "
+        "epoch receive a gap signal"
     );
 }
 
@@ -243,7 +247,7 @@ boost::asio::awaitable<void> watcher::listen() {
         is_notified_.store(false);
         if (is_closing_) co_return;
         if (fault)
-            listen_trouble_.raise(fault->what, "listening for notifications: " + fault->words);
+            listen_trouble_.raise(fault->what, "cannot listen for notifications: " + fault->words);
         reconnects_.fetch_add(1);
         if (has_listened) restores_.note_outage();
         // What was committed meanwhile is looked for at once, not when the listener is back.
@@ -301,8 +305,8 @@ void watcher::judge_silence() {
     if (has_worked) throw error(errc::unavailable, "notifications stopped arriving");
     listen_trouble_.raise(
         error(errc::unavailable),
-        "notifications do not arrive (a pooler that works per transaction? set "
-        "--postgres-listen-url to the server itself); looking every " +
+        "notifications are not arriving (if you use a pooler in transaction mode, point "
+        "--postgres-listen-url directly at the server); polling every " +
             std::to_string(options_.poll_interval.count()) + " ms instead"
     );
 }

@@ -70,7 +70,7 @@ private:
     boost::asio::awaitable<void> poll();
     boost::asio::awaitable<void> look();
     void tell_changes(const result& rows);
-    void tell_restored();
+    void tell_restored(restore_cause cause);
     boost::asio::awaitable<void> listen();
     boost::asio::awaitable<void> listen_once();
     boost::asio::awaitable<void> hear(connection& ear);

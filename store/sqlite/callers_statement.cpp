@@ -13,14 +13,16 @@ namespace {
 const char* reason_against(int action) {
     switch (action) {
     case SQLITE_TRANSACTION:
-        return "the transaction's ends are not the statement's";
+        return "a statement must not begin, commit or roll back the transaction";
     case SQLITE_SAVEPOINT:
-        return "a savepoint could take back a part of what the transaction published";
+        return "savepoints are not allowed, because they could undo events that the transaction "
+               "published";
     case SQLITE_ATTACH:
     case SQLITE_DETACH:
-        return "another file would not be part of the transaction";
+        return "ATTACH and DETACH are not allowed, because another file would not be part of the "
+               "transaction";
     case SQLITE_PRAGMA:
-        return "a PRAGMA could change the store's own connection";
+        return "PRAGMA is not allowed, because it could change the store's own connection";
     default:
         return nullptr;
     }
@@ -39,7 +41,9 @@ int authorize(void* refused, int action, const char*, const char*, const char*, 
                             kind == SQLITE_MISMATCH || kind == SQLITE_RANGE ||
                             kind == SQLITE_AUTH || kind == SQLITE_TOOBIG || kind == SQLITE_LOCKED;
     if (is_callers) throw error(errc::statement, sqlite3_errmsg(db));
-    throw storage_fault(meaning_of(result), "the caller's statement met a fault of the storage");
+    throw storage_fault(
+        meaning_of(result), "a storage error occurred during the caller's statement"
+    );
 }
 
 struct finalizer {
@@ -69,9 +73,9 @@ owned_statement take_statement(sqlite3* db, std::string_view& sql) {
 
 owned_statement prepare_callers(sqlite3* db, std::string_view sql) {
     owned_statement query = take_statement(db, sql);
-    if (!query) throw error(errc::statement, "there is no statement in the text");
+    if (!query) throw error(errc::statement, "the SQL text contains no statement");
     if (!sql.empty() && take_statement(db, sql))
-        throw error(errc::statement, "one statement at a time");
+        throw error(errc::statement, "the SQL text must contain only one statement");
     return query;
 }
 

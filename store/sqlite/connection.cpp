@@ -14,15 +14,15 @@ std::string detail_of(errc code) {
     case errc::busy:
         return "another program holds the write lock";
     case errc::full:
-        return "no space is left for the store";
+        return "no disk space is left for the store";
     case errc::corrupt:
-        return "the store's file is damaged";
+        return "the database file is damaged";
     case errc::foreign:
         return "the database file was replaced";
     case errc::too_large:
         return "the value is larger than the store can hold";
     default:
-        return "the store's file cannot be read or written now";
+        return "the database file cannot be read or written at the moment";
     }
 }
 

@@ -76,8 +76,7 @@ void refuse_read_only(connection& db, const std::string& path) {
 void refuse_other_encoding(connection& db, const std::string& path) {
     if (db.text_of("PRAGMA encoding") == "UTF-8") return;
     throw error(
-        errc::foreign,
-        path + " is not a UTF-8 database; streamld keeps bytes as they are and needs one"
+        errc::foreign, path + " is not a UTF-8 database; streamld requires the UTF-8 encoding"
     );
 }
 
@@ -89,7 +88,7 @@ void use_write_ahead_log(
     for (;;) {
         try {
             if (db.text_of("PRAGMA journal_mode = WAL") == "wal") return;
-            throw error(errc::foreign, path + " cannot use a write-ahead log here");
+            throw error(errc::foreign, path + " cannot use a write-ahead log on this file system");
         } catch (const storage_fault& fault) {
             if (fault.which() != errc::busy || std::chrono::steady_clock::now() >= until) throw;
         }
@@ -101,10 +100,11 @@ void use_write_ahead_log(
 std::string obstacle_at(const std::string& path) {
     std::error_code none;
     const std::string folder = folder_of_file(path);
-    if (std::filesystem::is_directory(path, none)) return path + " is a folder; name a file in it";
+    if (std::filesystem::is_directory(path, none))
+        return path + " is a directory; specify a file in it";
     if (!std::filesystem::exists(folder, none))
-        return path + " cannot be made, since there is no folder " + folder +
-               "; make it with: mkdir -p " + folder;
+        return path + " cannot be created because there is no directory " + folder +
+               "; create it with: mkdir -p " + folder;
     return missing_right(path);
 }
 

@@ -32,8 +32,9 @@ std::string write_denial(const std::string& file) {
     const std::string owner = name_of_user(info.st_uid);
     const std::string self = name_of_user(::geteuid());
     const std::string remedy = info.st_uid == ::geteuid() ? "chmod u+w " : "chown " + self + " ";
-    return file + " cannot be written by " + self + ", who runs this program, and belongs to " +
-           owner + "; as root, " + remedy + file + " gives the right";
+    return file + " cannot be written by " + self +
+           ", the user running this program; the file belongs to " + owner +
+           ". To grant permission, run as root: " + remedy + file + " gives the right";
 }
 
 /// SQLite keeps the -wal and the -shm beside the target of a symbolic link.

@@ -31,7 +31,7 @@ held_files::held_file::held_file(std::string name) : path(std::move(name)) {
     struct stat info {};
 
     if (::stat(path.c_str(), &info) != 0)
-        throw error(errc::unavailable, path + " cannot be looked at");
+        throw error(errc::unavailable, path + " cannot be accessed");
     device = info.st_dev;
     inode = info.st_ino;
 }
@@ -85,7 +85,8 @@ void held_files::confirm_commit() {
     if (!is_replaced() && log_.is_in_place()) return;
     const std::lock_guard lock(mutex_);
     is_log_saved_ = save_log();
-    if (!is_log_saved_) throw error(errc::foreign, "the store's log file was removed or replaced");
+    if (!is_log_saved_)
+        throw error(errc::foreign, "the store's write-ahead log file was removed or replaced");
 }
 
 // Nothing more may be written: another program that opens the file now has another log, and neither
@@ -100,10 +101,10 @@ void held_files::give_up() {
     if (is_database_lost_) throw error(errc::foreign, "the database file was replaced");
     throw error(
         errc::foreign,
-        is_log_saved_ ? "the store's log file was removed or replaced; its events were saved, and "
-                        "the gateway must be started again"
-                      : "the store's log file was removed or replaced, and its events are not yet "
-                        "saved; stop the gateway in order, not by force"
+        is_log_saved_ ? "the store's write-ahead log file was removed or replaced; its events were "
+                        "saved; restart the gateway"
+                      : "the store's write-ahead log file was removed or replaced, and its events "
+                        "are not yet saved; stop the gateway with SIGTERM, not SIGKILL"
     );
 }
 
@@ -141,7 +142,9 @@ void held_files::make_durable(std::int64_t change) {
     const int result = ::fsync(log_descriptor_);
 #endif
     if (result != 0)
-        throw storage_fault(errc::unavailable, "the store's file cannot be read or written now");
+        throw storage_fault(
+            errc::unavailable, "the database file cannot be read or written at the moment"
+        );
     sync_checkpoint(true);
     note_durable(change);
 }

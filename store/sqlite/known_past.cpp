@@ -1,6 +1,7 @@
 #include "store/sqlite/known_past.hpp"
 
 #include "store/copy_marks.hpp"
+#include "store/restore_cause.hpp"
 #include "store/sqlite/epochs.hpp"
 #include "store/sqlite/queries.hpp"
 
@@ -84,9 +85,9 @@ void known_past::begin_anew(past_queries& ask) {
     known_ = std::move(newest);
     if (!is_told) observer_.restored();
     observer_.trouble(
-        make_error_code(errc::precondition),
-        "the store was put back to an earlier state; every stream has a new epoch now, and readers "
-        "from before get a gap signal"
+        make_error_code(restore_cause::event_missing),
+        "the store was restored to an earlier state; every stream has a new epoch, and readers "
+        "with an old epoch receive a gap signal"
     );
 }
 

@@ -22,9 +22,9 @@ void require_readable_file(const std::string& path) {
     const auto status = std::filesystem::status(path, ignored);
     if (!std::filesystem::exists(status)) throw error(errc::foreign, path + " does not exist");
     if (std::filesystem::is_directory(status))
-        throw error(errc::foreign, path + " is a folder; name the file in it");
+        throw error(errc::foreign, path + " is a directory; specify the file in it");
     if (!std::filesystem::is_regular_file(status))
-        throw error(errc::foreign, path + " is a pipe or a device; SQLite needs a file");
+        throw error(errc::foreign, path + " is a pipe or a device; SQLite requires a regular file");
     if (::access(path.c_str(), R_OK) != 0)
         throw error(errc::unavailable, path + " cannot be read: " + std::strerror(errno));
 }

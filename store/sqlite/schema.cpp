@@ -101,8 +101,9 @@ void refuse_newer(connection& db, const std::string& path) {
     if (version <= newest) return;
     throw error(
         errc::foreign,
-        path + " has schema version " + std::to_string(version) + ", and this program knows " +
-            std::to_string(newest) + " at most; use a newer streamld"
+        path + " has schema version " + std::to_string(version) +
+            ", but the newest version that this program supports is " + std::to_string(newest) +
+            "; use a newer streamld"
     );
 }
 
@@ -202,8 +203,8 @@ private:
     [[noreturn]] void refuse_copy(const std::string& reason) const {
         throw error(
             errc::foreign,
-            path_ + " is no whole copy of a store: " + reason +
-                ". Copy the whole store, with `streamld backup` or with sqlite3's .dump"
+            path_ + " is not a complete copy of a store: " + reason +
+                ". Copy the entire store with `streamld backup` or sqlite3's .dump"
         );
     }
 
@@ -223,7 +224,7 @@ private:
             return;
         for (const char* const other : {"streamld_stream", "streamld_event"}) {
             if (find_part(present, other) == nullptr || !has_rows(db_, other)) continue;
-            refuse_copy("the table " + table.name + " is missing, and what was in it");
+            refuse_copy("the table " + table.name + " and its data are missing");
         }
     }
 
@@ -252,7 +253,7 @@ std::string complete_schema(connection& db, const std::string& path) {
         const std::string reason = sqlite3_errmsg(db.raw());
         db.roll_back();
         return "the tables, views and triggers could not be brought up to date (" + reason +
-               "); events can be read, and it is tried again later";
+               "); events can still be read, and the update will be retried";
     }
 }
 
@@ -271,8 +272,7 @@ std::string prepare_schema(connection& db, const std::string& path) {
         // No fault of the storage: something in the file is in the way of a statement of ours.
         throw error(
             errc::foreign,
-            path +
-                ": the tables of streamld cannot be made or completed: " + sqlite3_errmsg(db.raw())
+            path + ": cannot create or update streamld's tables: " + sqlite3_errmsg(db.raw())
         );
     }
 }
@@ -301,20 +301,18 @@ void require_known_version(connection& db, const std::string& path) {
 
 std::string schema_script() {
     const std::string version = std::to_string(newest_of(migrations()));
-    std::string script = "-- The schema of streamld for SQLite 3.38 or later, version " + version +
-                         ". For an empty file, or one without tables of streamld:\n"
-                         "--   streamld sql --engine sqlite | sqlite3 -bail <file>\n\n"
-                         "PRAGMA journal_mode = WAL;\n"
-                         "BEGIN IMMEDIATE;\n\n";
+    std::string script =
+        "-- The streamld schema for SQLite 3.38 or later, version " + version +
+        ". Apply it to a file that has no streamld tables:\n--   streamld sql --engine sqlite | "
+        "sqlite3 -bail <file>\n\nPRAGMA journal_mode = WAL;\nBEGIN IMMEDIATE;\n\n";
     for (const auto& step : migrations())
         script += std::string(step.sql) + "\n";
     for (const auto& step : additions())
         script += std::string(step.sql) + "\n";
     return script + "INSERT INTO streamld_meta (key, value)\nVALUES ('schema_version', " + version +
            "), ('additions', " + std::to_string(newest_of(additions())) +
-           ");\n\n-- Marks the file as ours; leave it out where the file is your application's "
-           "own.\n"
-           "PRAGMA application_id = " +
+           ");\n\n-- Marks the file as a streamld store. Omit this if the file belongs to your "
+           "application.\nPRAGMA application_id = " +
            std::to_string(application_id) + ";\n\nCOMMIT;\n";
 }
 

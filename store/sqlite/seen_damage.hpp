@@ -16,14 +16,14 @@ public:
         if (is_seen_.exchange(true)) return;
         observer_.trouble(
             make_error_code(errc::corrupt),
-            "a part of the store's file is damaged and cannot be read; stop the gateway and put a "
-            "backup back"
+            "part of the database file is damaged and cannot be read; stop the gateway and restore "
+            "a backup"
         );
     }
 
     /// Throws errc::corrupt once damage was met.
     void check() const {
-        if (is_seen_.load()) throw error(errc::corrupt, "the store's file is damaged");
+        if (is_seen_.load()) throw error(errc::corrupt, "the database file is damaged");
     }
 
 private:

@@ -78,7 +78,7 @@ void space_reserve::check() {
     if (!is_spent()) return;
     const std::lock_guard lock(mutex_);
     is_held_ = is_held_ || take();
-    if (!is_held_) throw error(errc::full, "no space is left for the store");
+    if (!is_held_) throw error(errc::full, "no disk space is left for the store");
     tell(false);
 }
 
@@ -98,10 +98,10 @@ void space_reserve::tell(bool is_spent) {
     if (is_spent) {
         observer_.trouble(
             make_error_code(errc::full),
-            "the disk is full, so nothing more is published; make room on it, or trim streams"
+            "the disk is full, so publishes are refused; free disk space or trim streams"
         );
     } else {
-        observer_.trouble({}, "there is room again, and publishing goes on");
+        observer_.trouble({}, "disk space is available again; publishing has resumed");
     }
 }
 

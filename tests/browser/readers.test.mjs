@@ -68,6 +68,6 @@ describe("the readers of a gateway", () => {
     await page.locator("input[name=token]").fill(tokenOf("reader"));
     await page.keyboard.press("Enter");
 
-    await page.getByText("the token does not grant this").waitFor();
+    await page.getByText("the token needs both the `admin` and the `publish` permission").waitFor();
   });
 });

@@ -88,15 +88,15 @@ describe("the dashboard, asked for a token", () => {
   test("says in its place what the token does not grant, and shows the rest", async (t) => {
     const gateway = await startClosedGateway(t, { user: { subscribe: ["mine"] } });
     for (const stream of ["mine", "other"]) await fill(gateway, stream, 3);
-    const refusal = /the token does not grant this/;
+    const refusal = /the token needs .* permission/;
     const page = await open(t, linkTo(gateway, "other"));
     await answer(page, tokenOf("user"));
 
-    await page.getByText(/^Ended: the token does not grant this/).waitFor();
+    await page.getByText(/^Ended: the token needs .* permission/).waitFor();
     await page.goto(linkTo(gateway, "other", "/consumers"));
     await page.getByText(refusal).waitFor();
     await page.goto(linkTo(gateway, "other", "?at=2"));
-    await page.getByText(/^Ended: the token does not grant this/).waitFor();
+    await page.getByText(/^Ended: the token needs .* permission/).waitFor();
     await page.getByRole("link", { name: "Streams" }).click();
     await page.getByText("1 stream", { exact: true }).waitFor();
     await page.getByRole("row", { name: "mine" }).click();

@@ -49,8 +49,8 @@ for (const transport of transports) {
     });
 
     for (const [what, token, reason] of [
-      ["without a token", undefined, /^show a token/],
-      ["whose only token is refused", "not-a-token-of-this-gateway", /^the token is not valid/],
+      ["without a token", undefined, /^a token is required/],
+      ["whose only token is refused", "not-a-token-of-this-gateway", /^the token is invalid/],
     ]) {
       it(`${what} is closed, and says why`, async (t) => {
         const gateway = await startClosedGateway(t);

@@ -124,9 +124,9 @@ BOOST_AUTO_TEST_CASE(path_that_leads_to_no_file_is_explained) {
     const std::string folder = directory.file("folder");
     std::filesystem::create_directory(folder);
 
-    BOOST_TEST(detail_of("sqlite:" + folder).find("is a folder") != std::string::npos);
+    BOOST_TEST(detail_of("sqlite:" + folder).find("is a directory") != std::string::npos);
     BOOST_TEST(
-        detail_of("sqlite:" + directory.file("no/store.db")).find("there is no folder") !=
+        detail_of("sqlite:" + directory.file("no/store.db")).find("there is no directory") !=
         std::string::npos
     );
 }

@@ -44,7 +44,7 @@ async function failOverWithLoss(t, args, meanwhile) {
   await insist(async () => assert.equal((await ask(gateway, [201], "POST", at("s", "/events"), batch)).json.first, 9));
 
   for (const reader of readers) await assertHearsGap(reader);
-  await until(() => /put back to an earlier state/.test(gateway.stderr), "the log says so");
+  await until(() => /restored to an earlier state.*reason="(an event that|the journal ends)/.test(gateway.stderr), "the log says so");
   for (const visit of Object.values(transports)) await assertHearsGap(await visit(gateway, "s", place));
   await gateway.stop();
 }
@@ -92,7 +92,9 @@ describe("Postgres is killed", () => {
   });
 
   test("and a standby takes over that is behind: every reader is told", (t) =>
-    failOverWithLoss(t, ["--poll-interval", "5s"], (gateway) => until(() => /looking for new events/.test(gateway.stderr), "the gateway misses it")));
+    failOverWithLoss(t, ["--poll-interval", "5s"], (gateway) =>
+      until(() => /cannot poll for new events/.test(gateway.stderr), "the gateway misses it"),
+    ));
 
   test("the same between two polls and without notifications, where only a request meets a dead connection", (t) =>
     failOverWithLoss(t, ["--postgres-notify", "off", "--poll-interval", "1m"], async () => {}));

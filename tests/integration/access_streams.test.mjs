@@ -207,7 +207,7 @@ describe("Authenticate", { concurrency: true }, () => {
       await withWs(gateway, "?stream=orders.a&after=0", async (socket) => {
         socket.send(message);
         socket.send(authenticate("keeper")); // Too late: the first message counts.
-        await assertClosed(socket, "show a token");
+        await assertClosed(socket, "a token is required");
       });
     }
     assert.equal((await call(gateway, "GET", at("orders.unborn"), asKeeper)).status, 404);
@@ -223,7 +223,7 @@ describe("Authenticate", { concurrency: true }, () => {
           "",
           async (socket) => {
             socket.send({ "@type": "Authenticate", token });
-            await assertClosed(socket, "the token is not valid");
+            await assertClosed(socket, token === expired ? "the token has expired" : "the token is invalid");
           },
           { headers },
         );
@@ -296,7 +296,7 @@ describe("Authenticate", { concurrency: true }, () => {
     const busy = await RawWebSocket.open(gateway, "/replication?stream=orders.a&after=0");
     const beat = setInterval(() => busy.write(Buffer.concat([clientFrame(opcodes.ping), clientFrame(opcodes.pong)])), 500);
     try {
-      await assertClosed(silent, "show a token");
+      await assertClosed(silent, "a token is required");
       assert.ok(Date.now() - begun > 8000, `${Date.now() - begun} ms`);
       assert.equal(await busy.closeCode(), 4401);
     } finally {

@@ -55,10 +55,10 @@ describe("activity", () => {
     for (const [query, reason] of [
       ["?steps=0", /1 to 200/],
       ["?steps=201", /1 to 200/],
-      ["?from=yesterday", /`from` is a time such as/],
-      ["?until=2026", /`until` is a time such as/],
-      ["?from=1700000000000&until=1700000000000", /`from` lies before `until`/],
-      ["?from=1700000000000&until=1700000000100&steps=101", /a millisecond for each step/],
+      ["?from=yesterday", /`from` must be a time such as/],
+      ["?until=2026", /`until` must be a time such as/],
+      ["?from=1700000000000&until=1700000000000", /`from` must be earlier than `until`/],
+      ["?from=1700000000000&until=1700000000100&steps=101", /one millisecond per step/],
       ["?since=1", /unknown query parameter/],
     ]) {
       const answer = await activity("refused", query);

@@ -93,7 +93,7 @@ test("a wrong call is status 2, a failure 1, and both name the way out", async (
     [["publish", "wrong", "1", "--ndjson"], 2, /leave out/],
     [["publish", "wrong", "1", "--if-match", "7"], 1, /head/],
     [["read"], 2, /streamld streams/],
-    [["read", "absent"], 1, /nothing was ever published/],
+    [["read", "absent"], 1, /does not exist/],
     [["read", "absent", "--format", "xml"], 2, /text, json or payload/],
     [["read", "absent", "--lats", "3"], 2, /--lats/],
     [["tail", "absent", "--after", "7"], 1, /no event 7 yet/],
@@ -277,7 +277,7 @@ test("a token is wanted, taken from a file or the environment, and never printed
   assert.deepEqual(await ask("streams", "--token-file", tokens), { code: 0, stdout: "STREAM  OLDEST  NEWEST  LAST EVENT\n", stderr: "" });
   const refused = await ask("publish", "open.a", "1", "--token-file", tokens);
   assert.equal(refused.code, 1);
-  assert.match(refused.stderr, /does not grant/);
+  assert.match(refused.stderr, /token needs/);
   assert.ok(!refused.stderr.includes(tokenOf("reader")));
   const wrong = operatorFile("not-the-token-of-anybody", t);
   assert.match((await ask("streams", "--token-file", wrong)).stderr, /token explain/);
@@ -296,10 +296,10 @@ test("token explains what it has made and signed, and why another is refused", a
   assert.match((await explain(made.stdout)).stdout, /is valid\npublish to: +a\.\*\nread: +nothing\nadmin/);
   assert.match((await explain(await signForUs("--expires", "8h"))).stdout, /is valid until 20.*Z\n.*\nread: +\*/);
   for (const [token, message] of [
-    [await sign("--audience", "them"), /`aud` names another/],
+    [await sign("--audience", "them"), /`aud` claim does not match/],
     [await sign(), /has no `aud`/],
     [await sign("--audience", "us"), /`iss`/],
-    [(await sign()).replace(/\.[^.]*$/, ".AAAA"), /changed, or signed with a key that is not ours/],
+    [(await sign()).replace(/\.[^.]*$/, ".AAAA"), /modified, or signed with a key that is not in --jwt-keys/],
     ["nonsense-of-some-length", /stands in no line/],
   ]) {
     const { code, stdout } = await explain(token);
@@ -346,6 +346,6 @@ test("each kind of private key signs what the public one verifies, and no public
     assert.match(await succeed(["token", "explain", "--jwt-keys", known], token), /is valid until/, kind);
     const refused = await run(program, ["token", "sign", "--key-file", known, "--subscribe", "a"]);
     assert.equal(refused.code, 1);
-    assert.match(refused.stderr, /can only verify/);
+    assert.match(refused.stderr, /signing requires the private key/);
   }
 });

@@ -73,7 +73,7 @@ describe("what clients cause", () => {
     const before = lines("reader ended").length;
     for (let done = 0; done < polls; done += 50)
       await Promise.all(Array.from({ length: 50 }, () => call(gateway, "GET", at("s", "/events?after=40&wait=1"))));
-    const leftOut = () => lines("left out").reduce((sum, line) => sum + Number(/ lines=(\d+)$/.exec(line)[1]), 0);
+    const leftOut = () => lines("were suppressed").reduce((sum, line) => sum + Number(/ lines=(\d+)$/.exec(line)[1]), 0);
     const written = () => lines("reader ended").length - before;
 
     await until(() => written() + leftOut() === polls, "all are accounted for");

@@ -36,7 +36,7 @@ test(`three stores end with the same logs (seed ${seed})`, async (t) => {
   const random = generator();
   const seen = { kills: 0, gaps: 0, publishes: 0 };
   const readLog = ({ stderr }) => {
-    assert.doesNotMatch(stderr, /stream refused/);
+    assert.doesNotMatch(stderr, /cannot mirror the stream/);
     seen.gaps += stderr.match(/mirror gap:/g)?.length ?? 0;
   };
   const crash = async (gateway, meanwhile) => {

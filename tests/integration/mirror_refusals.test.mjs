@@ -27,10 +27,10 @@ test("an origin that reuses numbers in the same epoch is refused until it renews
   await logs(edge, /upstream has fewer events.*streamld restore/);
   assertProblem(await waiting, 503, "store-unavailable");
   await fill(origin, "s", 3);
-  await logs(edge, /upstream has another event/);
+  await logs(edge, /upstream has a different event/);
   await edge.kill9();
   await edge.start();
-  await logs(edge, /upstream has another event/);
+  await logs(edge, /upstream has a different event/);
   assertSequences(await readAll(edge, "s"), 1, 4);
   assertProblem(await call(edge, "GET", at("s", "/events?wait=50")), 503, "store-unavailable");
 
@@ -51,7 +51,7 @@ test("copies are kept if upstream is replaced by an empty store", async (t) => {
 
   await startGateway(t, { engine: "sqlite", args: ["--listen", `127.0.0.1:${origin.port}`] });
 
-  await logs(edge, /stream refused: upstream has no such stream/);
+  await logs(edge, /cannot mirror the stream: the upstream has no such stream/);
   assertSequences(await readAll(edge, "s"), 1, 3);
 });
 
@@ -64,7 +64,7 @@ test("a copy that was published to by SQL becomes the store's own stream", async
   await publishBySql(edge, "s", '"here"');
   await fill(origin, "s", 3);
 
-  await logs(edge, /a stream of its own/);
+  await logs(edge, /a local stream with the same name/);
   assert.equal((await readAll(edge, "s")).at(-1).payload, "here");
 });
 
@@ -79,7 +79,7 @@ test("a store's own streams are never replaced or deleted", async (t) => {
   await edge.start("--mirror", origin.base);
 
   await shows(edge, "refused_streams", 3);
-  await logs(edge, /a stream of its own/);
+  await logs(edge, /a local stream with the same name/);
   assert.deepEqual(await exported(edge), before);
 });
 
@@ -91,7 +91,7 @@ test("a copy stops before an event whose row upstream has lost", async (t) => {
 
   const edge = await startMirror(t, origin);
 
-  await logs(edge, /stream refused: upstream lacks an event/);
+  await logs(edge, /cannot mirror the stream: an event is missing on the upstream/);
   await level(edge, origin, "whole");
   assertSequences(await readAll(edge, "s"), 1, 2);
 });

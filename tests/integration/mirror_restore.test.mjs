@@ -35,7 +35,7 @@ test("a chain of mirrors recovers, and only readers of streams that lost events 
     await shows(mirror, "gaps_total", 2);
     assert.deepEqual(await exported(mirror), await exported(origin));
     assert.equal((await call(mirror, "GET", at("intact", `/events?after=10&epoch=${epoch}`))).json.reason, "epoch");
-    assert.doesNotMatch(mirror.stderr, /stream refused|earlier state/);
+    assert.doesNotMatch(mirror.stderr, /cannot mirror the stream|earlier state/);
     await succeeds("verify", mirror.store);
   }
 });

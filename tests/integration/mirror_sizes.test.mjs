@@ -35,5 +35,5 @@ test("two gateways of one store copy each event once", async (t) => {
   await level(other, origin);
   await other.stop();
   assert.deepEqual(await exported(one), await exported(origin));
-  assert.doesNotMatch(one.stderr + other.stderr, /stream refused/);
+  assert.doesNotMatch(one.stderr + other.stderr, /cannot mirror the stream/);
 });

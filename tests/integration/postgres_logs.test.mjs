@@ -44,7 +44,7 @@ describe("the server's log", () => {
 });
 
 describe("the gateway's log", () => {
-  test("says that the store works again when a missing standby is back, not before", async (t) => {
+  test("says that the store has recovered when a missing standby is back, not before", async (t) => {
     const { server, gateway, owner } = await served(t);
     const other = await SqlSession.open(server.url());
     t.after(() => other.close());
@@ -56,12 +56,12 @@ describe("the gateway's log", () => {
     const isWaiting = "SELECT wait_event = 'SyncRep' FROM pg_stat_activity WHERE pid = $1";
     await until(() => owner.value(isWaiting, [other.backend]), "the commit waits for a standby");
     const answer = post(gateway);
-    await until(() => /publishes to stream .* wait for/.test(gateway.stderr), "the publish waits for the commit");
-    assert.doesNotMatch(gateway.stderr, /works again/);
+    await until(() => /publishes to stream .* are blocked by/.test(gateway.stderr), "the publish waits for the commit");
+    assert.doesNotMatch(gateway.stderr, /has recovered/);
 
     await server.configure({});
     await committed;
     assert.equal((await answer).status, 201);
-    await until(() => /the store works again/.test(gateway.stderr), "it says so");
+    await until(() => /the store has recovered/.test(gateway.stderr), "it says so");
   });
 });

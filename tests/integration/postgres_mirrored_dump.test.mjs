@@ -26,7 +26,7 @@ test("copies survive the time in which the origin has no streams", async (t) => 
   const readers = await connectReaders(t, edge, "intact", 1);
 
   await psqlOk(origin.store, "DELETE FROM streamld.stream_identity;");
-  await logs(edge, /stream refused: upstream has no such stream.*stream=intact/);
+  await logs(edge, /cannot mirror the stream: the upstream has no such stream.*stream=intact/);
   await origin.stop();
   await psqlOk(
     origin.store,

@@ -76,7 +76,7 @@ describe("a standby that takes over", () => {
     t.after(() => gateway.discard());
 
     const starting = gateway.start();
-    await until(() => /has not taken over yet/.test(gateway.stderr), "it says what it waits for");
+    await until(() => /has not been promoted yet/.test(gateway.stderr), "it says what it waits for");
     await standby.promote();
 
     await starting;

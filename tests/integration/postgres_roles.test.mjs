@@ -25,13 +25,8 @@ const post = (gateway) => call(gateway, "POST", at("s", "/events"), { body: "2" 
 
 describe("a role that may not write", () => {
   for (const [title, take, giveBack, cause] of [
-    [
-      "by its default",
-      "ALTER ROLE app SET default_transaction_read_only = on",
-      "ALTER ROLE app RESET default_transaction_read_only",
-      /takes no writes/,
-    ],
-    ["for want of a right", "REVOKE INSERT ON streamld.event FROM app", "GRANT INSERT ON streamld.event TO app", /does not permit/],
+    ["by its default", "ALTER ROLE app SET default_transaction_read_only = on", "ALTER ROLE app RESET default_transaction_read_only", /is read-only/],
+    ["for want of a right", "REVOKE INSERT ON streamld.event FROM app", "GRANT INSERT ON streamld.event TO app", /lacks a required permission/],
   ]) {
     test(`${title}: publishers are told why, and all works once it is mended`, async (t) => {
       const { owner, gateway } = await servedByRole(t);
@@ -76,13 +71,13 @@ describe("a role that may not see what others do", () => {
     const holder = await SqlSession.open(server.url());
     await holder.run("BEGIN; SELECT streamld.publish('s', '2')");
     const answer = post(gateway);
-    const told = () => gateway.stderr.split("\n").find((line) => line.includes(`wait for process ${holder.backend} `));
+    const told = () => gateway.stderr.split("\n").find((line) => line.includes(`blocked by process ${holder.backend} `));
     await until(told, "the log says who is in the way");
     const line = told();
     await holder.run("COMMIT");
     await holder.close();
 
-    assert.doesNotMatch(line, /since/);
+    assert.doesNotMatch(line, /open for/);
     assert.equal((await answer).status, 201);
   });
 });

@@ -81,9 +81,9 @@ describe("keywords", () => {
   test("that cannot be kept are refused with their place", async () => {
     for (const [schema, words] of [
       [{ allOf: [{ $dynamicRef: "#a" }] }, "#/allOf/0/$dynamicRef"],
-      [{ $ref: `http://127.0.0.1:${gateway.port}/openapi.json` }, "nothing is fetched"],
+      [{ $ref: `http://127.0.0.1:${gateway.port}/openapi.json` }, "external schemas are not fetched"],
       [{ $ref: "#/$defs/none" }, "not in this schema"],
-      [{ not: { $ref: "#" } }, "circle"],
+      [{ not: { $ref: "#" } }, "cycle"],
       [{ pattern: "(a" }, "#/pattern: is not a supported regular expression: missing closing parenthesis"],
       [{ pattern: "a(?R)?" }, "#/pattern"],
       [{ pattern: "(((ab){2000}){2000}){2000}" }, "too large"],
@@ -113,7 +113,7 @@ describe("keywords", () => {
     const many = JSON.stringify([...Array(20_000).keys(), 7]);
     assert.deepEqual(pointersOf(await judge({ uniqueItems: true }, many)), ["/20000"]);
     assert.equal(pointersOf(await judge({ items: false }, many)).length, 20);
-    assert.match((await judge({ pattern: "^(a+)+$" }, `"${"a".repeat(200_000)}!"`)).json.detail, /does not fit pattern/);
+    assert.match((await judge({ pattern: "^(a+)+$" }, `"${"a".repeat(200_000)}!"`)).json.detail, /does not satisfy pattern/);
     for (const [pattern, text] of [
       ["^(?:(?=a)a+)+$", `${"a".repeat(100)}!`],
       ["(?=a*b)", "a".repeat(20_000)],

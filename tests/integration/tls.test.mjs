@@ -160,7 +160,7 @@ test("what is wrong with a file is named, and what is not is taken", async () =>
     [write("cut.pem", text.slice(0, 200)), key, /damaged/],
     [await converted("server.der", "x509", "-in", certificate, "-outform", "DER"), key, /is DER.*openssl x509/],
     [certificate, other.key, /does not belong/],
-    [write("turned.pem", other.text + text), key, /must stand first/],
+    [write("turned.pem", other.text + text), key, /must come first/],
     [certificate, certificate, /no private key/],
     [certificate, await converted("locked.key", "pkey", "-in", key, "-aes256", "-passout", "pass:secret"), /encrypted.*openssl pkey/],
     [certificate, await converted("key.der", "pkey", "-in", key, "-outform", "DER"), /is DER.*openssl pkey/],

@@ -32,7 +32,8 @@ std::optional<net::response>
 refuse_producer(producer_mark given, const std::optional<producer_mark>& last) {
     if (last && given.epoch < last->epoch) {
         auto answer =
-            problem(kind::forbidden, "this producer has begun a later epoch").to_response();
+            problem(kind::forbidden, "this producer has already used a higher Producer-Epoch")
+                .to_response();
         answer.set("Producer-Epoch", std::to_string(last->epoch));
         return answer;
     }
@@ -40,8 +41,10 @@ refuse_producer(producer_mark given, const std::optional<producer_mark>& last) {
     const std::int64_t expected = last && !is_new_epoch ? last->seq + 1 : 0;
     if (given.seq == expected) return std::nullopt;
     if (is_new_epoch)
-        return problem(kind::invalid_request, "an epoch begins with Producer-Seq 0").to_response();
-    auto answer = conflict("an earlier append of this producer is missing").to_response();
+        return problem(kind::invalid_request, "a new Producer-Epoch must start with Producer-Seq 0")
+            .to_response();
+    auto answer =
+        conflict("an earlier append from this producer is missing; send it first").to_response();
     answer.set("Producer-Expected-Seq", std::to_string(expected));
     answer.set("Producer-Received-Seq", std::to_string(given.seq));
     return answer;
@@ -72,11 +75,15 @@ net::response append_plan::judge(const append_order& order) {
         return problem(store::error(store::errc::stream_closed)).to_response();
     }
     if (order.has_body && order.append.content_type != state_.type.essence)
-        return conflict("the stream's Content-Type is " + state_.type.essence).to_response();
+        return conflict(
+                   "Content-Type must match the stream's type, which is " + state_.type.essence
+        )
+            .to_response();
     if (has_producer)
         if (auto refusal = refuse_producer(order.mark, last)) return std::move(*refusal);
     if (!order.seq.empty() && order.seq <= state_.attributes[seq_attribute])
-        return conflict("Stream-Seq has to sort behind that of the append before").to_response();
+        return conflict("Stream-Seq must sort after the Stream-Seq of the previous append")
+            .to_response();
     if (order.refusal) return order.refusal->to_response();
     return accept(order);
 }

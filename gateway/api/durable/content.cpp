@@ -35,7 +35,8 @@ std::vector<store::new_event> messages_of(std::string_view body, const settings&
     if (messages.size() > limits.batch_events_max)
         throw problem(
             kind::payload_too_large,
-            "an append has at most " + std::to_string(limits.batch_events_max) + " messages"
+            "the append exceeds the limit of " + std::to_string(limits.batch_events_max) +
+                " messages"
         );
     std::vector<store::new_event> events;
     events.reserve(messages.size());
@@ -43,7 +44,8 @@ std::vector<store::new_event> messages_of(std::string_view body, const settings&
         if (message.size() > limits.payload_bytes_max)
             throw problem(
                 kind::payload_too_large,
-                "a message is at most " + std::to_string(limits.payload_bytes_max) + " bytes"
+                "a message exceeds the limit of " + std::to_string(limits.payload_bytes_max) +
+                    " bytes"
             );
         events.emplace_back(std::string(message)).is_checked = true;
     }
@@ -64,22 +66,23 @@ std::optional<content_type> read_content_type(const net::request& head) {
     auto type = parse_media_type(text);
     if (!type || text.size() > content_type_bytes_max ||
         type->essence == store::tombstone_content_type)
-        throw problem(
-            kind::invalid_request, "Content-Type is not a media type that a stream can have"
-        );
+        throw problem(kind::invalid_request, "Content-Type is not a valid media type for a stream");
     return content_type{std::string(text), std::move(type->essence)};
 }
 
 boost::asio::awaitable<std::string> receive_body(exchange& request, const content_type& type) {
     const auto encoding = request.header("Content-Encoding").value_or("identity");
     if (request.request().has_body && !equals_ignoring_case(encoding, "identity"))
-        throw problem(kind::unsupported_media_type, "send the body without Content-Encoding");
+        throw problem(
+            kind::unsupported_media_type,
+            "Content-Encoding is not supported; send the body uncompressed"
+        );
     const auto& limits = request.here.limits;
     const auto bytes_max = type.is_json() ? limits.body_bytes_max : limits.payload_bytes_max;
     const bool has_arrived = request.connection->take_arrived_body(bytes_max);
     meter_publish(request);
     if (!has_arrived) co_await read_body(request, bytes_max);
-    refuse_while_draining(request, "work");
+    refuse_while_draining(request, "requests of this kind");
     co_return std::move(request.connection->body());
 }
 

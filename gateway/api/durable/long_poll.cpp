@@ -69,7 +69,9 @@ boost::asio::awaitable<read_part> wait_for_part(exchange& request, const read_st
     here.clients.ended(who, why, {{reader.stream(), reader.position()}});
     request.rights.require_current();
     if (why == ending::store_failed)
-        throw problem(kind::store_unavailable, "the log cannot be read now; try again");
+        throw problem(
+            kind::store_unavailable, "the store cannot be read at the moment; retry later"
+        );
     if (gathered.told_gap) throw lost_place(gathered.told_gap->reason, gathered.told_gap->bounds);
     read_part part{start.state.bounds, reader.position(), gathered.content.take()};
     part.bounds.head = reader.bounds().head;

@@ -11,10 +11,11 @@ std::optional<std::chrono::milliseconds> read_start::stay_max() const {
 
 problem lost_place(store::verdict why, const store::stream_bounds& bounds) {
     if (!bounds.exists) return no_such_stream();
-    const std::string reason = why == store::verdict::trimmed
-                                   ? "what followed this offset was trimmed"
-                                   : "this offset is not of the stream as it is now";
-    return {kind::event_gone, reason + "; offset=-1 reads all that is kept"};
+    const std::string reason =
+        why == store::verdict::trimmed
+            ? "the events after this offset were trimmed"
+            : "this offset does not belong to the stream, which may have been deleted or restored";
+    return {kind::event_gone, reason + "; use offset=-1 to read from the oldest available event"};
 }
 
 boost::asio::awaitable<opening> open_live(exchange& request, const read_start& start) {

@@ -16,7 +16,9 @@ namespace {
 std::string read_label(const net::request& head, std::string_view name) {
     const auto text = single_header(head, name);
     if (text && !store::is_valid_key(*text))
-        throw problem(kind::invalid_request, std::string(name) + " is 1 to 512 bytes of UTF-8");
+        throw problem(
+            kind::invalid_request, std::string(name) + " must be 1 to 512 bytes of UTF-8"
+        );
     return std::string(text.value_or(""));
 }
 
@@ -30,7 +32,8 @@ void read_producer(const net::request& head, append_order& order) {
     if (id.empty() || !epoch || !seq)
         throw problem(
             kind::invalid_request,
-            "Producer-Id goes with Producer-Epoch and Producer-Seq, numbers from 0 to 2^53-1"
+            "Producer-Id, Producer-Epoch and Producer-Seq must be sent together, and the last two "
+            "must be numbers from 0 to 2^53-1"
         );
     order.producer = producer_attribute_prefix + id;
     order.mark = {*epoch, *seq};
@@ -47,10 +50,13 @@ answer_t post_append(exchange& request) {
     // The protocol ignores the content type of an empty body, even a malformed one.
     order.has_body = !body.empty();
     if (order.has_body && !read_content_type(request.request()))
-        throw problem(kind::invalid_request, "an append names its stream's Content-Type");
+        throw problem(
+            kind::invalid_request,
+            "the Content-Type header is missing; send the stream's content type"
+        );
     order.append = make_append(request, type, std::move(body));
     if (order.append.events.empty() && !order.append.closes)
-        throw problem(kind::invalid_payload, "there is nothing to append");
+        throw problem(kind::invalid_payload, "the body contains nothing to append");
 
     order.refusal = judge_by_schema(request.here, order.append);
     const auto began = std::chrono::steady_clock::now();

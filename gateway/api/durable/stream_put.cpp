@@ -30,17 +30,17 @@ void refuse_extensions(const exchange& request) {
             throw problem(
                 kind::invalid_request,
                 501,
-                "streams are not forked here; append what you need to a new one"
+                "forking is not supported; create a new stream and append the data to it"
             );
     if (('/' + request.names[0]).find("/__ds/") != std::string::npos)
-        throw problem(kind::invalid_request, 501, "there are no subscriptions below __ds/ here");
+        throw problem(kind::invalid_request, 501, "subscriptions under __ds/ are not supported");
 }
 
 std::int64_t read_ttl(std::string_view text) {
     const auto seconds = parse_offset(text);
     if (!seconds || *seconds > ttl_seconds_max)
         throw problem(
-            kind::invalid_request, "Stream-TTL is a number of seconds, of up to 10 digits"
+            kind::invalid_request, "Stream-TTL must be a number of seconds with at most 10 digits"
         );
     return *seconds;
 }
@@ -50,7 +50,7 @@ std::int64_t read_expiry(std::string_view text) {
     // Ages and bare numbers are moments, too, but not here.
     if (!moment || text.find(':') == std::string_view::npos)
         throw problem(
-            kind::invalid_request, "Stream-Expires-At is a time such as 2030-01-31T12:00:00Z"
+            kind::invalid_request, "Stream-Expires-At must be a time such as 2030-01-31T12:00:00Z"
         );
     return *moment;
 }
@@ -63,17 +63,21 @@ stream_wish read_wish(const net::request& head) {
     if (const auto text = single_header(head, "Stream-Expires-At"))
         wish.expires_at = read_expiry(*text);
     if (wish.ttl && wish.expires_at)
-        throw problem(kind::invalid_request, "give Stream-TTL or Stream-Expires-At, not both");
+        throw problem(
+            kind::invalid_request, "send either Stream-TTL or Stream-Expires-At, not both"
+        );
     return wish;
 }
 
 net::response confirm(const stream_state& state, const stream_wish& wish) {
     if (state.type.essence != wish.type.essence)
-        throw conflict("the stream exists, with the Content-Type " + state.type.essence);
+        throw conflict("the stream already exists with the Content-Type " + state.type.essence);
     if (state.ttl != wish.ttl || (!wish.ttl && state.rule.expire_at != wish.expires_at))
-        throw conflict("the stream exists, with another expiry");
+        throw conflict("the stream already exists with a different expiry");
     if (state.bounds.is_closed != wish.is_closed)
-        throw conflict(wish.is_closed ? "the stream exists, and is open" : "the stream is closed");
+        throw conflict(
+            wish.is_closed ? "the stream already exists and is open" : "the stream is closed"
+        );
     auto answer = answer_at_head(200, state.bounds);
     answer.set("Content-Type", state.type.text);
     return answer;

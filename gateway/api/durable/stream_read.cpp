@@ -22,9 +22,9 @@ read_mode mode_of(const parameters& query) {
     const auto* live = query.find("live");
     if (live == nullptr) return read_mode::at_once;
     if (*live != "long-poll" && *live != "sse")
-        throw problem(kind::invalid_parameter, "live is `long-poll` or `sse`");
+        throw problem(kind::invalid_parameter, "`live` must be `long-poll` or `sse`");
     if (query.find("offset") == nullptr)
-        throw problem(kind::invalid_parameter, "a live read needs an offset, such as -1 or now");
+        throw problem(kind::invalid_parameter, "a live read requires `offset`, such as -1 or now");
     return *live == "sse" ? read_mode::event_stream : read_mode::long_poll;
 }
 
@@ -46,7 +46,11 @@ resolve(exchange& request, std::string_view offset, const store::stream_bounds& 
     if (offset == "-1") return bounds.horizon;
     if (offset == "now") return bounds.head;
     const auto place = parse_place(offset);
-    if (!place) throw problem(kind::invalid_cursor, "offset is -1, now, or a Stream-Next-Offset");
+    if (!place)
+        throw problem(
+            kind::invalid_cursor,
+            "`offset` must be -1, now, or the value of a Stream-Next-Offset header"
+        );
     require_place(request, *place, bounds);
     return place->after;
 }
@@ -143,7 +147,7 @@ boost::asio::awaitable<void> renew_ttl(exchange& request) {
 
 answer_t read_stream(exchange& request) {
     const auto mode = mode_of(request.query);
-    if (mode != read_mode::at_once) refuse_while_draining(request, "readers");
+    if (mode != read_mode::at_once) refuse_while_draining(request, "subscriptions");
     read_start start;
     const auto offset = value_or(request.query.find("offset"), "-1");
     start.state = co_await look_up_for(request, offset);

@@ -87,7 +87,7 @@ boost::asio::awaitable<stream_state> look_up(exchange& request) {
 }
 
 problem no_such_stream() {
-    return {kind::unknown_stream, "no such stream, or it has expired; PUT makes one"};
+    return {kind::unknown_stream, "the stream does not exist or has expired; create it with PUT"};
 }
 
 problem conflict(std::string detail) {

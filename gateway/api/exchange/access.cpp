@@ -31,8 +31,8 @@ bool is_return(const exchange& request, ticket_rule rule) {
     return header && !header->empty();
 }
 
-problem invalid_token() {
-    problem refusal(kind::unauthorized, "the token is not valid, or its time is over");
+problem invalid_token(std::string_view rejection) {
+    problem refusal(kind::unauthorized, std::string(rejection));
     refusal.with_bearer_error("invalid_token");
     return refusal;
 }
@@ -40,8 +40,9 @@ problem invalid_token() {
 problem no_ticket() {
     return {
         kind::unauthorized,
-        "a ticket is for one event stream or WebSocket, first used within 30 seconds; ask for "
-        "another"};
+        "the ticket is invalid, expired or already used; a ticket opens one SSE or WebSocket "
+        "connection and must first be used within 30 seconds; request a new one with POST "
+        "/tickets"};
 }
 
 /// The token was shown, and is not enough.
@@ -49,6 +50,14 @@ problem forbidden(std::string detail) {
     problem refusal(kind::forbidden, std::move(detail));
     refusal.with_bearer_error("insufficient_scope");
     return refusal;
+}
+
+std::string missing_permission(auth::right needed, std::string_view stream) {
+    const std::string scope = stream.empty() ? "at least one stream" : quoted(stream);
+    if (needed == auth::right::admin)
+        return "the token needs both the `admin` and the `publish` permission for " + scope;
+    const std::string name = needed == auth::right::publish ? "publish" : "subscribe";
+    return "the token needs the `" + name + "` permission for " + scope;
 }
 
 access by_ticket(const exchange& request, const std::string& ticket, ticket_rule rule) {
@@ -74,12 +83,11 @@ void access::require(auth::right needed, std::string_view stream) const {
     case auth::decision::allowed:
         return;
     case auth::decision::unauthorized:
-        throw problem(kind::unauthorized, "show a token: `Authorization: Bearer <token>`");
-    case auth::decision::forbidden:
-        throw forbidden(
-            "the token does not grant this" + (stream.empty() ? "" : ": " + quoted(stream)) +
-            (needed == auth::right::admin ? "; it needs the right `admin`" : "")
+        throw problem(
+            kind::unauthorized, "a token is required; send it as `Authorization: Bearer <token>`"
         );
+    case auth::decision::forbidden:
+        throw forbidden(missing_permission(needed, stream));
     }
 }
 
@@ -89,11 +97,15 @@ bool access::may_use_consumer(std::string_view consumer) const noexcept {
 
 void access::require_consumer(std::string_view consumer) const {
     if (!consumer.empty() && !may_use_consumer(consumer))
-        throw forbidden("the token does not grant the consumer " + quoted(consumer));
+        throw forbidden(
+            "the token's `consumers` permission does not include the consumer " + quoted(consumer)
+        );
 }
 
 void access::require_current() const {
-    if (over()) throw invalid_token();
+    const auto why = over();
+    if (why == ending::replaced) throw invalid_token("the ticket is in use by another connection");
+    if (why) throw invalid_token(auth::token_rejection(allowed_.get()));
 }
 
 void access::take_seat() {
@@ -114,11 +126,12 @@ access identify(const exchange& request, ticket_rule tickets) {
     if (shown.stands_in == credential::place::nowhere) return access(nullptr);
     if (shown.stands_in == credential::place::ticket)
         return by_ticket(request, shown.text, tickets);
-    auto allowed = who.identify(shown.text);
+    std::string_view rejection;
+    auto allowed = who.identify(shown.text, &rejection);
     // An old cookie must not keep out whoever will show a token in the first message.
     const bool may_show_another =
         shown.stands_in == credential::place::cookie && tickets == ticket_rule::websocket;
-    if (!allowed && !may_show_another) throw invalid_token();
+    if (!allowed && !may_show_another) throw invalid_token(rejection);
     return access(std::move(allowed));
 }
 

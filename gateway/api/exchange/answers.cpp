@@ -81,7 +81,8 @@ void refuse_mirrored(const services& here, std::string_view stream) {
     if (here.mirroring == nullptr || !here.shard_hub.limits().mirrored.has(stream)) return;
     throw problem(
         kind::forbidden,
-        quoted(stream) + " is read-only here, since this gateway mirrors it; publish at its origin"
+        quoted(stream) +
+            " is read-only because this gateway mirrors it; publish to the upstream gateway"
     );
 }
 
@@ -89,7 +90,8 @@ void refuse_while_draining(const exchange& request, std::string_view what) {
     if (request.here.is_draining)
         throw problem(
             kind::shutting_down,
-            "the server is about to stop and takes no new " + std::string(what) + "; try again soon"
+            "the gateway is shutting down and accepts no new " + std::string(what) +
+                "; retry later or use another gateway"
         );
 }
 
@@ -102,7 +104,7 @@ boost::asio::awaitable<void> read_body(exchange& request, std::size_t bytes_max)
     case net::body_state::too_large:
         throw problem(
             kind::payload_too_large,
-            "the body is at most " + std::to_string(bytes_max) + " bytes here"
+            "the body exceeds the limit of " + std::to_string(bytes_max) + " bytes"
         );
     case net::body_state::timed_out:
         throw problem(kind::invalid_request, 408, "the body did not arrive in time");
@@ -116,7 +118,8 @@ boost::asio::awaitable<store::stream_info> require_stream(exchange& request, std
     auto info = co_await request.here.engine.info(std::move(stream), request.deadline());
     if (!info)
         throw problem(
-            kind::unknown_stream, "nothing was ever published to this stream, or it was deleted"
+            kind::unknown_stream,
+            "the stream does not exist; it was never created, or it was deleted"
         );
     co_return std::move(*info);
 }

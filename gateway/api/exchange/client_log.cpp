@@ -113,7 +113,8 @@ void client_log::tell_left_out() {
         log::write(
             log::level::info,
             "api",
-            std::to_string(lines) + " more lines about " + std::string{each->about} + " left out",
+            std::to_string(lines) + " more log lines about " + std::string{each->about} +
+                " were suppressed",
             {{"lines", lines}}
         );
     }

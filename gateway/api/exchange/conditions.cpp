@@ -103,14 +103,12 @@ head_condition read_head_condition(const net::request& head) {
     const auto wanted = read_tags(head, "If-Match");
     const auto unwanted = read_tags(head, "If-None-Match");
     if (wanted && unwanted)
-        throw problem(
-            kind::invalid_parameter, "If-Match and If-None-Match exclude each other; give one"
-        );
+        throw problem(kind::invalid_parameter, "send either If-Match or If-None-Match, not both");
     if ((wanted && wanted->is_malformed) || (unwanted && !unwanted->is_any))
         throw problem(
             kind::invalid_parameter,
-            unwanted ? "If-None-Match can only be `*`: publish only to an empty stream"
-                     : "If-Match names heads in double quotes, such as \"41\", or is *"
+            unwanted ? "If-None-Match must be `*`, which requires the stream to be empty"
+                     : "If-Match must be `*` or the expected head in double quotes, such as \"41\""
         );
     head_condition asked;
     if (unwanted) {
@@ -143,7 +141,7 @@ choose_expected_head(exchange& request, head_condition asked) {
 bool is_guarding_consumers(const exchange& request) {
     const auto* const guard = request.query.find("guard");
     if (guard != nullptr && *guard != "consumers")
-        throw problem(kind::invalid_parameter, "`guard` takes the value consumers only");
+        throw problem(kind::invalid_parameter, "`guard` must be `consumers`");
     return guard != nullptr;
 }
 
@@ -152,7 +150,7 @@ void refuse_conditions(const net::request& head) {
         if (head.find(name))
             throw problem(
                 kind::invalid_parameter,
-                "this request takes no " + std::string(name) + "; leave it out"
+                "this request does not support " + std::string(name) + "; remove it"
             );
 }
 

@@ -20,7 +20,7 @@ std::optional<std::string> bearer_token(const exchange& request) {
     const auto header = request.header("Authorization");
     if (!header) return std::nullopt;
     if (request.request().count("Authorization") > 1)
-        throw problem(kind::invalid_request, "send one Authorization header");
+        throw problem(kind::invalid_request, "the request has more than one Authorization header");
     const auto scheme_end = std::min(header->find(' '), header->size());
     if (!equals_ignoring_case(header->substr(0, scheme_end), scheme)) return std::nullopt;
     auto token = header->substr(scheme_end);
@@ -81,7 +81,7 @@ std::optional<std::string> find_in_query(std::string_view query, std::string_vie
         if (found || !value)
             throw problem(
                 kind::invalid_parameter,
-                '`' + std::string(name) + "` is given twice, or is not percent-encoded properly"
+                '`' + std::string(name) + "` is repeated or has invalid percent-encoding"
             );
         found = std::move(value);
     }
@@ -96,7 +96,8 @@ credential find_credential(const exchange& request) {
     auto ticket = find_in_query(request.raw_query(), "ticket");
     if (int{in_header.has_value()} + int{in_query.has_value()} + int{ticket.has_value()} > 1)
         throw problem(
-            kind::invalid_request, "show one credential: a header, `access_token` or `ticket`"
+            kind::invalid_request,
+            "send only one credential: an Authorization header, `access_token` or `ticket`"
         );
     if (in_header) return {place::header, std::move(*in_header)};
     if (in_query) return {place::query, std::move(*in_query)};

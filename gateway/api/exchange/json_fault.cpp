@@ -17,14 +17,15 @@ struct sign {
     const char* cure;
 };
 
-constexpr const char* compressed = "it is compressed: send it as it is";
+constexpr const char* compressed = "the data is compressed: send it uncompressed";
 constexpr const char* utf16 =
-    "it is UTF-16: save it as UTF-8, in PowerShell with Out-File -Encoding utf8";
-constexpr const char* encoded = "it is percent-encoded: use --json, not --data-urlencode";
-constexpr const char* comment = "JSON has no comments: leave them out";
-constexpr const char* no_number = "JSON has no NaN and no Infinity: send null";
-constexpr const char* python = "this is Python's spelling: use json.dumps()";
-constexpr const char* curly_quotes = "these quotes are typographic: type them as \"";
+    "the text is UTF-16: save it as UTF-8 (in PowerShell, use Out-File -Encoding utf8)";
+constexpr const char* encoded =
+    "the text is percent-encoded; with curl, use --json instead of --data-urlencode";
+constexpr const char* comment = "JSON does not allow comments: remove them";
+constexpr const char* no_number = "JSON does not allow NaN or Infinity: send null instead";
+constexpr const char* python = "this looks like a Python literal: use json.dumps()";
+constexpr const char* curly_quotes = "these are typographic quotes: replace them with \"";
 
 /// How texts begin that are no JSON as a whole.
 constexpr sign beginnings[] = {
@@ -36,8 +37,8 @@ constexpr sign beginnings[] = {
     {"PK\x03\x04", compressed},       // ZIP
     {"%7B", encoded},
     {"%5B", encoded},
-    {"```", "it is a block of Markdown: send what stands between the marks"},
-    {"<", "it is HTML or XML: say so with -H 'Content-Type: ...'"},
+    {"```", "the text is a Markdown code block: send only its content"},
+    {"<", "the text looks like HTML or XML; specify its type with -H 'Content-Type: ...'"},
 };
 
 constexpr sign comments[] = {{"//", comment}, {"/*", comment}, {"#", comment}};
@@ -49,12 +50,12 @@ constexpr sign words[] = {
     {"none", python},
     {"true", python},
     {"false", python},
-    {"undefined", "JSON has no undefined: send null, or leave the member out"},
-    {"'", "JSON has double quotes; where a shell takes them away, use --json @FILE"},
-    {"\\", "in a string a backslash is written twice"},
-    {"\n", "in a string a line break is written \\n"},
-    {"\t", "in a string a tab is written \\t"},
-    {"\xC2\xA0", "this is a no-break space: type a plain one"},
+    {"undefined", "JSON does not allow undefined: send null or omit the field"},
+    {"'", "JSON requires double quotes; if your shell removes them, use curl --json @FILE"},
+    {"\\", "a backslash in a string must be written as \\\\"},
+    {"\n", "a line break in a string must be written as \\n"},
+    {"\t", "a tab in a string must be written as \\t"},
+    {"\xC2\xA0", "this is a no-break space: replace it with an ordinary space"},
     {"\xE2\x80\x98", curly_quotes},
     {"\xE2\x80\x99", curly_quotes},
     {"\xE2\x80\x9C", curly_quotes},
@@ -72,13 +73,13 @@ const char* find_sign(const sign (&signs)[Size], std::string_view text) {
 
 /// A whole value stands before `rest`.
 const char* cure_of_rest(std::string_view before, std::string_view rest) {
-    if (rest.starts_with(',')) return "a comma stands behind the value: leave it out";
-    if (before.ends_with('\r')) return "its lines end with CR alone: end them with LF";
+    if (rest.starts_with(',')) return "there is a comma after the value: remove it";
+    if (before.ends_with('\r')) return "the lines end with CR only: use LF line endings";
     const bool is_next_value = std::string_view("{[\"").find(rest.front()) != rest.npos ||
                                white_space.find(before.back()) != rest.npos;
     if (!is_next_value) return nullptr;
-    return "a batch has each value on a line of its own: -H 'Content-Type: application/x-ndjson' "
-           "--data-binary @FILE, since curl -d drops line breaks";
+    return "to publish a batch, send one value on each line with -H 'Content-Type: "
+           "application/x-ndjson' --data-binary @FILE (curl -d removes line breaks)";
 }
 
 const char* cure_of(std::string_view text, std::size_t at) {
@@ -86,9 +87,9 @@ const char* cure_of(std::string_view text, std::size_t at) {
     // Every other byte of most UTF-16 is zero, also where it has no mark.
     if (text.substr(0, 4).find('\0') != std::string_view::npos) return utf16;
     if (!store::is_utf8(text))
-        return at == 0 ? "it is no text: say what it is with -H 'Content-Type: ...'"
-                       : "it may be Latin-1 (Windows-1252): convert it to UTF-8; in PowerShell add "
-                         "-ContentType 'application/json; charset=utf-8'";
+        return at == 0 ? "the data is not text; specify its type with -H 'Content-Type: ...'"
+                       : "the text may be Latin-1 (Windows-1252): convert it to UTF-8; in "
+                         "PowerShell, add -ContentType 'application/json; charset=utf-8'";
     const auto before = text.substr(0, at);
     const auto rest = text.substr(at);
     if (rest.empty()) return nullptr;
@@ -96,11 +97,11 @@ const char* cure_of(std::string_view text, std::size_t at) {
     if (store::check_json(before, store::json_depth_max)) return cure_of_rest(before, rest);
     const bool is_end = rest.front() == '}' || rest.front() == ']';
     if (is_end && trimmed(before, white_space).ends_with(','))
-        return "a comma stands before the end: leave it out";
+        return "there is a trailing comma: remove it";
     if (const char* const cure = find_sign(words, lower_case(rest.substr(0, 16)))) return cure;
     if (is_letter_or_digit(rest.front()) && rest.front() > '9')
-        return "names and texts stand in double quotes; where a shell takes them away, use --json "
-               "@FILE";
+        return "field names and strings must be in double quotes; if your shell removes them, use "
+               "curl --json @FILE";
     return nullptr;
 }
 

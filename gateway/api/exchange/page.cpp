@@ -60,7 +60,7 @@ std::chrono::seconds read_wait(const parameters& query) {
     const std::string* const text = query.find("wait");
     const auto seconds = text == nullptr ? std::nullopt : parse_offset(*text);
     if (!seconds || *seconds > wait_seconds_max)
-        throw problem(kind::invalid_parameter, "wait is a number of seconds from 0 to 60");
+        throw problem(kind::invalid_parameter, "`wait` must be a number of seconds from 0 to 60");
     return std::chrono::seconds{*seconds};
 }
 

@@ -23,7 +23,7 @@ decode_or_refuse(std::string_view text, std::string_view what, bool plus_is_blan
     if (!decoded)
         throw problem(
             kind::invalid_parameter,
-            "a query parameter's " + std::string(what) + " is not percent-encoded properly"
+            "a query parameter's " + std::string(what) + " has invalid percent-encoding"
         );
     return std::move(*decoded);
 }
@@ -38,8 +38,8 @@ std::string format_of(std::string_view text) {
 
 std::string unknown_name(std::string_view name, std::span<const std::string_view> known) {
     std::string text = "unknown query parameter " + quoted(name);
-    if (known.empty()) return text + "; this path takes none";
-    text += "; known here:";
+    if (known.empty()) return text + "; this path accepts no parameters";
+    text += "; this path accepts:";
     for (const auto one : known) {
         text += ' ';
         text += one;
@@ -61,7 +61,8 @@ parameters::parameters(std::string_view query, std::span<const std::string_view>
             throw problem(kind::invalid_parameter, unknown_name(name, known));
         if (name != "stream" && find(name) != nullptr)
             throw problem(
-                kind::invalid_parameter, "query parameter " + quoted(name) + " is given twice"
+                kind::invalid_parameter,
+                "query parameter " + quoted(name) + " appears more than once"
             );
         const auto text = pair.substr(std::min(equals + 1, pair.size()));
         auto value = name == "format" ? format_of(text) : decode_or_refuse(text, "value");
@@ -86,7 +87,7 @@ bool parameters::flag(std::string_view name) const {
     const auto* value = find(name);
     if (value == nullptr || *value == "false") return false;
     if (*value == "true") return true;
-    throw problem(kind::invalid_parameter, "`" + std::string(name) + "` is `true` or `false`");
+    throw problem(kind::invalid_parameter, "`" + std::string(name) + "` must be `true` or `false`");
 }
 
 std::optional<store::offset_t> parse_offset(std::string_view digits) noexcept {
@@ -108,7 +109,8 @@ std::int64_t read_moment(std::string_view name, std::string_view text) {
         throw problem(
             kind::invalid_parameter,
             '`' + std::string{name} +
-                "` is a time such as 2026-01-31T08:00:00Z, or an age such as -15m (s, m, h, d, w)"
+                "` must be a time such as 2026-01-31T08:00:00Z or an age such as -15m (units: s, "
+                "m, h, d, w)"
         );
     return *moment;
 }
@@ -122,8 +124,8 @@ std::size_t list_limit(const parameters& query, std::string_view what, std::stri
     if (!limit || *limit == 0)
         throw problem(
             kind::invalid_parameter,
-            '`' + std::string{name} + "` is a number of " + std::string{what} +
-                " from 1 on (at most 1000 are given)"
+            '`' + std::string{name} + "` must be a positive number of " + std::string{what} +
+                " (at most 1000 are returned)"
         );
     return static_cast<std::size_t>(std::min(*limit, limit_max));
 }

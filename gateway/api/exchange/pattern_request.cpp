@@ -11,14 +11,14 @@ name_pattern read_name_pattern(const parameters& query) {
     const std::string* const prefix = query.find("prefix");
     if ((match != nullptr && prefix != nullptr) || query.find("stream") != nullptr)
         throw problem(
-            kind::invalid_parameter, "`stream`, `match` and `prefix` exclude each other; give one"
+            kind::invalid_parameter, "specify only one of `stream`, `match` and `prefix`"
         );
     if (match != nullptr && store::is_valid_key(*match)) return name_pattern::of(*match);
     if (prefix != nullptr && (prefix->empty() || store::is_valid_key(*prefix)))
         return name_pattern::under(*prefix);
     throw problem(
         kind::invalid_name,
-        "a pattern or prefix is 1 to 512 bytes of UTF-8 without control characters, such as "
+        "a pattern or prefix must be 1 to 512 bytes of UTF-8 without control characters, such as "
         "match=orders.*"
     );
 }
@@ -37,8 +37,8 @@ pattern_request read_pattern_request(const parameters& query) {
             throw problem(
                 kind::invalid_parameter,
                 '`' + name +
-                    "` is for a single stream; a pattern begins now, with after=0 at the oldest "
-                    "events, or after a position"
+                    "` applies only to a single stream; with a pattern, use after=POSITION to "
+                    "resume or after=0 to start at the oldest events"
             );
     if (const std::string* const after = query.find("after"))
         wanted.after = read_position("`after`", *after);
@@ -50,7 +50,7 @@ journal_position read_position(std::string_view name, std::string_view text) {
     throw problem(
         kind::invalid_cursor,
         "with a pattern, " + std::string{name} +
-            " is 0 or a position that the server gave, not the number of an event"
+            " must be 0 or a position returned by the gateway, not a sequence number"
     );
 }
 

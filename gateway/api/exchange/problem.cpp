@@ -21,49 +21,60 @@ translation translate(store::errc code) noexcept {
     using store::errc;
     switch (code) {
     case errc::invalid_name:
-        return {kind::invalid_name, "a name is 1 to 512 bytes of UTF-8 without control characters"};
+        return {
+            kind::invalid_name,
+            "a name must be 1 to 512 bytes of UTF-8 without control characters"};
     case errc::invalid_cursor:
-        return {kind::invalid_cursor, "the number is out of range for this stream"};
+        return {kind::invalid_cursor, "the sequence number is out of range for this stream"};
     case errc::invalid_payload:
-        return {kind::invalid_payload, "the payload is not what its content type promises"};
+        return {kind::invalid_payload, "the payload is not valid for its content type"};
     case errc::too_large:
-        return {kind::payload_too_large, "the payload is larger than this server takes"};
+        return {kind::payload_too_large, "the payload exceeds the gateway's size limit"};
     case errc::codec:
         return {kind::invalid_payload, "the payload cannot be decoded"};
     case errc::unknown_stream:
-        return {kind::unknown_stream, "no such stream; publish to it or PUT it first"};
+        return {
+            kind::unknown_stream,
+            "the stream does not exist; publish to it or create it with PUT first"};
     case errc::precondition:
         return {
-            kind::precondition_failed, "the head is not the expected one; read on and try again"};
+            kind::precondition_failed,
+            "the stream's head is not the expected one; read the newer events before you retry"};
     case errc::idempotency_conflict:
         return {
             kind::idempotency_conflict,
-            "this Idempotency-Key was used for another publish; take a new one"};
+            "this idempotency key was already used for a different publish; use a new key"};
     case errc::consumers_behind:
         return {
             kind::consumers_behind,
-            "a consumer's saved offset is below the new horizon; wait for it or forget it"};
+            "a consumer has not processed these events; wait for it, or delete the consumer"};
     case errc::busy:
-        return {kind::store_unavailable, "the server is busy; nothing was stored, try again"};
+        return {kind::store_unavailable, "the gateway is busy and nothing was stored; retry later"};
     case errc::unavailable:
-        return {kind::store_unavailable, "the store cannot be reached or written now; try again"};
+        return {
+            kind::store_unavailable,
+            "the store cannot be reached or written at the moment; retry later"};
     case errc::full:
         return {
             kind::store_unavailable,
-            "the store has no space left; nothing was stored, try again later"};
+            "the store has no space left and nothing was stored; retry later"};
     case errc::corrupt:
     case errc::foreign:
         return {
-            kind::store_unavailable, "the store cannot be used; its operator has to look at it"};
+            kind::store_unavailable,
+            "the store cannot be used; ask the operator to check the gateway's log"};
     case errc::closed:
-        return {kind::shutting_down, "the server is shutting down; try again soon"};
+        return {
+            kind::shutting_down,
+            "the gateway is shutting down; retry later or use another gateway"};
     case errc::stream_closed:
         return {
-            kind::stream_closed, "the stream has ended and takes no more events; begin another"};
+            kind::stream_closed,
+            "the stream is closed and accepts no more events; publish to another stream"};
     case errc::statement:
         break;
     }
-    return {kind::internal, "something went wrong here; it was logged"};
+    return {kind::internal, "an internal error occurred; the gateway's log has the details"};
 }
 
 /// Replaces what is not UTF-8, byte by byte; details may quote what a client sent.
@@ -81,7 +92,8 @@ std::string detail_of(const store::error& fault) {
     using store::errc;
     const auto code = fault.which();
     if (code == errc::unavailable && !fault.detail().empty())
-        return "the store cannot be reached or written now: " + fault.detail() + "; try again";
+        return "the store cannot be reached or written at the moment: " + fault.detail() +
+               "; retry later";
     const bool is_about_a_value = code == errc::invalid_name || code == errc::invalid_cursor ||
                                   code == errc::invalid_payload || code == errc::too_large;
     return is_about_a_value && !fault.detail().empty() ? fault.detail()

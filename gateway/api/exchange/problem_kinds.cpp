@@ -1,4 +1,4 @@
-// PROTOCOL.md section 3 as a table.
+// The explanation of each error. docs/reference/errors.md describes the same errors in more detail.
 
 #include "api/exchange/problem.hpp"
 
@@ -9,7 +9,7 @@ namespace streamld::api {
 
 namespace {
 
-constexpr std::string_view not_as_it_is = "Not as it is";
+constexpr std::string_view do_not_retry = "no; the same request would fail again";
 
 /// In the order of `kind`.
 constexpr problem_page pages[] = {
@@ -17,174 +17,184 @@ constexpr problem_page pages[] = {
      "invalid-name",
      400,
      "Invalid name",
-     "A stream or consumer name is 1 to 512 bytes of UTF-8 without control characters, and not `.` "
-     "or `..`. In a path it is one percent-encoded segment (`/` is `%2F`). A key follows the same "
-     "rules, but may be `.` or `..`; for no key, leave it out.",
-     not_as_it_is},
+     "A stream name, consumer name or key must be 1 to 512 bytes of UTF-8 without control "
+     "characters. Stream and consumer names must not be `.` or `..`. In a path, write a name as "
+     "one percent-encoded segment (`/` becomes `%2F`). If an event has no key, omit the key "
+     "instead of sending an empty one.",
+     do_not_retry},
     {kind::invalid_cursor,
      "invalid-cursor",
      400,
      "Invalid cursor",
-     "A cursor, sequence or offset is decimal digits without leading zeros, 0 to 9007199254740991; "
-     "in JSON an integer. With status 422 the number is beyond the stream's head.",
-     not_as_it_is},
+     "A cursor, sequence number or offset must be an integer from 0 to 9007199254740991, written "
+     "without leading zeros. Status 422 means that the number is valid but greater than the "
+     "stream's head (its newest sequence number).",
+     do_not_retry},
     {kind::invalid_parameter,
      "invalid-parameter",
      400,
      "Invalid parameter",
-     "A query parameter or header is malformed, unknown to this path, given twice, missing, or "
-     "contradicts another. Unknown names are refused so that a typing error is never taken for the "
-     "default.",
-     not_as_it_is},
+     "A query parameter, header or message field is malformed, unknown, repeated or missing, or "
+     "conflicts with another one. The gateway rejects unknown names so that a typo cannot go "
+     "unnoticed.",
+     do_not_retry},
     {kind::invalid_payload,
      "invalid-payload",
      400,
      "Invalid payload",
-     "The body is empty, or is not what its content type promises. JSON is one value in UTF-8, "
-     "nested at most 64 deep; application/ld+json is an object.",
-     not_as_it_is},
+     "The body is empty or is not valid for its content type. JSON must be a single value in "
+     "UTF-8, nested at most 64 levels deep. An application/ld+json body must be an object.",
+     do_not_retry},
     {kind::invalid_request,
      "invalid-request",
      400,
      "Invalid request",
-     "The request is malformed as HTTP, too long in its head or too slow, or a WebSocket message "
-     "is not a JSON object of a known @type.",
-     not_as_it_is},
+     "The request is not valid HTTP, its URL or headers are too long, or it arrived too slowly. On "
+     "a WebSocket, the message is not a JSON object with a known @type.",
+     do_not_retry},
     {kind::payload_too_large,
      "payload-too-large",
      413,
      "Payload too large",
-     "An event, a batch or a request body is over this server's limit (--max-payload, --max-batch, "
-     "--max-body). Publish smaller pieces.",
-     not_as_it_is},
+     "An event, a batch or the request body exceeds a limit of this gateway (--max-payload, "
+     "--max-batch or --max-body). Send less data per request, or raise the limit.",
+     do_not_retry},
     {kind::unknown_path,
      "unknown-path",
      404,
      "Unknown path",
-     "There is nothing at this path. A stream's events are at /streams/{name}/events; a slash in "
-     "the name is written %2F.",
-     not_as_it_is},
+     "The gateway has no endpoint at this path. A stream's events are at /streams/{name}/events. A "
+     "slash in the name must be written as %2F.",
+     do_not_retry},
     {kind::unknown_stream,
      "unknown-stream",
      404,
      "Unknown stream",
-     "No event was ever published to this stream and nobody created it, or it was deleted. "
-     "Subscribing to it would wait.",
-     "When something was published to it"},
+     "The stream was never created, or it was deleted. A stream is created by its first event or "
+     "by PUT /streams/{name}. You can subscribe to a stream before it exists; the subscription "
+     "waits for the first event.",
+     "after the stream has been created"},
     {kind::unknown_event,
      "unknown-event",
      404,
      "Unknown event",
-     "The stream has not given this sequence number to an event yet.",
-     "When the event was published"},
+     "The stream has no event with this sequence number yet. Sequence numbers start at 1.",
+     "after the event has been published"},
     {kind::event_gone,
      "event-gone",
      410,
      "Event gone",
-     "The event was trimmed away. The stream's `oldestAvailable` says what is left.",
-     not_as_it_is},
+     "The event was trimmed. GET /streams/{name} returns the sequence number of the oldest "
+     "remaining event as `oldestAvailable`.",
+     do_not_retry},
     {kind::precondition_failed,
      "precondition-failed",
      412,
      "Precondition failed",
-     "The stream's head is not the one that If-Match names (or not 0 with If-None-Match: *). "
-     "`head` is the real one.",
-     "When you have read up to `head` and decided anew"},
+     "The stream does not meet the condition in If-Match or If-None-Match, usually because another "
+     "client published first. The `head` field of the error contains the stream's current head.",
+     "after reading the events up to `head`, with an updated condition"},
     {kind::idempotency_conflict,
      "idempotency-conflict",
      422,
      "Idempotency conflict",
-     "This Idempotency-Key was used on this stream for a publish with another body, key, snapshot "
-     "mark or content type.",
-     "With a new key"},
+     "This Idempotency-Key was already used on this stream for a publish with a different body, "
+     "key, content type, `snapshot` flag or `close` flag.",
+     "with a new Idempotency-Key"},
     {kind::schema_violation,
      "schema-violation",
      422,
      "Schema violation",
-     "An event does not fit the JSON Schema of its stream, and nothing was stored. `errors` has a "
-     "JSON pointer to each fault. GET /streams/{stream}/schema shows the schema.",
-     not_as_it_is},
+     "An event does not match the stream's JSON Schema, so nothing was stored. The `errors` field "
+     "has a JSON Pointer to each invalid value. GET /streams/{name}/schema returns the schema.",
+     do_not_retry},
     {kind::consumers_behind,
      "consumers-behind",
      409,
      "Consumers behind",
-     "A trim with guard=consumers would remove events that a saved offset has not reached.",
-     "When the consumer has saved a later offset, or was forgotten"},
+     "A trim or deletion with guard=consumers would remove events that a consumer has not "
+     "processed. Nothing was removed.",
+     "after the consumer has caught up or has been deleted"},
     {kind::stream_closed,
      "stream-closed",
      409,
      "Stream closed",
-     "A publish with close=true has ended this stream. `head` is its last event; what is there can "
-     "be read as before.",
-     "No; publish to another stream"},
+     "The stream was closed by a publish with close=true and accepts no more events. Its events "
+     "can still be read. The `head` field of the error contains the sequence number of the last "
+     "event.",
+     "no; publish to another stream"},
     {kind::unauthorized,
      "unauthorized",
      401,
      "Unauthorized",
-     "A valid token is needed: `Authorization: Bearer <token>`. Tokens and tickets end.",
-     "With another token or ticket"},
+     "The request has no token, or its token or ticket is invalid or has expired. Send a valid "
+     "token as `Authorization: Bearer <token>`.",
+     "with a new token or ticket"},
     {kind::forbidden,
      "forbidden",
      403,
      "Forbidden",
-     "The token does not grant this, or the request comes from an origin (--allow-origin) or for a "
-     "host (--public-url) that this server was not told to serve. A mirror also refuses to publish "
-     "to the streams that it copies.",
-     not_as_it_is},
+     "The token lacks the required permission, or the gateway does not allow the request's Origin "
+     "(see --allow-origin) or Host (see --public-url). A mirror also returns this error for a "
+     "publish to a stream that it copies.",
+     do_not_retry},
     {kind::too_many_requests,
      "too-many-requests",
      429,
      "Too many requests",
-     "The server, or your address, has as many connections as it may, or this connection as many "
-     "subscriptions; or you publish more often than you may (--publish-rate).",
-     "After the seconds that Retry-After names"},
+     "A limit was reached: connections to the gateway, connections from your IP address, "
+     "subscriptions on this connection, or the publish rate (--publish-rate).",
+     "after the number of seconds in the Retry-After header"},
     {kind::store_unavailable,
      "store-unavailable",
      503,
      "Store unavailable",
-     "The store cannot be read or written at this moment. An event may have been stored all the "
-     "same, unless `detail` says that nothing was.",
-     "After the seconds that Retry-After names; a publish only with the Idempotency-Key that it "
-     "had, else its event may be stored twice"},
+     "The gateway cannot read or write its store at the moment. If the request was a publish, the "
+     "event may have been stored anyway, unless `detail` says that nothing was stored.",
+     "after the number of seconds in the Retry-After header. Retry a publish with the same "
+     "Idempotency-Key, or the event may be stored twice"},
     {kind::shutting_down,
      "shutting-down",
      503,
      "Shutting down",
-     "The server is about to stop and takes no new work. Nothing of this request was begun.",
-     "At once at another gateway, here after the seconds that Retry-After names"},
+     "The gateway is shutting down. It did not start processing the request.",
+     "immediately on another gateway, or on this one after the number of seconds in the "
+     "Retry-After header"},
     {kind::not_acceptable,
      "not-acceptable",
      406,
      "Not acceptable",
-     "Nothing this path can answer with is in the request's Accept header.",
-     not_as_it_is},
+     "This endpoint cannot respond with any of the media types in the Accept header.",
+     do_not_retry},
     {kind::method_not_allowed,
      "method-not-allowed",
      405,
      "Method not allowed",
-     "This path knows other methods; Allow lists them.",
-     not_as_it_is},
+     "This path does not support the request method. The Allow header lists the supported methods.",
+     do_not_retry},
     {kind::unsupported_media_type,
      "unsupported-media-type",
      415,
      "Unsupported media type",
-     "The Content-Type is not a media type, has a charset other than UTF-8 or an unknown profile, "
-     "or the body is compressed, or a form that is not JSON. With curl, use --json instead of -d "
-     "for JSON.",
-     not_as_it_is},
+     "The Content-Type is not a valid media type, or it has an unknown profile or a charset other "
+     "than UTF-8. Compressed bodies and forms that do not contain JSON also cause this error. To "
+     "send JSON with curl, use --json instead of -d.",
+     do_not_retry},
     {kind::upgrade_required,
      "upgrade-required",
      426,
      "Upgrade required",
-     "This path speaks WebSocket; a plain request cannot be answered here.",
-     not_as_it_is},
+     "This path accepts only WebSocket connections. If you used a WebSocket client, check that "
+     "your proxy forwards the Upgrade and Connection headers.",
+     do_not_retry},
     {kind::internal,
      "internal",
      500,
      "Internal error",
-     "Something went wrong in the server. It was logged. An event may have been stored all the "
-     "same.",
-     "A publish only with the Idempotency-Key that it had, else its event may be stored twice"},
+     "An unexpected error occurred in the gateway, and its log has the details. If the request was "
+     "a publish, the event may have been stored anyway.",
+     "possible, but retry a publish with the same Idempotency-Key, or the event may be stored "
+     "twice"},
 };
 
 constexpr bool is_in_order() {

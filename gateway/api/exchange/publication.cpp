@@ -25,7 +25,7 @@ void check_encoding(std::string_view content_encoding) {
     if (content_encoding.empty() || equals_ignoring_case(content_encoding, "identity")) return;
     throw problem(
         kind::unsupported_media_type,
-        "bodies are taken as they are; send it uncompressed and without Content-Encoding"
+        "Content-Encoding is not supported; send the body uncompressed"
     );
 }
 
@@ -37,7 +37,7 @@ void check_charset(const media_type& type) {
     if (charset != "utf-8" && charset != "utf8" && charset != "us-ascii")
         throw problem(
             kind::unsupported_media_type,
-            "text is UTF-8 here; convert the body and say charset=utf-8, or nothing"
+            "only UTF-8 is supported; convert the body, and specify charset=utf-8 or no charset"
         );
 }
 
@@ -46,7 +46,8 @@ body_kind kind_of_lines(const media_type& type) {
     if (profile == nullptr) return body_kind::lines;
     if (*profile == "envelope") return body_kind::envelope_lines;
     throw problem(
-        kind::unsupported_media_type, "the only profile of application/x-ndjson is `envelope`"
+        kind::unsupported_media_type,
+        "the only supported profile of application/x-ndjson is `envelope`"
     );
 }
 
@@ -57,7 +58,9 @@ bool is_visible(char c) noexcept {
 std::string_view announced_type(const net::request& head) {
     const auto type = head.find("Content-Type");
     if (type && head.count("Content-Type") > 1)
-        throw problem(kind::unsupported_media_type, "send one Content-Type header");
+        throw problem(
+            kind::unsupported_media_type, "the request has more than one Content-Type header"
+        );
     return type.value_or(std::string_view{});
 }
 
@@ -75,8 +78,8 @@ void read_content_type(std::string_view text, publication& wanted) {
     } else if (type.essence == "multipart/form-data") {
         throw problem(
             kind::unsupported_media_type,
-            "a multipart form, as curl -F sends it, is no event; send the file itself: --json "
-            "@FILE, or --data-binary @FILE with -H 'Content-Type: ...'"
+            "multipart forms (curl -F) are not supported; send the file as the body with --json "
+            "@FILE, or with --data-binary @FILE and -H 'Content-Type: ...'"
         );
     } else {
         if (type.essence == "text/plain") wanted.body = body_kind::text;
@@ -88,13 +91,17 @@ void read_content_type(std::string_view text, publication& wanted) {
 std::optional<std::string>
 read_key(std::optional<std::string_view> header, const std::string* query) {
     if (header && query != nullptr && *header != *query)
-        throw problem(kind::invalid_parameter, "`key` and StreamLD-Key differ; give one of them");
+        throw problem(
+            kind::invalid_parameter,
+            "`key` and the StreamLD-Key header differ; send only one of them"
+        );
     if (!header && query == nullptr) return std::nullopt;
     std::string key = header ? std::string(*header) : *query;
     if (!store::is_valid_key(key))
         throw problem(
             kind::invalid_name,
-            "a key is 1 to 512 bytes of UTF-8 without control characters; leave it out for none"
+            "a key must be 1 to 512 bytes of UTF-8 without control characters; omit it if the "
+            "event has no key"
         );
     return key;
 }
@@ -135,7 +142,8 @@ std::string open_form(std::string body, const settings& limits) {
     if (body.size() > limits.payload_bytes_max)
         throw problem(
             kind::payload_too_large,
-            "a payload is at most " + std::to_string(limits.payload_bytes_max) + " bytes"
+            "the payload exceeds the limit of " + std::to_string(limits.payload_bytes_max) +
+                " bytes"
         );
     return body;
 }
@@ -145,8 +153,8 @@ void check_close(const publication& wanted) {
     if (wanted.key || wanted.is_snapshot)
         throw problem(
             kind::invalid_parameter,
-            "`key` and `snapshot` are an event's, and the body is empty; leave them out to only "
-            "close the stream"
+            "`key` and `snapshot` require an event, but the body is empty; omit them to close the "
+            "stream without an event"
         );
 }
 
@@ -157,7 +165,7 @@ media_type read_media_type(std::string_view text) {
     if (!type)
         throw problem(
             kind::unsupported_media_type,
-            "Content-Type is not a media type; JSON is application/json"
+            "Content-Type is not a valid media type; for JSON, use application/json"
         );
     check_charset(*type);
     auto& essence = type->essence;
@@ -202,11 +210,11 @@ void add_tombstone(
     store::append_request& request, std::optional<std::string> key, bool has_content
 ) {
     if (!key)
-        throw problem(kind::invalid_parameter, "a tombstone deletes a key; name it with `key`");
+        throw problem(kind::invalid_parameter, "a tombstone requires `key`, the key to delete");
     if (has_content)
         throw problem(
             kind::invalid_parameter,
-            "a tombstone has no payload and is no snapshot; send the key alone"
+            "a tombstone cannot have a payload or be a snapshot; send only the key"
         );
     request.content_type = store::tombstone_content_type;
     request.is_batch = false;
@@ -222,7 +230,9 @@ void add_events(publication& wanted, std::string body, const settings& limits) {
         return;
     }
     if (body.empty())
-        throw problem(kind::invalid_payload, "the body is empty; the event's payload goes there");
+        throw problem(
+            kind::invalid_payload, "the body is empty; send the event's payload as the request body"
+        );
     if (wanted.body == body_kind::form) body = open_form(std::move(body), limits);
     const auto text = without_byte_order_mark(body);
     const bool is_named_text = wanted.body == body_kind::text;
@@ -250,7 +260,7 @@ std::string read_idempotency_key(std::optional<std::string_view> text) {
                           std::all_of(text->begin(), text->end(), is_visible);
     if (!is_sound)
         throw problem(
-            kind::invalid_parameter, "Idempotency-Key is 1 to 512 visible ASCII characters"
+            kind::invalid_parameter, "Idempotency-Key must be 1 to 512 visible ASCII characters"
         );
     return std::string(*text);
 }
@@ -263,9 +273,10 @@ void check_payload(std::string_view json, const publication& wanted) {
         throw problem(kind::invalid_payload, "the payload is not valid JSON: " + fault);
     throw problem(
         kind::unsupported_media_type,
-        "a form is taken when its body is JSON, or the field `payload` with JSON alone, and this "
-        "one is not: " +
-            fault + "; with curl send --json '{...}', or name the type with -H 'Content-Type: ...'"
+        "a form is accepted only if its body is JSON or its only field is `payload` with a JSON "
+        "value: " +
+            fault +
+            "; with curl, use --json '{...}' or specify the type with -H 'Content-Type: ...'"
     );
 }
 

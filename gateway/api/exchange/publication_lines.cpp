@@ -40,8 +40,8 @@ private:
 [[noreturn]] void refuse_document() {
     throw problem(
         kind::invalid_payload,
-        "the body is one JSON value, and NDJSON has one on each line: write a list with jq -c "
-        "'.[]', or publish one event with -H 'Content-Type: application/json'"
+        "the body is a single JSON value, but NDJSON requires one value per line; split an array "
+        "with jq -c '.[]'; or publish it as one event with -H 'Content-Type: application/json'"
     );
 }
 
@@ -56,22 +56,24 @@ void check_size(std::string_view payload, const settings& limits, const line_pla
     if (payload.size() > limits.payload_bytes_max)
         throw place.fault(
             kind::payload_too_large,
-            "a payload is at most " + std::to_string(limits.payload_bytes_max) + " bytes"
+            "the payload exceeds the limit of " + std::to_string(limits.payload_bytes_max) +
+                " bytes"
         );
 }
 
 std::string key_of(std::string_view literal, const line_place& place) {
-    if (!literal.starts_with('"')) throw place.fault("`key` is a string");
+    if (!literal.starts_with('"')) throw place.fault("`key` must be a string");
     auto key = string_value(literal);
     if (!key || !store::is_valid_key(*key))
         throw place.fault(
-            kind::invalid_name, "`key` is 1 to 512 bytes of UTF-8 without control characters"
+            kind::invalid_name, "`key` must be 1 to 512 bytes of UTF-8 without control characters"
         );
     return std::move(*key);
 }
 
 bool flag_of(std::string_view literal, const line_place& place) {
-    if (literal != "true" && literal != "false") throw place.fault("`isSnapshot` is true or false");
+    if (literal != "true" && literal != "false")
+        throw place.fault("`isSnapshot` must be true or false");
     return literal == "true";
 }
 
@@ -88,14 +90,14 @@ void read_envelope(
 ) {
     check_value(line, store::json_depth_max + 1, place);
     if (line[line.find_first_not_of(" \t\r")] != '{')
-        throw place.fault("an envelope is an object with `payload`");
+        throw place.fault("an envelope must be a JSON object with a `payload` field");
     std::optional<std::string_view> payload;
     std::optional<std::string_view> key;
     std::optional<std::string_view> snapshot;
     // More than an envelope can have, so a longer object has an unknown member among these.
     constexpr std::size_t members_max = 32;
     const auto members = read_members(line, members_max);
-    if (!members) throw place.fault("a member is given twice");
+    if (!members) throw place.fault("a field appears more than once");
     for (const auto& member : *members) {
         if (member.name == "payload")
             payload = member.raw;
@@ -104,9 +106,11 @@ void read_envelope(
         else if (member.name == "isSnapshot")
             snapshot = member.raw;
         else if (member.name == "deleted")
-            throw place.fault("a batch has no tombstones; publish each with ?tombstone=true");
+            throw place.fault(
+                "a batch cannot contain tombstones; publish each one with ?tombstone=true"
+            );
         else if (!is_of_the_log(member.name))
-            throw place.fault("unknown member " + quoted(member.name));
+            throw place.fault("unknown field " + quoted(member.name));
     }
     if (!payload) throw place.fault("`payload` is missing");
     check_size(*payload, limits, place);
@@ -144,7 +148,8 @@ read_lines(std::string_view body, publication& wanted, const settings& limits) {
         if (events.size() == limits.batch_events_max)
             throw place.fault(
                 kind::payload_too_large,
-                "a batch is at most " + std::to_string(limits.batch_events_max) + " events"
+                "the batch exceeds the limit of " + std::to_string(limits.batch_events_max) +
+                    " events"
             );
         auto& event = events.emplace_back(std::string{}, wanted.key, wanted.is_snapshot);
         if (wanted.body == body_kind::envelope_lines) {
@@ -159,7 +164,7 @@ read_lines(std::string_view body, publication& wanted, const settings& limits) {
     }
     if (events.empty())
         throw problem(
-            kind::invalid_payload, "the batch holds no event; send one JSON value a line"
+            kind::invalid_payload, "the batch contains no events; send one JSON value on each line"
         );
     if (is_by_hand(wanted) && events.size() == 1 && is_list_of_objects(events.front().payload))
         refuse_document();

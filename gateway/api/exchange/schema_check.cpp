@@ -24,7 +24,7 @@ problem violation_of(
         error.text("pointer", fault.pointer).text("detail", fault.detail).close();
         if (!detail.empty()) continue;
         if (has_lines) detail = "line " + std::to_string(line) + ": ";
-        detail += "by the stream's schema, " +
+        detail += "schema validation failed: " +
                   (fault.pointer.empty() ? "the payload" : api::quoted(fault.pointer)) + ' ' +
                   fault.detail;
     }
@@ -47,7 +47,7 @@ std::unique_ptr<problem> judge_by_schema(
     // The fault is not the publisher's, who should keep the event.
     return std::make_unique<problem>(
         kind::store_unavailable,
-        "the stream's schema cannot be used; its operator has to replace it"
+        "the stream's schema cannot be used; ask the operator to replace it"
     );
 }
 

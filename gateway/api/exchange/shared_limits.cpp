@@ -13,14 +13,14 @@ struct refusal_words {
 
 /// In the order of `limit`.
 constexpr std::array<refusal_words, limit_count> refusals{{
-    {"clients are refused: too many connections; raise --max-connections or the file limit",
-     "the server has as many connections as it may; try again soon"},
-    {"clients are refused: --max-connections-per-address is reached",
-     "your address has as many connections as it may; close one, or try again soon"},
-    {"subscriptions are refused: --max-subscriptions is reached",
-     "this connection has as many subscriptions as it may; unsubscribe first"},
-    {"publishes are refused: --publish-rate is reached",
-     "you publish more often than this server allows; nothing was stored, try again soon"},
+    {"refusing clients: too many connections; raise --max-connections or the open file limit",
+     "the gateway has reached its connection limit; retry later"},
+    {"refusing clients: --max-connections-per-address was reached",
+     "your IP address has reached its connection limit; close a connection or retry later"},
+    {"refusing subscriptions: --max-subscriptions was reached",
+     "this connection has reached its subscription limit; unsubscribe from a stream first"},
+    {"refusing publishes: --publish-rate was reached",
+     "you exceeded the publish rate limit and nothing was stored; retry later"},
 }};
 
 } // namespace

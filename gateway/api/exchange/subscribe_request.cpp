@@ -19,7 +19,7 @@ void check_one_start(const parameters& query) {
     if (given > 1)
         throw problem(
             kind::invalid_parameter,
-            "`after`, `last`, `since`, `from` and `consumer` exclude each other; give one"
+            "specify only one of `after`, `last`, `since`, `from` and `consumer`"
         );
 }
 
@@ -32,14 +32,14 @@ store::start_point read_start(const parameters& query, store::start_kind when_ab
         if (!position)
             throw problem(
                 kind::invalid_cursor,
-                "`after` is a number from 0 to 9007199254740991 in plain digits"
+                "`after` must be an integer from 0 to 9007199254740991 without leading zeros"
             );
         start.kind = store::start_kind::after;
         start.value = *position;
     } else if (const auto* last = query.find("last")) {
         const auto count = parse_offset(*last);
         if (!count)
-            throw problem(kind::invalid_parameter, "`last` is a number of events in plain digits");
+            throw problem(kind::invalid_parameter, "`last` must be a number of events, such as 10");
         start.kind = store::start_kind::last;
         start.value = *count;
     } else if (const auto* since = query.find("since")) {
@@ -47,13 +47,13 @@ store::start_point read_start(const parameters& query, store::start_kind when_ab
         start.value = read_moment("since", *since);
     } else if (const auto* from = query.find("from")) {
         if (*from != "snapshot" && *from != "latest")
-            throw problem(kind::invalid_parameter, "`from` is `snapshot` or `latest`");
+            throw problem(kind::invalid_parameter, "`from` must be `snapshot` or `latest`");
         start.kind = *from == "latest" ? store::start_kind::oldest : store::start_kind::snapshot;
     } else if (const auto* consumer = query.find("consumer")) {
         if (!store::is_valid_name(*consumer))
             throw problem(
                 kind::invalid_name,
-                "`consumer` is 1 to 512 bytes of UTF-8 without control characters"
+                "`consumer` must be 1 to 512 bytes of UTF-8 without control characters"
             );
         start.kind = store::start_kind::consumer;
         start.consumer = *consumer;
@@ -66,7 +66,7 @@ std::string read_key_filter(const parameters& query) {
     if (key == nullptr) return {};
     if (!store::is_valid_key(*key))
         throw problem(
-            kind::invalid_name, "`key` is 1 to 512 bytes of UTF-8 without control characters"
+            kind::invalid_name, "`key` must be 1 to 512 bytes of UTF-8 without control characters"
         );
     return *key;
 }
@@ -76,13 +76,13 @@ void read_latest(const parameters& query, subscribe_request& wanted) {
         const auto through = parse_offset(*text);
         if (!through || *through == store::offset_max)
             throw problem(
-                kind::invalid_cursor, "`latestThrough` is the number that the server gave"
+                kind::invalid_cursor, "`latestThrough` must be the value that the gateway returned"
             );
         if (wanted.start.kind != store::start_kind::after || !wanted.key.empty())
             throw problem(
                 kind::invalid_parameter,
-                "`latestThrough` continues a read that began with from=latest; it goes with "
-                "`after`, and without `key`"
+                "`latestThrough` resumes a from=latest read; it requires `after` and cannot be "
+                "combined with `key`"
             );
         wanted.latest_through = *through;
     }
@@ -135,7 +135,9 @@ read_subscribe_request(std::string stream, const parameters& query, store::start
     read_latest(query, wanted);
     if (const auto* epoch = query.find("epoch")) {
         if (!is_epoch(*epoch))
-            throw problem(kind::invalid_parameter, "`epoch` is 16 lower-case hexadecimal digits");
+            throw problem(
+                kind::invalid_parameter, "`epoch` must be 16 lowercase hexadecimal digits"
+            );
         wanted.epoch = *epoch;
     }
     return wanted;
@@ -167,16 +169,14 @@ resolve_stream_name(std::string_view text, std::string_view host, std::string_vi
         if (segment) {
             auto decoded = percent_decode(*segment, false);
             if (!decoded)
-                throw problem(
-                    kind::invalid_name, "the stream's URL is not percent-encoded properly"
-                );
+                throw problem(kind::invalid_name, "the stream URL has invalid percent-encoding");
             name = std::move(*decoded);
         }
     }
     if (!store::is_valid_name(name))
         throw problem(
             kind::invalid_name,
-            "a stream's name is 1 to 512 bytes of UTF-8 without control characters"
+            "a stream name must be 1 to 512 bytes of UTF-8 without control characters"
         );
     return name;
 }

@@ -30,7 +30,9 @@ boost::asio::awaitable<void> require_empty_body(exchange& request, std::string_v
         // A 413 would suggest that a smaller body is accepted.
         if (failure.which() != kind::payload_too_large) throw;
     }
-    throw problem(kind::invalid_payload, "this request takes no body; " + std::string(advice));
+    throw problem(
+        kind::invalid_payload, "this request does not accept a body; " + std::string(advice)
+    );
 }
 
 } // namespace streamld::api

@@ -66,8 +66,8 @@ const auth::webhook_secret& require_signature(const exchange& request, std::stri
         if (may_have_signed(secret, request) && has_signed(secret, request, body)) return secret;
     throw problem(
         kind::unauthorized,
-        "the signature is not of this body with a secret of this stream (--webhooks), or its "
-        "timestamp is 5 minutes off"
+        "the webhook signature does not match the body with any secret for this stream "
+        "(--webhooks), or its timestamp is off by more than 5 minutes"
     );
 }
 

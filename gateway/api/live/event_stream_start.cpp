@@ -18,7 +18,7 @@ bool is_given(const parameters& query, std::string_view name, std::string_view v
     if (*given != value)
         throw problem(
             kind::invalid_parameter,
-            std::string{name} + " takes the value " + std::string{value} + " only"
+            std::string{name} + " accepts only the value " + std::string{value}
         );
     return true;
 }
@@ -31,13 +31,15 @@ void read_forms(const parameters& query, event_stream_start& start) {
         start.is_payload_alone = *format == "payload";
         start.is_cloud_event = *format == "cloudevents";
         if (!start.is_jsonld && !start.is_cloud_event && !start.is_payload_alone)
-            throw problem(kind::invalid_parameter, "format is ld+json, payload or cloudevents");
+            throw problem(
+                kind::invalid_parameter, "`format` must be ld+json, payload or cloudevents"
+            );
     }
     if (start.is_payload_alone) start.position = position_form::id;
     const std::string* const position = query.find("position");
     if (position == nullptr) return;
     if (*position != "id" && *position != "none")
-        throw problem(kind::invalid_parameter, "position is id or none");
+        throw problem(kind::invalid_parameter, "`position` must be id or none");
     start.position = *position == "id" ? position_form::id : position_form::line;
 }
 
@@ -49,8 +51,8 @@ void start_at(subscribe_request& request, const event_id& id) {
 }
 
 void apply_last_event_id(event_stream_start& start, const std::string& text, bool is_multiple) {
-    static constexpr const char* hint =
-        "Last-Event-ID is not a position this server gave; send the last id received, or none";
+    static constexpr const char* hint = "Last-Event-ID is not an id that the gateway sent; send "
+                                        "the last id you received, or omit it";
     if (!is_multiple) {
         const auto id = parse_event_id(text);
         if (!id) throw problem(kind::invalid_cursor, hint);
@@ -67,7 +69,8 @@ void apply_last_event_id(event_stream_start& start, const std::string& text, boo
         );
         if (at == start.requests.end())
             throw problem(
-                kind::invalid_cursor, "Last-Event-ID names a stream that is not asked for"
+                kind::invalid_cursor,
+                "Last-Event-ID refers to a stream that is not part of this request"
             );
         start_at(*at, id);
     }
@@ -78,13 +81,14 @@ void apply_last_event_id(event_stream_start& start, const std::string& text, boo
 /// Header over query: a browser refreshes only the header. Empty counts as absent.
 std::string last_event_id(const exchange& request) {
     if (request.request().count("Last-Event-ID") > 1)
-        throw problem(kind::invalid_request, "send one Last-Event-ID header");
+        throw problem(kind::invalid_request, "the request has more than one Last-Event-ID header");
     const auto header = request.header("Last-Event-ID");
     const std::string* const camel = request.query.find("lastEventId");
     const std::string* const dashed = request.query.find("Last-Event-ID");
     if (camel != nullptr && dashed != nullptr)
         throw problem(
-            kind::invalid_parameter, "lastEventId and Last-Event-ID are one parameter; give it once"
+            kind::invalid_parameter,
+            "specify only one of the parameters lastEventId and Last-Event-ID"
         );
     if (header && !header->empty()) return std::string{*header};
     if (camel != nullptr) return *camel;
@@ -166,12 +170,12 @@ event_stream_start read_event_stream_start(
     if (is_multiple && request.query.find("epoch") != nullptr)
         throw problem(
             kind::invalid_parameter,
-            "epoch goes with one stream; over several, ids carry epochs (id=epoch)"
+            "`epoch` applies only to a single stream; with several streams, use id=epoch"
         );
     std::set<std::string> seen;
     for (const std::string& stream : streams) {
         if (!seen.insert(stream).second)
-            throw problem(kind::invalid_parameter, "a stream is named twice");
+            throw problem(kind::invalid_parameter, "the same stream is specified more than once");
         start.requests.push_back(
             read_subscribe_request(stream, request.query, store::start_kind::live)
         );

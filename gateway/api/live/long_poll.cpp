@@ -96,7 +96,9 @@ answer_t answer_long_poll(exchange& request, std::string stream, wire_format for
     request.here.clients.ended(who, why, {{asked.stream, reader.position()}});
     request.rights.require_current();
     if (why == ending::store_failed)
-        throw problem(kind::store_unavailable, "the log cannot be read now; try again");
+        throw problem(
+            kind::store_unavailable, "the store cannot be read at the moment; retry later"
+        );
     if (page.told_gap()) co_return gap_answer(*page.told_gap(), format.is_jsonld);
     store::stream_bounds bounds = reader.bounds();
     const bool is_at_head = page.count() > 0 && page.last() >= bounds.head;

@@ -23,7 +23,7 @@ std::uint64_t line_limit(const parameters& query) {
     if (text == nullptr) return std::numeric_limits<std::uint64_t>::max();
     const auto lines = parse_offset(*text);
     if (!lines || *lines == 0)
-        throw problem(kind::invalid_parameter, "limit is a number of events from 1 on");
+        throw problem(kind::invalid_parameter, "`limit` must be a positive number of events");
     return static_cast<std::uint64_t>(*lines);
 }
 
@@ -39,7 +39,8 @@ answer_t answer_ndjson(exchange& request, std::string stream) {
     );
     if (!place.info.bounds.exists)
         throw problem(
-            kind::unknown_stream, "nothing was ever published to this stream, or it was deleted"
+            kind::unknown_stream,
+            "the stream does not exist; it was never created, or it was deleted"
         );
     if (auto refusal = refuse_foreign_epoch(request, asked, place.info.bounds, false))
         co_return std::move(*refusal);

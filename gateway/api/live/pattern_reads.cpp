@@ -92,7 +92,9 @@ answer_t answer_pattern_page(exchange& request, wire_format format) {
 
     request.rights.require_current();
     if (why == ending::store_failed)
-        throw problem(kind::store_unavailable, "the log cannot be read now; try again");
+        throw problem(
+            kind::store_unavailable, "the store cannot be read at the moment; retry later"
+        );
     if (page.told_gap()) co_return gap_answer(*asked.pattern, *page.told_gap(), format.is_jsonld);
     co_return pattern_page_response(request, reader, page, format);
 }

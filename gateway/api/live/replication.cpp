@@ -47,7 +47,7 @@ std::vector<subscribe_request> read_queries(const exchange& request, const own_n
         request.here.shard_probes.refused(limit::subscriptions);
         throw problem(
             kind::invalid_parameter,
-            "one connection follows at most " + std::to_string(most) + " streams"
+            "a connection can subscribe to at most " + std::to_string(most) + " streams"
         );
     }
     std::vector<subscribe_request> asked;
@@ -55,20 +55,20 @@ std::vector<subscribe_request> read_queries(const exchange& request, const own_n
     for (const std::string& text : request.query.all("stream")) {
         std::string stream = resolve_stream_name(text, names.host, names.public_url);
         if (!seen.insert(stream).second)
-            throw problem(kind::invalid_parameter, "a stream is named twice");
+            throw problem(kind::invalid_parameter, "the same stream is specified more than once");
         asked.push_back(
             read_subscribe_request(std::move(stream), request.query, store::start_kind::live)
         );
     }
     if (asked.empty() && names_a_start(request.query))
-        throw problem(kind::invalid_parameter, "a start is given, but no stream");
+        throw problem(kind::invalid_parameter, "a start option such as `after` requires `stream`");
     return asked;
 }
 
 bool wants_heartbeats(const parameters& query) {
     const std::string* const form = query.find("heartbeat");
     if (form != nullptr && *form != "message")
-        throw problem(kind::invalid_parameter, "heartbeat takes the value message only");
+        throw problem(kind::invalid_parameter, "`heartbeat` accepts only the value message");
     return form != nullptr;
 }
 

@@ -75,7 +75,8 @@ bool is_ping_word(std::string_view text) noexcept {
 }
 
 bool read_flag(std::string_view name, std::string_view raw) {
-    if (raw != "true" && raw != "false") refuse(kind::invalid_parameter, name, "is true or false");
+    if (raw != "true" && raw != "false")
+        refuse(kind::invalid_parameter, name, "must be true or false");
     return raw == "true";
 }
 
@@ -85,7 +86,9 @@ std::string_view sole_object(std::string_view text) {
     const auto elements =
         text[begin] == '[' ? read_elements(text, 2) : std::vector<std::string_view>{};
     if (elements.size() != 1 || !elements.front().starts_with('{'))
-        throw problem(kind::invalid_request, std::string{"a message is one JSON object"} + example);
+        throw problem(
+            kind::invalid_request, std::string{"a message must be a single JSON object"} + example
+        );
     return elements.front();
 }
 
@@ -95,8 +98,7 @@ std::string json_content_type(std::string_view named) {
     if (!store::is_json_type(text))
         throw problem(
             kind::unsupported_media_type,
-            "a message carries JSON: contentType is application/json or ends in +json; publish "
-            "other types over HTTP"
+            "contentType must be application/json or end in +json; publish other types over HTTP"
         );
     return text;
 }
@@ -115,15 +117,15 @@ websocket_message::websocket_message(std::string_view text) {
     if (!check)
         throw problem(
             kind::invalid_request,
-            "the message is not JSON: " + describe_fault(text, check) + "; send one object" +
+            "the message is not valid JSON: " + describe_fault(text, check) + "; send one object" +
                 example
         );
     auto members =
         read_members(check.is_object ? text : sole_object(text), message_members_max + 1);
     if (!members)
-        throw problem(kind::invalid_request, "a member's name stands twice, or is no text");
+        throw problem(kind::invalid_request, "a field name is repeated or is not valid Unicode");
     if (members->size() > message_members_max)
-        throw problem(kind::invalid_request, "the message has too many members");
+        throw problem(kind::invalid_request, "the message has too many fields");
     members_ = std::move(*members);
     if (const auto context = find("@context")) terms_ = linked_terms{*context};
     for (json_member& one : members_) {
@@ -131,10 +133,10 @@ websocket_message::websocket_message(std::string_view text) {
         if (one.name != "payload") one.raw = terms_.plain_value(one.raw);
     }
     if (has_duplicate(members_))
-        throw problem(kind::invalid_request, "a member stands twice, under two names");
+        throw problem(kind::invalid_request, "a field appears twice under different JSON-LD names");
     if (const auto ref = find("ref")) {
         if (!is_number(*ref) && !string_value(*ref))
-            throw problem(kind::invalid_request, "ref is a string or a number");
+            throw problem(kind::invalid_request, "ref must be a string or a number");
         ref_json_ = *ref;
     }
     read_type();
@@ -153,7 +155,7 @@ void websocket_message::refuse_too_deep(std::string_view text) {
         }
     }
     throw problem_with_ref(
-        problem(kind::invalid_request, "the message is nested too deep"), shallow.ref_json()
+        problem(kind::invalid_request, "the message is nested too deeply"), shallow.ref_json()
     );
 }
 
@@ -194,7 +196,9 @@ void websocket_message::check_members() const {
         const bool is_known = one.name.starts_with('@') || one.name == "ref" ||
                               std::ranges::count(form->members, one.name) > 0;
         if (!is_known)
-            throw problem(kind::invalid_parameter, type_ + " does not know " + quoted(one.name));
+            throw problem(
+                kind::invalid_parameter, type_ + " does not accept the field " + quoted(one.name)
+            );
     }
 }
 
@@ -203,7 +207,7 @@ std::optional<std::string> websocket_message::optional_text(std::string_view nam
     if (!raw) return std::nullopt;
     auto value = string_value(*raw);
     if (value) return value;
-    if (!raw->starts_with('"')) refuse(kind::invalid_parameter, name, "is a string");
+    if (!raw->starts_with('"')) refuse(kind::invalid_parameter, name, "must be a string");
     const bool is_name = std::ranges::count(name_members, name) > 0;
     refuse(
         is_name ? kind::invalid_name : kind::invalid_parameter,
@@ -226,7 +230,7 @@ store::offset_t websocket_message::offset(std::string_view name) const {
         refuse(
             kind::invalid_cursor,
             name,
-            "is an integer from 0 to 9007199254740991, written as digits"
+            "must be an integer from 0 to 9007199254740991, written with digits only"
         );
     return *value;
 }
@@ -250,7 +254,7 @@ subscribe_request websocket_message::to_subscribe_request(const own_names& names
             refuse(
                 name == "after" ? kind::invalid_cursor : kind::invalid_parameter,
                 name,
-                "is an integer from 0 to 9007199254740991, written as digits"
+                "must be an integer from 0 to 9007199254740991, written with digits only"
             );
         options.emplace_back(name, *raw);
     }
@@ -291,7 +295,7 @@ store::new_event websocket_message::event(std::size_t payload_bytes_max) const {
     if (payload->size() > payload_bytes_max)
         throw problem(
             kind::payload_too_large,
-            "a payload has at most " + std::to_string(payload_bytes_max) + " bytes"
+            "the payload exceeds the limit of " + std::to_string(payload_bytes_max) + " bytes"
         );
     store::new_event one{std::string{*payload}, optional_text("key")};
     if (const auto flag = find("isSnapshot")) one.is_snapshot = read_flag("isSnapshot", *flag);

@@ -36,8 +36,8 @@ struct message_form {
 
 /// For a client that sends pings as text.
 inline constexpr const char* no_ping_needed =
-    "a text ping is not needed: this server sends WebSocket pings, which your client answers by "
-    "itself; to see a sign of life, open /replication?heartbeat=message";
+    "text pings are not supported: the gateway sends WebSocket pings, which your client answers "
+    "automatically; to receive heartbeat messages, connect to /replication?heartbeat=message";
 
 /// A problem with a message that cannot be constructed, but whose ref is known.
 struct problem_with_ref : problem {

@@ -5,6 +5,7 @@
 #include "api/exchange/problem.hpp"
 #include "api/exchange/schema_check.hpp"
 #include "api/live/websocket_answers.hpp"
+#include "auth/policy.hpp"
 #include "base/job_log.hpp"
 
 #include <boost/asio/this_coro.hpp>
@@ -28,8 +29,8 @@ constexpr net::close_cause token_wanted{4401, ending::expired};
 
 constexpr std::chrono::seconds token_patience{10};
 
-/// Closes are spread so that the clients do not return in one instant: 10 ms for each, within the
-/// drain time.
+/// Closes are spread so that the clients do not return in one instant: 10 ms for each, within
+/// the drain time.
 std::chrono::milliseconds drain_delay(const services& here) {
     thread_local std::minstd_rand random{std::random_device{}()};
     const auto wanted = static_cast<std::int64_t>(here.shard_probes.connections()) * 10;
@@ -86,7 +87,7 @@ boost::asio::awaitable<bool> websocket_session::serve() {
         if (!state) co_return true;
         if (state == net::message_state::ended) break;
         if (state == net::message_state::binary)
-            connection_->start_close(unsupported_data, "messages are text");
+            connection_->start_close(unsupported_data, "only text messages are supported");
         else
             co_await take_message();
     }
@@ -122,8 +123,9 @@ void websocket_session::begin(websocket_start start) {
     if (start.is_store_away) close_without_log(*connection_);
 }
 
-/// False while a client does not read the answers to what it asked: its next message is not read
-/// either, so that the answers do not gather here. One that is only slow with its events is heard.
+/// False while a client does not read the answers to what it asked: its next message is not
+/// read either, so that the answers do not gather here. One that is only slow with its events
+/// is heard.
 bool websocket_session::has_room() noexcept {
     const net::outbox& way_out = connection_->out();
     if (way_out.is_ready()) answer_bytes_ = 0;
@@ -151,7 +153,7 @@ boost::asio::awaitable<void> websocket_session::take_message() {
 boost::asio::awaitable<void> websocket_session::dispatch(const websocket_message& message) {
     const std::string& type = message.type();
     if (!rights_.is_known() && type != "Authenticate") {
-        connection_->start_close(token_wanted, "show a token");
+        connection_->start_close(token_wanted, "a token is required");
         co_return;
     }
     if (message.is_ping()) throw problem(kind::invalid_request, no_ping_needed);
@@ -177,9 +179,10 @@ boost::asio::awaitable<void> websocket_session::authenticate(const websocket_mes
     message.check_members();
     const std::string token = message.text("token");
     if (!here_.who.is_open()) {
-        auth::grant_ptr allowed = here_.who.identify(token);
+        std::string_view rejection;
+        auth::grant_ptr allowed = here_.who.identify(token, &rejection);
         if (!allowed) {
-            connection_->start_close(token_wanted, "the token is not valid");
+            connection_->start_close(token_wanted, rejection);
             co_return;
         }
         who_.token = allowed;
@@ -198,7 +201,10 @@ boost::asio::awaitable<void> websocket_session::authenticate(const websocket_mes
 /// The Error carries the subscription's own ref, by which a client knows which one is over.
 void websocket_session::end_uncovered() {
     for (const auto& one : subscriptions_.end_uncovered(rights_)) {
-        const problem ended(kind::forbidden, "the new token does not grant " + quoted(one.stream));
+        const problem ended(
+            kind::forbidden,
+            "the new token lacks the `subscribe` permission for " + quoted(one.stream)
+        );
         send(ended.to_message(one.ref_json));
     }
 }
@@ -305,7 +311,7 @@ websocket_session::publish(store::append_request request, std::string ref_json) 
 void websocket_session::look_at_rights(watchdog::clock::time_point now) {
     if (!rights_.is_known()) {
         if (now >= who_.since + token_patience)
-            connection_->start_close(token_wanted, "show a token");
+            connection_->start_close(token_wanted, "a token is required");
         return;
     }
     const std::optional<ending> why = rights_.over();
@@ -313,7 +319,9 @@ void websocket_session::look_at_rights(watchdog::clock::time_point now) {
     subscriptions_.end_all(*why);
     const bool is_expired = why == ending::expired;
     connection_->start_close(
-        token_wanted, is_expired ? "the token expired" : "the ticket is in use elsewhere"
+        token_wanted,
+        is_expired ? auth::token_rejection(rights_.allowed().get())
+                   : "the ticket is in use by another connection"
     );
 }
 
@@ -329,7 +337,8 @@ void websocket_session::look(watchdog::clock::time_point now) {
     if (now >= heartbeat_at_) beat(now);
     if (!here_.is_draining.load(std::memory_order_relaxed)) return;
     if (!close_at_) close_at_ = now + drain_delay(here_);
-    if (now >= *close_at_) connection_->start_close(service_restart, "shutting down");
+    if (now >= *close_at_)
+        connection_->start_close(service_restart, "the gateway is shutting down");
 }
 
 void websocket_session::send(std::string json) {

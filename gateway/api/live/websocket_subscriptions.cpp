@@ -13,7 +13,7 @@ namespace streamld::api {
 
 void close_without_log(net::websocket_connection& connection) {
     static constexpr net::close_cause try_again_later{1013, ending::store_failed};
-    connection.start_close(try_again_later, "the log cannot be read now");
+    connection.start_close(try_again_later, "the store cannot be read at the moment");
 }
 
 /// A subscription with its way out.

@@ -20,10 +20,10 @@ constexpr std::string_view page_text = R"(<!doctype html>
   @media (prefers-color-scheme: dark) { body { background: #111; color: #ddd } a { color: #8bf } }
 </style>
 <h1>streamld</h1>
-<p>A durable event gateway: publish to a stream, read it from any position, follow it live.</p>
+<p>A durable event gateway. Publish events to a stream, read its history, and subscribe to new events.</p>
 <h2>Try it</h2>
 <pre>
-# follow the stream "orders"; leave it running
+# subscribe to the stream "orders"; leave it running
 curl -N '@/streams/orders/events' -H 'Accept: text/event-stream'
 
 # publish an event, from another terminal
@@ -32,17 +32,16 @@ curl '@/streams/orders/events' --json '{"id": 1}'
 # read from the beginning
 curl '@/streams/orders/events'
 
-# all streams
+# list all streams
 curl '@/streams'
 </pre>
 <h2>Paths</h2>
 <ul>
   <li><code>/streams</code>, <code>/streams/{stream}</code>, <code>/streams/{stream}/events</code>,
     <code>/streams/{stream}/events/{number}</code>, <code>/streams/{stream}/consumers/{consumer}</code></li>
-  <li><code>/events?stream=a&amp;stream=b</code>: server-sent events of several streams</li>
+  <li><code>/events?stream=a&amp;stream=b</code>: SSE for several streams</li>
   <li><code>/replication</code>: WebSocket</li>
-  <li><a href="/openapi.json">/openapi.json</a>, <a href="/asyncapi.json">/asyncapi.json</a>: all of this,
-    for programs that generate clients</li>
+  <li><a href="/openapi.json">/openapi.json</a>, <a href="/asyncapi.json">/asyncapi.json</a>: API descriptions, for generating clients</li>
   <li><a href="/healthz">/healthz</a>, <a href="/readyz">/readyz</a>, <a href="/metrics">/metrics</a></li>
   <li><a href="/streamld/context.jsonld">/streamld/context.jsonld</a>,
     <a href="/streamld/model/envelope.ttl">/streamld/model/envelope.ttl</a></li>
@@ -95,7 +94,7 @@ net::response plain_front_page(std::string_view host_url) {
 
 answer_t explain_problem(exchange& request) {
     const auto* page = find_problem_page(request.names[0]);
-    if (page == nullptr) throw problem(kind::unknown_path, "there is no problem of this name");
+    if (page == nullptr) throw problem(kind::unknown_path, "there is no error type with this name");
     net::response answer;
     answer.set("Content-Type", "text/plain; charset=utf-8");
     answer.set("Cache-Control", "public, max-age=3600");
@@ -104,7 +103,7 @@ answer_t explain_problem(exchange& request) {
         .append(std::to_string(page->status))
         .append(")\n\n");
     answer.body.append(page->explanation).append("\n\n");
-    answer.body.append("Repeat the request? ").append(page->repeat).append(".\n");
+    answer.body.append("Retry: ").append(page->repeat).append(".\n");
     co_return answer;
 }
 

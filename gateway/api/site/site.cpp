@@ -61,7 +61,12 @@ net::response answer_with(const site_file& file, const exchange& request) {
 
 net::response module_answer(std::string_view name, const exchange& request) {
     const auto* file = find_site_file(name);
-    if (file == nullptr) throw problem(kind::unknown_path, "this gateway was built without npm");
+    if (file == nullptr)
+        throw problem(
+            kind::unknown_path,
+            "this gateway was built without npm, so it does not include the dashboard or the "
+            "browser client"
+        );
     auto answer = answer_with(*file, request);
     answer.set("Cache-Control", "no-cache");
     return answer;
@@ -90,7 +95,7 @@ answer_t show_front_page(exchange& request) {
 
 answer_t get_asset(exchange& request) {
     const auto* file = find_site_file("assets/" + request.names[0]);
-    if (file == nullptr) throw problem(kind::unknown_path, "there is no file of this name");
+    if (file == nullptr) throw problem(kind::unknown_path, "there is no file with this name");
     auto answer = answer_with(*file, request);
     answer.set("Cache-Control", "public, max-age=31536000, immutable"); // Its name has its hash.
     co_return answer;
@@ -98,7 +103,7 @@ answer_t get_asset(exchange& request) {
 
 answer_t get_example(exchange& request) {
     const auto* file = find_site_file("examples/" + request.names[0]);
-    if (file == nullptr) throw problem(kind::unknown_path, "there is no example of this name");
+    if (file == nullptr) throw problem(kind::unknown_path, "there is no example with this name");
     auto answer = answer_with(*file, request);
     answer.set("Cache-Control", "no-cache");
     answer.set("Content-Security-Policy", std::string(example_policy));

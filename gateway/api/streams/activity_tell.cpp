@@ -45,7 +45,7 @@ std::int64_t read_steps(const parameters& query) {
     if (!steps || *steps == 0 || *steps > activity_steps_max)
         throw problem(
             kind::invalid_parameter,
-            "`steps` is a number from 1 to " + std::to_string(activity_steps_max)
+            "`steps` must be a number from 1 to " + std::to_string(activity_steps_max)
         );
     return *steps;
 }
@@ -58,8 +58,8 @@ activity_span read_span(const parameters& query) {
     if (asked.until - asked.from < asked.steps)
         throw problem(
             kind::invalid_parameter,
-            "`from` lies before `until` (now, if it is absent), by a millisecond for each step at "
-            "least"
+            "`from` must be earlier than `until` (default: now) by at least one millisecond per "
+            "step"
         );
     return asked;
 }
@@ -82,7 +82,8 @@ answer_t tell_activity(exchange& request) {
         co_await engine.find_moments(request.names[0], asked.borders(), request.deadline());
     if (!found.bounds.exists)
         throw problem(
-            kind::unknown_stream, "nothing was ever published to this stream, or it was deleted"
+            kind::unknown_stream,
+            "the stream does not exist; it was never created, or it was deleted"
         );
     auto answer = json_answer(200);
     json_object body(answer.body);

@@ -47,15 +47,15 @@ void check_attribute_header(
     if (!is_attribute_name(name))
         throw problem(
             kind::invalid_payload,
-            quoted("ce-" + name) + " is not a valid attribute: a name has only lower-case letters "
-                                   "and digits, and is not `data`"
+            quoted("ce-" + name) + " is not a valid attribute: a name must contain only lowercase "
+                                   "letters and digits, and must not be `data`"
         );
     if (name != "datacontenttype") return;
     if (content_type.empty()) content_type = store::default_content_type;
     if (!equals_ignoring_case(take_until(value, ';'), take_until(content_type, ';')))
         throw problem(
             kind::invalid_payload,
-            "ce-datacontenttype differs from Content-Type; name the type in Content-Type only"
+            "ce-datacontenttype differs from Content-Type; specify the type in Content-Type only"
         );
 }
 
@@ -82,13 +82,13 @@ std::optional<std::string>
 require_cloud_event(std::string_view json, const publication& wanted, const std::string& what) {
     const auto event = read_cloud_event(json);
     if (!event.fault.empty())
-        throw problem(kind::invalid_payload, what + " is no CloudEvent: " + event.fault);
+        throw problem(kind::invalid_payload, what + " is not a valid CloudEvent: " + event.fault);
     if (event.raw("partitionkey").empty()) return wanted.key;
     auto key = event.text("partitionkey");
     if (!store::is_valid_key(key))
         throw problem(
             kind::invalid_name,
-            what + ": `partitionkey` is 1 to 512 bytes of UTF-8 without control characters"
+            what + ": `partitionkey` must be 1 to 512 bytes of UTF-8 without control characters"
         );
     return key;
 }
@@ -98,12 +98,12 @@ void add_batched(publication& wanted, std::string_view body, const settings& lim
     const auto elements = read_cloud_batch(body, limits.batch_events_max + 1);
     if (elements.empty())
         throw problem(
-            kind::invalid_payload, "the batch holds no event; send a list of CloudEvents"
+            kind::invalid_payload, "the batch contains no events; send an array of CloudEvents"
         );
     if (elements.size() > limits.batch_events_max)
         throw problem(
             kind::payload_too_large,
-            "a batch is at most " + std::to_string(limits.batch_events_max) + " events"
+            "the batch exceeds the limit of " + std::to_string(limits.batch_events_max) + " events"
         );
     auto& events = wanted.request.events;
     for (const auto element : elements) {
@@ -111,7 +111,8 @@ void add_batched(publication& wanted, std::string_view body, const settings& lim
         if (element.size() > limits.payload_bytes_max)
             throw problem(
                 kind::payload_too_large,
-                what + " has more than " + std::to_string(limits.payload_bytes_max) + " bytes"
+                what + " exceeds the limit of " + std::to_string(limits.payload_bytes_max) +
+                    " bytes"
             );
         auto key = require_cloud_event(element, wanted, what);
         events.emplace_back(std::string(element), std::move(key), wanted.is_snapshot).is_checked =
@@ -125,7 +126,9 @@ void add_binary(
 ) {
     const auto json = attributes_in(head, wanted);
     if (wanted.wants_cloud_events)
-        wanted.key = require_cloud_event(json, wanted, "by its Content-Type and ce- headers this");
+        wanted.key = require_cloud_event(
+            json, wanted, "the event described by the Content-Type and ce- headers"
+        );
     else if (!read_cloud_event(json).fault.empty())
         return add_events(wanted, std::move(body), limits);
     if (body.empty()) {

@@ -23,13 +23,17 @@ store::offset_t read_offset_body(std::string_view body) {
     body = without_byte_order_mark(body);
     const auto check = store::check_json(body, store::json_depth_max);
     if (!check || !check.is_object)
-        throw problem(kind::invalid_payload, "the body is {\"offset\":<number>}");
+        throw problem(kind::invalid_payload, "the body must be {\"offset\":<number>}");
     const auto members = read_members(body);
     if (!members || members->size() != 1 || members->front().name != "offset")
-        throw problem(kind::invalid_payload, "the body is {\"offset\":<number>} and nothing else");
+        throw problem(
+            kind::invalid_payload, "the body must be {\"offset\":<number>} with no other fields"
+        );
     const auto offset = parse_offset(members->front().raw);
     if (!offset)
-        throw problem(kind::invalid_cursor, "`offset` is an integer from 0 to 9007199254740991");
+        throw problem(
+            kind::invalid_cursor, "`offset` must be an integer from 0 to 9007199254740991"
+        );
     return *offset;
 }
 

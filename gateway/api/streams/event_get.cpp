@@ -16,7 +16,10 @@ namespace {
 store::offset_t read_number(std::string_view segment) {
     const auto number = parse_offset(segment);
     if (!number)
-        throw problem(kind::invalid_cursor, "an event's number is plain digits, from 1 on");
+        throw problem(
+            kind::invalid_cursor,
+            "the sequence number must be a positive integer without leading zeros"
+        );
     return *number;
 }
 
@@ -24,17 +27,17 @@ void check_exists(store::offset_t number, const store::event_page& page) {
     const auto& bounds = page.bounds;
     if (!bounds.exists)
         throw problem(
-            kind::unknown_stream, "nothing was ever published to this stream, or it was deleted"
+            kind::unknown_stream,
+            "the stream does not exist; it was never created, or it was deleted"
         );
     if (number == 0 || number > bounds.head)
         throw problem(
             kind::unknown_event,
-            "no event has this number yet; the newest is " + std::to_string(bounds.head)
+            "no event has this sequence number; the stream's head is " + std::to_string(bounds.head)
         );
     if (number <= bounds.horizon || page.events.empty())
         throw problem(
-            kind::event_gone,
-            "events up to " + std::to_string(bounds.horizon) + " were trimmed away"
+            kind::event_gone, "events up to " + std::to_string(bounds.horizon) + " were trimmed"
         );
 }
 
@@ -44,12 +47,15 @@ event_form read_event_form(const exchange& request) {
     if (const auto* format = request.query.find("format")) {
         if (*format == "cloudevents") return event_form::structured;
         if (*format == "cloudevents-binary") return event_form::binary;
-        throw problem(kind::invalid_parameter, "`format` is cloudevents or cloudevents-binary");
+        throw problem(
+            kind::invalid_parameter, "`format` must be cloudevents or cloudevents-binary"
+        );
     }
     if (!request.accepted)
         throw problem(
             kind::not_acceptable,
-            "an event is application/json, application/ld+json or application/cloudevents+json"
+            "Accept must allow application/json, application/ld+json or "
+            "application/cloudevents+json"
         );
     if (request.accepted == representation::cloud_event) return event_form::structured;
     if (request.accepted == representation::cloud_batch) return event_form::batch;

@@ -37,13 +37,15 @@ void refuse_names(
 void check_names(const parameters& query, representation wanted) {
     if (wanted == representation::event_stream) {
         refuse_names(
-            query, never_endless, "is not for event streams; choose another form with Accept"
+            query,
+            never_endless,
+            "does not apply to SSE; remove it, or request another format with Accept"
         );
         return;
     }
-    refuse_names(query, only_event_streams, "is for event streams (Accept: text/event-stream)");
+    refuse_names(query, only_event_streams, "applies only to SSE (Accept: text/event-stream)");
     if (wanted == representation::ndjson)
-        refuse_names(query, only_pages, "is for pages (Accept: application/json)");
+        refuse_names(query, only_pages, "applies only to pages (Accept: application/json)");
 }
 
 /// `format=` is another way to ask for one, as on event streams.
@@ -52,10 +54,12 @@ wire_format page_format(const parameters& query, representation wanted) {
     if (name != nullptr && *name == "payload")
         throw problem(
             kind::invalid_parameter,
-            "format=payload needs Accept: text/event-stream or Accept: application/x-ndjson"
+            "format=payload requires Accept: text/event-stream or Accept: application/x-ndjson"
         );
     if (name != nullptr && *name != "ld+json" && *name != "cloudevents")
-        throw problem(kind::invalid_parameter, "`format` of a page is ld+json or cloudevents");
+        throw problem(
+            kind::invalid_parameter, "for a page, `format` must be ld+json or cloudevents"
+        );
     if (name != nullptr)
         wanted = *name == "ld+json" ? representation::jsonld : representation::cloud_batch;
     wire_format format;
@@ -84,8 +88,7 @@ void require(const store::stream_bounds& bounds) {
     if (!bounds.exists)
         throw problem(
             kind::unknown_stream,
-            "nothing was ever published to this stream, or it was deleted; a subscription would "
-            "wait"
+            "the stream does not exist; check the name, or subscribe to wait for its first event"
         );
 }
 
@@ -161,7 +164,7 @@ representation require_form(const exchange& request) {
     if (!request.accepted)
         throw problem(
             kind::not_acceptable,
-            "events are application/json, application/ld+json, application/x-ndjson, "
+            "Accept must allow application/json, application/ld+json, application/x-ndjson, "
             "application/cloudevents-batch+json or text/event-stream"
         );
     check_names(request.query, *request.accepted);
@@ -174,7 +177,9 @@ answer_t read_by_pattern(exchange& request) {
     if (wanted != representation::ndjson)
         return answer_pattern_page(request, page_format(request.query, wanted));
     refuse_names(
-        request.query, never_in_pattern_ranges, "is not for a range of several streams; read pages"
+        request.query,
+        never_in_pattern_ranges,
+        "does not apply to an NDJSON range of a pattern; read pages instead"
     );
     return answer_pattern_ndjson(request);
 }
@@ -187,7 +192,7 @@ answer_t read_events(exchange& request) {
     const auto format = is_page ? page_format(request.query, wanted) : wire_format{};
     if (is_page && request.query.find("wait") == nullptr) return read_page(request, format);
     // The others stay for a while.
-    refuse_while_draining(request, "readers");
+    refuse_while_draining(request, "subscriptions");
     if (is_page) return answer_long_poll(request, request.names[0], format);
     if (wanted == representation::ndjson) return answer_ndjson(request, request.names[0]);
     std::vector<std::string> streams(1, request.names[0]);
@@ -197,7 +202,7 @@ answer_t read_events(exchange& request) {
 answer_t follow_streams(exchange& request) {
     if (names_pattern(request.query)) return read_by_pattern(request);
     if (!request.accepted)
-        throw problem(kind::not_acceptable, "this path answers with text/event-stream");
+        throw problem(kind::not_acceptable, "Accept must allow text/event-stream");
     check_names(request.query, representation::event_stream);
     const auto host = request.header("Host").value_or(std::string_view{});
     const auto public_url = request.host_url();
@@ -207,11 +212,15 @@ answer_t follow_streams(exchange& request) {
     if (streams.empty())
         throw problem(
             kind::invalid_parameter,
-            "`stream` is missing; name one or more, or a pattern with `match`"
+            "`stream` is missing; specify one or more streams, or a pattern with `match`"
         );
     if (streams.size() > request.here.limits.subscriptions_per_connection_max) {
         request.here.shard_probes.refused(limit::subscriptions);
-        throw problem(kind::invalid_parameter, "too many streams for one connection");
+        throw problem(
+            kind::invalid_parameter,
+            "too many streams; a connection can subscribe to at most " +
+                std::to_string(request.here.limits.subscriptions_per_connection_max)
+        );
     }
     const bool is_multiple = streams.size() > 1;
     return answer_event_stream(request, std::move(streams), is_multiple);

@@ -4,6 +4,7 @@
 #include "api/exchange/conditions.hpp"
 #include "api/exchange/handlers.hpp"
 #include "api/exchange/problem.hpp"
+#include "api/streams/lagging_consumer.hpp"
 #include "base/json_string.hpp"
 
 namespace streamld::api {
@@ -16,12 +17,14 @@ store::trim_request read_trim(const exchange& request) {
     const auto* through = request.query.find("through");
     if (through == nullptr)
         throw problem(
-            kind::invalid_parameter, "`through` is missing: the number of the last event to remove"
+            kind::invalid_parameter,
+            "`through` is missing; specify the sequence number of the last event to remove"
         );
     const auto number = parse_offset(*through);
     if (!number)
         throw problem(
-            kind::invalid_cursor, "`through` is a number from 0 to 9007199254740991 in plain digits"
+            kind::invalid_cursor,
+            "`through` must be an integer from 0 to 9007199254740991 without leading zeros"
         );
     wanted.through = *number;
     wanted.dry_run = request.query.flag("dry-run");
@@ -40,13 +43,24 @@ consumers_json(const std::vector<store::consumer_offset>& consumers, const acces
     return list + ']';
 }
 
+boost::asio::awaitable<store::trim_outcome>
+trim_or_refuse(exchange& request, const store::trim_request& wanted) {
+    try {
+        co_return co_await request.here.engine.trim(wanted, request.deadline());
+    } catch (const store::error& fault) {
+        if (fault.which() != store::errc::consumers_behind) throw;
+    }
+    const auto detail = co_await describe_lagging_consumer(request, wanted.through);
+    throw problem(kind::consumers_behind, detail);
+}
+
 } // namespace
 
 answer_t trim_events(exchange& request) {
     auto wanted = read_trim(request);
     auto condition = read_head_condition(request.request());
     wanted.expected_head = co_await choose_expected_head(request, std::move(condition));
-    const auto outcome = co_await request.here.engine.trim(wanted, request.deadline());
+    const auto outcome = co_await trim_or_refuse(request, wanted);
     std::size_t subscriptions = 0;
     if (wanted.dry_run) {
         subscriptions = co_await request.here.subscriptions_of(wanted.stream);

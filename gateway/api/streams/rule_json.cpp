@@ -23,7 +23,7 @@ const char* meaning_of(unit counted_in) noexcept {
     if (counted_in == unit::events) return "a whole number of events, such as 1000";
     if (counted_in == unit::bytes) return "a whole number of bytes, such as 1048576";
     if (counted_in == unit::seconds) return "a whole number of seconds, such as 86400 for a day";
-    return "a time in milliseconds since 1970, not in seconds, such as 1798761600000";
+    return "a Unix time in milliseconds (not seconds), such as 1798761600000";
 }
 
 std::optional<std::int64_t> read_rule_limit(const rule_limit& limit, std::string_view raw) {
@@ -31,8 +31,8 @@ std::optional<std::int64_t> read_rule_limit(const rule_limit& limit, std::string
     if (!number || (limit.counted_in == unit::moment && *number < store::expire_at_min))
         throw problem(
             kind::invalid_payload,
-            api::quoted(limit.member) + " is " + meaning_of(limit.counted_in) +
-                "; leave it out for no limit"
+            api::quoted(limit.member) + " must be " + meaning_of(limit.counted_in) +
+                "; omit it for no limit"
         );
     return number;
 }
@@ -43,19 +43,20 @@ void read_rule_member(const json_member& member, store::retention_rule& to) {
         if (member.raw != "null") to.*limit->value = read_rule_limit(*limit, member.raw);
     } else if (member.name == "guardConsumers") {
         if (member.raw != "true" && member.raw != "false")
-            throw problem(kind::invalid_payload, "`guardConsumers` is true or false");
+            throw problem(kind::invalid_payload, "`guardConsumers` must be true or false");
         to.guard_consumers = member.raw == "true";
     } else if (member.name == "stream" || member.name == "prefix") {
         if (member.name != scope_member(to.scope) || string_value(member.raw) != to.scope.name)
             throw problem(
                 kind::invalid_payload,
-                api::quoted(member.name) + " is not what the address names; leave it out"
+                api::quoted(member.name) + " differs from the one in the URL; omit it"
             );
     } else if (member.name != "source" && member.name != "removed") {
         throw problem(
             kind::invalid_payload,
-            "unknown member " + api::quoted(member.name) +
-                "; a rule has count, age, bytes, expireAfter, expireAt and guardConsumers"
+            "unknown field " + api::quoted(member.name) +
+                "; a retention rule accepts count, age, bytes, expireAfter, expireAt and "
+                "guardConsumers"
         );
     }
 }
@@ -66,9 +67,14 @@ store::retention_rule read_rule(store::retention_scope scope, std::string_view b
     body = without_byte_order_mark(body);
     const auto check = store::check_json(body, store::json_depth_max);
     if (!check || !check.is_object)
-        throw problem(kind::invalid_payload, "the body is a JSON object such as {\"count\":1000}");
+        throw problem(
+            kind::invalid_payload, "the body must be a JSON object such as {\"count\":1000}"
+        );
     const auto members = read_members(body);
-    if (!members) throw problem(kind::invalid_payload, "a member of the rule is given twice");
+    if (!members)
+        throw problem(
+            kind::invalid_payload, "a field of the retention rule appears more than once"
+        );
     store::retention_rule rule;
     rule.scope = std::move(scope);
     for (const auto& member : *members)

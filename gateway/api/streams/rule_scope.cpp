@@ -12,16 +12,19 @@ store::retention_scope granted_scope(const exchange& request) {
     if (prefix == nullptr)
         throw problem(
             kind::invalid_parameter,
-            "`prefix` is missing: how the names of the streams begin, or empty for all streams"
+            "`prefix` is missing; specify the beginning of the stream names, or an empty value for "
+            "all streams"
         );
     if (!prefix->empty() && !store::is_valid_key(*prefix))
         throw problem(
-            kind::invalid_name, "`prefix` is UTF-8 without control characters, at most 512 bytes"
+            kind::invalid_name,
+            "`prefix` must be at most 512 bytes of UTF-8 without control characters"
         );
     if (!request.rights.may(auth::right::admin, auth::any_name_with(*prefix))) {
         problem refusal(
             kind::forbidden,
-            "the token does not grant every stream that begins with " + api::quoted(*prefix)
+            "the token's permissions do not cover every stream that begins with " +
+                api::quoted(*prefix)
         );
         refusal.with_bearer_error("insufficient_scope");
         throw refusal;
@@ -33,7 +36,7 @@ store::retention_scope settable_scope(const exchange& request) {
     auto scope = granted_scope(request);
     // Such a rule would be for no stream, and nobody would notice before the harm is done.
     if (scope.is_prefix && scope.name.ends_with('*'))
-        throw problem(kind::invalid_parameter, "`prefix` is no pattern; leave out the `*`");
+        throw problem(kind::invalid_parameter, "`prefix` is not a pattern; remove the `*`");
     return scope;
 }
 
@@ -59,7 +62,9 @@ scope_listing read_listing(const parameters& query) {
     list.from = {list.after.substr(list.after.find(':') + 1), list.after.starts_with("prefix:")};
     const bool is_name = list.from.name.empty() || store::is_valid_key(list.from.name);
     if (!is_name || place_in_list(list.from) != list.after)
-        throw problem(kind::invalid_parameter, "`after` is the `next` of the page before");
+        throw problem(
+            kind::invalid_parameter, "`after` must be the `next` value of the previous page"
+        );
     return list;
 }
 

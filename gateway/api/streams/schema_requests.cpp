@@ -44,7 +44,7 @@ bool asks_to_enforce(const parameters& query) {
     const auto* const mode = query.find("mode");
     if (mode == nullptr || *mode == "enforce") return true;
     if (*mode == "count") return false;
-    throw problem(kind::invalid_parameter, "`mode` is enforce or count");
+    throw problem(kind::invalid_parameter, "`mode` must be enforce or count");
 }
 
 boost::asio::awaitable<void> refresh_schemas(exchange& request) {

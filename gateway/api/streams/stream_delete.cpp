@@ -2,6 +2,8 @@
 
 #include "api/exchange/conditions.hpp"
 #include "api/exchange/handlers.hpp"
+#include "api/exchange/problem.hpp"
+#include "api/streams/lagging_consumer.hpp"
 
 #include <utility>
 
@@ -13,8 +15,14 @@ answer_t delete_stream(exchange& request) {
     wanted.guard_consumers = is_guarding_consumers(request);
     auto condition = read_head_condition(request.request());
     wanted.expected_head = co_await choose_expected_head(request, std::move(condition));
-    co_await request.here.engine.delete_stream(std::move(wanted), request.deadline());
-    co_return net::response(204);
+    try {
+        co_await request.here.engine.delete_stream(std::move(wanted), request.deadline());
+        co_return net::response(204);
+    } catch (const store::error& fault) {
+        if (fault.which() != store::errc::consumers_behind) throw;
+    }
+    const auto detail = co_await describe_lagging_consumer(request, store::offset_max);
+    throw problem(kind::consumers_behind, detail);
 }
 
 } // namespace streamld::api

@@ -17,7 +17,8 @@ std::string name_part(const parameters& query, std::string_view name) {
     if (!store::is_valid_key(*text))
         throw problem(
             kind::invalid_name,
-            '`' + std::string(name) + "` is UTF-8 without control characters, at most 512 bytes"
+            '`' + std::string(name) +
+                "` must be at most 512 bytes of UTF-8 without control characters"
         );
     return *text;
 }

@@ -28,7 +28,9 @@ reader_query read_query(const exchange& request) {
     if (const std::string* const after = request.query.find("after")) {
         const auto number = parse_offset(*after);
         if (!number)
-            throw problem(kind::invalid_parameter, "`after` is the `next` of the page before");
+            throw problem(
+                kind::invalid_parameter, "`after` must be the `next` value of the previous page"
+            );
         asked.after = static_cast<std::uint64_t>(*number);
     }
     const auto host = request.header("Host").value_or(std::string_view{});
@@ -36,7 +38,7 @@ reader_query read_query(const exchange& request) {
     const std::size_t most = request.here.limits.subscriptions_per_connection_max;
     if (request.query.all("stream").size() > most)
         throw problem(
-            kind::invalid_parameter, "name at most " + std::to_string(most) + " streams, or none"
+            kind::invalid_parameter, "specify at most " + std::to_string(most) + " streams"
         );
     for (const std::string& text : request.query.all("stream")) {
         asked.streams.push_back(resolve_stream_name(text, host, public_url));

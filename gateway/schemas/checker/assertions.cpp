@@ -24,7 +24,7 @@ std::size_t type_index(const json& instance) {
 }
 
 std::string violation_text(std::string_view name, const json& argument) {
-    return "does not fit " + std::string(name) + ": " + excerpt(argument);
+    return "does not satisfy " + std::string(name) + ": " + excerpt(argument);
 }
 
 keyword compile_type(schema_compiler&, std::string_view name, const json& argument) {
@@ -102,7 +102,11 @@ compile_exclusive_bound(schema_compiler& compiler, std::string_view name, const 
 }
 
 keyword compile_multiple_of(schema_compiler&, std::string_view name, const json& argument) {
-    expect(argument.is_number() && argument.to_number<double>() > 0, argument, "a number above 0");
+    expect(
+        argument.is_number() && argument.to_number<double>() > 0,
+        argument,
+        "a number greater than 0"
+    );
     return [argument, detail = violation_text(name, argument)](evaluator& run, const json& value) {
         if (value.is_number() && !is_multiple_of(value, argument)) run.fail(detail);
     };
@@ -157,7 +161,7 @@ keyword compile_unique_items(schema_compiler&, std::string_view, const json& arg
         std::map<std::string, std::size_t> seen;
         for (std::size_t i = 0; i < value.get_array().size() && !run.is_done(); ++i) {
             const auto first = seen.emplace(canonical_form(value.at(i)), i).first->second;
-            if (first != i) run.fail_at(i, "repeats item " + std::to_string(first));
+            if (first != i) run.fail_at(i, "is a duplicate of item " + std::to_string(first));
         }
     };
 }

@@ -89,7 +89,9 @@ void compile_program(regex_program& program) {
     ));
     if (program.code) return;
     if (error == PCRE2_ERROR_HEAP_FAILED || error == PCRE2_ERROR_PATTERN_TOO_LARGE)
-        throw std::runtime_error("the schema's patterns are too large; use smaller counts");
+        throw std::runtime_error(
+            "the schema's patterns are too large; use smaller repetition counts"
+        );
     std::array<PCRE2_UCHAR, 256> message{};
     const int length = pcre2_get_error_message(error, message.data(), message.size());
     throw std::runtime_error(

@@ -50,8 +50,8 @@ keyword compile_contains(schema_compiler& compiler, std::string_view, const json
             run.mark_evaluated(i);
             ++count;
         }
-        if (count < least) run.fail("has too few items that fit contains");
-        if (count > most) run.fail("has too many items that fit contains");
+        if (count < least) run.fail("has too few items that match `contains`");
+        if (count > most) run.fail("has too many items that match `contains`");
     };
 }
 
@@ -124,7 +124,7 @@ keyword compile_property_names(schema_compiler& compiler, std::string_view, cons
             const std::string_view name = member.key();
             run.budget().spend(name.size() / 64);
             if (!run.matches_other(schema, json(name)))
-                run.fail_at(name, "has a name that does not fit propertyNames");
+                run.fail_at(name, "has a name that does not match `propertyNames`");
         }
     };
 }

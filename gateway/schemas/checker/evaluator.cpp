@@ -27,7 +27,10 @@ std::vector<fault> evaluator::validate(const json& payload) {
         apply(0, payload);
         return std::move(result_.faults);
     } catch (const limit_exceeded&) {
-        return {{"", "takes too much work to check; send less at once, or simplify the schema"}};
+        return {
+            {"",
+             "takes too much work to validate; send less data per request, or simplify the "
+             "schema"}};
     }
 }
 

@@ -31,7 +31,7 @@ keyword compile_all_of(schema_compiler& compiler, std::string_view, const json& 
 
 keyword compile_any_of(schema_compiler& compiler, std::string_view, const json& argument) {
     const auto branches = compile_branches(compiler, argument);
-    const auto detail = "fits none of " + excerpt(argument);
+    const auto detail = "matches none of " + excerpt(argument);
     return [branches, detail](evaluator& run, const json& value) {
         bool has_match = false;
         for (const subschema_id branch : branches) {
@@ -45,7 +45,7 @@ keyword compile_any_of(schema_compiler& compiler, std::string_view, const json& 
 
 keyword compile_one_of(schema_compiler& compiler, std::string_view, const json& argument) {
     const auto branches = compile_branches(compiler, argument);
-    const auto detail = "must fit exactly one of " + excerpt(argument);
+    const auto detail = "must match exactly one of " + excerpt(argument);
     return [branches, detail](evaluator& run, const json& value) {
         const auto matches = [&](subschema_id branch) { return run.matches(branch, value); };
         if (std::ranges::count_if(branches, matches) != 1)
@@ -54,7 +54,7 @@ keyword compile_one_of(schema_compiler& compiler, std::string_view, const json& 
 }
 
 keyword compile_not(schema_compiler& compiler, std::string_view, const json& argument) {
-    const auto detail = "must not fit " + excerpt(argument);
+    const auto detail = "must not match " + excerpt(argument);
     return [negated = compiler.in_place(argument), detail](evaluator& run, const json& value) {
         if (run.matches(negated, value)) run.fail(detail);
     };
@@ -101,7 +101,7 @@ keyword compile_dependencies(schema_compiler& compiler, std::string_view, const 
         dependency& rule = rules.emplace_back(dependency{member.key()});
         if (member.value().is_array()) {
             rule.required = expect_names(member.value());
-            rule.detail = "needs beside it " + excerpt(member.value());
+            rule.detail = "also requires the fields " + excerpt(member.value());
         } else {
             rule.schema = compiler.in_place(member.value());
         }

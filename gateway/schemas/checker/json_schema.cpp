@@ -13,8 +13,9 @@ namespace streamld::schemas {
 
 json_schema::json_schema(std::string_view text) {
     if (text.size() > store::schema_bytes_max)
-        throw std::invalid_argument("a schema is at most 256 KiB");
-    if (!store::is_utf8(text)) throw std::invalid_argument("it is not UTF-8; save it as that");
+        throw std::invalid_argument("the schema exceeds the limit of 256 KiB");
+    if (!store::is_utf8(text))
+        throw std::invalid_argument("the schema is not valid UTF-8; save it as UTF-8");
     compiled_ = std::make_shared<const compiled_schema>(schema_compiler::compile(parse_json(text)));
 }
 

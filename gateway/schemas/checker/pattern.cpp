@@ -43,7 +43,7 @@ struct pattern::condition {
 
 pattern::pattern(std::string_view source, pattern_memory& used) {
     if (source.size() > pattern_bytes_max)
-        throw std::runtime_error("a pattern is at most 4096 bytes");
+        throw std::runtime_error("the pattern exceeds the limit of 4096 bytes");
     const auto translated = translate_pattern(source);
     if (!compile_linear(translated.parts, used)) conditions_.clear();
     const bool is_linear = !conditions_.empty();
@@ -51,7 +51,7 @@ pattern::pattern(std::string_view source, pattern_memory& used) {
     try {
         if (!translated.unsupported.empty())
             throw std::runtime_error(
-                "is not a supported regular expression: it has " + translated.unsupported
+                "is not a supported regular expression: it contains " + translated.unsupported
             );
         std::string whole;
         for (const std::string& part : translated.parts)

@@ -184,8 +184,8 @@ const json& reference_resolver::resolve(const json& schema, std::string_view ref
             target = literal->second->find(fragment);
         else if (!by_uri_.contains(uri))
             throw std::runtime_error(
-                excerpt(json(reference)) +
-                " is not an $id in this schema, and nothing is fetched; put it under $defs"
+                excerpt(json(reference)) + " is not an $id in this schema, and external schemas "
+                                           "are not fetched; put it under $defs"
             );
     }
     if (target == nullptr)

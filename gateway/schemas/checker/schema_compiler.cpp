@@ -58,7 +58,7 @@ std::string reference_hint(const json& root) {
         const json* const schemas = root.find_pointer(container, absent);
         if (schemas == nullptr || !schemas->is_object() || schemas->get_object().empty()) continue;
         const auto first = pointer_segment(schemas->get_object().begin()->key());
-        return "; to select one of the schemas that it defines, add a member such as \"$ref\": " +
+        return "; to select one of the schemas that it defines, add a field such as \"$ref\": " +
                excerpt(json('#' + (container + first)));
     }
     return "";
@@ -104,7 +104,7 @@ compiled_schema schema_compiler::compile(const json& root) {
         // This is the form of the response to a GET. As a schema it would accept everything.
         if (root.is_object() && root.get_object().contains("schema"))
             throw schema_error(
-                root, "send the schema itself, not an object with the member `schema`"
+                root, "send the schema itself, not an object with the field `schema`"
             );
         schema_compiler compiler(root);
         auto& current = compiler.current_;
@@ -129,7 +129,8 @@ subschema schema_compiler::compile_subschema(const json& schema) {
         });
     }
     if (schema.is_bool()) return compiled;
-    if (!schema.is_object()) throw schema_error(schema, "a schema is an object, true or false");
+    if (!schema.is_object())
+        throw schema_error(schema, "a schema must be an object, true or false");
     // The unevaluated keywords depend on the results of all others, so they run last.
     for (const bool is_last : {false, true}) {
         for (const auto& member : schema.get_object()) {
@@ -218,7 +219,9 @@ void schema_compiler::finish_warnings() {
     const std::string hint = root_.get_object().contains("$ref") ? "" : reference_hint(root_);
     // In a document that is not a schema, every member is an unknown keyword.
     if (!hint.empty() && schemas_.size() == 1) warnings.clear();
-    warnings.insert(warnings.begin(), "the schema checks nothing, so every payload fits" + hint);
+    warnings.insert(
+        warnings.begin(), "the schema checks nothing, so every payload is valid" + hint
+    );
 }
 
 // A topological sort of the in-place applications leaves the subschemas in or after a cycle.
@@ -236,7 +239,8 @@ void schema_compiler::reject_cycles() const {
     for (subschema_id id = 0; id < schemas_.size(); ++id)
         if (in_degree[id] > 0)
             throw schema_error(
-                *schemas_[id].source, "$ref leads here in a circle that enters no member or item"
+                *schemas_[id].source,
+                "$ref forms a cycle here that never descends into a field or an array item"
             );
 }
 

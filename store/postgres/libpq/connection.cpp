@@ -136,7 +136,7 @@ int connection::server_version() const noexcept {
 }
 
 void connection::abort() noexcept {
-    pipeline_->break_off(pipeline::lost("given up by its user"));
+    pipeline_->break_off(pipeline::lost("the connection was abandoned during a statement"));
 }
 
 asio::awaitable<result> ask(connection& db, query what, deadline_t deadline) {

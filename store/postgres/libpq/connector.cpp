@@ -59,7 +59,7 @@ postgres_fault no_answer(const dsn::host& to) {
         errc::unavailable,
         "the database cannot be reached",
         {},
-        "no answer in time from the server at " + shown(to)};
+        "no response in time from the server at " + shown(to)};
 }
 
 asio::awaitable<raw_connection>

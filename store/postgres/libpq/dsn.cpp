@@ -53,8 +53,7 @@ option_list options_of(const std::string& url) {
     if (options) return options;
     throw error(
         errc::foreign,
-        "the address of the database is not understood: " +
-            reason_of(reason ? reason.get() : "no memory")
+        "the database URL is invalid: " + reason_of(reason ? reason.get() : "out of memory")
     );
 }
 
@@ -62,7 +61,7 @@ option_list options_of(const std::string& url) {
 
 dsn dsn::parse(const std::string& url) {
     if (url.find('\0') != std::string::npos)
-        throw error(errc::foreign, "the address of the database contains a NUL byte");
+        throw error(errc::foreign, "the database URL contains a NUL byte");
     dsn made;
     const option_list options = options_of(url);
     for (const PQconninfoOption* each = options.get(); each->keyword != nullptr; ++each)
@@ -123,8 +122,8 @@ void dsn::check_ports() const {
         if (!is_number)
             throw error(
                 errc::foreign,
-                "the address of the database has a port that is no number (in a password, "
-                "characters such as / : @ are written %2F %3A %40)"
+                "the port in the database URL is not a number (in a password, write characters "
+                "such as / : @ as %2F %3A %40)"
             );
     }
 }
@@ -153,7 +152,7 @@ std::vector<dsn::host> dsn::hosts() const {
     };
     if (!fits(names, false) || !fits(addresses, false) || !fits(ports, true))
         throw error(
-            errc::foreign, "the address of the database has not as many ports or addresses as hosts"
+            errc::foreign, "the database URL must have as many ports or addresses as hosts"
         );
     std::vector<host> all(count);
     for (std::size_t i = 0; i < count; ++i) {

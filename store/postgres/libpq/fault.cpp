@@ -24,32 +24,35 @@ struct meaning {
 // The first line that fits counts.
 constexpr std::array meanings{
     meaning{"53100", errc::full, "no space left"},
-    meaning{"53300", errc::unavailable, "the database takes no more connections now"},
-    meaning{"53", errc::unavailable, "the database is short of resources"},
+    meaning{"53300", errc::unavailable, "the database has reached its connection limit"},
+    meaning{"53", errc::unavailable, "the database has insufficient resources"},
     meaning{"57P", errc::unavailable, "the database is stopping or starting"},
     meaning{
         "57014",
         errc::unavailable,
-        "a time limit of the database, or its administrator, stopped the statement"},
-    meaning{"58", errc::unavailable, "the database has trouble with its storage"},
+        "the statement was canceled by a database timeout or by an administrator"},
+    meaning{"58", errc::unavailable, "the database reported a storage error"},
     meaning{"08", errc::unavailable, unreachable},
-    meaning{"28", errc::unavailable, "the database refuses the login"},
-    meaning{"3D000", errc::unavailable, "there is no such database"},
-    meaning{"25006", errc::unavailable, "the database takes no writes now"},
+    meaning{"28", errc::unavailable, "the database refused the login"},
+    meaning{"3D000", errc::unavailable, "the database does not exist"},
+    meaning{"25006", errc::unavailable, "the database is read-only at the moment"},
     meaning{"25P03", errc::unavailable, "the transaction was idle for too long"},
     meaning{"25P04", errc::unavailable, "the transaction exceeded the database's time limit"},
-    meaning{"55P03", errc::busy, "a lock was not given in time"},
-    meaning{"40001", errc::busy, "another transaction was in the way"},
-    meaning{"40P01", errc::busy, "another transaction was in the way"},
+    meaning{"55P03", errc::busy, "a lock could not be acquired in time"},
+    meaning{"40001", errc::busy, "the transaction conflicted with another transaction"},
+    meaning{"40P01", errc::busy, "the transaction conflicted with another transaction"},
     meaning{"XX001", errc::corrupt, "the database is damaged"},
     meaning{"XX002", errc::corrupt, "the database is damaged"},
-    meaning{"42P01", errc::foreign, "the schema is missing or of another version"},
-    meaning{"3F000", errc::foreign, "the schema is missing or of another version"},
-    meaning{"42883", errc::foreign, "the schema is missing or of another version"},
-    meaning{"2200H", errc::full, "the store has no room for another stream"}, // No id is left.
-    meaning{"22021", errc::invalid_payload, "a text is not valid UTF-8"},
-    meaning{"22P05", errc::invalid_payload, "a text is not valid UTF-8"},
-    meaning{"42501", errc::unavailable, "the database does not permit this"},
+    meaning{"42P01", errc::foreign, "the streamld schema is missing or has a different version"},
+    meaning{"3F000", errc::foreign, "the streamld schema is missing or has a different version"},
+    meaning{"42883", errc::foreign, "the streamld schema is missing or has a different version"},
+    meaning{
+        "2200H",
+        errc::full,
+        "the store has reached the maximum number of streams"}, // No id is left.
+    meaning{"22021", errc::invalid_payload, "a text value is not valid UTF-8"},
+    meaning{"22P05", errc::invalid_payload, "a text value is not valid UTF-8"},
+    meaning{"42501", errc::unavailable, "the database role lacks a required permission"},
     meaning{"", errc::unavailable, "the database refused the statement"},
 };
 
@@ -88,7 +91,7 @@ postgres_fault unconfirmed_commit() {
         errc::unavailable,
         "no standby of the database has confirmed the write",
         unconfirmed_state,
-        "the wait for synchronous replication was cancelled"};
+        "the wait for synchronous replication was canceled"};
 }
 
 postgres_fault fault_of(std::string sqlstate, std::string words) {

@@ -16,12 +16,12 @@ struct free_notification {
     void operator()(PGnotify* raw) const noexcept { PQfreemem(raw); }
 };
 
-constexpr const char* late_commit = "a commit is under way, perhaps until a standby confirms it";
+constexpr const char* late_commit =
+    "a commit is still in progress, possibly waiting for a standby to confirm it";
 
 /// COPY would wait for data that nobody has, and nothing but the end gets it out of that.
 postgres_fault no_copy() {
-    return {
-        errc::unavailable, "the database refused the statement", {}, "COPY is not possible here"};
+    return {errc::unavailable, "the database refused the statement", {}, "COPY is not supported"};
 }
 
 } // namespace
@@ -144,7 +144,7 @@ void pipeline::break_off(postgres_fault why) noexcept {
 }
 
 postgres_fault pipeline::lost(const std::string& words) {
-    return {errc::unavailable, "the database has not answered in time", {}, words};
+    return {errc::unavailable, "the database did not respond in time", {}, words};
 }
 
 void pipeline::require_unbroken() const {
@@ -205,7 +205,7 @@ asio::awaitable<void> pipeline::collect(answers& to, deadline_t deadline, bool i
                 watch_.release(); // An armed wait would keep the loop from ending.
                 throw lost(late_commit);
             }
-            if (!is_in_time) break_off(lost("no answer to a statement"));
+            if (!is_in_time) break_off(lost("no response to a statement"));
             require_unbroken();
         }
         const bool is_open = read();

@@ -126,7 +126,7 @@ asio::awaitable<void> pool::take_seat(deadline_t deadline) {
     while (!own.has_seat) {
         if (is_closed_) throw error(errc::closed);
         if (clock::now() >= deadline)
-            throw error(errc::busy, "no connection to the database came free in time");
+            throw error(errc::busy, "no database connection became available in time");
         const auto next_look = overdue_.empty() ? deadline : clock::now() + overdue_look;
         co_await own.came.wait(std::min(deadline, next_look));
         forget_answered();

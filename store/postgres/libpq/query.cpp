@@ -151,7 +151,7 @@ query& query::null(type_oid type) & {
 query& query::inferred(std::string_view value) & {
     // As above: text parameters end at their first NUL.
     if (value.find('\0') != std::string_view::npos)
-        throw error(errc::invalid_payload, "a text contains a NUL byte");
+        throw error(errc::invalid_payload, "a text value contains a NUL byte");
     parameters_.push_back({type_oid::inferred, false, false, std::string(value)});
     return *this;
 }

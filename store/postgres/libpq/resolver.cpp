@@ -74,7 +74,7 @@ postgres_fault unresolved(const dsn::host& named, const std::string& why) {
         errc::unavailable,
         "the database cannot be reached",
         {},
-        "the name \"" + named.name + "\" was not resolved: " + why};
+        "the host name \"" + named.name + "\" could not be resolved: " + why};
 }
 
 } // namespace
@@ -91,7 +91,7 @@ resolve(asio::any_io_executor loop, dsn::host named, deadline_t deadline) {
         asked->timer.expires_at(deadline);
         co_await asked->timer.async_wait(nothrow);
     }
-    if (!asked->is_done) throw unresolved(named, "no answer in time");
+    if (!asked->is_done) throw unresolved(named, "no response in time");
     if (asked->failure) throw unresolved(named, asked->failure.message());
     for (const std::string& address : asked->addresses) {
         dsn::host one = named;

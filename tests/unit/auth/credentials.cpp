@@ -81,7 +81,7 @@ BOOST_FIXTURE_TEST_CASE(any_other_token_is_none, operators_files) {
 BOOST_FIXTURE_TEST_CASE(a_fault_names_the_line_and_never_the_token, operators_files) {
     const std::string good = token + " {}\n";
     const std::string grant_wanted =
-        "behind the token must stand its grant, such as {\"subscribe\":[\"*\"]}";
+        "the token must be followed by its grant, such as {\"subscribe\":[\"*\"]}";
     const std::string length_wanted = "a token must have 16 to 512 visible ASCII characters";
     const std::vector<std::pair<std::string, std::string>> faults{
         {good + "short {}", "line 2: " + length_wanted},
@@ -94,7 +94,7 @@ BOOST_FIXTURE_TEST_CASE(a_fault_names_the_line_and_never_the_token, operators_fi
         {token + " [\"" + token + "\"]", "line 1: " + grant_wanted},
         {token + " {\"admin\":false,\"admin\":true}", "line 1: " + grant_wanted},
         {token + " {\"admin\":1}", "line 1: \"admin\" must be true or false"},
-        {good + "#\n" + good, "line 3: this token stands in a line before, too"}};
+        {good + "#\n" + good, "line 3: this token already appears on an earlier line"}};
 
     for (const auto& [text, expected] : faults) {
         write_tokens(text);
@@ -124,7 +124,7 @@ BOOST_FIXTURE_TEST_CASE(a_secret_given_for_its_file_is_not_shown, operators_file
           std::string(5000, 'k')}) {
         files.jwt_keys = secret;
 
-        BOOST_TEST(fault().starts_with("--jwt-keys must name a file"));
+        BOOST_TEST(fault().starts_with("--jwt-keys must be the path of a file"));
         BOOST_TEST(fault().find(secret) == std::string::npos, secret);
     }
 }

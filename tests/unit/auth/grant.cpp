@@ -82,7 +82,7 @@ BOOST_AUTO_TEST_CASE(a_fault_names_the_member_and_no_value) {
         BOOST_TEST(fault_of(json) == "\"publish\" must be a list of names or patterns");
     BOOST_TEST(fault_of(R"({"consumers":"secret"})").starts_with("\"consumers\" must be a list"));
     BOOST_TEST(fault_of(R"({"admin":"secret"})") == "\"admin\" must be true or false");
-    BOOST_TEST(fault_of(R"({"secret":[]})").starts_with("a grant has no members but"));
+    BOOST_TEST(fault_of(R"({"secret":[]})").starts_with("a grant can have only the fields"));
     BOOST_TEST(fault_of(R"(["secret"])") == "a grant must be a JSON object");
 }
 

@@ -127,7 +127,9 @@ BOOST_AUTO_TEST_CASE(a_secret_that_can_be_guessed_is_refused) {
 BOOST_AUTO_TEST_CASE(what_only_looks_like_a_secret_is_refused) {
     const std::string& pem = streamld::tests::rsa_pem;
 
-    BOOST_TEST(fault_of(pem.substr(27, pem.find("-----END") - 27)).starts_with("it looks like"));
+    BOOST_TEST(
+        fault_of(pem.substr(27, pem.find("-----END") - 27)).starts_with("the file looks like")
+    );
     BOOST_TEST(
         fault_of("<html>" + pem.substr(27, 40) + "</html>").find("JWK") != std::string::npos
     );

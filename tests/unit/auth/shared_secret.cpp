@@ -131,7 +131,7 @@ BOOST_AUTO_TEST_CASE(a_key_or_token_is_none_however_it_is_wrapped) {
           std::string{"AAAAC3NzaC1lZDI1NTE5AAAAIHUmbXrJRd9hKNUrVgBz"},
           std::string{"ssh-rsa of me@here, but cut off before the key"},
           std::string{"eyJhbGciOiJIUzI1NiJ9.eyJzdHJlYW1sZCI6e319.c2lnbmF0dXJl"}})
-        BOOST_TEST(fault_of(file).starts_with("it looks like a key"), file);
+        BOOST_TEST(fault_of(file).starts_with("the file looks like a key"), file);
 }
 
 BOOST_AUTO_TEST_CASE(what_a_server_or_a_shell_says_instead_is_none) {
@@ -139,13 +139,13 @@ BOOST_AUTO_TEST_CASE(what_a_server_or_a_shell_says_instead_is_none) {
         {"<html>\r\n<head><title>502 Bad Gateway</title></head>\r\n</html>\r\n", "a web page"},
         {"\n<!DOCTYPE html><title>St\xf6rung</title>", "a web page"},
         {"<RSAKeyValue><Modulus>uwtH4rMXQ3</Modulus><Exponent>AQAB</Exponent>", "a web page"},
-        {R"([{"kty":"RSA","n":"uwtH4rMXQ3","e":"AQAB"}])", "it is JSON"},
-        {R"([ "nothing is here, come back later" ])", "it is JSON"},
-        {"upstream connect error or disconnect/reset before headers", "the message of an error"},
-        {"cat: /run/secrets/jwt: No such file or directory", "the message of an error"},
+        {R"([{"kty":"RSA","n":"uwtH4rMXQ3","e":"AQAB"}])", "is JSON"},
+        {R"([ "nothing is here, come back later" ])", "is JSON"},
+        {"upstream connect error or disconnect/reset before headers", "an error message"},
+        {"cat: /run/secrets/jwt: No such file or directory", "an error message"},
         {"HTTP/1.1 200 OK\r\nContent-Length: 0\r\nConnection: close", "several lines"},
         {"# Put a secret of 32 bytes or more here", "a comment"},
-        {"https://login.example/.well-known/jwks.json", "a web address"},
+        {"https://login.example/.well-known/jwks.json", "a URL"},
         {"\x1f\x8b\x08 and then what only gzip understands", "compressed"}};
 
     for (const auto& [file, cause] : files)

@@ -31,7 +31,9 @@ BOOST_AUTO_TEST_CASE(depth_is_counted_over_arrays_and_objects) {
     BOOST_TEST(!check_json(mixed, 63));
     BOOST_TEST(!check_json("[" + mixed + "]", 64));
     BOOST_TEST(check_json("[[]]", 1).fault != nullptr);
-    BOOST_TEST(std::string(check_json(repeated("[", 65), 64).fault) == "nested deeper than 64");
+    BOOST_TEST(
+        std::string(check_json(repeated("[", 65), 64).fault) == "nested more than 64 levels deep"
+    );
 }
 
 BOOST_AUTO_TEST_CASE(fault_says_where) {
@@ -41,9 +43,7 @@ BOOST_AUTO_TEST_CASE(fault_says_where) {
 }
 
 BOOST_AUTO_TEST_CASE(byte_order_mark_and_emptiness_are_named) {
-    BOOST_TEST(
-        std::string(check_json("\xEF\xBB\xBF{}", 64).fault) == "begins with a byte-order mark"
-    );
+    BOOST_TEST(std::string(check_json("\xEF\xBB\xBF{}", 64).fault) == "unexpected byte-order mark");
     BOOST_TEST(std::string(check_json("", 64).fault) == "empty");
     BOOST_TEST(!check_json("   ", 64));
 }

@@ -107,7 +107,7 @@ BOOST_AUTO_TEST_CASE(copy_is_refused_and_does_not_hang) {
     const auto fault = session.fault_of(statements({"COPY (SELECT 1) TO STDOUT"}));
 
     BOOST_TEST_REQUIRE(fault.has_value());
-    BOOST_TEST(fault->words() == "COPY is not possible here");
+    BOOST_TEST(fault->words() == "COPY is not supported");
     BOOST_TEST(session.db().is_broken());
 }
 

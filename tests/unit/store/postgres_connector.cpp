@@ -90,7 +90,7 @@ BOOST_AUTO_TEST_CASE(silent_server_is_unavailable_at_the_deadline) {
 
     BOOST_TEST_REQUIRE(fault.has_value());
     BOOST_TEST((fault->which() == errc::unavailable));
-    BOOST_TEST(fault->words().find("no answer in time") != std::string::npos);
+    BOOST_TEST(fault->words().find("no response in time") != std::string::npos);
     BOOST_TEST((steady_clock::now() - began >= milliseconds(200)));
     BOOST_TEST((steady_clock::now() - began < seconds(25)));
 }
@@ -126,7 +126,7 @@ BOOST_AUTO_TEST_CASE(refused_login_is_unavailable_in_libpqs_words) {
     BOOST_TEST_REQUIRE(fault.has_value());
     BOOST_TEST((fault->which() == errc::unavailable));
     BOOST_TEST(fault->words().find("does not exist") != std::string::npos);
-    BOOST_TEST(fault->detail() == "there is no such database");
+    BOOST_TEST(fault->detail() == "the database does not exist");
 }
 
 BOOST_AUTO_TEST_CASE(server_that_takes_no_writes_is_passed_over) {

@@ -29,9 +29,9 @@ BOOST_AUTO_TEST_SUITE(api_exchange_json_fault)
 BOOST_AUTO_TEST_CASE(each_usual_way_to_spoil_json_is_named) {
     using namespace std::string_view_literals;
     const spoilt all[] = {
-        {"{\"a\":1,}", "a comma stands before the end"},
-        {"[1 , ]", "a comma stands before the end"},
-        {"{\"a\":1},", "a comma stands behind"},
+        {"{\"a\":1,}", "trailing comma"},
+        {"[1 , ]", "trailing comma"},
+        {"{\"a\":1},", "a comma after the value"},
         {"{\"a\":NaN}", "send null"},
         {"[-Infinity]", "send null"},
         {"{\"a\":None}", "json.dumps"},
@@ -47,7 +47,7 @@ BOOST_AUTO_TEST_CASE(each_usual_way_to_spoil_json_is_named) {
          "a\xE2\x80\x9D:1}",
          "typographic"},
         {"{\xC2\xA0\"a\":1}", "no-break space"},
-        {"\"C:\\data\"", "written twice"},
+        {"\"C:\\data\"", "a backslash in a string"},
         {"\"a\nb\"", "\\n"},
         {"{\"a\":\"caf\xE9\"}", "Latin-1"},
         {"\x89PNG", "Content-Type"},
@@ -69,8 +69,8 @@ BOOST_AUTO_TEST_CASE(each_usual_way_to_spoil_json_is_named) {
 
 BOOST_AUTO_TEST_CASE(what_has_no_usual_cause_is_told_by_its_place_alone) {
     BOOST_TEST(fault_of("{\"a\" 1}") == "expected a colon at byte 5");
-    BOOST_TEST(fault_of("[1,2") == "ends inside an object or array at byte 4");
-    BOOST_TEST(fault_of("01") == "text behind the value at byte 1");
+    BOOST_TEST(fault_of("[1,2") == "unterminated object or array at byte 4");
+    BOOST_TEST(fault_of("01") == "unexpected text after the value at byte 1");
 }
 
 BOOST_AUTO_TEST_SUITE_END()

@@ -185,7 +185,7 @@ BOOST_AUTO_TEST_CASE(a_form_lends_its_only_field_payload) {
 
     for (const auto* body : {"payload=%7B%7D&token=x", "payload=hello", "a=1", "payload=%"})
         BOOST_TEST(
-            is_about(publish_fault(body), "unsupported-media-type", "the field `payload`"), body
+            is_about(publish_fault(body), "unsupported-media-type", "field is `payload`"), body
         );
     BOOST_TEST(publish_fault("payload=%22" + std::string(100, 'x') + "%22")
                    .starts_with("payload-too-large"));
@@ -194,8 +194,8 @@ BOOST_AUTO_TEST_CASE(a_form_lends_its_only_field_payload) {
 BOOST_AUTO_TEST_CASE(json_that_is_spoilt_is_refused_with_its_cure) {
     const auto fault = publish_fault("{\"a\":1,}", "application/json");
 
-    BOOST_TEST(is_about(fault, "invalid-payload", "a comma"));
-    BOOST_TEST(is_about(publish_fault("{\"a\":1,}"), "unsupported-media-type", "a comma"));
+    BOOST_TEST(is_about(fault, "invalid-payload", "trailing comma"));
+    BOOST_TEST(is_about(publish_fault("{\"a\":1,}"), "unsupported-media-type", "trailing comma"));
 }
 
 BOOST_AUTO_TEST_CASE(what_cannot_be_kept_as_sent_is_unsupported) {
@@ -301,8 +301,9 @@ BOOST_AUTO_TEST_CASE(an_envelope_has_no_other_members) {
     BOOST_TEST(
         is_about(envelope_fault("{\"payload\":1,\"keys\":\"x\"}"), "invalid-payload", "`keys`")
     );
-    BOOST_TEST(is_about(envelope_fault("{\"payload\":1,\"payload\":2}"), "invalid-payload", "twice")
-    );
+    BOOST_TEST(is_about(
+        envelope_fault("{\"payload\":1,\"payload\":2}"), "invalid-payload", "more than once"
+    ));
     BOOST_TEST(is_about(envelope_fault("{\"key\":\"x\"}"), "invalid-payload", "missing"));
     BOOST_TEST(is_about(envelope_fault("[1]"), "invalid-payload", "line 1"));
     BOOST_TEST(is_about(envelope_fault("{\"payload\":1,\"key\":7}"), "invalid-payload", "string"));

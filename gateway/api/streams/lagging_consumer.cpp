@@ -1,0 +1,22 @@
+#include "api/streams/lagging_consumer.hpp"
+
+#include "api/exchange/problem.hpp"
+
+namespace streamld::api {
+
+boost::asio::awaitable<std::string>
+describe_lagging_consumer(exchange& request, store::offset_t through) {
+    store::trim_request preview;
+    preview.stream = request.names[0];
+    preview.through = through;
+    preview.dry_run = true;
+    const auto outcome = co_await request.here.engine.trim(preview, request.deadline());
+    for (const auto& lagging : outcome.consumers_behind)
+        if (request.rights.may_use_consumer(lagging.consumer))
+            co_return "consumer " + api::quoted(lagging.consumer) +
+                " has not processed these events (its offset is " + std::to_string(lagging.offset) +
+                "); wait for it, or delete the consumer";
+    co_return problem(store::error(store::errc::consumers_behind)).detail();
+}
+
+} // namespace streamld::api
