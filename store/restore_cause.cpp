@@ -6,6 +6,8 @@ namespace streamld::store {
 
 namespace {
 
+// Boost gives error_category a protected destructor, so nothing is deleted through the base class.
+// NOLINTNEXTLINE(cppcoreguidelines-virtual-class-destructor)
 class restore_category final : public boost::system::error_category {
 public:
     [[nodiscard]] const char* name() const noexcept override { return "streamld.restore"; }
