@@ -208,8 +208,8 @@ std::string decoded_name(std::string_view variable, std::string_view segment) {
     if (!name || (is_name && !store::is_valid_name(*name)))
         throw problem(
             kind::invalid_name,
-            "a name in a path is one percent-encoded segment: 1 to 512 bytes of UTF-8 without "
-            "control characters, not `.` or `..`"
+            "a name in a path must be one percent-encoded segment: 1 to 512 bytes of UTF-8 without "
+            "control characters, and not `.` or `..`"
         );
     return std::move(*name);
 }
@@ -251,7 +251,8 @@ route_match find_route(std::string_view method, std::string_view path) {
     if (of_path == nullptr)
         throw problem(
             kind::unknown_path,
-            "nothing is here; events are at /streams/{name}/events, where a / in the name is %2F"
+            "this path does not exist; events are at /streams/{name}/events, and a / in the name "
+            "must be written as %2F"
         );
     if (found.row == nullptr) found.allow = methods_of(given);
     found.names = names_of(of_path->pattern, given);

@@ -29,23 +29,23 @@ describe("the readers of a gateway", () => {
     stuck.write(`GET ${at("orders", "/events")} HTTP/1.1\r\nHost: localhost\r\nAccept: application/x-ndjson\r\n\r\n`);
     const page = await open(t, linkTo(gateway, "orders", "/consumers"));
 
-    await page.getByRole("link", { name: "Readers" }).last().focus();
+    await page.getByRole("link", { name: "Subscribers" }).last().focus();
     await page.keyboard.press("Enter");
-    await page.getByText("2 readers at").waitFor();
-    const rows = page.getByRole("grid", { name: "Readers of orders" }).getByRole("row");
+    await page.getByText("2 subscribers on this gateway").waitFor();
+    const rows = page.getByRole("grid", { name: "Subscribers of orders" }).getByRole("row");
     await rows.nth(1).filter({ hasText: "NDJSON" }).waitFor();
     await rows.nth(2).filter({ hasText: "SSE" }).waitFor();
-    await page.getByRole("button", { name: "Since" }).press("Enter");
-    await page.getByRole("columnheader", { name: "Since" }).and(page.locator("[aria-sort=ascending]")).waitFor();
+    await page.getByRole("button", { name: "Connected" }).press("Enter");
+    await page.getByRole("columnheader", { name: "Connected" }).and(page.locator("[aria-sort=ascending]")).waitFor();
     await rows.nth(1).filter({ hasText: "SSE" }).waitFor();
     await page.getByRole("grid").press("ArrowDown");
     await page.getByRole("grid").press("Enter");
-    const pane = page.getByRole("complementary", { name: "Reader 127.0.0.1" });
-    await pane.getByText("At the head").waitFor();
+    const pane = page.getByRole("complementary", { name: "Subscriber 127.0.0.1" });
+    await pane.getByText("Caught up").waitFor();
     reader.close();
 
-    await pane.getByText("Has left").waitFor();
-    await page.getByText("1 reader at").waitFor();
+    await pane.getByText("Disconnected").waitFor();
+    await page.getByText("1 subscriber on this gateway").waitFor();
   });
 
   test("the list of all says which stream, and who it is", async (t) => {
@@ -53,7 +53,7 @@ describe("the readers of a gateway", () => {
     await fill(gateway, "orders", 3);
     await call(gateway, "PUT", at("orders", "/consumers/billing"), { body: '{"offset":1}' });
     const page = await open(t, `${gateway.base}/#/readers`);
-    await page.getByText("Nobody reads at the moment.").waitFor();
+    await page.getByText("No subscribers are connected to this gateway.").waitFor();
 
     const reader = await openSse(gateway, at("orders", "/events?consumer=billing"));
     t.after(() => reader.close());

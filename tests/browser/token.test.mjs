@@ -9,7 +9,7 @@ import { assertDense, fill, publish } from "../integration/support/http.mjs";
 import { sharedBrowser } from "./support/browser.mjs";
 import { eventNumbers, linkTo } from "./support/dashboard.mjs";
 
-const question = "This gateway asks for a token";
+const question = "This gateway requires a token";
 const isAsked = (page) => page.getByRole("heading", { name: question }).waitFor();
 const isLive = (page) => page.getByText("Live", { exact: true }).waitFor();
 
@@ -30,7 +30,7 @@ describe("the dashboard, asked for a token", () => {
     const page = await open(t, linkTo(gateway, "orders"));
 
     await answer(page, "not-a-token-of-this-gateway");
-    await page.getByText("The gateway does not take this token.").waitFor();
+    await page.getByText("The gateway rejected this token.").waitFor();
     await answer(page, tokenOf("user"));
 
     await isLive(page);
@@ -53,7 +53,7 @@ describe("the dashboard, asked for a token", () => {
     await other.goto(linkTo(gateway, "orders"));
     await isLive(other);
     assert.deepEqual(await page.context().storageState(), { cookies: [], origins: [] }, "nothing is on disk");
-    await page.getByRole("button", { name: "Forget token" }).click();
+    await page.getByRole("button", { name: "Sign out" }).click();
 
     for (const tab of [page, other]) {
       await isAsked(tab);
@@ -73,14 +73,14 @@ describe("the dashboard, asked for a token", () => {
     await page.getByLabel("Payload (JSON)").fill('{"half":');
 
     gateway.revoke("first");
-    await page.getByText("The token has expired, or was withdrawn.").waitFor();
+    await page.getByText("The token has expired or was revoked.").waitFor();
     await publish(gateway, "orders", { n: 4 });
     await answer(page, tokenOf("next"));
     await page.locator("textarea:focus").waitFor();
     await page.keyboard.type('"done"}');
     await page.keyboard.press("Control+Enter");
 
-    await page.getByText("Stored as event 5 of orders").waitFor();
+    await page.getByText("Published as event 5 of orders").waitFor();
     await page.getByRole("row", { name: /"half":"done"/ }).waitFor();
     assertDense(await eventNumbers(page), 1, 5);
   });
@@ -92,11 +92,11 @@ describe("the dashboard, asked for a token", () => {
     const page = await open(t, linkTo(gateway, "other"));
     await answer(page, tokenOf("user"));
 
-    await page.getByText(/^Ended: the token needs .* permission/).waitFor();
+    await page.getByText(/^Stopped: the token needs .* permission/).waitFor();
     await page.goto(linkTo(gateway, "other", "/consumers"));
     await page.getByText(refusal).waitFor();
     await page.goto(linkTo(gateway, "other", "?at=2"));
-    await page.getByText(/^Ended: the token needs .* permission/).waitFor();
+    await page.getByText(/^Stopped: the token needs .* permission/).waitFor();
     await page.getByRole("link", { name: "Streams" }).click();
     await page.getByText("1 stream", { exact: true }).waitFor();
     await page.getByRole("row", { name: "mine" }).click();
@@ -125,6 +125,6 @@ describe("the dashboard, asked for a token", () => {
     await page.getByText("Connected", { exact: true }).waitFor();
 
     assert.equal(await page.evaluate(() => window.wasAsked), false);
-    assert.equal(await page.getByRole("button", { name: "Forget token" }).count(), 0);
+    assert.equal(await page.getByRole("button", { name: "Sign out" }).count(), 0);
   });
 });

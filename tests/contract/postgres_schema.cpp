@@ -156,7 +156,9 @@ BOOST_AUTO_TEST_CASE(schema_that_cannot_be_brought_says_who_can) {
     const test_database with_roles; // Roles are of the whole server.
     plain_postgres(with_roles.url()).run(schema_text("postgres", schema_part::tables_and_roles));
     BOOST_TEST(opens_with(
-        errc::foreign, url_as("streamld_gateway"), "streamld_gateway may not create it; let"
+        errc::foreign,
+        url_as("streamld_gateway"),
+        "streamld_gateway may not create it; as the database owner"
     ));
 
     owner.run("ALTER DATABASE " + database.name() + " SET default_transaction_read_only = on");

@@ -63,7 +63,7 @@ describe("at its exp a token ends", { concurrency: true }, () => {
     const ends = await within(Promise.all(sockets.map(({ closed }) => closed)), "the closes");
 
     assertInTime(exp);
-    for (const end of ends) assert.deepEqual(end, { code: 4401, reason: "the token expired" });
+    for (const end of ends) assert.deepEqual(end, { code: 4401, reason: "the token has expired" });
   });
 
   test("but a new one in time extends a WebSocket", async () => {

@@ -75,7 +75,7 @@ test("each example of a help runs as it is written", async () => {
     ["token", "explain"],
   ]) {
     const help = await succeed([...words, "--help"]);
-    const examples = help.split("\n").filter((line) => /^ {2}(?!--).*\bstreamld /.test(line) || /^ {2}\(umask/.test(line));
+    const examples = help.split("\n").filter((line) => /^ {2}(?!--| ).*\bstreamld /.test(line) || /^ {2}\(umask/.test(line));
     assert.ok(examples.length > 0, words.join(" "));
     for (const example of examples) {
       if (/streamld tail/.test(example) && !example.includes("| head")) continue; // It would never end.
@@ -87,22 +87,22 @@ test("each example of a help runs as it is written", async () => {
 
 test("a wrong call is status 2, a failure 1, and both name the way out", async () => {
   for (const [words, status, message] of [
-    [["publish"], 2, /say which stream/],
+    [["publish"], 2, /stream name is missing/],
     [["publish", "wrong"], 2, /standard input is empty/],
     [["publish", "wrong", "{"], 1, /./],
-    [["publish", "wrong", "1", "--ndjson"], 2, /leave out/],
+    [["publish", "wrong", "1", "--ndjson"], 2, /remove the arguments/],
     [["publish", "wrong", "1", "--if-match", "7"], 1, /head/],
     [["read"], 2, /streamld streams/],
-    [["read", "absent"], 1, /does not exist/],
+    [["read", "absent"], 1, /'absent' does not exist/],
     [["read", "absent", "--format", "xml"], 2, /text, json or payload/],
     [["read", "absent", "--lats", "3"], 2, /--lats/],
     [["tail", "absent", "--after", "7"], 1, /no event 7 yet/],
-    [["consumers", "absent", "--reset", "0"], 2, /which consumer/],
+    [["consumers", "absent", "--reset", "0"], 2, /consumer name is missing/],
     [["trim", "absent"], 2, /--keep/],
-    [["streams", "--url", "ftp://127.0.0.1"], 2, /no address of a gateway/],
+    [["streams", "--url", "ftp://127.0.0.1"], 2, /not a valid gateway address/],
     [["streams", "--url", "http://u:p@127.0.0.1"], 2, /--token-file/],
-    [["streams", "--url", `unix:${dir}/absent`], 1, /nobody answers at unix:.*streamld serve/],
-    [["token"], 2, /make, sign or explain/],
+    [["streams", "--url", `unix:${dir}/absent`], 1, /cannot connect to unix:.*streamld serve/],
+    [["token"], 2, /token make, .*token sign or .*token explain/],
     [["token", "make"], 2, /--subscribe/],
   ]) {
     const { code, stdout, stderr } = await run(program, words);
@@ -203,7 +203,7 @@ describe("tail", () => {
 
     tail.child.kill("SIGINT");
     assert.deepEqual(await within(tail.exited, "the end"), { code: 0, signal: null });
-    assert.match(tail.stderr, /trying again/);
+    assert.match(tail.stderr, /retrying/);
   });
 
   test("says what was deleted before it could read it", async (t) => {
@@ -211,7 +211,7 @@ describe("tail", () => {
     const tail = start(t, "tail", "gaps", "--after", "2", "--limit", "4", "--json");
 
     assert.deepEqual(await within(tail.exited, "the end"), { code: 0, signal: null });
-    assert.match(tail.stderr, /events 3 to 6 were deleted .* going on with 7/);
+    assert.match(tail.stderr, /events 3 to 6 were deleted .* continuing with event 7/);
     assert.equal(JSON.parse(await tail.lines.next("the first")).sequence, 7);
   });
 
@@ -243,14 +243,14 @@ test("trim says what would go, spares what a consumer needs, and deletes with --
   await fill(gateway, "old", 10);
   await call(gateway, "PUT", at("old", "/consumers/billing"), { body: '{"offset":3}' });
 
-  assert.match(await succeed(["trim", "old", "6"]), /^5 events would be deleted; 6 to 10 .*\n.*billing .* 3\n.*--yes\n$/);
+  assert.match(await succeed(["trim", "old", "6"]), /^5 events would be deleted; events 6 to 10 .*\n.*billing .* 3\n.*--yes .*\n$/);
   assert.equal((await streamInfo(gateway, "old")).count, 10);
   const guarded = await run(program, ["trim", "old", "6", "--yes"]);
   assert.equal(guarded.code, 1);
   assert.match(guarded.stderr, /--even-unhandled/);
-  assert.match((await run(program, ["trim", "old", "12", "--yes"])).stderr, /to delete all, say 11/);
-  assert.equal(await succeed(["trim", "old", "4", "--yes"]), "3 events deleted; 4 to 10 are left\n");
-  assert.equal(await succeed(["trim", "old", "--keep", "2", "--yes", "--even-unhandled"]), "5 events deleted; 9 to 10 are left\n");
+  assert.match((await run(program, ["trim", "old", "12", "--yes"])).stderr, /to delete all events, set BEFORE to 11/);
+  assert.equal(await succeed(["trim", "old", "4", "--yes"]), "3 events deleted; events 4 to 10 remain\n");
+  assert.equal(await succeed(["trim", "old", "--keep", "2", "--yes", "--even-unhandled"]), "5 events deleted; events 9 to 10 remain\n");
 });
 
 test("with --store a command works on a store itself, and leaves nothing behind", async () => {
@@ -273,7 +273,7 @@ test("a token is wanted, taken from a file or the environment, and never printed
   const closed = await startGateway(t, { args: ["--tokens", tokens] });
   const ask = (...words) => run(program, [...words, "--url", closed.base]);
 
-  assert.match((await ask("streams")).stderr, /wants a token; .*--token-file/);
+  assert.match((await ask("streams")).stderr, /requires a token; .*--token-file/);
   assert.deepEqual(await ask("streams", "--token-file", tokens), { code: 0, stdout: "STREAM  OLDEST  NEWEST  LAST EVENT\n", stderr: "" });
   const refused = await ask("publish", "open.a", "1", "--token-file", tokens);
   assert.equal(refused.code, 1);
@@ -300,7 +300,7 @@ test("token explains what it has made and signed, and why another is refused", a
     [await sign(), /has no `aud`/],
     [await sign("--audience", "us"), /`iss`/],
     [(await sign()).replace(/\.[^.]*$/, ".AAAA"), /modified, or signed with a key that is not in --jwt-keys/],
-    ["nonsense-of-some-length", /stands in no line/],
+    ["nonsense-of-some-length", /is not listed in/],
   ]) {
     const { code, stdout } = await explain(token);
     assert.equal(code, 1, stdout);

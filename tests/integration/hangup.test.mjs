@@ -35,7 +35,7 @@ test("each SIGHUP reads the files anew, and a fault leaves it running", async (t
   gateway.signal("SIGHUP");
   await until(() => lines("cannot reload the credentials") === 1, "the fault");
 
-  assert.match(gateway.stderr, /line 2: this token stands in a line before/);
+  assert.match(gateway.stderr, /line 2: this token already appears on an earlier line/);
   assert.ok(!gateway.stderr.includes(token));
   assert.equal((await fetch(`${gateway.base}/healthz`)).status, 200);
 });

@@ -35,7 +35,7 @@ describe("a limit that is reached", () => {
     assert.equal(refusal.headers.connection, "close");
     assert.equal((await call(gateway, "GET", "/healthz", fresh)).status, 200);
     assert.equal(await refused(gateway, "connections_per_address"), 1);
-    await until(() => gateway.stderr.includes("clients are refused: --max-connections-per-address is reached"), "a line in the log");
+    await until(() => gateway.stderr.includes("refusing clients: --max-connections-per-address was reached"), "a line in the log");
     readers[0].destroy();
     await until(async () => (await call(gateway, "GET", "/streams", fresh)).status === 200, "there is room again");
     readers[1].destroy();

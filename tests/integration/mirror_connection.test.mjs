@@ -85,7 +85,7 @@ test("`streamld mirror wss://...` trusts the certificate that it is given", asyn
   await origin.start("--tls-certificate", certificate, "--tls-key", key);
   const command = { command: "mirror", args: [`${origin.ws}/replication`, "--stream", "orders.*"] };
   const edge = await startGateway(t, command);
-  await logs(edge, /no safe connection.*--mirror-ca/);
+  await logs(edge, /cannot verify the TLS certificate.*--mirror-ca/);
   await edge.stop();
 
   await edge.start("--ca", certificate);

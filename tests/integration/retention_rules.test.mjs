@@ -62,15 +62,15 @@ describe("rules of retention", { concurrency: 2 }, () => {
     for (const [body, hint] of [
       ["", /JSON object/],
       ["[1]", /JSON object/],
-      ['{"maxAge":1}', /unknown member `maxAge`/],
+      ['{"maxAge":1}', /unknown field `maxAge`/],
       ['{"age":"7d"}', /seconds/],
       ['{"count":-1}', /whole number/],
       ['{"bytes":1.5}', /whole number/],
       ['{"count":9007199254740992}', /whole number/],
-      ['{"count":1,"count":2}', /twice/],
-      ['{"expireAt":1900000000}', /not in seconds/],
+      ['{"count":1,"count":2}', /more than once/],
+      ['{"expireAt":1900000000}', /not seconds/],
       ['{"guardConsumers":1}', /true or false/],
-      ['{"prefix":"s"}', /address/],
+      ['{"prefix":"s"}', /in the URL/],
     ]) {
       assert.match(assertProblem(await call(gateway, "PUT", rulePath("s"), { body }), 400, "invalid-payload", body).detail, hint);
     }

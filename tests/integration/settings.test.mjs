@@ -85,7 +85,7 @@ describe("check looks whether the store opens, and changes nothing", () => {
     const end = await checkStore("no/such/x.db");
 
     assert.equal(end.code, 1);
-    assert.match(end.stderr, /there is no folder .*no\/such; make it with: mkdir -p/);
+    assert.match(end.stderr, /there is no directory .*no\/such; create it with: mkdir -p/);
   });
 
   test("a folder without rights is named", { skip: process.getuid() === 0 && "root may write anywhere" }, async () => {

@@ -59,7 +59,7 @@ answer_t answer_mirror(exchange& request) {
     if (!asked)
         throw problem(
             kind::invalid_payload,
-            "this path is for `streamld mirror`; clients read /events?match=PATTERN"
+            "this path is only for `streamld mirror`; other clients use /events?match=PATTERN"
         );
     mirror::answer given = co_await wait_for_news(request, std::move(*asked));
     request.rights.require_current();
