@@ -1,6 +1,6 @@
 #pragma once
 // Rules that say how much of a stream is kept, and how long the stream itself. The store keeps
-// them; a gateway applies them (PROTOCOL.md, "Retention"). Values; any thread.
+// them; a gateway applies them (docs/operations/retention.md). Values; any thread.
 
 #include <cstdint>
 #include <optional>

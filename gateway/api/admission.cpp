@@ -29,7 +29,7 @@ void allow_reading(exchange& request, std::string_view origin, const auth::acces
         request.common_headers.push_back(std::move(each));
 }
 
-/// Host and Origin (PROTOCOL.md section 9). A browser tells both; nobody else has to.
+/// Host and Origin (docs/reference/authentication.md). A browser tells both; nobody else has to.
 auth::origin_verdict guard(exchange& request) {
     const auto& limits = request.here.limits;
     const auto rules = rules_of(limits);

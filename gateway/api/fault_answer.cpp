@@ -48,8 +48,8 @@ bool is_to_pass_on(const exchange& request, const problem& told) {
     return told.which() == kind::shutting_down && request.header("StreamLD-Passes-On");
 }
 
-/// What an event stream gets instead of an error that will pass: come back in a while (PROTOCOL.md
-/// section 5).
+/// What an event stream gets instead of an error that will pass: come back in a while
+/// (docs/reference/sse.md).
 net::response come_back_later(const problem& told) {
     auto answer = event_stream_head();
     answer.problem = told.slug();

@@ -1,5 +1,6 @@
 #pragma once
-// What a token allows, and how long (PROTOCOL.md section 9). Plain values; immutable once shared.
+// What a token allows, and how long (docs/reference/authentication.md). Plain values; immutable
+// once shared.
 
 #include "base/name_pattern.hpp"
 

@@ -1,5 +1,6 @@
 #pragma once
-// Who may do what (PROTOCOL.md section 9): the one place that decides it. Pure; any thread.
+// Who may do what (docs/reference/authentication.md): the one place that decides it. Pure; any
+// thread.
 
 #include "auth/grant.hpp"
 

@@ -1,7 +1,7 @@
 #pragma once
 // Tickets: a caller's rights for one connection at a time, to stand in a URL instead of the token
-// (PROTOCOL.md section 9). Every gateway of a store takes them; who sits where, each knows for
-// itself. Shared by all shards; any thread.
+// (docs/reference/authentication.md). Every gateway of a store takes them; who sits where, each
+// knows for itself. Shared by all shards; any thread.
 
 #include "auth/authenticator.hpp"
 #include "auth/grant.hpp"

@@ -1,5 +1,5 @@
 #pragma once
-// How each transport takes the items of a pattern (PROTOCOL.md, "Patterns"). The items are ready
+// How each transport takes the items of a pattern (docs/reference/patterns.md). The items are ready
 // for the wire; a sink adds its few own words. Single thread.
 
 #include "delivery/outbox_outlet.hpp"

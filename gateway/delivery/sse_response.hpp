@@ -1,7 +1,7 @@
 #pragma once
 // One text/event-stream response: its first block, its ids over one or several streams, heartbeats
 // and its last words. Owned by the session that answers; each of its streams writes through an
-// sse_sink (PROTOCOL.md section 5). Single thread.
+// sse_sink (docs/reference/sse.md). Single thread.
 
 #include "base/watchdog.hpp"
 #include "hub/cursor.hpp"

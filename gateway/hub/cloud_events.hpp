@@ -1,5 +1,5 @@
 #pragma once
-// Stored events as CloudEvents in JSON, each on one line (PROTOCOL.md, "CloudEvents"). What was
+// Stored events as CloudEvents in JSON, each on one line (docs/reference/cloudevents.md). What was
 // published as one keeps its attributes; all else gets some from the log. Pure; any thread.
 
 #include "store/engine.hpp"

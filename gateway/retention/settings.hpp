@@ -1,5 +1,6 @@
 #pragma once
-// retention/ applies the rules that say how much of a stream is kept (PROTOCOL.md, "Retention").
+// retention/ applies the rules that say how much of a stream is kept
+// (docs/operations/retention.md).
 //
 // What an operator sets for it. Values; any thread.
 

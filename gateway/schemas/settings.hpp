@@ -1,6 +1,6 @@
 #pragma once
-// schemas/ knows which JSON Schema holds for a stream, and whether a publish fits it (PROTOCOL.md,
-// "Schemas").
+// schemas/ knows which JSON Schema holds for a stream, and whether a publish fits it
+// (docs/reference/json-schema.md).
 //
 // What an operator sets for it. Values; any thread.
 

@@ -1,4 +1,4 @@
-// Measures streamld beside its peers and beside what the machine allows; prints tables. See README.md.
+// Measures streamld beside its peers and beside what the machine allows; prints tables. See docs/development/benchmarks.md.
 //
 //   node tests/bench/run.mjs [--rounds N] [--seconds N] [--against BINARY] [--only REGEX] [--quick] [--cores one|all] [work...]
 //   node tests/bench/run.mjs [--quick] growth [readers|payload|streams|log...]

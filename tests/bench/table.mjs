@@ -51,7 +51,7 @@ function inShort({ label, figure, p99, note }) {
   return `${name && `${name}: `}${figure === null ? "" : number(figure.median)}${delay}${note ? ` (${note})` : ""}`;
 }
 
-/** One line for each work, as README.md has them. */
+/** One line for each workload. */
 export function toOverview(rows) {
   const lines = [...new Set(rows.map(({ work }) => work))].map((work) => {
     const { title, unit } = rows.find((row) => row.work === work);

@@ -1,6 +1,6 @@
 #pragma once
-// durable/ speaks the Durable Streams protocol below --durable-streams (PROTOCOL.md, "Durable
-// Streams"), on the same streams as the other rooms.
+// durable/ speaks the Durable Streams protocol below --durable-streams
+// (docs/reference/durable-streams.md), on the same streams as the other rooms.
 //
 // Its handlers, as api/routes.cpp names them.
 

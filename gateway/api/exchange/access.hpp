@@ -1,6 +1,7 @@
 #pragma once
-// What a request or a connection may do, by the credential it has shown (PROTOCOL.md section 9). On
-// an open gateway everything. A value; lives where the request or the connection does.
+// What a request or a connection may do, by the credential it has shown
+// (docs/reference/authentication.md). On an open gateway everything. A value; lives where the
+// request or the connection does.
 
 #include "auth/grant.hpp"
 #include "auth/tickets.hpp"

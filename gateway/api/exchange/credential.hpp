@@ -1,6 +1,6 @@
 #pragma once
-// The credential that a request shows, and where it stands (PROTOCOL.md section 9). On the
-// session's coroutine.
+// The credential that a request shows, and where it stands (docs/reference/authentication.md). On
+// the session's coroutine.
 
 #include <optional>
 #include <string>

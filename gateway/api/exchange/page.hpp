@@ -1,5 +1,5 @@
 #pragma once
-// The JSON page of events (PROTOCOL.md section 4), for plain reads and long-polls alike.
+// The JSON page of events (docs/reference/http.md), for plain reads and long-polls alike.
 
 #include "api/exchange/exchange.hpp"
 #include "net/response.hpp"

@@ -15,7 +15,7 @@
 
 namespace streamld::api {
 
-/// What can be wrong, as a client is told (PROTOCOL.md section 3). To add one, see the
+/// What can be wrong, as a client is told (docs/reference/errors.md). To add one, see the
 /// table in CONTRIBUTING.md.
 enum class kind {
     invalid_name,

@@ -1,5 +1,5 @@
 #pragma once
-// What a publish's head and body mean, before anything is stored (PROTOCOL.md sections 2 and 4).
+// What a publish's head and body mean, before anything is stored (docs/reference/events.md).
 // Pure; any thread. Everything here throws problem.
 
 #include "api/exchange/conditions.hpp"

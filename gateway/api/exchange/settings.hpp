@@ -29,7 +29,7 @@ struct settings {
     net::trusted_proxies trusted_proxies;                  // --trusted-proxy
     std::string webhooks_file;                             // --webhooks
     std::shared_ptr<const auth::webhook_secrets> webhooks; // What it says; null without it.
-    bool is_loopback = true; // Bound to loopback: Host is checked (PROTOCOL.md section 9).
+    bool is_loopback = true; // Host is checked (docs/reference/authentication.md).
 };
 
 } // namespace streamld::api

@@ -1,6 +1,6 @@
 // live/ has the answers that go on: event streams, long-polls, NDJSON ranges and WebSockets.
 //
-// Server-sent events (PROTOCOL.md section 5): one stream, or several on one response.
+// Server-sent events (docs/reference/sse.md): one stream, or several on one response.
 
 #include "api/exchange/answers.hpp"
 #include "api/exchange/client_log.hpp"

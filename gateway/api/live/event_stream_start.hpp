@@ -1,6 +1,6 @@
 #pragma once
 // Where an event stream begins and how it is written, from the request's headers and query
-// (PROTOCOL.md section 5). Pure.
+// (docs/reference/sse.md). Pure.
 
 #include "api/exchange/exchange.hpp"
 #include "api/exchange/subscribe_request.hpp"

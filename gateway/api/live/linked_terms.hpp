@@ -1,8 +1,8 @@
 #pragma once
 // A message as a client of StreamLD may write it in JSON-LD: names with a prefix, as whole IRIs or
 // as aliases of the message's own @context, and values as nodes. Brings them into the plain words
-// of PROTOCOL.md section 6. This is no JSON-LD processor: a context that stands elsewhere is not
-// fetched. Pure; views point into the message's text.
+// of docs/reference/websocket.md. This is no JSON-LD processor: a context that stands elsewhere is
+// not fetched. Pure; views point into the message's text.
 
 #include <functional>
 #include <map>

@@ -1,4 +1,4 @@
-// A page that waits (PROTOCOL.md section 4, `wait=`): a subscription whose answer is its first
+// A page that waits (docs/reference/http.md): a subscription whose answer is its first
 // events.
 
 #include "api/exchange/access_watch.hpp"

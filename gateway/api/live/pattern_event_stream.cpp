@@ -1,4 +1,4 @@
-// The streams of a pattern as server-sent events (PROTOCOL.md, "Patterns").
+// The streams of a pattern as server-sent events (docs/reference/patterns.md).
 
 #include "api/exchange/answers.hpp"
 #include "api/exchange/gap_answer.hpp"

@@ -1,4 +1,4 @@
-// The streams of a pattern as a page, a long-poll or an NDJSON range (PROTOCOL.md, "Patterns").
+// The streams of a pattern as a page, a long-poll or an NDJSON range (docs/reference/patterns.md).
 
 #include "api/exchange/access_watch.hpp"
 #include "api/exchange/answers.hpp"

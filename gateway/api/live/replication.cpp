@@ -1,4 +1,5 @@
-// GET /replication: the handshake of the WebSocket replication binding (PROTOCOL.md section 6).
+// GET /replication: the handshake of the WebSocket replication binding
+// (docs/reference/websocket.md).
 
 #include "api/exchange/client.hpp"
 #include "api/exchange/client_log.hpp"

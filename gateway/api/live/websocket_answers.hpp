@@ -1,7 +1,7 @@
 #pragma once
-// What a WebSocket client is told about its own messages (PROTOCOL.md section 6), as JSON text.
-// Only a message with a `ref` is answered, and the answer carries it: `ref_json` is its JSON text.
-// Pure.
+// What a WebSocket client is told about its own messages (docs/reference/websocket.md), as JSON
+// text. Only a message with a `ref` is answered, and the answer carries it: `ref_json` is its JSON
+// text. Pure.
 
 #include "hub/hub.hpp"
 #include "hub/journal_position.hpp"

@@ -1,7 +1,7 @@
 #pragma once
 // One message from a WebSocket client, read member by member. Throws problem where it breaks
-// PROTOCOL.md section 6; the ref is read first, so that every answer can carry it. Views point into
-// the message's text.
+// docs/reference/websocket.md; the ref is read first, so that every answer can carry it. Views
+// point into the message's text.
 
 #include "api/exchange/problem.hpp"
 #include "api/exchange/subscribe_request.hpp"

@@ -1,7 +1,7 @@
 #pragma once
-// One client on a WebSocket (PROTOCOL.md section 6): its subscriptions, publishes and answers.
-// Messages are taken in order; publishes run side by side, a bounded number of them. Lives in the
-// shard's nursery, its readers in its own. Single thread.
+// One client on a WebSocket (docs/reference/websocket.md): its subscriptions, publishes and
+// answers. Messages are taken in order; publishes run side by side, a bounded number of them. Lives
+// in the shard's nursery, its readers in its own. Single thread.
 
 #include "api/exchange/client_log.hpp"
 #include "api/exchange/exchange.hpp"

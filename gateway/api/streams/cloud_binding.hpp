@@ -1,5 +1,5 @@
 #pragma once
-// CloudEvents in HTTP messages (PROTOCOL.md, "CloudEvents"): what a publish in each mode stores,
+// CloudEvents in HTTP messages (docs/reference/cloudevents.md): what a publish in each mode stores,
 // and one event as an answer in binary mode. Any thread.
 
 #include "api/exchange/exchange.hpp"

@@ -1,5 +1,5 @@
 #pragma once
-// A rule of retention as clients write and read it (PROTOCOL.md, "Retention"). Any thread.
+// A rule of retention as clients write and read it (docs/operations/retention.md). Any thread.
 
 #include "retention/rule_book.hpp"
 

@@ -1,6 +1,6 @@
 #pragma once
-// checker/ validates JSON against a JSON Schema (PROTOCOL.md, "Schemas"). The compiler turns a
-// schema into a graph of keywords, and the evaluator runs them with bounded work and depth.
+// checker/ validates JSON against a JSON Schema (docs/reference/json-schema.md). The compiler turns
+// a schema into a graph of keywords, and the evaluator runs them with bounded work and depth.
 //
 // json_schema is a compiled schema, and the only interface of the folder. Immutable; any thread.
 

@@ -4,7 +4,7 @@
 import assert from "node:assert/strict";
 import { clientFrame, hex, opcodes, RawWebSocket } from "../../integration/support/raw.mjs";
 
-/** With the default --max-payload (PROTOCOL.md section 6). */
+/** With the default --max-payload (docs/reference/websocket.md). */
 export const messageBytesMax = (1024 + 64) * 1024;
 
 export const joined = (...parts) => Buffer.concat(parts.flat().map((part) => Buffer.from(part)));

@@ -1,4 +1,4 @@
-// The messages of /replication, as gateway/PROTOCOL.md section 6 has them. Every transport speaks them to the connection.
+// The messages of /replication, as docs/reference/websocket.md has them. Every transport speaks them to the connection.
 
 import type * as records from "./records.js";
 import type { ConnectionStatus, Gap, StreamClosed, StreamEvent } from "./types.js";
