@@ -249,7 +249,7 @@ describe("figures", () => {
 
     assert.equal(progressOf(0, pace(0), pace(5)).movement, "at-head");
     assert.equal(progressOf(900, pace(0), pace(5)).movement, "standing-still");
-    assert.equal(progressOf(900, pace(5), pace(50)).words, "Falling behind by 45/s");
+    assert.equal(progressOf(900, pace(5), pace(50)).words, "Lag growing by 45 events/s");
     assert.equal(progressOf(900, pace(15), pace(5)).words, "Catching up, 2 min left");
     assert.equal(progressOf(9, pace(100), pace(100)).movement, "keeping-up");
   });

@@ -24,7 +24,7 @@ describe("the schema view", () => {
     await setSchema(gateway, "orders.*", { required: ["id"], maximun: 3 }, "count");
     for (const stream of ["orders.eu", "orders.us"]) await publish(gateway, stream, {});
 
-    await page.getByText(/^2 events.*in all streams that inherit the schema/).waitFor();
+    await page.getByText(/^2 events.*Includes all streams that inherit the schema/).waitFor();
     await page.getByText(/^Count: /).waitFor();
     await page.getByText("Inherited from orders.*").waitFor();
     await page.getByRole("listitem").filter({ hasText: "maximun" }).waitFor();

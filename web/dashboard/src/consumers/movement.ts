@@ -24,5 +24,5 @@ export function progressOf(lag: number, offset: Pace, head: Pace): Progress {
     return { movement: "keeping-up", words: `Keeping up at ${rate(offset.perSecond)}/s` };
   if (closing > 0)
     return { movement: "catching-up", words: `Catching up, ${span(lag / closing)} left` };
-  return { movement: "falling-behind", words: `Falling behind by ${rate(-closing)}/s` };
+  return { movement: "falling-behind", words: `Lag growing by ${rate(-closing)} events/s` };
 }

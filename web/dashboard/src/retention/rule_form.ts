@@ -49,7 +49,11 @@ export function ruleForm(stream: string, changed: () => Promise<void>): RuleForm
     effects.hidden = false;
   };
   const drop = () => void change(removeRule(stream), "Rule removed.");
-  const remove = confirmButton("Remove rule", "Confirm (an inherited rule may apply)", drop);
+  const remove = confirmButton(
+    "Remove rule",
+    "Confirm removal (a prefix rule may then apply)",
+    drop,
+  );
   remove.hidden = true;
   const check = element("button", "button", { type: "submit" }, "Preview");
 

@@ -74,8 +74,8 @@ function summaryCard(applied: AppliedSchema): HTMLElement {
       : "Count: the gateway stores events that violate the schema, and counts them.",
   );
   add("Origin", describeOrigin(applied));
-  const scope = prefix === undefined ? "" : ", in all streams that inherit the schema,";
-  const period = `Counted on this gateway${scope} since the gateway started or the schema changed.`;
+  const scope = prefix === undefined ? "" : " Includes all streams that inherit the schema.";
+  const period = `Counted on this gateway since it started or since the schema changed.${scope}`;
   add("Violations", plural(misfits, "event"), element("p", "hint", {}, period));
   if (fault !== undefined) {
     const text = `Every event counts as a violation, because the schema cannot be used: ${fault}`;
