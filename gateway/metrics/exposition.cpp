@@ -141,7 +141,7 @@ void write_histogram(
 void write_store(metric_writer& out, shard_list shards, const store::engine_figures& figures) {
     out.counter(
         "store_reads_total",
-        "Pages of events read from the store for readers.",
+        "Times that the gateway read a page of events from the store for a reader.",
         sum(shards, &probes::store_reads)
     );
     out.gauge("store_bytes", "Size of the store in bytes.", figures.store_bytes);

@@ -31,7 +31,7 @@ void write_sums(metric_writer& out, const keeper_figures& figures, removals remo
     out.family(
         "retention_delay_seconds",
         "gauge",
-        "How long streams wait before their retention rule is applied, in seconds."
+        "How far the gateway is behind in applying retention rules, in seconds."
     );
     out.sample("", number_text(static_cast<double>(figures.delay_ms) / 1000));
 }

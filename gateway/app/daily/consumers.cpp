@@ -21,7 +21,7 @@ constexpr std::string_view consumers_help =
     "consumer's saved offset: the sequence number of the last event that it processed. BEHIND\n"
     "is the number of later events. LOST is how many of those events were already deleted.\n"
     "\n"
-    "Stop a consumer before you reset it. A running consumer saves its own offset again.\n"
+    "Stop the worker before you reset its consumer. Otherwise it overwrites the new offset.\n"
     "\n"
     "examples:\n"
     "  streamld consumers orders\n"

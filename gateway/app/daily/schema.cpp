@@ -32,8 +32,8 @@ constexpr std::string_view schema_help =
     "  streamld schema 'orders.*' --remove\n"
     "\n"
     "options:\n"
-    "  --mode MODE  enforce rejects invalid events; count stores and counts them\n"
-    "               (default: enforce)\n"
+    "  --mode MODE  `enforce` rejects invalid events; `count` stores them and counts the\n"
+    "               violations (default: enforce)\n"
     "  --remove     remove the schema\n"
     "  --json       print one JSON object per schema, including the schema itself\n";
 

@@ -128,7 +128,7 @@ setting_group access_settings() {
                 "Allow cross-origin (CORS) requests from web pages at this origin, such as "
                 "https://app.example. The origin can contain a wildcard, as in "
                 "https://*.app.example or http://localhost:*. A single * allows every origin "
-                "except `null`, but without cookies.",
+                "except `null`, and disables authentication by cookie.",
                 [](auto& all) -> auto& { return all.api.allowed_origins; },
                 &read_origin,
                 [](const std::string& origin) { return origin; }

@@ -55,7 +55,8 @@ setting_group running_settings() {
             reloadable(duration_setting(
                 "heartbeat",
                 "Interval between keep-alive messages on an idle subscription. Keep it shorter "
-                "than the idle timeout of any proxy. Clients may time out if it exceeds 30s.",
+                "than the idle timeout of any proxy. Clients may time out if the interval exceeds "
+                "30s.",
                 {milliseconds{500}, milliseconds{300'000}},
                 [](auto& all) -> auto& { return all.api.heartbeat; }
             )),
