@@ -103,6 +103,7 @@ private:
             .is_secure = gateway_.is_secure(),
             .asks_for_tokens = !gateway_.who().is_open(),
             .public_url = reloader_.in_force().api.public_url,
+            .is_mirror = !reloader_.in_force().mirror.upstream.empty(),
         };
     }
 

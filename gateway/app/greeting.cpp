@@ -36,6 +36,10 @@ std::string greeting(const greeting_facts& facts) {
         out << "listening on " << url_of(each, facts.is_secure) << "\n";
     out << "\n";
     if (!needs_socket) out << "browser:  " << url << "/\n";
+    if (facts.is_mirror) {
+        out << "This gateway is a mirror. Subscribe here, and publish to the upstream.\n\n";
+        return out.str();
+    }
     out << "publish:  " << curl << token << "--json '{\"hello\":\"world\"}' " << url
         << "/streams/demo/events\n"
         << "watch:    " << curl << token << "-N -H 'Accept: text/event-stream' '" << url

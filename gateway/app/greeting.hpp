@@ -16,6 +16,7 @@ struct greeting_facts {
     bool is_secure = false;       // Ports speak TLS.
     bool asks_for_tokens = false; // The commands show where a token goes.
     std::string public_url = {};  // Where clients reach it, if that is known.
+    bool is_mirror = false;       // It rejects publishes to the streams that it copies.
 };
 
 /// Where clients reach the gateway, as far as that is known: what links begin with.

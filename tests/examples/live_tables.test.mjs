@@ -44,9 +44,12 @@ describe("the guide to live tables", () => {
     await showsRows(second, { tea: 4 });
     await showsRows(first, { milk: 1, tea: 4 });
 
-    await guide.run();
+    await guide.run({ until: "Load many rows at once" });
     await bothShow({});
     await save(second, "rice", "2");
     await bothShow({ rice: 2 });
+
+    await guide.run();
+    await bothShow({ flour: 2, rice: 2, salt: 1 });
   });
 });

@@ -17,9 +17,9 @@ test("the outbox guide", async (t) => {
 
   await page.run({ until: "Postgres" });
   assert.doesNotMatch(page.output("subscriber"), /bob/);
-  await page.shell(`sqlite3 revenue.db 'UPDATE progress SET cursor = 4'; ${publishOrders}`);
+  await page.shell(publishOrders);
   await page.shell(`for _ in 1 2 3; do ${python} revenue.py & done; wait`);
-  assert.equal(await page.shell("sqlite3 revenue.db 'SELECT total FROM revenue'"), "275\n", "concurrent consumers count each event once");
+  assert.equal(await page.shell("sqlite3 revenue.db 'SELECT total FROM revenue'"), "300\n", "concurrent consumers count each event once");
   await page.shell(recreateStream);
   assert.match(await page.shell(`${python} revenue.py`, { fails: true }), /"reason":"epoch"/);
   await page.stop("subscriber");
@@ -27,9 +27,9 @@ test("the outbox guide", async (t) => {
   await page.run();
   assert.doesNotMatch(page.output("subscriber"), /bob/);
   const update = `psql "$DATABASE_URL" -c 'SELECT update_revenue()'`;
-  await page.shell(`streamld consumers orders revenue --reset 4; ${publishOrders}`);
+  await page.shell(publishOrders);
   await page.shell(`for _ in 1 2 3 4; do ${update} & done; wait`);
-  assert.equal(await page.shell(`psql "$DATABASE_URL" -Atc 'TABLE revenue'`), "ada|275\n", "concurrent calls count each event once");
+  assert.equal(await page.shell(`psql "$DATABASE_URL" -Atc 'TABLE revenue'`), "ada|300\n", "concurrent calls count each event once");
   await page.shell(recreateStream);
   assert.match(await page.shell(update, { fails: true }), /gap: the stream was deleted or restored/);
 });

@@ -68,6 +68,13 @@ describe("what clients cause", () => {
     assert.doesNotMatch(gateway.stderr, /secret/);
   });
 
+  test("a gap that SSE reports with status 200 is not logged as a refusal", async () => {
+    const headers = { accept: "text/event-stream", "x-request-id": "sse-gap" };
+    await call(gateway, "GET", at("s", "/events?after=99&gap=event"), { headers });
+
+    assert.match(await until(() => lines("request_id=sse-gap").at(-1), "the log line"), /info api gap reported status=200 /);
+  });
+
   test("a crowd that leaves at once does not fill the log, and what is left out is counted", async () => {
     const polls = 1500;
     const before = lines("reader ended").length;

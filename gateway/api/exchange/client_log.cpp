@@ -71,7 +71,9 @@ void client_log::refused(const exchange& request, net::response& answer) {
     const log::field client{"client", to_string(request.client())};
     const log::field found_by{"request_id", id};
     const log::field trace{"trace_id", std::string{trace_id_of(head)}};
-    constexpr std::string_view message = "request refused";
+    // With gap=event, an SSE response reports a gap with status 200.
+    const std::string_view message =
+        answer.status == 200 && answer.problem == "gap" ? "gap reported" : "request refused";
     if (trace.value.empty())
         log::write(
             log::level::info, "api", message, {status, problem, method, path, client, found_by}

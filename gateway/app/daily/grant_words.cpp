@@ -51,8 +51,12 @@ std::string read_grant_words(const daily_words& words) {
         grant[member] = std::move(list);
     }
     if (!grant.contains("publish") && !grant.contains("subscribe"))
-        throw wrong_call("the token needs at least one permission, such as --subscribe 'orders.*' "
-                         "or --publish orders");
+        throw wrong_call(
+            words.has("admin")
+                ? "--admin applies to the streams that match --publish; add --publish PATTERN"
+                : "the token needs at least one permission, such as --subscribe 'orders.*' "
+                  "or --publish orders"
+        );
     if (words.has("admin")) grant["admin"] = true;
     try {
         (void)auth::read_grant(grant); // As the gateway will.

@@ -36,6 +36,13 @@ BOOST_AUTO_TEST_CASE(an_open_gateway_says_nothing_of_tokens) {
     BOOST_TEST(!has(text, "TOKEN"));
 }
 
+BOOST_AUTO_TEST_CASE(a_mirror_suggests_no_publish_command) {
+    const std::string text = greeting_at({"127.0.0.1:8080"}, {.is_mirror = true});
+
+    BOOST_TEST(has(text, "publish to the upstream"));
+    BOOST_TEST(!has(text, "--json"));
+}
+
 BOOST_AUTO_TEST_CASE(each_command_shows_where_a_token_goes) {
     const std::string text = greeting_at({"127.0.0.1:8080"}, {.asks_for_tokens = true});
 
