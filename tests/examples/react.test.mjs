@@ -30,7 +30,12 @@ describe("the guide to React", () => {
   const open = sharedBrowser();
 
   it("shows messages and each state, through Vite's proxy and with CORS", async (t) => {
-    const replace = { "npm install ./": "npm install --offline --no-audit ./", "npx vite": "NO_COLOR=1 npx --offline vite" };
+    const replace = {
+      "npm install ./": "npm install --offline --no-audit ./",
+      "npx vite": "NO_COLOR=1 npx --offline vite",
+      // Otherwise Vite 6 discovers this module late, and reloads the page at an unpredictable moment.
+      "export default {": 'export default { optimizeDeps: { include: ["react/jsx-dev-runtime"] },',
+    };
     const guide = await openManualPage(t, "docs/guides/react.md", { replace });
     await guide.run({ until: "Install React and Vite" });
     await installPackages(guide.dir);

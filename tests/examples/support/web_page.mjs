@@ -6,7 +6,8 @@ import { until } from "../../integration/support/wait.mjs";
 export async function shows(page, selector, ...texts) {
   let actual;
   const matches = async () => {
-    actual = JSON.stringify(await page.locator(selector).allTextContents());
+    // Reading fails while the page reloads, so try again.
+    actual = await page.locator(selector).allTextContents().then(JSON.stringify, String);
     return actual === JSON.stringify(texts.map(String));
   };
   await until(matches, selector).catch((cause) => {
