@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Do shellcheck and flake8 find faults in the scripts?"""
+"""Runs shellcheck and flake8 on all scripts, and mypy on the Python sources outside tests/."""
 
 import re
 import shutil
@@ -10,6 +10,7 @@ from sources import ROOT, source_files
 
 SHELLCHECK = ["shellcheck"]
 FLAKE8 = ["flake8", "--max-line-length=120"]
+MYPY = ["mypy", "--strict", "--no-error-summary", "--cache-dir=/dev/null"]
 
 
 def is_shell(name):
@@ -24,14 +25,16 @@ def self_check():
 
 
 def main():
-    for command, *_ in (SHELLCHECK, FLAKE8):
+    for command, *_ in (SHELLCHECK, FLAKE8, MYPY):
         if shutil.which(command) is None:
             sys.exit(f"check_scripts: {command} is missing (./dev setup installs it)")
     self_check()
     files = source_files()
     shell = [name for name in files if is_shell(name)]
     python = [name for name in files if name.endswith(".py")]
-    ended = [subprocess.run([*command, *names], cwd=ROOT) for command, names in ((SHELLCHECK, shell), (FLAKE8, python))]
+    typed = [name for name in python if not name.startswith("tests/")]
+    checks = (SHELLCHECK, shell), (FLAKE8, python), (MYPY, typed)
+    ended = [subprocess.run([*command, *names], cwd=ROOT) for command, names in checks]
     is_clean = all(one.returncode == 0 for one in ended)
     print(f"check_scripts: {len(shell)} shell, {len(python)} Python, {'clean' if is_clean else 'see above'}")
     sys.exit(0 if is_clean else 1)
