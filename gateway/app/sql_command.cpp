@@ -17,9 +17,9 @@ namespace options = boost::program_options;
 
 constexpr std::string_view sql_help = R"(usage: streamld sql --engine NAME [options]
 
-Prints the SQL that `streamld serve` runs to set up an empty database. Use it if only the
-database owner may change the schema. After the owner has run the SQL, the gateway needs no
-privilege to create database objects.
+Prints the SQL that `streamld serve` runs to set up an empty database. Use this command if the
+gateway is not allowed to change the schema. After the database owner has run the SQL, the
+gateway needs no privilege to create database objects.
 
 options:
   --engine NAME  the database engine: sqlite or postgres

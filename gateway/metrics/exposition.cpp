@@ -224,7 +224,7 @@ void write_reloads(metric_writer& out, const reload_figures& reloads) {
     );
     out.gauge(
         "config_last_reload_success_timestamp_seconds",
-        "Unix time of the last successful reload, or of the start if there was none.",
+        "Unix time of the last successful reload. Before the first reload, the start time.",
         static_cast<std::uint64_t>(reloads.last_good_at)
     );
     if (reloads.certificate_expires_at)

@@ -37,7 +37,7 @@ std::string exposition(const chosen_streams& chosen, std::int64_t now) {
     out.family(
         "consumer_lag_events",
         "gauge",
-        "Events after the consumer's saved offset that it has yet to process."
+        "Events that the consumer has not processed, that is, events after its saved offset."
     );
     sample_consumers(out, chosen, &consumer_lag::events);
     out.family(

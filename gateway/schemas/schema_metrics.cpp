@@ -14,7 +14,7 @@ std::string schema_metrics(schema_book& book) {
     out.gauge("schemas", "JSON Schemas that this gateway applies.", all.size());
     out.gauge(
         "schemas_unusable",
-        "JSON Schemas that cannot be compiled, so that no event passes validation.",
+        "JSON Schemas that cannot be compiled. Every event fails validation against such a schema.",
         static_cast<std::uint64_t>(unusable)
     );
     out.family(

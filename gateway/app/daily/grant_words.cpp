@@ -28,8 +28,8 @@ const std::string_view grant_help =
     "  --publish PATTERN    allow publishing to matching streams, where * matches any text;\n"
     "                       can be repeated\n"
     "  --subscribe PATTERN  allow reading matching streams; can be repeated\n"
-    "  --consumers PATTERN  read and save offsets only for consumers that match the pattern;\n"
-    "                       can be repeated (default: all consumers)\n"
+    "  --consumers PATTERN  allow reading and saving offsets only for consumers that match the\n"
+    "                       pattern; can be repeated (default: all consumers)\n"
     "  --admin              also allow trimming and deleting the streams that match --publish,\n"
     "                       and changing their retention rules and schemas\n"
     "  --json               print the token and its permissions as JSON\n";

@@ -41,9 +41,9 @@ constexpr std::string_view retention_help =
     "  --expire-at TIME         delete the streams at this time, such as 2030-01-31T12:00:00Z\n"
     "  --guard-consumers        keep events that a consumer has not processed, even if they\n"
     "                           exceed a limit\n"
-    "  --keep-all               set a rule without limits, to exempt STREAMS from the rule of\n"
-    "                           a prefix\n"
-    "  --remove                 remove the rule; the rule of a prefix may then apply instead\n"
+    "  --keep-all               set a rule without limits, so that no broader prefix rule\n"
+    "                           applies to STREAMS\n"
+    "  --remove                 remove the rule; a broader prefix rule may then apply instead\n"
     "  --dry-run                show what the change would delete now, and change nothing\n"
     "  --json                   print one JSON object per rule; with --dry-run, one per\n"
     "                           affected stream and one with the totals\n";

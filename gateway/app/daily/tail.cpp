@@ -36,8 +36,8 @@ constexpr std::string_view tail_help =
     "  streamld tail --match 'orders.*'\n"
     "\n"
     "options:\n"
-    "  --match          treat STREAM as a pattern, where * matches any text; --after then\n"
-    "                   requires 0 or a position that an earlier `streamld tail` printed\n"
+    "  --match          treat STREAM as a pattern, where * matches any text. With --match,\n"
+    "                   --after must be 0 or a position from an earlier `streamld tail`\n"
     "  --after N        start after event N (default: print only new events)\n";
 
 /// In `{"@type":"ReplicationFrame","cursor":41,"event":{...}}`; empty if it is none.

@@ -16,7 +16,7 @@ constexpr std::string_view import_help =
     "Loads the output of `streamld export` into a store, and creates the store if necessary.\n"
     "Running gateways deliver the imported events immediately.\n"
     "\n"
-    "Events that the store already has are compared and skipped. You can therefore run an\n"
+    "The import skips events that the store already has. You can therefore run an\n"
     "interrupted import again, or import a newer export to add the new events. The import\n"
     "fails if the store has different events in a stream of the same name. An import never\n"
     "removes a stream or a retention rule.\n"

@@ -157,7 +157,8 @@ setting_group listening_settings() {
                 {"public-url", "URL"},
                 "URL at which clients reach the gateway, including any path prefix, such as "
                 "https://example.com/events. Set it when the gateway runs behind a reverse proxy. "
-                "The gateway uses this URL in links and accepts requests for its host and origin.",
+                "The gateway uses this URL in links. It also accepts requests that are addressed "
+                "to this host, and requests from web pages at this origin.",
                 [](auto& all) -> auto& { return all.api.public_url; },
                 &read_public_url
             ),

@@ -68,8 +68,8 @@ setting_group mirror_settings() {
             ),
             duration_setting(
                 "mirror-timeout",
-                "How long the mirror waits for a connection or an overdue response from the "
-                "upstream before it reconnects.",
+                "The mirror reconnects if connecting to the upstream takes longer than this, or if "
+                "a response is overdue by this long.",
                 {1s, 10min},
                 [](auto& all) -> auto& { return all.mirror.timeout; }
             ),

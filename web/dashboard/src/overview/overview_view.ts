@@ -160,7 +160,7 @@ function figure(title: string, href: string | undefined, scope: string): Figure 
 
 function truncationWarning({ streamsTruncated, consumersTruncated }: Overview): string {
   const streams =
-    "The store has more than 100,000 streams. The event rate and the busiest streams cover only the first 100,000 by name.";
+    "The store has more than 100,000 streams. The event rate and the list of busiest streams include only the first 100,000, sorted by name.";
   const consumers =
     "The store has more than 100,000 consumers. Only the 100,000 with the most lag are included.";
   return [streamsTruncated && streams, consumersTruncated && consumers].filter(Boolean).join(" ");

@@ -51,7 +51,7 @@ export function ruleForm(stream: string, changed: () => Promise<void>): RuleForm
   const drop = () => void change(removeRule(stream), "Rule removed.");
   const remove = confirmButton(
     "Remove rule",
-    "Confirm removal (a prefix rule may then apply)",
+    "Confirm removal (the stream may then inherit a rule)",
     drop,
   );
   remove.hidden = true;
