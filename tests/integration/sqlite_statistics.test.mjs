@@ -92,8 +92,9 @@ describe("query plans", { concurrency: true }, () => {
     const atStartOrRestore = ["complete_journal", "renew_epochs", "unfinished_trims"];
     const inVerify = ["journal_of_kept_events", "streams_below_deletion", "streams_with_events", "streams_with_spare_id"];
     const overAllSchemas = ["all_schemas", "schemas_version"];
+    const overAllConsumers = ["consumers_by_lag"];
     const oneRowOfAnIndex = ["newest_publish"];
-    assert.deepEqual(scanning, new Set([...atStartOrRestore, ...inVerify, ...overAllSchemas, ...oneRowOfAnIndex]));
+    assert.deepEqual(scanning, new Set([...atStartOrRestore, ...inVerify, ...overAllSchemas, ...overAllConsumers, ...oneRowOfAnIndex]));
   });
 
   for (const [kind, sql] of Object.entries(misleadingStatistics))
