@@ -67,4 +67,22 @@ test("the workers guide", async (t) => {
       done`);
     for (const name of ["worker", "shell"]) await until(() => /event 3: order 206/.test(page.output(name)), `the event in ${name}`);
   });
+
+  await t.test("the offset in the backup recovers a worker that saved a stale offset after a restore", async () => {
+    await page.start("gateway", "streamld serve");
+    // The FIFO holds the worker inside process() for event 2, while the restore reuses that sequence number.
+    const output = await page.shell(`
+      streamld publish mail '{"id":401}'; streamld consumers mail receipts --reset 1
+      streamld backup streamld.db backup.db; streamld publish mail '{"id":402}'
+      mkfifo receipt-402.txt progress; ${python} worker.py mail receipts >progress & worker=$!
+      head -n 2 progress
+      streamld restore streamld.db backup.db; streamld publish mail '{"id":403}' --close
+      cat receipt-402.txt; wait $worker || echo "status $?"
+      streamld consumers mail --store backup.db --json`);
+    assert.match(output, /status 3\n.*"offset":1,/);
+    assert.equal(await offset("mail", "receipts"), 2);
+
+    await page.shell("streamld consumers mail receipts --reset 1; rm mail.receipts.epoch");
+    assert.equal(await page.shell(`${python} worker.py mail receipts`), "starting after event 1\nevent 2: order 403\n");
+  });
 });

@@ -6,11 +6,13 @@
 
 #include <boost/program_options/value_semantic.hpp>
 
+#include <cerrno>
 #include <cstdlib>
 #include <curl/curl.h>
 #include <fstream>
 #include <memory>
 #include <stdexcept>
+#include <system_error>
 
 namespace streamld::app::remote {
 
@@ -78,7 +80,10 @@ std::string token_in(const std::string& path, const std::string& option) {
     const std::string subject = "the file given with " + option + " ";
     std::ifstream file{path};
     std::string word;
-    if (!file.is_open()) throw std::invalid_argument(subject + "cannot be read");
+    if (!file.is_open())
+        throw std::invalid_argument(
+            subject + "cannot be read: " + std::generic_category().message(errno)
+        );
     file >> word;
     if (word.starts_with("\xFF\xFE") || word.starts_with("\xFE\xFF"))
         throw std::invalid_argument(subject + "is UTF-16; save it as UTF-8");
