@@ -5,6 +5,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { startGateway } from "../integration/support/gateway.mjs";
 import { openManualPage } from "./support/manual_page.mjs";
+import { namedBlock } from "./support/named_block.mjs";
 
 const page = "docs/operations/backup.md";
 
@@ -25,6 +26,17 @@ for (const isRunning of [true, false]) {
     assert.deepEqual([response.status, reason, head], [409, "epoch", 7]);
   });
 }
+
+test("events from after the backup can be published again", async (t) => {
+  const manual = await openManualPage(t, page);
+  await manual.run({ until: "Restore SQLite" });
+  await manual.shell("streamld publish orders 4 5 --key late");
+  await manual.run({ until: "Back up and restore Postgres" });
+
+  await manual.shell(namedBlock(page, "republish"));
+
+  assert.equal(await manual.shell("streamld read orders --key late --format payload"), "4\n5\n");
+});
 
 test("an import preserves events, sequence numbers, the epoch and trims", async (t) => {
   const manual = await openManualPage(t, page);
