@@ -14,7 +14,7 @@ std::string detail_of(errc code) {
     case errc::busy:
         return "another program holds the write lock";
     case errc::full:
-        return "no disk space is left for the store";
+        return "no space is left on the disk for the store";
     case errc::corrupt:
         return "the database file is damaged";
     case errc::foreign:

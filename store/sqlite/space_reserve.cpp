@@ -78,7 +78,7 @@ void space_reserve::check() {
     if (!is_spent()) return;
     const std::lock_guard lock(mutex_);
     is_held_ = is_held_ || take();
-    if (!is_held_) throw error(errc::full, "no disk space is left for the store");
+    if (!is_held_) throw error(errc::full, "no space is left on the disk for the store");
     tell(false);
 }
 

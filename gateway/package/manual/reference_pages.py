@@ -60,7 +60,7 @@ REASONS = {
     "stuck": "the client stopped reading",
     "shutdown": "the gateway shut down",
     "store_failed": "the store could not be read",
-    "expired": "the token expired or was revoked",
+    "expired": "the token expired, was revoked or was invalid",
     "protocol_error": "the client violated the WebSocket protocol",
     "timed_out": "the client did not respond to pings",
     "trimmed": "events after the cursor were deleted",
