@@ -13,7 +13,7 @@ const claims = () => ({ exp: dateIn(3600), streamld: { subscribe: ["*"] } });
 test("settings with CR line ends are read, and errors have their line number", async (t) => {
   const check = (text) => runToEnd(["check", "--config", operatorFile(text, t)]);
 
-  assert.match((await check("# comment\rheartbeat = 7s\r")).stdout, /^heartbeat = 7s/m);
+  assert.match((await check("# comment\rheartbeat = 7s\r")).stdout, /^heartbeat = 7000ms/m);
   assert.match((await check("# comment\r\n\rheartbet = 7s\n")).stderr, /:3: heartbet/);
 });
 

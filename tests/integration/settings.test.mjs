@@ -25,7 +25,7 @@ test("the same settings give the same answer by file, environment and options", 
   const settings = {
     listen: ["127.0.0.1:7171"],
     store: [`sqlite:${inDir("same.db")}`],
-    heartbeat: ["7s"],
+    heartbeat: ["7000ms"],
     "allow-origin": ["https://a.example", "https://b.example"],
     "log-level": ["warning"],
   };

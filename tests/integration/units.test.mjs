@@ -16,10 +16,10 @@ test("every source of settings accepts units, and check prints values that it ac
   const { stdout, stderr } = await run("env", ["STREAMLD_MAX_PAYLOAD=512k", program, "check", "--config", config, "--heartbeat", "1.5s"]);
 
   const lines = [
-    "max-body = 1500KB",
-    "drain = 90s",
+    "max-body = 1500000",
+    "drain = 90000ms",
     "retention = a?age=90m&bytes=2MiB&expire-after=14d",
-    "max-payload = 512KiB",
+    "max-payload = 524288",
     "heartbeat = 1500ms",
   ];
   for (const line of lines) assert.ok(stdout.split("\n").includes(line), `${line} in: ${stdout}${stderr}`);

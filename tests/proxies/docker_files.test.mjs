@@ -92,7 +92,7 @@ for (const names of [["compose.yml"], ["compose.yml", "compose.postgres.yml"]]) 
       assert.equal(words[0], "serve");
       assert.notEqual(code, 2, stderr); // 1: the store is in another container.
       assert.match(stdout, /^listen = 0\.0\.0\.0:8080$/m);
-      const drain_ms = Number(/^drain = (\d+)s$/m.exec(stdout)[1]) * 1000;
+      const drain_ms = Number(/^drain = (\d+)ms$/m.exec(stdout)[1]);
       assert.ok(Number.parseInt(services.gateway.stop_grace_period, 10) * 1000 > drain_ms);
     });
   });

@@ -128,16 +128,21 @@ number_setting(std::string name, const std::string& help, bounds<std::size_t> wi
     );
 }
 
+// `streamld check` prints sizes in bytes and durations in milliseconds, because scripts parse its
+// output. The help shows defaults in the largest unit.
+
 template <class Field>
 setting
 size_setting(std::string name, const std::string& help, bounds<std::size_t> within, Field field) {
-    return one_value(
+    setting row = one_value(
         {std::move(name), "SIZE"},
         help + " Accepts values " + size_range(within) + ".",
         field,
         [=](const std::string& text, std::size_t& to) { return read_size(text, within, to); },
-        [](std::size_t value) { return format_size(static_cast<std::int64_t>(value)); }
+        [](std::size_t value) { return std::to_string(value); }
     );
+    row.shown_default = format_size(static_cast<std::int64_t>(field(default_config())));
+    return row;
 }
 
 template <class Field>
@@ -145,13 +150,15 @@ setting duration_setting(
     std::string name, const std::string& help, bounds<std::chrono::milliseconds> within, Field field
 ) {
     using std::chrono::milliseconds;
-    return one_value(
+    setting row = one_value(
         {std::move(name), "DURATION"},
         help + " Accepts values " + duration_range(within) + ".",
         field,
         [=](const std::string& text, milliseconds& to) { return read_duration(text, within, to); },
-        &format_duration
+        [](milliseconds value) { return std::to_string(value.count()) + "ms"; }
     );
+    row.shown_default = format_duration(field(default_config()));
+    return row;
 }
 
 template <class Field>
