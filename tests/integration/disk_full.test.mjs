@@ -84,7 +84,11 @@ describe("a full disk", { skip: needsMount() }, () => {
     let head = 0;
     while ((await post()).status === 201) head += 1;
 
-    const trimmed = await call(gateway, "DELETE", at("disk", `/events?through=${head}`));
+    // The reserved space is released by the next checkpoint. A trim that arrives before it gets 503.
+    const trimmed = await until(async () => {
+      const response = await call(gateway, "DELETE", at("disk", `/events?through=${head}`));
+      return response.status !== 503 && response;
+    }, "a trim on the full disk");
 
     assert.equal(trimmed.status, 200, trimmed.text);
     assert.equal(trimmed.json.removed, head);
