@@ -1,5 +1,7 @@
 #include "store/postgres/blocking_connection.hpp"
 
+#include <boost/asio/co_spawn.hpp>
+
 namespace streamld::store::postgres {
 
 blocking_connection::blocking_connection(const std::string& url, std::chrono::seconds silence_max)
@@ -30,6 +32,16 @@ void blocking_connection::begin(const std::string& mode) {
     if (raw_->server_version() >= has_transaction_timeout)
         queries.emplace_back("SET LOCAL transaction_timeout = 0");
     ask(std::move(queries));
+}
+
+void blocking_connection::run_to_end(boost::asio::awaitable<void> work) {
+    std::exception_ptr fault;
+    boost::asio::co_spawn(loop_, std::move(work), [&fault](std::exception_ptr thrown) {
+        fault = std::move(thrown);
+    });
+    loop_.restart();
+    loop_.run();
+    if (fault) rethrow(fault);
 }
 
 void blocking_connection::rethrow(const std::exception_ptr& fault) const {

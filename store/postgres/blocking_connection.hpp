@@ -4,7 +4,6 @@
 
 #include "store/postgres/libpq/connection.hpp"
 
-#include <boost/asio/co_spawn.hpp>
 #include <boost/asio/io_context.hpp>
 
 #include <chrono>
@@ -35,16 +34,8 @@ public:
     /// The answer of a coroutine that uses raw().
     template <class T>
     T wait_for(boost::asio::awaitable<T> work) {
-        std::exception_ptr fault;
         T answer{};
-        auto done = [&fault, &answer](std::exception_ptr failed, T value) {
-            fault = std::move(failed);
-            answer = std::move(value);
-        };
-        boost::asio::co_spawn(loop_, std::move(work), std::move(done));
-        loop_.restart();
-        loop_.run();
-        if (fault) rethrow(fault);
+        run_to_end(assign(std::move(work), answer));
         return answer;
     }
 
@@ -56,6 +47,13 @@ public:
     }
 
 private:
+    template <class T>
+    static boost::asio::awaitable<void> assign(boost::asio::awaitable<T> work, T& result) {
+        result = co_await std::move(work);
+    }
+
+    /// This is not a template, because each instantiation of co_spawn takes a second to compile.
+    void run_to_end(boost::asio::awaitable<void> work);
     [[noreturn]] void rethrow(const std::exception_ptr& fault) const;
 
     boost::asio::io_context loop_{1};

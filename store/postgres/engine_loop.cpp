@@ -1,5 +1,7 @@
 #include "store/postgres/engine_loop.hpp"
 
+#include <boost/asio/co_spawn.hpp>
+
 namespace streamld::store::postgres {
 
 engine_loop::engine_loop()
@@ -13,6 +15,16 @@ void engine_loop::spawn(boost::asio::awaitable<void> background) {
     boost::asio::co_spawn(io_, std::move(background), [](std::exception_ptr fault) {
         // Nobody is left to handle it: a bug, which stops the program.
         if (fault) std::rethrow_exception(fault);
+    });
+}
+
+void engine_loop::post_operation(boost::asio::awaitable<void> operation) {
+    boost::asio::post(io_, [this, operation = std::move(operation)]() mutable {
+        ++operations_;
+        boost::asio::co_spawn(io_, std::move(operation), [this](std::exception_ptr fault) {
+            if (fault) std::rethrow_exception(fault);
+            if (--operations_ == 0) idle_.notify();
+        });
     });
 }
 

@@ -5,13 +5,13 @@
 #include "store/postgres/libpq/signal.hpp"
 #include "store/worker.hpp"
 
-#include <boost/asio/co_spawn.hpp>
 #include <boost/asio/executor_work_guard.hpp>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/post.hpp>
 
 #include <functional>
 #include <mutex>
+#include <optional>
 #include <thread>
 #include <utility>
 
@@ -38,12 +38,7 @@ public:
                 done.fail(std::make_exception_ptr(error(errc::closed)));
                 return;
             }
-            boost::asio::post(
-                io_,
-                [this, work = std::move(work), done = std::move(done)]() mutable {
-                    start_operation<T>(work(), std::move(done));
-                }
-            );
+            post_operation(perform<T, Work>(std::move(work), std::move(done)));
         };
         return await_completion<T>(std::move(start));
     }
@@ -66,22 +61,25 @@ public:
     void close(std::function<void()> last);
 
 private:
-    template <class T>
-    void start_operation(boost::asio::awaitable<T> operation, completion<T> done) {
-        ++operations_;
-        boost::asio::co_spawn(
-            io_,
-            std::move(operation),
-            [this, done = std::move(done)](std::exception_ptr fault, T value) mutable {
-                if (fault) {
-                    done.fail(std::move(fault));
-                } else {
-                    done.succeed(std::move(value));
-                }
-                if (--operations_ == 0) idle_.notify();
-            }
-        );
+    template <class T, class Work>
+    static boost::asio::awaitable<void> perform(std::optional<Work> work, completion<T> done) {
+        T value{};
+        std::exception_ptr fault;
+        try {
+            boost::asio::awaitable<T> operation = (*work)();
+            work.reset();
+            value = co_await std::move(operation);
+        } catch (...) {
+            fault = std::current_exception();
+        }
+        if (fault)
+            done.fail(std::move(fault));
+        else
+            done.succeed(std::move(value));
     }
+
+    /// This is not a template, because each instantiation of co_spawn takes a second to compile.
+    void post_operation(boost::asio::awaitable<void> operation);
 
     boost::asio::awaitable<void> finish(std::function<void()> last);
 
