@@ -34,7 +34,7 @@ std::string write_denial(const std::string& file) {
     const std::string remedy = info.st_uid == ::geteuid() ? "chmod u+w " : "chown " + self + " ";
     return file + " cannot be written by " + self +
            ", the user running this program; the file belongs to " + owner +
-           ". To grant permission, run as root: " + remedy + file + " gives the right";
+           ". To grant permission, run as root: " + remedy + file;
 }
 
 /// SQLite keeps the -wal and the -shm beside the target of a symbolic link.
