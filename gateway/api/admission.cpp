@@ -45,7 +45,7 @@ auth::origin_verdict guard(exchange& request) {
     if (!is_for_anyone && is_open && !auth::is_host_allowed(host, rules))
         throw problem(
             kind::forbidden,
-            "the Host " + api::quoted(host.value_or("")) +
+            "the Host " + api::quote_input(host.value_or("")) +
                 " is not allowed; without tokens, the gateway accepts only localhost and the host "
                 "of --public-url, to prevent DNS rebinding"
         );
@@ -54,7 +54,7 @@ auth::origin_verdict guard(exchange& request) {
     if (verdict == auth::origin_verdict::refused && !is_for_anyone)
         throw problem(
             kind::forbidden,
-            "the origin " + api::quoted(origin.value_or("")) +
+            "the origin " + api::quote_input(origin.value_or("")) +
                 " is not allowed (CORS); add it to the gateway's --allow-origin"
         );
     return verdict;

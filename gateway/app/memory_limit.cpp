@@ -31,11 +31,17 @@ std::optional<std::uint64_t> memory_limit(const control_groups& groups) {
     return least;
 }
 
+void release_free_memory() {
+#ifdef __GLIBC__ // musl has no such call, and returns freed pages to the kernel by itself.
+    ::malloc_trim(0);
+#endif
+}
+
 bool is_memory_short() {
     const std::optional<std::uint64_t> limit = memory_limit({});
     const auto is_short = [&limit] { return own_bytes() > *limit / 10 * 9; };
     if (!limit || !is_short()) return false;
-    ::malloc_trim(0);
+    release_free_memory();
     return is_short();
 }
 

@@ -3,8 +3,6 @@
 #include "app/memory_limit.hpp"
 #include "base/log.hpp"
 
-#include <malloc.h>
-
 namespace streamld::app {
 
 memory_watch::memory_watch(
@@ -29,7 +27,7 @@ void memory_watch::look_later() {
         if (ended || is_stopped_) return;
         // glibc keeps what is freed in the middle of a thread's heap, so their peaks would add up.
         constexpr unsigned looks_between_trims = 15;
-        if (++looks_ % looks_between_trims == 0) ::malloc_trim(0);
+        if (++looks_ % looks_between_trims == 0) release_free_memory();
         const bool is_short = has_limit_ && is_memory_short();
         if (is_short && !gate_.is_short_of_memory())
             log::write(

@@ -15,7 +15,7 @@ constexpr int memory_level = 8;
 // less.
 constexpr int level = Z_BEST_SPEED;
 
-constexpr std::string_view tail{"\x00\x00\xff\xff", 4};
+constexpr std::string_view flush_marker{"\x00\x00\xff\xff", 4};
 constexpr std::size_t step_bytes = 16 * 1024;
 
 struct deflater {
@@ -95,12 +95,13 @@ std::string deflate_message(std::string_view text) {
     with.stream.next_in = reinterpret_cast<Bytef*>(const_cast<char*>(text.data()));
     with.stream.avail_in = static_cast<uInt>(text.size());
     std::string out;
-    std::size_t room = deflateBound(&with.stream, static_cast<uLong>(text.size())) + tail.size();
+    std::size_t room =
+        deflateBound(&with.stream, static_cast<uLong>(text.size())) + flush_marker.size();
     do {
         run_into(out, room, with.stream, [] { return deflate(&with.stream, Z_SYNC_FLUSH); });
         room = step_bytes;
     } while (with.stream.avail_out == 0);
-    out.resize(out.size() - tail.size());
+    out.resize(out.size() - flush_marker.size());
     return out;
 }
 
@@ -109,7 +110,7 @@ std::optional<inflation_fault> inflate_message(std::string& message, std::size_t
     inflateReset(&with.stream);
     std::string out;
     auto fault = inflate_into(out, with, message, bytes_max);
-    if (!fault) fault = inflate_into(out, with, tail, bytes_max);
+    if (!fault) fault = inflate_into(out, with, flush_marker, bytes_max);
     if (fault) return fault;
     // zlib says so where it stands behind a block; elsewhere the message was cut.
     constexpr int at_block_end = 128;

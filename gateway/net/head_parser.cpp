@@ -5,6 +5,7 @@
 #include "net/detail/beast.hpp"
 
 #include <boost/asio/buffer.hpp>
+#include <boost/version.hpp>
 
 #include <algorithm>
 #include <arpa/inet.h>
@@ -88,17 +89,25 @@ private:
         out_.headers.push_back(header_field{view_of(name), view_of(value)});
     }
 
+#if BOOST_VERSION >= 109000
+    void on_trailer_field_impl(http::field, text, text, error_code&) override {}
+#endif
+
     void on_response_impl(int, text, int, error_code&) override {}
 
     void on_header_impl(error_code&) override {}
 
     void on_body_init_impl(const boost::optional<std::uint64_t>&, error_code&) override {}
 
-    std::size_t on_body_impl(text, error_code&) override { return 0; }
+    std::size_t on_body_impl(text, error_code&) override {
+        return 0;
+    }
 
     void on_chunk_header_impl(std::uint64_t, text, error_code&) override {}
 
-    std::size_t on_chunk_body_impl(std::uint64_t, text, error_code&) override { return 0; }
+    std::size_t on_chunk_body_impl(std::uint64_t, text, error_code&) override {
+        return 0;
+    }
 
     void on_finish_impl(error_code&) override {}
 

@@ -15,7 +15,7 @@ using streamld::store::offset_t;
 using streamld::tests::fails_with;
 using streamld::tests::needs_command;
 using streamld::tests::plain_postgres;
-using streamld::tests::quoted;
+using streamld::tests::quote_literal;
 using streamld::tests::run_command;
 using streamld::tests::sql_failure;
 using offsets = std::vector<offset_t>;
@@ -131,9 +131,9 @@ BOOST_AUTO_TEST_CASE(event_goes_with_its_transaction_and_savepoint) {
 
 BOOST_AUTO_TEST_CASE(payload_of_every_type_is_kept_byte_for_byte) {
     const std::string odd = R"( {"b":1e400,"a":12345678901234567890123,"a":"\ud800 \u0000"} )";
-    client.run(publish("'a'", quoted(odd)));
-    client.run(publish("'a'", quoted(odd) + "::json"));
-    client.run(publish("'a'", "convert_to(" + quoted(odd) + ", 'UTF8')"));
+    client.run(publish("'a'", quote_literal(odd)));
+    client.run(publish("'a'", quote_literal(odd) + "::json"));
+    client.run(publish("'a'", "convert_to(" + quote_literal(odd) + ", 'UTF8')"));
     client.run(publish("'a'", R"('{"b":1,"a":2}'::jsonb)"));
     client.run(publish("'a'", "row_to_json(m)") + " FROM (SELECT 1 AS n) AS m");
     client.run("SELECT streamld.publish('a', '\\x00ff'::bytea, content_type => 'image/png')");

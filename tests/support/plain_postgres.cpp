@@ -136,7 +136,7 @@ int plain_postgres::backend_pid() const noexcept {
     return PQbackendPID(raw_);
 }
 
-std::string quoted(const std::string& text) {
+std::string quote_literal(const std::string& text) {
     std::string literal = "E'";
     for (const char c : text) {
         if (c == '\'' || c == '\\') literal += c;

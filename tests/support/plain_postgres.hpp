@@ -59,6 +59,6 @@ private:
 };
 
 /// A text as an SQL literal that means the same under every setting.
-[[nodiscard]] std::string quoted(const std::string& text);
+[[nodiscard]] std::string quote_literal(const std::string& text);
 
 } // namespace streamld::tests

@@ -53,7 +53,7 @@ problem forbidden(std::string detail) {
 }
 
 std::string missing_permission(auth::right needed, std::string_view stream) {
-    const std::string scope = stream.empty() ? "at least one stream" : quoted(stream);
+    const std::string scope = stream.empty() ? "at least one stream" : quote_input(stream);
     if (needed == auth::right::admin)
         return "the token needs both the `admin` and the `publish` permission for " + scope;
     const std::string name = needed == auth::right::publish ? "publish" : "subscribe";
@@ -98,7 +98,8 @@ bool access::may_use_consumer(std::string_view consumer) const noexcept {
 void access::require_consumer(std::string_view consumer) const {
     if (!consumer.empty() && !may_use_consumer(consumer))
         throw forbidden(
-            "the token's `consumers` permission does not include the consumer " + quoted(consumer)
+            "the token's `consumers` permission does not include the consumer " +
+            quote_input(consumer)
         );
 }
 

@@ -81,7 +81,7 @@ void refuse_mirrored(const services& here, std::string_view stream) {
     if (here.mirroring == nullptr || !here.shard_hub.limits().mirrored.has(stream)) return;
     throw problem(
         kind::forbidden,
-        quoted(stream) +
+        quote_input(stream) +
             " is read-only because this gateway mirrors it; publish to the upstream gateway"
     );
 }

@@ -108,9 +108,9 @@ const char* cure_of(std::string_view text, std::size_t at) {
 } // namespace
 
 std::string describe_fault(std::string_view text, const store::json_check& check) {
-    std::string words = std::string(check.fault) + " at byte " + std::to_string(check.at);
-    if (const char* const cure = cure_of(text, check.at)) words.append("; ").append(cure);
-    return words;
+    std::string message = std::string(check.fault) + " at byte " + std::to_string(check.at);
+    if (const char* const cure = cure_of(text, check.at)) message.append("; ").append(cure);
+    return message;
 }
 
 } // namespace streamld::api

@@ -37,7 +37,7 @@ std::string format_of(std::string_view text) {
 }
 
 std::string unknown_name(std::string_view name, std::span<const std::string_view> known) {
-    std::string text = "unknown query parameter " + quoted(name);
+    std::string text = "unknown query parameter " + quote_input(name);
     if (known.empty()) return text + "; this path accepts no parameters";
     text += "; this path accepts:";
     for (const auto one : known) {
@@ -62,7 +62,7 @@ parameters::parameters(std::string_view query, std::span<const std::string_view>
         if (name != "stream" && find(name) != nullptr)
             throw problem(
                 kind::invalid_parameter,
-                "query parameter " + quoted(name) + " appears more than once"
+                "query parameter " + quote_input(name) + " appears more than once"
             );
         const auto text = pair.substr(std::min(equals + 1, pair.size()));
         auto value = name == "format" ? format_of(text) : decode_or_refuse(text, "value");

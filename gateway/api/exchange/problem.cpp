@@ -192,7 +192,7 @@ std::string problem::to_message(std::string_view ref_json) const {
     return message;
 }
 
-std::string quoted(std::string_view text) {
+std::string quote_input(std::string_view text) {
     const auto shown = text.substr(0, quoted_bytes_max);
     return '`' + std::string(shown) + (shown.size() < text.size() ? "...`" : "`");
 }

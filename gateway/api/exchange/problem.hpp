@@ -108,6 +108,6 @@ private:
 };
 
 /// Something the client sent, shortened, in back quotes, for a detail.
-[[nodiscard]] std::string quoted(std::string_view text);
+[[nodiscard]] std::string quote_input(std::string_view text);
 
 } // namespace streamld::api

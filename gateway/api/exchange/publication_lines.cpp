@@ -110,7 +110,7 @@ void read_envelope(
                 "a batch cannot contain tombstones; publish each one with ?tombstone=true"
             );
         else if (!is_of_the_log(member.name))
-            throw place.fault("unknown field " + quoted(member.name));
+            throw place.fault("unknown field " + quote_input(member.name));
     }
     if (!payload) throw place.fault("`payload` is missing");
     check_size(*payload, limits, place);

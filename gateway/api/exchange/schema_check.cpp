@@ -25,7 +25,7 @@ problem violation_of(
         if (!detail.empty()) continue;
         if (has_lines) detail = "line " + std::to_string(line) + ": ";
         detail += "schema validation failed: " +
-                  (fault.pointer.empty() ? "the payload" : api::quoted(fault.pointer)) + ' ' +
+                  (fault.pointer.empty() ? "the payload" : api::quote_input(fault.pointer)) + ' ' +
                   fault.detail;
     }
     return problem(kind::schema_violation, detail).with_errors(errors + ']');

@@ -197,7 +197,8 @@ void websocket_message::check_members() const {
                               std::ranges::count(form->members, one.name) > 0;
         if (!is_known)
             throw problem(
-                kind::invalid_parameter, type_ + " does not accept the field " + quoted(one.name)
+                kind::invalid_parameter,
+                type_ + " does not accept the field " + quote_input(one.name)
             );
     }
 }

@@ -170,7 +170,7 @@ boost::asio::awaitable<void> websocket_session::dispatch(const websocket_message
     } else if (type == "Authenticate") {
         co_await authenticate(message);
     } else {
-        throw problem(kind::invalid_request, "unknown @type " + quoted(type));
+        throw problem(kind::invalid_request, "unknown @type " + quote_input(type));
     }
 }
 
@@ -203,7 +203,7 @@ void websocket_session::end_uncovered() {
     for (const auto& one : subscriptions_.end_uncovered(rights_)) {
         const problem ended(
             kind::forbidden,
-            "the new token lacks the `subscribe` permission for " + quoted(one.stream)
+            "the new token lacks the `subscribe` permission for " + quote_input(one.stream)
         );
         send(ended.to_message(one.ref_json));
     }

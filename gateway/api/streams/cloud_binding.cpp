@@ -47,8 +47,9 @@ void check_attribute_header(
     if (!is_attribute_name(name))
         throw problem(
             kind::invalid_payload,
-            quoted("ce-" + name) + " is not a valid attribute: a name must contain only lowercase "
-                                   "letters and digits, and must not be `data`"
+            quote_input("ce-" + name) +
+                " is not a valid attribute: a name must contain only lowercase "
+                "letters and digits, and must not be `data`"
         );
     if (name != "datacontenttype") return;
     if (content_type.empty()) content_type = store::default_content_type;

@@ -31,7 +31,7 @@ std::optional<std::int64_t> read_rule_limit(const rule_limit& limit, std::string
     if (!number || (limit.counted_in == unit::moment && *number < store::expire_at_min))
         throw problem(
             kind::invalid_payload,
-            api::quoted(limit.member) + " must be " + meaning_of(limit.counted_in) +
+            api::quote_input(limit.member) + " must be " + meaning_of(limit.counted_in) +
                 "; omit it for no limit"
         );
     return number;
@@ -49,12 +49,12 @@ void read_rule_member(const json_member& member, store::retention_rule& to) {
         if (member.name != scope_member(to.scope) || string_value(member.raw) != to.scope.name)
             throw problem(
                 kind::invalid_payload,
-                api::quoted(member.name) + " differs from the one in the URL; omit it"
+                api::quote_input(member.name) + " differs from the one in the URL; omit it"
             );
     } else if (member.name != "source" && member.name != "removed") {
         throw problem(
             kind::invalid_payload,
-            "unknown field " + api::quoted(member.name) +
+            "unknown field " + api::quote_input(member.name) +
                 "; a retention rule accepts count, age, bytes, expireAfter, expireAt and "
                 "guardConsumers"
         );

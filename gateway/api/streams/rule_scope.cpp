@@ -24,7 +24,7 @@ store::retention_scope granted_scope(const exchange& request) {
         problem refusal(
             kind::forbidden,
             "the token's permissions do not cover every stream that begins with " +
-                api::quoted(*prefix)
+                api::quote_input(*prefix)
         );
         refusal.with_bearer_error("insufficient_scope");
         throw refusal;

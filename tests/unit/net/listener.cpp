@@ -95,7 +95,7 @@ BOOST_AUTO_TEST_CASE(a_port_that_somebody_shares_is_refused_all_the_same) {
     const auto at = claim_endpoint(any_port());
     listener other{shard.loop, at, gate, shard.counters};
 
-    BOOST_CHECK_THROW(claim_endpoint(at), boost::system::system_error);
+    BOOST_CHECK_THROW(std::ignore = claim_endpoint(at), boost::system::system_error);
 }
 
 BOOST_AUTO_TEST_CASE(connections_are_handed_over) {

@@ -8,7 +8,6 @@
 
 #include <atomic>
 #include <future>
-#include <latch>
 #include <optional>
 #include <thread>
 
@@ -19,7 +18,7 @@ namespace {
 
 /// A post that goes on after its task has run, as when its thread is descheduled.
 struct lingering_post {
-    std::latch may_return{1};
+    std::atomic<bool> may_return{false};
     std::atomic<bool> has_returned{false};
     bool was_over_in_time = false;
 };
@@ -41,7 +40,7 @@ struct lingering_executor {
     template <class Task>
     void execute(Task task) const {
         asio::post(*loop, std::move(task));
-        post->may_return.wait();
+        post->may_return.wait(false);
         post->has_returned = true;
     }
 };
@@ -57,7 +56,11 @@ public:
     ~loop_end_probe() override { post_->was_over_in_time = post_->has_returned; }
 
 private:
-    void shutdown() override { post_->may_return.count_down(); }
+    // Asio calls this twice.
+    void shutdown() override {
+        post_->may_return = true;
+        post_->may_return.notify_all();
+    }
 
     lingering_post* post_;
 };

@@ -88,10 +88,14 @@ BOOST_AUTO_TEST_CASE(a_tag_that_is_weak_or_of_somebody_else_matches_no_head) {
 BOOST_AUTO_TEST_CASE(what_is_malformed_is_refused) {
     for (const auto* bad :
          {"", "41", "\"", "\"41", "w/\"41\"", "\"41\" \"42\"", "*, \"41\"", "\"41\", *"})
-        BOOST_CHECK_THROW(read_head_condition(request_with({{"If-Match", bad}})), problem);
-    BOOST_CHECK_THROW(read_head_condition(request_with({{"If-None-Match", "\"41\""}})), problem);
+        BOOST_CHECK_THROW(
+            std::ignore = read_head_condition(request_with({{"If-Match", bad}})), problem
+        );
     BOOST_CHECK_THROW(
-        read_head_condition(request_with({{"If-Match", "\"0\""}, only_new})), problem
+        std::ignore = read_head_condition(request_with({{"If-None-Match", "\"41\""}})), problem
+    );
+    BOOST_CHECK_THROW(
+        std::ignore = read_head_condition(request_with({{"If-Match", "\"0\""}, only_new})), problem
     );
 }
 
