@@ -268,6 +268,15 @@ test("with --store a command works on a store itself, and leaves nothing behind"
   assert.deepEqual(await readdir(dir), before);
 });
 
+test("with --store a command uses the current directory if there is no temporary directory", async () => {
+  const before = await readdir(dir);
+
+  const result = await run("env", ["-C", dir, `TMPDIR=${dir}/absent`, "streamld", "publish", "no-tmp", "1", "--store", gateway.store]);
+
+  assert.deepEqual(result, { code: 0, stdout: "1\n", stderr: "" });
+  assert.deepEqual(await readdir(dir), before);
+});
+
 test("a token is wanted, taken from a file or the environment, and never printed", async (t) => {
   const tokens = operatorFile(tokenLines({ reader: { subscribe: ["open.*"] } }), t);
   const closed = await startGateway(t, { args: ["--tokens", tokens] });

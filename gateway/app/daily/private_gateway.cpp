@@ -12,6 +12,7 @@
 #include <fstream>
 #include <stdexcept>
 #include <string_view>
+#include <sys/auxv.h>
 #include <sys/prctl.h>
 #include <sys/wait.h>
 #include <system_error>
@@ -22,11 +23,18 @@ namespace streamld::app {
 
 namespace {
 
+/// A container may have no writable /tmp, so the current directory is the fallback.
 std::string new_private_folder() {
-    std::string path = (std::filesystem::temp_directory_path() / "streamld-XXXXXX").string();
-    if (::mkdtemp(path.data()) == nullptr)
-        throw std::system_error(errno, std::generic_category(), path);
-    return path;
+    std::error_code ignored; // The path is then empty.
+    for (const auto& parent : {std::filesystem::temp_directory_path(ignored), {}}) {
+        std::string path = (parent / "streamld-XXXXXX").string();
+        if (::mkdtemp(path.data()) != nullptr) return path;
+    }
+    throw std::system_error(
+        errno,
+        std::generic_category(),
+        "cannot create a temporary directory; set TMPDIR to a writable directory"
+    );
 }
 
 /// The settings of a gateway that serves for good are not for this one.
@@ -44,6 +52,8 @@ std::vector<char*> environment_without_settings() {
     ::setpgid(0, 0);                    // Ctrl-C is for the command, which needs it to the end.
     ::dup2(output, STDOUT_FILENO);
     ::execve("/proc/self/exe", arguments, variables);
+    // Without /proc, as in a chroot, use the path that this process was started with.
+    ::execve(reinterpret_cast<const char*>(::getauxval(AT_EXECFN)), arguments, variables);
     ::_exit(EXIT_FAILURE);
 }
 
