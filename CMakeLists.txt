@@ -6,6 +6,8 @@ option(STREAMLD_PROGRAM "Build the gateway, not only the store" ${PROJECT_IS_TOP
 option(STREAMLD_TESTS "Build the test programs" ${PROJECT_IS_TOP_LEVEL})
 option(STREAMLD_WERROR "Treat warnings as errors" OFF)
 option(STREAMLD_SYSTEM_SQLITE "Build the program with the system's SQLite" OFF)
+option(STREAMLD_PORTABLE "Link Boost, RE2 and liburing statically if their archives are installed" OFF)
+set(STREAMLD_UNITY_SIZE 1000 CACHE STRING "The most source files that a unity build compiles as one")
 set(STREAMLD_SANITIZE "" CACHE STRING "Value for -fsanitize=, for example address,undefined")
 
 # ---------------------------------------------------------------- compiler
@@ -18,13 +20,16 @@ set(CMAKE_CXX_STANDARD 20)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)
 
 # NDEBUG stays off on purpose: a violated invariant stops the program in every build.
-set(CMAKE_CXX_FLAGS_RELEASE "-O2 -g1")
+set(CMAKE_CXX_FLAGS_RELEASE -O2)
 
-# Most of a build's time goes into reading headers, so release, asan and tsan compile the sources of a
-# folder together (CMakePresets.json). streamld_layer() makes the groups: those of CMake name their
-# sources by whole paths, so that no clone could take what was compiled for another one.
+# Most of a build's time goes into headers and templates, so the default is a unity build. CMake's own unity files
+# contain absolute paths, which would keep clones from sharing ccache, so streamld_sources() writes them instead.
+if(NOT DEFINED CMAKE_UNITY_BUILD)
+  set(CMAKE_UNITY_BUILD ON)
+endif()
 set(is_grouped ${CMAKE_UNITY_BUILD})
 set(CMAKE_UNITY_BUILD OFF)
 
@@ -70,7 +75,11 @@ target_compile_options(
 if(is_grouped)
   # GCC takes each source of a group for a header, and reports what is unnamed in it, and what a
   # coroutine's frame is allocated with.
-  target_compile_options(streamld_options INTERFACE -Wno-subobject-linkage -Wno-mismatched-new-delete)
+  target_compile_options(
+    streamld_options INTERFACE "$<$<CXX_COMPILER_ID:GNU>:-Wno-subobject-linkage;-Wno-mismatched-new-delete>"
+  )
+  # Clang reports variables that shadow private names of other sources in the group.
+  target_compile_options(streamld_options INTERFACE $<$<CXX_COMPILER_ID:Clang>:-Wno-shadow>)
   # ccache names the sources as they are seen from build/<preset>.
   target_compile_options(streamld_options INTERFACE -fmacro-prefix-map=../../=)
   # GCC collects no garbage below so many KiB: some percent less time, and the same code.
@@ -93,9 +102,10 @@ endif()
 
 # Whoever links the store from another folder links these, too.
 set(CMAKE_FIND_PACKAGE_TARGETS_GLOBAL ON)
+include(gateway/package/bundled_libraries.cmake)
 
 # the store's; store/package/streamldConfig.cmake finds the same for an installed one
-find_package(Boost 1.81 REQUIRED COMPONENTS system json)
+find_package(Boost 1.81 CONFIG REQUIRED COMPONENTS json)
 find_package(SQLite3 REQUIRED)
 find_package(OpenSSL REQUIRED COMPONENTS Crypto)
 find_package(Threads REQUIRED)
@@ -105,44 +115,39 @@ pkg_check_modules(libpq REQUIRED IMPORTED_TARGET GLOBAL libpq)
 
 # the program's
 if(STREAMLD_PROGRAM)
-  find_package(Boost 1.81 REQUIRED COMPONENTS program_options)
+  find_package(Boost 1.81 CONFIG REQUIRED COMPONENTS program_options)
   find_package(ZLIB REQUIRED)
-  find_package(CURL REQUIRED)
   find_package(OpenSSL REQUIRED COMPONENTS SSL)
-  pkg_check_modules(liburing REQUIRED IMPORTED_TARGET liburing)
+  pkg_check_modules(libcurl REQUIRED IMPORTED_TARGET libcurl)
+  streamld_find_unstable_module(liburing REQUIRED IMPORTED_TARGET liburing)
   pkg_check_modules(libidn2 REQUIRED IMPORTED_TARGET libidn2)
-  pkg_check_modules(re2 REQUIRED re2)
+  streamld_find_unstable_module(re2 REQUIRED re2)
   pkg_check_modules(pcre2 REQUIRED IMPORTED_TARGET libpcre2-32)
-  if(STREAMLD_TESTS)
-    find_package(Boost 1.81 REQUIRED COMPONENTS unit_test_framework)
-  endif()
 endif()
 
-# A larger group is compiled sooner from scratch, as sanitizers' builds mostly are, and later after a change.
-set(group_size 8)
-if(STREAMLD_SANITIZE)
-  set(group_size 32)
-endif()
-
-# Adds the sources of one folder to <target>: each by itself, or in groups. Those that compile a part
-# of Boost stay alone.
-function(streamld_layer target folder)
-  file(GLOB sources CONFIGURE_DEPENDS RELATIVE "${PROJECT_SOURCE_DIR}" "${PROJECT_SOURCE_DIR}/${folder}/*.cpp")
+# streamld_sources(<target> <optimization> <parent> <directory>...) adds the sources of directories in <parent> to
+# <target>. A unity build compiles them as one file. A release build uses the given optimization level: -O2 for the
+# path of an event, and lower levels, which compile faster, for the rest (docs/development/benchmarks.md).
+function(streamld_sources target optimization parent)
+  list(TRANSFORM ARGN REPLACE ".+" "${PROJECT_SOURCE_DIR}/${parent}/\\0/*.cpp" OUTPUT_VARIABLE patterns)
+  file(GLOB sources CONFIGURE_DEPENDS RELATIVE "${PROJECT_SOURCE_DIR}" ${patterns})
+  list(REMOVE_ITEM sources ${asio_source})
   if(is_grouped)
     set(rest ${sources})
-    list(FILTER rest EXCLUDE REGEX "/boost_[a-z_]*impl")
-    list(FILTER sources INCLUDE REGEX "/boost_[a-z_]*impl")
-    # Boost must be told what they are before any of its headers is read.
-    set_source_files_properties(${sources} PROPERTIES SKIP_PRECOMPILE_HEADERS ON)
+    set(sources "")
+    set(number "")
     while(rest)
-      list(SUBLIST rest 0 ${group_size} members)
+      list(SUBLIST rest 0 ${STREAMLD_UNITY_SIZE} members)
       list(REMOVE_ITEM rest ${members})
-      list(GET members 0 first)
       list(JOIN members ">\n#include <" lines)
-      file(CONFIGURE OUTPUT "groups/${first}" CONTENT "#include <${lines}>\n")
-      list(APPEND sources "${PROJECT_BINARY_DIR}/groups/${first}")
+      set(group "${PROJECT_BINARY_DIR}/groups/${parent}${optimization}${number}.cpp")
+      file(CONFIGURE OUTPUT "${group}" CONTENT "#include <${lines}>\n")
+      list(APPEND sources "${group}")
+      list(LENGTH sources number)
+      string(PREPEND number -)
     endwhile()
   endif()
+  set_source_files_properties(${sources} PROPERTIES COMPILE_OPTIONS $<$<CONFIG:Release>:${optimization}>)
   target_sources(${target} PRIVATE ${sources})
 endfunction()
 
@@ -181,17 +186,31 @@ function(streamld_files target table folder)
     COMMENT "Embedding ${folder}"
     VERBATIM
   )
-  target_sources(${target} PRIVATE "${output}")
+  # If <target> had the generated file, its other sources would wait for the libraries that it links.
+  add_library(streamld_${table} OBJECT "${output}")
+  target_include_directories(streamld_${table} PRIVATE "${PROJECT_SOURCE_DIR}/gateway")
+  target_sources(${target} PRIVATE $<TARGET_OBJECTS:streamld_${table}>)
 endfunction()
 
 # ---------------------------------------------------------------- store
 
-add_library(streamld_store STATIC)
+# CMake 4.3 renamed this target, and warns about the old name.
+set(system_sqlite $<IF:$<TARGET_EXISTS:SQLite3::SQLite3>,SQLite3::SQLite3,SQLite::SQLite3>)
+# SQLite takes longest to compile. Its target comes first, so that Ninja starts it first.
+if(STREAMLD_SYSTEM_SQLITE)
+  add_library(streamld_sqlite INTERFACE)
+  target_link_libraries(streamld_sqlite INTERFACE ${system_sqlite})
+elseif(STREAMLD_PROGRAM)
+  include(store/sqlite/amalgamation.cmake)
+endif()
+
+set(asio_source store/boost_asio_impl.cpp)
+add_library(streamld_store STATIC ${asio_source})
 add_library(streamld::store ALIAS streamld_store)
-streamld_layer(streamld_store store)
+streamld_sources(streamld_store -O2 store . sqlite)
+streamld_sources(streamld_store -O1 store postgres postgres/libpq)
 
 # engine: SQLite
-streamld_layer(streamld_store store/sqlite)
 streamld_schema(streamld_store sqlite)
 target_include_directories(streamld_store SYSTEM PRIVATE ${SQLite3_INCLUDE_DIRS})
 # Two copies of SQLite in one process can damage a file that both have open. So a program that uses the
@@ -199,19 +218,11 @@ target_include_directories(streamld_store SYSTEM PRIVATE ${SQLite3_INCLUDE_DIRS}
 set(has_own_sqlite $<BOOL:$<TARGET_PROPERTY:STREAMLD_OWN_SQLITE>>)
 target_link_libraries(
   streamld_store
-  INTERFACE $<BUILD_INTERFACE:$<IF:${has_own_sqlite},streamld_sqlite,SQLite::SQLite3>>
-            $<INSTALL_INTERFACE:SQLite::SQLite3>
+  INTERFACE $<BUILD_INTERFACE:$<IF:${has_own_sqlite},streamld_sqlite,${system_sqlite}>>
+            $<INSTALL_INTERFACE:${system_sqlite}>
 )
-if(STREAMLD_SYSTEM_SQLITE)
-  add_library(streamld_sqlite INTERFACE)
-  target_link_libraries(streamld_sqlite INTERFACE SQLite::SQLite3)
-elseif(STREAMLD_PROGRAM)
-  include(store/sqlite/amalgamation.cmake)
-endif()
 
 # engine: Postgres
-streamld_layer(streamld_store store/postgres/libpq)
-streamld_layer(streamld_store store/postgres)
 streamld_schema(streamld_store postgres)
 target_link_libraries(streamld_store PRIVATE PkgConfig::libpq)
 
@@ -229,7 +240,7 @@ target_compile_definitions(
 )
 target_link_libraries(
   streamld_store
-  PUBLIC Boost::headers Boost::system Boost::json Threads::Threads
+  PUBLIC Boost::headers Boost::json Threads::Threads
   PRIVATE OpenSSL::Crypto $<BUILD_INTERFACE:streamld_options>
 )
 
@@ -243,61 +254,30 @@ endif()
 # ---------------------------------------------------------------- gateway
 
 add_library(streamld_gateway STATIC)
-# lowest layer first
-streamld_layer(streamld_gateway gateway/base)
-streamld_layer(streamld_gateway gateway/metrics)
-streamld_layer(streamld_gateway gateway/net)
-streamld_layer(streamld_gateway gateway/hub)
-streamld_layer(streamld_gateway gateway/retention)
-streamld_layer(streamld_gateway gateway/mirror)
-streamld_layer(streamld_gateway gateway/auth)
-streamld_layer(streamld_gateway gateway/schemas/checker)
-streamld_layer(streamld_gateway gateway/schemas)
-target_include_directories(streamld_gateway SYSTEM PRIVATE ${re2_INCLUDE_DIRS})
-# Not as an imported target, whose flags may name an older standard of C++.
-target_link_libraries(streamld_gateway PRIVATE ${re2_LINK_LIBRARIES})
-target_link_libraries(streamld_gateway PRIVATE PkgConfig::pcre2)
-streamld_layer(streamld_gateway gateway/delivery)
-streamld_layer(streamld_gateway gateway/api/exchange)
-streamld_layer(streamld_gateway gateway/api/streams)
-streamld_layer(streamld_gateway gateway/api/live)
-streamld_layer(streamld_gateway gateway/api/site)
-streamld_layer(streamld_gateway gateway/api/durable)
-streamld_layer(streamld_gateway gateway/api)
+streamld_sources(streamld_gateway -O2 gateway base metrics net hub delivery api api/exchange api/live)
+streamld_sources(streamld_gateway -O1 gateway api/streams api/durable auth mirror schemas schemas/checker)
+streamld_sources(streamld_gateway -Og gateway app app/settings app/mirror retention api/site)
+streamld_sources(streamld_gateway -Og gateway/app daily remote doctor maintenance)
+streamld_list_bundled_libraries(streamld_gateway)
 streamld_files(streamld_gateway document_files gateway/api/site/documents)
 # What web/build.mjs has made. Without npm there is nothing, and the table is empty.
 streamld_files(streamld_gateway site_files web/dist)
-streamld_layer(streamld_gateway gateway/app/maintenance)
-streamld_layer(streamld_gateway gateway/app/remote)
-streamld_layer(streamld_gateway gateway/app/settings)
-streamld_layer(streamld_gateway gateway/app/daily)
-streamld_layer(streamld_gateway gateway/app/mirror)
-streamld_layer(streamld_gateway gateway/app/doctor)
-streamld_layer(streamld_gateway gateway/app)
+target_include_directories(streamld_gateway SYSTEM PRIVATE ${re2_INCLUDE_DIRS})
+# Not as an imported target, whose flags may name an older standard of C++.
+target_link_libraries(streamld_gateway PRIVATE ${re2_LINK_LIBRARIES} PkgConfig::pcre2)
 target_include_directories(streamld_gateway PUBLIC "${PROJECT_SOURCE_DIR}/gateway")
-# Beast is compiled once, in gateway/net/boost_impl.cpp.
-target_compile_definitions(
-  streamld_gateway PUBLIC BOOST_BEAST_SEPARATE_COMPILATION PRIVATE STREAMLD_VERSION="${PROJECT_VERSION}"
-)
+target_compile_definitions(streamld_gateway PRIVATE STREAMLD_VERSION="${PROJECT_VERSION}")
 target_link_libraries(
   streamld_gateway
   PUBLIC streamld_store Boost::program_options
-  PRIVATE PkgConfig::liburing PkgConfig::libidn2 OpenSSL::SSL ZLIB::ZLIB CURL::libcurl streamld_options
+  PRIVATE PkgConfig::liburing PkgConfig::libidn2 OpenSSL::SSL ZLIB::ZLIB PkgConfig::libcurl streamld_options
 )
-if(is_grouped)
-  # What most groups read, in two seconds each.
-  target_precompile_headers(
-    streamld_gateway
-    PRIVATE <utility> <algorithm> <chrono> <functional> <map> <mutex> <span> <unordered_map> <variant>
-            <boost/asio/awaitable.hpp> <boost/asio/io_context.hpp> <boost/asio/ip/tcp.hpp>
-            <boost/asio/post.hpp> <boost/asio/steady_timer.hpp> <boost/asio/use_awaitable.hpp>
-            <boost/json/parse.hpp> <boost/json/value.hpp>
-  )
-endif()
 
 # ---------------------------------------------------------------- program
 
-add_executable(streamld gateway/main.cpp)
+# The linker keeps the first copy of an inline function, so the objects are listed with the optimized ones first.
+add_executable(streamld $<TARGET_OBJECTS:streamld_store> $<TARGET_OBJECTS:streamld_gateway> gateway/main.cpp)
+target_compile_definitions(streamld PRIVATE $<$<BOOL:${STREAMLD_STATIC}>:STREAMLD_STATIC>)
 target_link_libraries(streamld PRIVATE streamld_gateway streamld_options)
 target_link_options(streamld PRIVATE LINKER:-z,relro,-z,now)
 set_target_properties(streamld PROPERTIES STREAMLD_OWN_SQLITE ON)

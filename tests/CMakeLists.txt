@@ -52,6 +52,9 @@ endfunction()
 
 # ---------------------------------------------------------------- shared parts
 
+set(Boost_USE_STATIC_LIBS OFF)
+find_package(Boost 1.81 CONFIG REQUIRED COMPONENTS unit_test_framework)
+
 add_library(streamld_test_main OBJECT support/boost_test_main.cpp)
 target_link_libraries(streamld_test_main PUBLIC Boost::unit_test_framework PRIVATE streamld_options)
 target_compile_definitions(streamld_test_main PUBLIC BOOST_TEST_DYN_LINK)
@@ -176,6 +179,8 @@ if(NOT NODE)
   set(NODE node)
 endif()
 
+set(STREAMLD_TESTED_PROGRAM $<TARGET_FILE:streamld> CACHE STRING "The executable that the Node tests run")
+
 # streamld_node_test(<name> <label> <source> <sqlite|postgres>)
 function(streamld_node_test name label source engine)
   set(wrapper "")
@@ -188,7 +193,7 @@ function(streamld_node_test name label source engine)
     WORKING_DIRECTORY "${CMAKE_CURRENT_SOURCE_DIR}"
   )
   set(environment
-      "${test_environment}" "STREAMLD_BIN=$<TARGET_FILE:streamld>"
+      "${test_environment}" "STREAMLD_BIN=${STREAMLD_TESTED_PROGRAM}"
       "STREAMLD_SANITIZE=${STREAMLD_SANITIZE}" "STREAMLD_TEST_STORE=${engine}"
   )
   set_tests_properties(

@@ -29,10 +29,11 @@ int run_version(command_arguments arguments) {
     const auto is_help = [](std::string_view word) { return word == "--help" || word == "-h"; };
     if (std::ranges::any_of(arguments, is_help))
         std::cout << "usage: streamld version\n\n"
-                     "Prints the versions of streamld and of the SQLite library that it uses.\n";
+                     "Prints the versions of streamld and of the libraries built into it.\n";
     else
         std::cout << "streamld " << STREAMLD_VERSION << "\nSQLite " << store::sqlite_version()
-                  << "\n";
+                  << "\n"
+                  << bundled_libraries();
     return exit_done;
 }
 

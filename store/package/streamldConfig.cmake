@@ -1,7 +1,7 @@
 # find_package(streamld): the store as a C++ library, in the target streamld::store.
 
 include(CMakeFindDependencyMacro)
-find_dependency(Boost 1.81 COMPONENTS system json)
+find_dependency(Boost 1.81 CONFIG COMPONENTS json)
 # The system's, which the whole program must share: two copies of SQLite in one process can damage a file.
 find_dependency(SQLite3)
 find_dependency(OpenSSL COMPONENTS Crypto)

@@ -1,4 +1,4 @@
-# The long form. The libraries are those of the preset `release`, so ccache has them. The sources that
+# The long form. The libraries are built as in the preset `release`, in smaller groups. The sources that
 # plan.json names are compiled a second time, with sanitizers and with counters for libFuzzer and gcov.
 file(GLOB clang_libraries /usr/lib/llvm-*/lib/clang/*/lib/linux)
 find_library(LIBFUZZER clang_rt.fuzzer_no_main-${CMAKE_SYSTEM_PROCESSOR} PATHS ${clang_libraries} REQUIRED)

@@ -51,7 +51,8 @@ FENCED = {
     r"<boost/beast": r"gateway/net/[^/]+\.cpp|gateway/net/detail/.*",
     r"<sqlite3\.h>": r"store/sqlite/([^/]+\.cpp|detail/.*)",
     r"<openssl/": r"gateway/auth/(detail/.*|digest\.cpp|jwt_key(_file)?\.cpp)"
-                  r"|gateway/net/(websocket_handshake|tls_identity|tls_stream)\.cpp|store/encoding\.cpp",
+                  r"|gateway/net/(websocket_handshake|tls_identity|tls_stream)\.cpp|store/encoding\.cpp"
+                  r"|gateway/app/static_runtime\.cpp",
     r"<pcre2\.h>": r"gateway/schemas/checker/backtracking_regex\.cpp",
     r"<re2/": r"gateway/schemas/checker/pattern\.cpp",
     r"<idn2\.h>": r"gateway/auth/origin\.cpp",

@@ -13,6 +13,7 @@ import { needsCommand } from "../integration/support/tools.mjs";
 import { runOk } from "./support/run.mjs";
 
 const root = fileURLToPath(new URL("../..", import.meta.url));
+const cmake = process.env.STREAMLD_TEST_CMAKE ?? "cmake";
 
 describe("another project", () => {
   let folder;
@@ -29,17 +30,17 @@ describe("another project", () => {
     await copyFile(join(root, "tests/examples/outbox.cpp"), join(project, "outbox.cpp"));
     const head = ["cmake_minimum_required(VERSION 3.25)", "project(shop CXX)"];
     await writeFile(join(project, "CMakeLists.txt"), [...head, ...lines, ""].join("\n"));
-    await runOk("cmake", "-G", "Ninja", "-S", project, "-B", join(project, "build"), ...options);
+    await runOk(cmake, "-G", "Ninja", "-S", project, "-B", join(project, "build"), ...options);
     return join(project, "build");
   }
 
   it("finds an installed store, and its program runs", async () => {
     const prefix = join(folder, "installed");
-    await runOk("cmake", "--install", dirname(program), "--component", "library", "--prefix", prefix);
+    await runOk(cmake, "--install", dirname(program), "--component", "library", "--prefix", prefix);
 
     const lines = ["find_package(streamld 0.1 REQUIRED)", "add_executable(shop outbox.cpp)", "target_link_libraries(shop PRIVATE streamld::store)"];
     const build = await configure("installed-shop", lines, `-DCMAKE_PREFIX_PATH=${prefix}`);
-    await runOk("cmake", "--build", build);
+    await runOk(cmake, "--build", build);
 
     assert.match(await runOk("env", "-C", build, "./shop"), /^one order, one event$/m);
     assert.match(await readFile(join(build, "build.ninja"), "utf8"), /libsqlite3\.so/, "the SQLite that its other parts use");
@@ -56,6 +57,6 @@ describe("another project", () => {
     ];
     const build = await configure("fetched-shop", lines);
 
-    await runOk("cmake", "--build", build, "--target", "shop");
+    await runOk(cmake, "--build", build, "--target", "shop");
   });
 });

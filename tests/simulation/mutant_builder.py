@@ -1,7 +1,7 @@
 """Links the simulation with a hub of which one source is changed, by the commands of the release build.
 
-The library's hub is compiled in groups, where one source has another's functions inlined. So all of
-the hub is linked ahead of the library: each source that has a mutation alone, the others as one.
+The library compiles the hub in a unity build, where one source has another's functions inlined. Therefore the hub and
+the layers below it are linked ahead of the library: each source that has a mutation alone, and the others as one.
 """
 
 import json
@@ -17,13 +17,14 @@ class MutantBuilder:
         self.folder = build / "mutants"
         self.folder.mkdir(exist_ok=True)
         entries = json.loads((build / "compile_commands.json").read_text())
-        hub_object = next(entry["command"] for entry in entries if "/gateway/hub/" in entry["file"])
+        hub_object = next(entry["command"] for entry in entries if entry["file"].endswith("/gateway-O2.cpp"))
         compiling = self.command_for(word_behind("-o", shlex.split(hub_object)))
         self.compiler = compiling[:compiling.index("-MD")]
         self.linker = [word for word in self.command_for("tests/streamld_simulation") if word not in (":", "&&")]
 
         alone = sorted({mutation.file for mutation in MUTATIONS})
-        others = [f"#include <hub/{path.name}>\n" for path in sorted(HUB.glob("*.cpp")) if path.name not in alone]
+        sources = [path for layer in ("base", "metrics", "hub") for path in sorted((HUB.parent / layer).glob("*.cpp"))]
+        others = [f'#include "{path}"\n' for path in sources if path.parent != HUB or path.name not in alone]
         self.objects = {file: self.compile(file, (HUB / file).read_text()) for file in alone}
         self.objects["others.cpp"] = self.compile("others.cpp", "".join(others))
 
