@@ -1,0 +1,65 @@
+# Tests every change. A tag such as v0.1.0 also publishes a release; see docs/development/releases.md.
+name: CI
+
+on:
+  pull_request:
+  push:
+    branches: [main]
+    tags: ["v*"]
+
+permissions:
+  contents: read
+
+jobs:
+  build:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 120
+    container:
+      image: debian:12
+      # Some tests mount file systems, create namespaces or run containers.
+      options: --init --privileged --cgroupns host
+    steps:
+      # Without git, the checkout would lack the history that the lint and the package's version need.
+      - name: Install git
+        run: |
+          apt-get update
+          apt-get install --yes --no-install-recommends git ca-certificates
+          git config --system --add safe.directory '*'
+      - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0
+          persist-credentials: false
+
+      - name: Check that the tag matches the version
+        if: github.ref_type == 'tag'
+        run: grep -F "project(streamld VERSION ${GITHUB_REF_NAME#v} " CMakeLists.txt
+
+      - run: .ci/run
+
+      - name: Build and test the release
+        if: github.ref_type == 'tag'
+        env:
+          STREAMLD_REQUIRE_SECURITY_UPDATES: "1"
+        run: |
+          ./dev release
+          ./dev portability downloads
+      - uses: actions/upload-artifact@v4
+        if: github.ref_type == 'tag'
+        with:
+          name: dist
+          path: build/dist/
+
+  publish:
+    if: github.ref_type == 'tag'
+    needs: build
+    runs-on: ubuntu-24.04
+    permissions:
+      contents: write
+    steps:
+      - uses: actions/download-artifact@v4
+        with:
+          name: dist
+      - name: Create the release
+        env:
+          GH_TOKEN: ${{ github.token }}
+        run: gh release create "$GITHUB_REF_NAME" --repo "$GITHUB_REPOSITORY" --verify-tag --generate-notes ./*
