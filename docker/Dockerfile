@@ -6,7 +6,7 @@
 
 # ---------------------------------------------------------------- build
 
-FROM debian:bookworm-slim AS build
+FROM debian:bookworm-slim AS source
 WORKDIR /src
 # The build dependencies change less often than the sources, so they have their own layer.
 COPY dev ./
@@ -15,13 +15,16 @@ COPY web/client/package.json web/client/
 COPY web/dashboard/package.json web/dashboard/
 RUN ./dev setup --build
 COPY . .
-RUN ./dev package && mv build/release/*.deb /streamld.deb
+
+FROM source AS build
+RUN ./dev static && mv build/static-*/image /image && chown 10001:10001 /image/data
 
 # ---------------------------------------------------------------- test
 
 # Runs the tests that need neither a browser nor a database server. ./dev test runs all tests.
-FROM build AS test
-RUN cmake --build --preset release --target unit_tests contract_tests \
+FROM source AS test
+RUN ./dev build \
+    && cmake --build --preset release --target unit_tests contract_tests \
     && ctest --preset release --label-regex 'unit|contract' --exclude-regex postgres
 
 # ---------------------------------------------------------------- the proxies
@@ -71,20 +74,15 @@ CMD ["caddy", "run", "--config", "/etc/streamld/Caddyfile"]
 
 # ---------------------------------------------------------------- the gateway
 
-FROM debian:bookworm-slim AS gateway
-# Create the user before installing the package, so that it has a fixed ID for the ownership of mounted directories.
-RUN groupadd --gid 10001 streamld \
-    && useradd --uid 10001 --gid streamld --home-dir /data --no-create-home streamld \
-    && install -d -o streamld -g streamld /data
-# The Debian package pulls in the required libraries.
-COPY --from=build /streamld.deb /tmp/
-RUN apt-get update \
-    && apt-get install --yes --no-install-recommends /tmp/streamld.deb \
-    && rm -rf /var/lib/apt/lists/* /tmp/streamld.deb
+# The image contains the static executable, CA certificates and one user. It has no shell.
+# gateway/package/release/make_image.py gives the image of a release the same settings.
+FROM scratch AS gateway
+COPY --from=build /image /
+ENV PATH=/usr/bin
 # The store is /data/streamld.db. The gateway writes nowhere else.
 WORKDIR /data
 VOLUME /data
-USER streamld
+USER 10001:10001
 EXPOSE 8080
 HEALTHCHECK --interval=10s --timeout=5s --start-period=30s CMD ["streamld", "health"]
 ENTRYPOINT ["streamld"]

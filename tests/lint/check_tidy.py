@@ -15,7 +15,7 @@ from collections import defaultdict
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from sources import ROOT, cpp_files
+from sources import ROOT, cpp_files, require_llvm_14
 
 BASELINE = "3046d72"
 BUILD = ROOT / "build/dev"  # The only preset without GCC's precompiled headers, which clang cannot read.
@@ -86,6 +86,7 @@ def check(group: str, names: list[str], commands: list[dict[str, str]]) -> bool:
 
 
 def main() -> int:
+    require_llvm_14("clang-tidy")
     try:
         exempt = exempt_files()
     except subprocess.CalledProcessError:

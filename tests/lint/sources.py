@@ -1,6 +1,8 @@
 """Which C++ files the lints look at, how they read them, and how they report."""
 
+import os
 import re
+import shutil
 import subprocess
 import sys
 from pathlib import Path
@@ -32,6 +34,14 @@ def cpp_files(*folders):
 def blank(text):
     """Comments and literals become spaces; line numbers stay."""
     return IGNORED.sub(lambda match: re.sub(r"[^\n]", " ", match.group(0)), text)
+
+
+def require_llvm_14(tool):
+    """Other versions format and judge the same code differently, so the lint is skipped with them, except in CI."""
+    if shutil.which(tool) and "version 14." in subprocess.check_output([tool, "--version"], text=True):
+        return
+    print(f"skipped: this check needs version 14 of {tool}, which Debian 12 has")
+    sys.exit(1 if os.environ.get("STREAMLD_REQUIRE_TOOLS") == "1" else 0)
 
 
 def finish(lint, files, faults):

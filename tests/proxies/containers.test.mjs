@@ -3,36 +3,17 @@
 // Docker's; 127.0.0.2 and further addresses play containers.
 
 import assert from "node:assert/strict";
-import dgram from "node:dgram";
 import { readFileSync } from "node:fs";
 import http from "node:http";
 import { join } from "node:path";
 import { describe, test } from "node:test";
 import { startGateway } from "../integration/support/gateway.mjs";
 import { call } from "../integration/support/http.mjs";
+import { startNameServer } from "../integration/support/name_server.mjs";
 import { freePort } from "../integration/support/port.mjs";
 import { until } from "../integration/support/wait.mjs";
 import { last, parseDockerfile } from "./support/dockerfile.mjs";
 import { changed, docker, shippedHaproxy, shippedNginx } from "./support/proxies.mjs";
-
-/** Answers every question for an IPv4 address with `addresses`. */
-async function startNameServer(t, addresses) {
-  const socket = dgram.createSocket("udp4");
-  socket.on("message", (query, from) => {
-    const questionEnd = query.indexOf(0, 12) + 5;
-    const question = query.subarray(12, questionEnd);
-    const found = question.readUInt16BE(question.length - 4) === 1 ? addresses : [];
-    const head = Buffer.from(query.subarray(0, 12));
-    head.writeUInt16BE(0x8180, 2); // An answer, without an error.
-    head.writeUInt16BE(found.length, 6);
-    head.fill(0, 8); // No further sections.
-    const answers = found.map((address) => Buffer.from([0xc0, 12, 0, 1, 0, 1, 0, 0, 0, 1, 0, 4, ...address.split(".").map(Number)]));
-    socket.send(Buffer.concat([head, question, ...answers]), from.port, from.address);
-  });
-  await new Promise((resolve) => socket.bind(0, "127.0.0.1", resolve));
-  t.after(() => socket.close());
-  return socket.address().port;
-}
 
 /** The port must be the same at both addresses, as it is in containers. */
 async function startContainers(t) {

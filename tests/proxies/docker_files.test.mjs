@@ -3,10 +3,13 @@
 
 import assert from "node:assert/strict";
 import { existsSync, readFileSync } from "node:fs";
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, test } from "node:test";
 import { parse } from "yaml";
 import { runToEnd } from "../integration/support/gateway.mjs";
+import { runOk } from "../packages/support/run.mjs";
 import { last, parseDockerfile } from "./support/dockerfile.mjs";
 import { docker } from "./support/proxies.mjs";
 
@@ -19,7 +22,7 @@ describe("Dockerfile", () => {
     test(`stage ${stage.name} copies what exists, from stages before it`, () => {
       const before = stageNames.slice(0, index);
 
-      assert.ok(stage.from === "debian:bookworm-slim" || before.includes(stage.from), stage.from);
+      assert.ok(["debian:bookworm-slim", "scratch"].includes(stage.from) || before.includes(stage.from), stage.from);
       for (const { stage: from, sources } of stage.steps.filter(({ word }) => word === "COPY")) {
         if (from) assert.ok(before.includes(from), `the stage ${from}`);
         else for (const source of sources) assert.ok(existsSync(join(project, source)), source);
@@ -36,6 +39,35 @@ describe("Dockerfile", () => {
 
   test("what runs in the end does not run as root", () => {
     for (const stage of stages.filter((one) => last(one, "CMD"))) assert.notEqual(last(stage, "USER")?.rest ?? "root", "root", stage.name);
+  });
+
+  test("the image of a release has the settings of the gateway stage", async (t) => {
+    const directory = await mkdtemp(join(tmpdir(), "streamld-image-"));
+    t.after(() => rm(directory, { recursive: true }));
+    const image = join(directory, "image.tar");
+    await runOk(join(project, "gateway/package/release/make_image.py"), directory, "arm64", "1.2.3", image);
+    const read = async (name) => JSON.parse(await runOk("tar", "-xOf", image, name));
+    const [manifest] = await read("manifest.json");
+    const { architecture, config } = await read(manifest.Config);
+
+    const step = (word) => last(stages.at(-1), word);
+    const nanoseconds = (option) => Number(new RegExp(`--${option}=(\\d+)s`).exec(step("HEALTHCHECK").rest)[1]) * 1e9;
+    assert.deepEqual([architecture, manifest.RepoTags], ["arm64", ["docker.io/library/streamld:1.2.3"]]);
+    assert.deepEqual(config, {
+      User: step("USER").rest,
+      Env: [step("ENV").rest],
+      WorkingDir: step("WORKDIR").rest,
+      Volumes: { [step("VOLUME").rest]: {} },
+      ExposedPorts: { [`${step("EXPOSE").rest}/tcp`]: {} },
+      Healthcheck: {
+        Test: ["CMD", ...step("HEALTHCHECK").command],
+        Interval: nanoseconds("interval"),
+        Timeout: nanoseconds("timeout"),
+        StartPeriod: nanoseconds("start-period"),
+      },
+      Entrypoint: step("ENTRYPOINT").command,
+      Cmd: step("CMD").command,
+    });
   });
 
   test("docker build without a target makes the gateway", () => {

@@ -53,18 +53,20 @@ function lendSettings(root) {
 }
 
 /** `sh -c` with the folders of the kernel in their place; they are gone with the command. */
-function inside(root, { command, cwd = "/", user = "root", values = {}, setUp = "", before = "" }) {
+function inside(root, { command, cwd = "/", user = "0:0", values = {}, setUp = "", before = "", namespaces = ["--mount", "--pid"] }) {
+  const [uid, gid] = user.split(":");
   const script = `
     set -e
+    mkdir -p '${root}/dev' '${root}/proc'
     mount --bind '${root}' '${root}'
     mount --rbind /dev '${root}/dev'
     mount -t proc proc '${root}/proc'
     ${setUp}
-    exec chroot --userspec='${user}' '${root}' ${before} env -C '${cwd}' "$@"`;
+    exec ${before} unshare --root='${root}' --wd='${cwd}' --setuid=${uid} --setgid=${gid} "$@"`;
   const variables = Object.entries({ PATH: "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", HOME: "/", ...values });
   return [
-    "unshare",
-    ["--mount", "--pid", "--fork", "--kill-child", "sh", "-c", script, "sh", ...variables.map((pair) => pair.join("=")), ...command],
+    "env",
+    [...variables.map((pair) => pair.join("=")), "unshare", ...namespaces, "--fork", "--kill-child", "sh", "-c", script, "sh", ...command],
   ];
 }
 
@@ -81,6 +83,7 @@ function compilerCache(root) {
 }
 
 const userOf = (root, name) => {
+  if (name.includes(":")) return name;
   const [, , uid, gid] = readFileSync(join(root, "etc/passwd"), "utf8")
     .split("\n")
     .find((line) => line.startsWith(`${name}:`))
@@ -102,7 +105,7 @@ function copy(step, root, cwd) {
   const target = join(root, resolve(cwd, step.target));
   mkdirSync(target, { recursive: true });
   for (const source of step.sources) {
-    if (step.stage) cpSync(join(rootOf(step.stage), source), join(target, basename(source)));
+    if (step.stage) run("cp", "-aT", join(rootOf(step.stage), source), target);
     else copyFromProject(source, target);
   }
 }
@@ -112,8 +115,10 @@ function buildStage(stage) {
   const root = rootOf(stage.name);
   const begin = Date.now();
   rmSync(root, { recursive: true, force: true });
-  run("cp", "-a", rootOf(stage.from), root);
-  lendSettings(root);
+  if (stage.from !== "scratch") {
+    run("cp", "-a", rootOf(stage.from), root);
+    lendSettings(root);
+  }
   const cache = compilerCache(root);
   const values = { DEBIAN_FRONTEND: "noninteractive", NODE_EXTRA_CA_CERTS: certificates, ...cache.values };
   let cwd = last(stages.find(({ name }) => name === stage.from) ?? { steps: [] }, "WORKDIR")?.rest ?? "/";
@@ -144,7 +149,9 @@ class Container {
     this.health = last(stage, "HEALTHCHECK")?.command;
     this.command = [...(last(stage, "ENTRYPOINT")?.command ?? []), ...last(stage, "CMD").command];
     this.cwd = last(stage, "WORKDIR")?.rest ?? "/";
-    this.values = last(stage, "ENV")?.values ?? {};
+    const { PATH: _, ...values } = last(stage, "ENV")?.values ?? {}; // The set-up needs this machine's PATH.
+    this.values = values;
+    this.namespaces = ["--mount", "--pid", "--net"];
     this.log = join(folder, `${name}.log`);
     // What cap_drop and no-new-privileges are to Docker.
     this.before = "setpriv --no-new-privs --bounding-set=-all";
@@ -169,7 +176,7 @@ class Container {
     const [program, args] = inside(this.root, this);
     const log = openSync(this.log, "w");
     chownSync(this.log, ...this.user.split(":").map(Number)); // Docker, too, gives a container's output to its user.
-    this.child = spawn(program, ["--net", ...args], { stdio: ["ignore", log, log] });
+    this.child = spawn(program, args, { stdio: ["ignore", log, log] });
     process.once("exit", () => this.child.kill("SIGKILL"));
     closeSync(log);
     this.ended = new Promise((done) => this.child.once("exit", (code, signal) => done({ code, signal })));
