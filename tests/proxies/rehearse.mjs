@@ -153,8 +153,8 @@ class Container {
     this.values = values;
     this.namespaces = ["--mount", "--pid", "--net"];
     this.log = join(folder, `${name}.log`);
-    // What cap_drop and no-new-privileges are to Docker.
-    this.before = "setpriv --no-new-privs --bounding-set=-all";
+    // What cap_drop and no-new-privileges are to Docker. The three capabilities are needed until the user changes.
+    this.before = "setpriv --no-new-privs --bounding-set=-all,+sys_chroot,+setuid,+setgid";
     const volumes = service.volumes.map((volume) => volume.split(":")).map(([volume, path]) => this.#makeVolume(`${name}-${volume}`, path));
     // Docker gives one the rights of the folder below it, but not its owner.
     const temporary = (service.tmpfs ?? [])
