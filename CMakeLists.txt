@@ -204,11 +204,12 @@ elseif(STREAMLD_PROGRAM)
   include(store/sqlite/amalgamation.cmake)
 endif()
 
-set(asio_source store/boost_asio_impl.cpp)
+set(asio_source store/common/boost_asio_impl.cpp)
 add_library(streamld_store STATIC ${asio_source})
 add_library(streamld::store ALIAS streamld_store)
-streamld_sources(streamld_store -O2 store . sqlite)
+streamld_sources(streamld_store -O2 store . common sqlite sqlite/file)
 streamld_sources(streamld_store -O1 store postgres postgres/libpq)
+streamld_sources(streamld_store -Os store transfer sqlite/admin postgres/admin)
 
 # engine: SQLite
 streamld_schema(streamld_store sqlite)
@@ -228,7 +229,7 @@ target_link_libraries(streamld_store PRIVATE PkgConfig::libpq)
 
 target_include_directories(streamld_store PUBLIC "$<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}>")
 target_compile_features(streamld_store PUBLIC cxx_std_20) # For programs of others that use it.
-# Asio is compiled once, in store/boost_asio_impl.cpp; everybody above must know that. Each coroutine is a piece of its
+# Asio is compiled once, in store/common/boost_asio_impl.cpp; everybody above must know that. Each coroutine is a piece of its
 # memory: glibc's aligned_alloc() does not take that from the thread's own cache, operator new does.
 target_compile_definitions(
   streamld_store

@@ -1,7 +1,7 @@
 #include "store/engine.hpp"
 
-#include "store/owned_events.hpp"
-#include "store/validation.hpp"
+#include "store/common/owned_events.hpp"
+#include "store/common/validation.hpp"
 
 #include <algorithm>
 

@@ -1,6 +1,6 @@
 #include "store/event.hpp"
 
-#include "store/json_text.hpp"
+#include "store/common/json_text.hpp"
 
 namespace streamld::store {
 

@@ -1,8 +1,8 @@
 #include "store/store.hpp"
 
-#include "store/nothrow.hpp"
-#include "store/owned_events.hpp"
-#include "store/validation.hpp"
+#include "store/common/nothrow.hpp"
+#include "store/common/owned_events.hpp"
+#include "store/common/validation.hpp"
 
 #include <boost/asio/post.hpp>
 #include <boost/asio/steady_timer.hpp>

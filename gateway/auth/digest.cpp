@@ -1,6 +1,6 @@
 #include "auth/digest.hpp"
 
-#include "store/encoding.hpp"
+#include "store/common/encoding.hpp"
 
 #include <openssl/crypto.h>
 #include <openssl/evp.h>

@@ -4,7 +4,7 @@
 #include "auth/digest.hpp"
 #include "base/base64.hpp"
 #include "base/deflate.hpp"
-#include "store/secret.hpp"
+#include "store/common/secret.hpp"
 
 #include <array>
 #include <charconv>

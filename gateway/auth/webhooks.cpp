@@ -3,7 +3,7 @@
 #include "auth/digest.hpp"
 #include "base/ascii.hpp"
 #include "base/text_file.hpp"
-#include "store/encoding.hpp"
+#include "store/common/encoding.hpp"
 
 #include <algorithm>
 #include <charconv>

@@ -3,7 +3,7 @@
 #include "base/ascii.hpp"
 #include "base/moment.hpp"
 #include "base/percent_encoding.hpp"
-#include "store/encoding.hpp"
+#include "store/common/encoding.hpp"
 
 #include <algorithm>
 #include <arpa/inet.h>

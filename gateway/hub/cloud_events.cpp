@@ -5,8 +5,8 @@
 #include "base/utc_time.hpp"
 #include "hub/cloud_event_rules.hpp"
 #include "store/attributed.hpp"
-#include "store/encoding.hpp"
-#include "store/json_text.hpp"
+#include "store/common/encoding.hpp"
+#include "store/common/json_text.hpp"
 
 #include <algorithm>
 

@@ -9,7 +9,7 @@
 #include "hub/cloud_events.hpp"
 #include "hub/linked_data.hpp"
 #include "store/attributed.hpp"
-#include "store/json_text.hpp"
+#include "store/common/json_text.hpp"
 
 namespace streamld {
 

@@ -4,7 +4,7 @@
 #include "base/nothrow.hpp"
 #include "hub/fanout.hpp"
 #include "hub/pattern_feeds.hpp"
-#include "store/copy_marks.hpp"
+#include "store/common/copy_marks.hpp"
 
 #include <boost/asio/steady_timer.hpp>
 #include <boost/assert.hpp>

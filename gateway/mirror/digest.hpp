@@ -3,7 +3,7 @@
 // so that a range without differences need not be listed. Both sides must compute the same value.
 
 #include "mirror/messages.hpp"
-#include "store/encoding.hpp"
+#include "store/common/encoding.hpp"
 
 namespace streamld::mirror {
 

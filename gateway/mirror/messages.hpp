@@ -4,7 +4,7 @@
 // Unknown members are passed over, so that gateways of different versions understand each other.
 // Values.
 
-#include "store/carrier.hpp"
+#include "store/transfer/carrier.hpp"
 
 #include <algorithm>
 #include <map>

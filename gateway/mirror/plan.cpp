@@ -1,6 +1,6 @@
 #include "mirror/plan.hpp"
 
-#include "store/epoch.hpp"
+#include "store/common/epoch.hpp"
 
 #include <algorithm>
 

@@ -2,8 +2,8 @@
 
 #include "base/name_pattern.hpp"
 #include "metrics/metric_writer.hpp"
-#include "store/encoding.hpp"
-#include "store/secret.hpp"
+#include "store/common/encoding.hpp"
+#include "store/common/secret.hpp"
 
 namespace streamld::mirror {
 

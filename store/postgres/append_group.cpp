@@ -1,7 +1,7 @@
 #include "store/postgres/append_group.hpp"
 
+#include "store/common/refusals.hpp"
 #include "store/postgres/queries.hpp"
-#include "store/refusals.hpp"
 
 #include <map>
 #include <string_view>

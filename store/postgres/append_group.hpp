@@ -4,9 +4,9 @@
 // the streams' locks for another round trip if they were here. Payloads are bytea whatever their
 // type: nothing is converted, and NUL bytes may be in them. Pure; any thread.
 
+#include "store/common/publishing.hpp"
 #include "store/postgres/libpq/query.hpp"
 #include "store/postgres/libpq/result.hpp"
-#include "store/publishing.hpp"
 
 #include <chrono>
 #include <exception>

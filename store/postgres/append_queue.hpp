@@ -2,8 +2,8 @@
 // Publishes that wait for their turn, in the order in which they came, and the rule of what may go
 // into one group. One thread.
 
+#include "store/common/worker.hpp"
 #include "store/postgres/append_group.hpp"
-#include "store/worker.hpp"
 
 #include <atomic>
 #include <chrono>

@@ -1,6 +1,6 @@
 #include "store/postgres/appender.hpp"
 
-#include "store/refusals.hpp"
+#include "store/common/refusals.hpp"
 
 #include <algorithm>
 #include <limits>

@@ -1,12 +1,12 @@
 #include "store/postgres/attributes.hpp"
 
-#include "store/json_text.hpp"
+#include "store/common/json_text.hpp"
+#include "store/common/refusals.hpp"
 #include "store/postgres/deletion.hpp"
 #include "store/postgres/queries.hpp"
 #include "store/postgres/reader.hpp"
 #include "store/postgres/rules.hpp"
 #include "store/postgres/writes.hpp"
-#include "store/refusals.hpp"
 
 #include <exception>
 #include <utility>

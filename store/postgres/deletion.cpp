@@ -1,8 +1,8 @@
 #include "store/postgres/deletion.hpp"
 
+#include "store/common/refusals.hpp"
 #include "store/postgres/reader.hpp"
 #include "store/postgres/writes.hpp"
-#include "store/refusals.hpp"
 
 #include <utility>
 

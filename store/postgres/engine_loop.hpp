@@ -2,8 +2,8 @@
 // The engine's own thread and loop. Everything that touches libpq runs here, so nothing of the
 // Postgres engine needs a lock but the doors: run() and post(), which any thread may use.
 
+#include "store/common/worker.hpp"
 #include "store/postgres/libpq/signal.hpp"
-#include "store/worker.hpp"
 
 #include <boost/asio/executor_work_guard.hpp>
 #include <boost/asio/io_context.hpp>

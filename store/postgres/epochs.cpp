@@ -1,9 +1,9 @@
 #include "store/postgres/epochs.hpp"
 
-#include "store/epoch.hpp"
+#include "store/common/epoch.hpp"
+#include "store/common/silent_observer.hpp"
 #include "store/postgres/operator_session.hpp"
 #include "store/postgres/queries.hpp"
-#include "store/silent_observer.hpp"
 
 #include <utility>
 #include <vector>

@@ -1,7 +1,7 @@
 #include "store/postgres/group_commit.hpp"
 
+#include "store/common/refusals.hpp"
 #include "store/postgres/queries.hpp"
-#include "store/refusals.hpp"
 
 #include <algorithm>
 #include <array>

@@ -2,9 +2,9 @@
 // Makes one group of publishes durable over a connection: one pipeline, one round trip, one commit.
 // Afterwards the observer is told, then everybody is answered, in that order. The engine's loop.
 
+#include "store/common/write_health.hpp"
 #include "store/postgres/append_queue.hpp"
 #include "store/postgres/libpq/connection.hpp"
-#include "store/write_health.hpp"
 
 #include <boost/asio/awaitable.hpp>
 

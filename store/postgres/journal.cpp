@@ -1,6 +1,6 @@
 #include "store/postgres/journal.hpp"
 
-#include "store/json_text.hpp"
+#include "store/common/json_text.hpp"
 #include "store/postgres/writes.hpp"
 
 #include <algorithm>

@@ -1,7 +1,7 @@
 #include "store/postgres/operator_session.hpp"
 
+#include "store/common/trouble.hpp"
 #include "store/postgres/libpq/fault.hpp"
-#include "store/trouble.hpp"
 
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/io_context.hpp>

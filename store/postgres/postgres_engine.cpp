@@ -1,7 +1,9 @@
 #include "store/postgres/postgres_engine.hpp"
 
-#include "store/closer.hpp"
-#include "store/json_text.hpp"
+#include "store/common/closer.hpp"
+#include "store/common/json_text.hpp"
+#include "store/common/silent_observer.hpp"
+#include "store/common/validation.hpp"
 #include "store/postgres/appender.hpp"
 #include "store/postgres/attributes.hpp"
 #include "store/postgres/caller_lane.hpp"
@@ -19,8 +21,6 @@
 #include "store/postgres/upkeep.hpp"
 #include "store/postgres/watcher.hpp"
 #include "store/postgres/writes.hpp"
-#include "store/silent_observer.hpp"
-#include "store/validation.hpp"
 
 #include <algorithm>
 #include <optional>

@@ -16,9 +16,9 @@
 // point-in-time recovery, and either may have lost commits. A primary with synchronous replication
 // records no timeline, because its failover loses nothing.
 
+#include "store/common/restore_cause.hpp"
 #include "store/postgres/known_additions.hpp"
 #include "store/postgres/libpq/connection.hpp"
-#include "store/restore_cause.hpp"
 
 #include <boost/asio/awaitable.hpp>
 

@@ -1,6 +1,6 @@
 #include "store/postgres/rules.hpp"
 
-#include "store/json_text.hpp"
+#include "store/common/json_text.hpp"
 
 #include <utility>
 

@@ -1,12 +1,12 @@
 #include "store/postgres/schema.hpp"
 
+#include "store/common/secret.hpp"
+#include "store/common/silent_observer.hpp"
+#include "store/common/trouble.hpp"
 #include "store/postgres/migrations.hpp"
 #include "store/postgres/operator_session.hpp"
 #include "store/postgres/queries.hpp"
 #include "store/postgres/sequence_repair.hpp"
-#include "store/secret.hpp"
-#include "store/silent_observer.hpp"
-#include "store/trouble.hpp"
 
 #include <charconv>
 #include <thread>

@@ -1,9 +1,9 @@
 #include "store/postgres/stream_reader.hpp"
 
+#include "store/common/validation.hpp"
 #include "store/postgres/deletion.hpp"
 #include "store/postgres/pages.hpp"
 #include "store/postgres/reader.hpp"
-#include "store/validation.hpp"
 
 #include <utility>
 

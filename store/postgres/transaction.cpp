@@ -1,12 +1,12 @@
 #include "store/postgres/transaction.hpp"
 
+#include "store/common/refusals.hpp"
+#include "store/common/validation.hpp"
 #include "store/postgres/callers_statement.hpp"
 #include "store/postgres/pages.hpp"
 #include "store/postgres/queries.hpp"
 #include "store/postgres/reader.hpp"
 #include "store/postgres/writes.hpp"
-#include "store/refusals.hpp"
-#include "store/validation.hpp"
 
 #include <optional>
 #include <utility>

@@ -1,8 +1,8 @@
 #include "store/postgres/writes.hpp"
 
+#include "store/common/refusals.hpp"
 #include "store/postgres/queries.hpp"
 #include "store/postgres/reader.hpp"
-#include "store/refusals.hpp"
 
 #include <algorithm>
 #include <iterator>

@@ -3,7 +3,7 @@
 // ends stay ours.
 
 #include "store/engine.hpp"
-#include "store/sqlite/connection.hpp"
+#include "store/sqlite/file/connection.hpp"
 
 #include <string>
 #include <vector>

@@ -7,7 +7,7 @@
 //   checked      the number 1 + millisecond
 //   not checked  the letter with the code 1024 + millisecond, which counts as 0; or 0
 
-#include "store/sqlite/connection.hpp"
+#include "store/sqlite/file/connection.hpp"
 
 #include <algorithm>
 #include <cstdint>

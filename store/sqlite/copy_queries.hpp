@@ -1,7 +1,7 @@
 #pragma once
 
-// The statements about a mirror's copies (store/copy_marks.hpp). Each finds its rows in one table
-// by a unique key, so statistics cannot change its plan.
+// The statements about a mirror's copies (store/common/copy_marks.hpp). Each finds its rows in one
+// table by a unique key, so statistics cannot change its plan.
 
 namespace streamld::store::sqlite::queries {
 

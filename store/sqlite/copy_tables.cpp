@@ -1,7 +1,7 @@
 #include "store/sqlite/copy_tables.hpp"
 
-#include "store/copy_marks.hpp"
-#include "store/epoch.hpp"
+#include "store/common/copy_marks.hpp"
+#include "store/common/epoch.hpp"
 #include "store/sqlite/copy_queries.hpp"
 
 namespace streamld::store::sqlite {

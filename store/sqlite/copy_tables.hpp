@@ -1,6 +1,6 @@
 #pragma once
-// The changes that only a mirror's copies undergo (store/copy_marks.hpp), and the store's notes.
-// Works on one connection, inside the caller's transaction.
+// The changes that only a mirror's copies undergo (store/common/copy_marks.hpp), and the store's
+// notes. Works on one connection, inside the caller's transaction.
 
 #include "store/sqlite/life_tables.hpp"
 

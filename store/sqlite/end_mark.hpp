@@ -4,7 +4,7 @@
 // floating-point number. Older programs read the whole second as before, a copy that any tool makes
 // of the rows keeps the mark, and a reader has it with the row. See additions/0004_closing.sql.
 
-#include "store/sqlite/connection.hpp"
+#include "store/sqlite/file/connection.hpp"
 
 namespace streamld::store::sqlite {
 

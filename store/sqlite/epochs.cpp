@@ -1,6 +1,6 @@
 #include "store/sqlite/epochs.hpp"
 
-#include "store/epoch.hpp"
+#include "store/common/epoch.hpp"
 #include "store/sqlite/queries.hpp"
 
 #include <algorithm>

@@ -3,7 +3,7 @@
 // program that shares the file: the number rises with each publishing transaction, and a restore
 // lifts it by a whole life, far beyond what the lost events had reached.
 
-#include "store/sqlite/connection.hpp"
+#include "store/sqlite/file/connection.hpp"
 
 #include <cstdint>
 
@@ -17,10 +17,10 @@ inline constexpr int life_bits = 32;
     return changed >> life_bits;
 }
 
-/// Gives every stream and the journal a new epoch (see store/epoch.hpp) and begins a new life,
-/// inside the caller's transaction. `newest_known`: the highest number of streamld_stream.changed
-/// that anybody may have seen in this file before the restore, where that is known. Returns the new
-/// life's first number.
+/// Gives every stream and the journal a new epoch (see store/common/epoch.hpp) and begins a new
+/// life, inside the caller's transaction. `newest_known`: the highest number of
+/// streamld_stream.changed that anybody may have seen in this file before the restore, where that
+/// is known. Returns the new life's first number.
 std::int64_t renew_epochs(connection& db, std::int64_t newest_known = 0);
 
 } // namespace streamld::store::sqlite

@@ -3,7 +3,7 @@
 // much as a row does. Part of a ledger, on its thread.
 
 #include "store/engine.hpp"
-#include "store/sqlite/connection.hpp"
+#include "store/sqlite/file/connection.hpp"
 
 #include <cstdint>
 #include <span>

@@ -4,7 +4,7 @@
 // them, since there is no index that would find them.
 
 #include "store/journal.hpp"
-#include "store/sqlite/connection.hpp"
+#include "store/sqlite/file/connection.hpp"
 
 namespace streamld::store::sqlite {
 

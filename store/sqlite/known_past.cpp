@@ -1,7 +1,7 @@
 #include "store/sqlite/known_past.hpp"
 
-#include "store/copy_marks.hpp"
-#include "store/restore_cause.hpp"
+#include "store/common/copy_marks.hpp"
+#include "store/common/restore_cause.hpp"
 #include "store/sqlite/epochs.hpp"
 #include "store/sqlite/queries.hpp"
 

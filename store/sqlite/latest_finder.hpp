@@ -3,7 +3,7 @@
 // key to key in the index, or reads through the events where they are few.
 
 #include "store/event.hpp"
-#include "store/sqlite/connection.hpp"
+#include "store/sqlite/file/connection.hpp"
 
 #include <vector>
 

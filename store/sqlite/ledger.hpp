@@ -6,9 +6,9 @@
 // Rows of streams are kept from one transaction to the next as long as nobody else committed
 // (PRAGMA data_version, asked under the write lock), and written back once per transaction.
 
-#include "store/publishing.hpp"
+#include "store/common/publishing.hpp"
 #include "store/sqlite/commit_news.hpp"
-#include "store/sqlite/database_file.hpp"
+#include "store/sqlite/file/database_file.hpp"
 #include "store/sqlite/known_past.hpp"
 #include "store/sqlite/life_tables.hpp"
 #include "store/sqlite/schema_rules.hpp"

@@ -1,5 +1,5 @@
-#include "store/fingerprint.hpp"
-#include "store/refusals.hpp"
+#include "store/common/fingerprint.hpp"
+#include "store/common/refusals.hpp"
 #include "store/sqlite/ledger_statements.hpp"
 
 namespace streamld::store::sqlite {

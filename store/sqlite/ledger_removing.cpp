@@ -1,4 +1,4 @@
-#include "store/refusals.hpp"
+#include "store/common/refusals.hpp"
 #include "store/sqlite/ledger_statements.hpp"
 
 #include <algorithm>

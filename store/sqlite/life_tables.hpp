@@ -3,7 +3,7 @@
 // store that has not got their tables yet reads as one that has none.
 
 #include "store/engine.hpp"
-#include "store/sqlite/connection.hpp"
+#include "store/sqlite/file/connection.hpp"
 
 namespace streamld::store::sqlite {
 

@@ -3,7 +3,7 @@
 // the page grows.
 
 #include "store/engine.hpp"
-#include "store/sqlite/connection.hpp"
+#include "store/sqlite/file/connection.hpp"
 
 #include <cstring>
 

@@ -1,6 +1,6 @@
 #include "store/sqlite/reader.hpp"
 
-#include "store/refusals.hpp"
+#include "store/common/refusals.hpp"
 #include "store/sqlite/check_mark.hpp"
 #include "store/sqlite/end_mark.hpp"
 #include "store/sqlite/reader_snapshot.hpp"

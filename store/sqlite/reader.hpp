@@ -3,8 +3,8 @@
 // a time (a worker's).
 
 #include "store/engine.hpp"
-#include "store/sqlite/held_files.hpp"
-#include "store/sqlite/seen_damage.hpp"
+#include "store/sqlite/file/held_files.hpp"
+#include "store/sqlite/file/seen_damage.hpp"
 
 #include <memory>
 #include <optional>

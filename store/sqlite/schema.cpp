@@ -1,6 +1,6 @@
 #include "store/sqlite/schema.hpp"
 
-#include "store/secret.hpp"
+#include "store/common/secret.hpp"
 #include "store/sqlite/journal_queries.hpp"
 #include "store/sqlite/migrations.hpp"
 #include "store/sqlite/queries.hpp"

@@ -6,7 +6,7 @@
 // view, a trigger or an index that older programs can do without, so that it does not raise the
 // version.
 
-#include "store/sqlite/connection.hpp"
+#include "store/sqlite/file/connection.hpp"
 
 #include <string>
 

@@ -3,7 +3,7 @@
 // got their table yet has none, and gets it with the first.
 
 #include "store/schema_rule.hpp"
-#include "store/sqlite/connection.hpp"
+#include "store/sqlite/file/connection.hpp"
 
 namespace streamld::store::sqlite {
 

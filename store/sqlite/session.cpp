@@ -1,6 +1,6 @@
 #include "store/sqlite/session.hpp"
 
-#include "store/refusals.hpp"
+#include "store/common/refusals.hpp"
 
 namespace streamld::store::sqlite {
 

@@ -3,8 +3,8 @@
 // after the other, the writer's thread runs them on its connection. Whoever ends first wins; a step
 // after the end is refused.
 
+#include "store/common/worker.hpp"
 #include "store/sqlite/ledger.hpp"
-#include "store/worker.hpp"
 
 #include <condition_variable>
 #include <deque>

@@ -1,13 +1,13 @@
 #include "store/sqlite/sqlite_engine.hpp"
 
-#include "store/closer.hpp"
-#include "store/silent_observer.hpp"
-#include "store/sqlite/checkpointer.hpp"
+#include "store/common/closer.hpp"
+#include "store/common/silent_observer.hpp"
+#include "store/common/validation.hpp"
+#include "store/sqlite/file/checkpointer.hpp"
 #include "store/sqlite/reader.hpp"
 #include "store/sqlite/transaction.hpp"
 #include "store/sqlite/watcher.hpp"
 #include "store/sqlite/writer.hpp"
-#include "store/validation.hpp"
 
 #include <sqlite3.h>
 

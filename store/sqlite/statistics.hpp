@@ -5,7 +5,7 @@
 // Hints cannot prevent this: INDEXED BY cannot name the rowid, by which events are read.
 // The application's own statistics are never changed. Call these outside a transaction.
 
-#include "store/sqlite/connection.hpp"
+#include "store/sqlite/file/connection.hpp"
 
 namespace streamld::store::sqlite {
 

@@ -1,6 +1,6 @@
 #include "store/sqlite/transaction.hpp"
 
-#include "store/validation.hpp"
+#include "store/common/validation.hpp"
 
 namespace streamld::store::sqlite {
 

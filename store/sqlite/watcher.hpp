@@ -4,11 +4,11 @@
 // poll_interval besides; it never holds a statement open. What changed since is then one index
 // range, whatever the number of streams.
 
+#include "store/common/trouble.hpp"
 #include "store/engine.hpp"
 #include "store/sqlite/change_board.hpp"
-#include "store/sqlite/file_signal.hpp"
-#include "store/sqlite/held_files.hpp"
-#include "store/trouble.hpp"
+#include "store/sqlite/file/file_signal.hpp"
+#include "store/sqlite/file/held_files.hpp"
 
 #include <atomic>
 #include <cstdint>

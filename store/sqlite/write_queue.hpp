@@ -2,12 +2,12 @@
 // What waits for the writer's thread: writes, which it takes in groups, and callers' transactions,
 // one at a time. Any thread hands in, within the limits; one thread takes.
 
+#include "store/common/publishing.hpp"
+#include "store/common/refusals.hpp"
+#include "store/common/worker.hpp"
 #include "store/options.hpp"
-#include "store/publishing.hpp"
-#include "store/refusals.hpp"
 #include "store/sqlite/ledger.hpp"
 #include "store/sqlite/session.hpp"
-#include "store/worker.hpp"
 
 #include <atomic>
 #include <condition_variable>

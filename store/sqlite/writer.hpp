@@ -4,10 +4,10 @@
 // storage fails, all of the group do, and the connection is opened anew by itself. Between groups
 // it runs the callers' transactions. It deletes hidden rows as its sweep_plan says.
 
+#include "store/common/write_health.hpp"
 #include "store/sqlite/change_board.hpp"
-#include "store/sqlite/held_files.hpp"
+#include "store/sqlite/file/held_files.hpp"
 #include "store/sqlite/write_queue.hpp"
-#include "store/write_health.hpp"
 
 #include <functional>
 #include <memory>

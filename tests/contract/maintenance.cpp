@@ -1,9 +1,9 @@
 #include "store/maintenance.hpp"
 
 #include "contract/engines.hpp"
-#include "store/carrier.hpp"
-#include "store/epoch.hpp"
+#include "store/common/epoch.hpp"
 #include "store/open_store.hpp"
+#include "store/transfer/carrier.hpp"
 #include "support/plain_postgres.hpp"
 #include "support/plain_sqlite.hpp"
 #include "support/store_fixture.hpp"

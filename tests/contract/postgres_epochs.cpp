@@ -1,6 +1,6 @@
 // New epochs for all streams, as a restored database needs them.
 
-#include "store/epoch.hpp"
+#include "store/common/epoch.hpp"
 #include "store/postgres/epochs.hpp"
 #include "support/plain_postgres.hpp"
 #include "support/postgres_server.hpp"

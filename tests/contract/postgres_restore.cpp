@@ -1,7 +1,7 @@
 // A database that goes back to an earlier state below a running engine: its numbers are given a
 // second time, so readers from before must be told.
 
-#include "store/epoch.hpp"
+#include "store/common/epoch.hpp"
 #include "store/postgres/epochs.hpp"
 #include "support/plain_postgres.hpp"
 #include "support/postgres_server.hpp"

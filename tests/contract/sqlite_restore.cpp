@@ -1,6 +1,6 @@
 // A copy that somebody puts back into the store while engines use it.
 
-#include "store/epoch.hpp"
+#include "store/common/epoch.hpp"
 #include "store/sqlite/epochs.hpp"
 #include "support/commands.hpp"
 #include "support/plain_sqlite.hpp"

@@ -2,7 +2,7 @@
 // into each basic block are turned into such. This file is compiled without sanitizers.
 #include "fuzz/corpus.hpp"
 #include "fuzz/targets.hpp"
-#include "store/encoding.hpp"
+#include "store/common/encoding.hpp"
 
 #include <cstdint>
 #include <cstdlib>

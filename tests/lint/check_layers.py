@@ -49,9 +49,9 @@ BOOST = {
 # header: the files that may include it
 FENCED = {
     r"<boost/beast": r"gateway/net/[^/]+\.cpp|gateway/net/detail/.*",
-    r"<sqlite3\.h>": r"store/sqlite/([^/]+\.cpp|detail/.*)",
+    r"<sqlite3\.h>": r"store/sqlite/.+\.cpp",
     r"<openssl/": r"gateway/auth/(detail/.*|digest\.cpp|jwt_key(_file)?\.cpp)"
-                  r"|gateway/net/(websocket_handshake|tls_identity|tls_stream)\.cpp|store/encoding\.cpp"
+                  r"|gateway/net/(websocket_handshake|tls_identity|tls_stream)\.cpp|store/common/encoding\.cpp"
                   r"|gateway/app/static_runtime\.cpp",
     r"<pcre2\.h>": r"gateway/schemas/checker/backtracking_regex\.cpp",
     r"<re2/": r"gateway/schemas/checker/pattern\.cpp",
@@ -138,7 +138,7 @@ def self_check():
         ("gateway/hub/hub.cpp", '"store/event.hpp"'), ("gateway/hub/hub.cpp", '"hub/cursor.hpp"'),
         ("gateway/delivery/a.cpp", '"net/response.hpp"'), ("gateway/main.cpp", '"app/app.hpp"'),
         ("gateway/api/a.cpp", "<boost/json.hpp>"), ("store/event.hpp", "<boost/json/value.hpp>"),
-        ("gateway/auth/jwt_key.cpp", "<openssl/evp.h>"), ("store/encoding.cpp", "<openssl/evp.h>"),
+        ("gateway/auth/jwt_key.cpp", "<openssl/evp.h>"), ("store/common/encoding.cpp", "<openssl/evp.h>"),
         ("gateway/api/session.cpp", '"api/exchange/exchange.hpp"'), ("gateway/app/shard.cpp", '"api/session.hpp"'),
         ("gateway/api/live/a.cpp", '"api/exchange/page.hpp"'),
         ("store/postgres/reader.cpp", '"store/postgres/libpq/query.hpp"'),

@@ -8,8 +8,8 @@
 #include "api/exchange/problem.hpp"
 #include "base/ascii.hpp"
 #include "hub/json_members.hpp"
-#include "store/json_text.hpp"
-#include "store/validation.hpp"
+#include "store/common/json_text.hpp"
+#include "store/common/validation.hpp"
 
 #include <algorithm>
 #include <utility>

@@ -4,7 +4,7 @@
 #include "api/exchange/parameters.hpp"
 #include "api/exchange/problem.hpp"
 #include "base/ascii.hpp"
-#include "store/epoch.hpp"
+#include "store/common/epoch.hpp"
 
 #include <algorithm>
 #include <utility>

@@ -3,7 +3,7 @@
 // spoil JSON in a few ways that people meet again and again; each is named here. Only asked after
 // store::check_json has found a fault, so it may be slow. Pure.
 
-#include "store/json_text.hpp"
+#include "store/common/json_text.hpp"
 
 #include <string>
 #include <string_view>

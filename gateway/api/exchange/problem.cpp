@@ -1,7 +1,7 @@
 #include "api/exchange/problem.hpp"
 
 #include "base/json_string.hpp"
-#include "store/json_text.hpp"
+#include "store/common/json_text.hpp"
 
 #include <algorithm>
 #include <utility>

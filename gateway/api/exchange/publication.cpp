@@ -10,7 +10,7 @@
 #include "base/utf8_checker.hpp"
 #include "hub/cloud_event_rules.hpp"
 #include "store/attributed.hpp"
-#include "store/json_text.hpp"
+#include "store/common/json_text.hpp"
 
 #include <algorithm>
 #include <utility>

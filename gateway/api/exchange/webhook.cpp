@@ -8,7 +8,7 @@
 #include "base/percent_encoding.hpp"
 #include "hub/json_members.hpp"
 #include "store/attributed.hpp"
-#include "store/json_text.hpp"
+#include "store/common/json_text.hpp"
 
 #include <algorithm>
 

@@ -4,7 +4,7 @@
 #include "api/exchange/publication.hpp"
 #include "base/ascii.hpp"
 #include "base/text_file.hpp"
-#include "store/json_text.hpp"
+#include "store/common/json_text.hpp"
 
 #include <algorithm>
 #include <iterator>

@@ -10,9 +10,9 @@
 #include "base/text_file.hpp"
 #include "hub/cloud_event_rules.hpp"
 #include "store/attributed.hpp"
-#include "store/encoding.hpp"
-#include "store/json_text.hpp"
-#include "store/validation.hpp"
+#include "store/common/encoding.hpp"
+#include "store/common/json_text.hpp"
+#include "store/common/validation.hpp"
 
 namespace streamld::api {
 

@@ -6,7 +6,7 @@
 #include "base/json_string.hpp"
 #include "base/text_file.hpp"
 #include "hub/json_members.hpp"
-#include "store/json_text.hpp"
+#include "store/common/json_text.hpp"
 
 #include <algorithm>
 #include <utility>

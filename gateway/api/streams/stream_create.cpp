@@ -6,7 +6,7 @@
 #include "api/exchange/unused_body.hpp"
 #include "base/percent_encoding.hpp"
 #include "retention/rule_book.hpp"
-#include "store/refusals.hpp"
+#include "store/common/refusals.hpp"
 
 namespace streamld::api {
 

@@ -5,9 +5,9 @@
 #include "base/printable.hpp"
 #include "base/utc_time.hpp"
 #include "hub/json_members.hpp"
-#include "store/encoding.hpp"
+#include "store/common/encoding.hpp"
+#include "store/common/json_text.hpp"
 #include "store/event.hpp"
-#include "store/json_text.hpp"
 
 #include <boost/program_options/value_semantic.hpp>
 

@@ -4,8 +4,8 @@
 #include "app/daily/answer.hpp"
 #include "base/ascii.hpp"
 #include "hub/json_members.hpp"
+#include "store/common/json_text.hpp"
 #include "store/event.hpp"
-#include "store/json_text.hpp"
 
 #include <algorithm>
 #include <iostream>

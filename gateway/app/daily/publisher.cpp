@@ -1,7 +1,7 @@
 #include "app/daily/publisher.hpp"
 
 #include "app/daily/answer.hpp"
-#include "store/encoding.hpp"
+#include "store/common/encoding.hpp"
 #include "store/event.hpp"
 
 #include <boost/json/serialize.hpp>

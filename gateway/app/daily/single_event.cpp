@@ -2,9 +2,9 @@
 
 #include "api/exchange/negotiation.hpp"
 #include "hub/json_members.hpp"
-#include "store/encoding.hpp"
+#include "store/common/encoding.hpp"
+#include "store/common/json_text.hpp"
 #include "store/event.hpp"
-#include "store/json_text.hpp"
 
 #include <algorithm>
 #include <array>

@@ -7,7 +7,7 @@
 #include "app/daily/retry.hpp"
 #include "app/remote/event_stream.hpp"
 #include "app/stop_signal.hpp"
-#include "store/epoch.hpp"
+#include "store/common/epoch.hpp"
 
 #include <boost/json/parse.hpp>
 #include <boost/program_options/value_semantic.hpp>

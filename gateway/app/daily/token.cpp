@@ -9,7 +9,7 @@
 #include "base/json_string.hpp"
 #include "base/text_file.hpp"
 #include "base/units.hpp"
-#include "store/secret.hpp"
+#include "store/common/secret.hpp"
 
 #include <boost/json/object.hpp>
 #include <boost/json/parse.hpp>

@@ -1,7 +1,7 @@
 #include "schemas/checker/json_parser.hpp"
 
+#include "store/common/json_text.hpp"
 #include "store/event.hpp"
-#include "store/json_text.hpp"
 
 #include <boost/json/basic_parser_impl.hpp>
 #include <boost/json/value_stack.hpp>

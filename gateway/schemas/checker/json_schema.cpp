@@ -2,7 +2,7 @@
 
 #include "schemas/checker/json_parser.hpp"
 #include "schemas/checker/schema_compiler.hpp"
-#include "store/json_text.hpp"
+#include "store/common/json_text.hpp"
 #include "store/schema_rule.hpp"
 
 #include <boost/json/monotonic_resource.hpp>

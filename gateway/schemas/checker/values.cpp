@@ -1,6 +1,6 @@
 #include "schemas/checker/values.hpp"
 
-#include "store/json_text.hpp"
+#include "store/common/json_text.hpp"
 
 #include <boost/json/serialize.hpp>
 

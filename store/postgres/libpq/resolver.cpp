@@ -1,6 +1,6 @@
 #include "store/postgres/libpq/resolver.hpp"
 
-#include "store/nothrow.hpp"
+#include "store/common/nothrow.hpp"
 #include "store/postgres/libpq/fault.hpp"
 
 #include <boost/asio/ip/tcp.hpp>

@@ -1,6 +1,6 @@
 #include "store/postgres/libpq/signal.hpp"
 
-#include "store/nothrow.hpp"
+#include "store/common/nothrow.hpp"
 
 namespace streamld::store::postgres {
 

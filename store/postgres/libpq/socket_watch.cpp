@@ -1,6 +1,6 @@
 #include "store/postgres/libpq/socket_watch.hpp"
 
-#include "store/nothrow.hpp"
+#include "store/common/nothrow.hpp"
 
 #include <boost/asio/posix/stream_descriptor.hpp>
 #include <boost/asio/steady_timer.hpp>

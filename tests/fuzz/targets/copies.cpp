@@ -3,9 +3,9 @@
 #include "fuzz/second_parser.hpp"
 #include "fuzz/targets.hpp"
 #include "mirror/messages.hpp"
-#include "store/export_file.hpp"
 #include "store/maintenance.hpp"
 #include "store/moving.hpp"
+#include "store/transfer/export_file.hpp"
 #include "support/temp_dir.hpp"
 
 #include <sstream>

@@ -7,8 +7,8 @@
 #include "hub/cloud_event_rules.hpp"
 #include "hub/frame.hpp"
 #include "store/attributed.hpp"
-#include "store/carrier.hpp"
-#include "store/encoding.hpp"
+#include "store/common/encoding.hpp"
+#include "store/transfer/carrier.hpp"
 
 namespace streamld::fuzz {
 

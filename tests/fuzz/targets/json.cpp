@@ -6,8 +6,8 @@
 #include "fuzz/targets.hpp"
 #include "hub/json_members.hpp"
 #include "schemas/checker/json_schema.hpp"
+#include "store/common/json_text.hpp"
 #include "store/event.hpp"
-#include "store/json_text.hpp"
 
 namespace streamld::fuzz {
 

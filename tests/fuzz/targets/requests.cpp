@@ -14,7 +14,7 @@
 #include "hub/cloud_events.hpp"
 #include "net/head_parser.hpp"
 #include "store/attributed.hpp"
-#include "store/validation.hpp"
+#include "store/common/validation.hpp"
 
 namespace streamld::fuzz {
 

@@ -10,8 +10,8 @@
 #include "fuzz/second_parser.hpp"
 #include "fuzz/targets.hpp"
 #include "hub/journal_position.hpp"
-#include "store/encoding.hpp"
-#include "store/json_text.hpp"
+#include "store/common/encoding.hpp"
+#include "store/common/json_text.hpp"
 
 #include <charconv>
 #include <ctime>

@@ -3,7 +3,7 @@
 #include "fuzz/oracle.hpp"
 #include "fuzz/targets.hpp"
 #include "net/websocket_parser.hpp"
-#include "store/json_text.hpp"
+#include "store/common/json_text.hpp"
 
 namespace streamld::fuzz {
 

@@ -1,6 +1,6 @@
 #include "store/attributed.hpp"
 
-#include "store/json_text.hpp"
+#include "store/common/json_text.hpp"
 
 #include <boost/test/unit_test.hpp>
 

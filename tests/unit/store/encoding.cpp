@@ -1,4 +1,4 @@
-#include "store/encoding.hpp"
+#include "store/common/encoding.hpp"
 
 #include <boost/test/unit_test.hpp>
 

@@ -1,4 +1,4 @@
-#include "store/json_text.hpp"
+#include "store/common/json_text.hpp"
 
 #include <boost/json/parse.hpp>
 #include <boost/test/unit_test.hpp>

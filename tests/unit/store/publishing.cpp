@@ -1,4 +1,4 @@
-#include "store/publishing.hpp"
+#include "store/common/publishing.hpp"
 
 #include <boost/test/unit_test.hpp>
 

@@ -1,4 +1,4 @@
-#include "store/epoch.hpp"
+#include "store/common/epoch.hpp"
 #include "store/sqlite/epochs.hpp"
 #include "support/plain_sqlite.hpp"
 #include "support/store_fixture.hpp"

@@ -1,6 +1,6 @@
 // The statement behind lists of streams, by the steps that SQLite takes for it.
 
-#include "store/sqlite/connection.hpp"
+#include "store/sqlite/file/connection.hpp"
 #include "store/sqlite/queries.hpp"
 #include "store/sqlite/schema.hpp"
 

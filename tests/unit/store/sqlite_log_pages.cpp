@@ -1,4 +1,4 @@
-#include "store/sqlite/log_pages.hpp"
+#include "store/sqlite/file/log_pages.hpp"
 #include "support/plain_sqlite.hpp"
 #include "support/temp_dir.hpp"
 

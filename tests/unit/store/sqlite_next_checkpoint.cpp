@@ -1,4 +1,4 @@
-#include "store/sqlite/next_checkpoint.hpp"
+#include "store/sqlite/file/next_checkpoint.hpp"
 
 #include <boost/test/unit_test.hpp>
 

@@ -1,6 +1,6 @@
 #include "store/errors.hpp"
-#include "store/sqlite/file_copy.hpp"
-#include "store/sqlite/restore.hpp"
+#include "store/sqlite/admin/file_copy.hpp"
+#include "store/sqlite/admin/restore.hpp"
 #include "support/store_fixture.hpp"
 #include "support/temp_dir.hpp"
 

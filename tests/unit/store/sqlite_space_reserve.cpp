@@ -1,7 +1,7 @@
 // Disk space that is held beside a database.
 
-#include "store/silent_observer.hpp"
-#include "store/sqlite/space_reserve.hpp"
+#include "store/common/silent_observer.hpp"
+#include "store/sqlite/file/space_reserve.hpp"
 #include "support/temp_dir.hpp"
 
 #include <boost/test/unit_test.hpp>

@@ -1,8 +1,8 @@
 // Planner statistics with the system's SQLite. The integration test of the same name checks the
 // plans of all statements.
 
-#include "store/sqlite/migrate.hpp"
-#include "store/sqlite/outside.hpp"
+#include "store/sqlite/admin/migrate.hpp"
+#include "store/sqlite/admin/outside.hpp"
 #include "store/sqlite/queries.hpp"
 #include "store/sqlite/statistics.hpp"
 #include "support/temp_dir.hpp"

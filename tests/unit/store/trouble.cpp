@@ -1,4 +1,4 @@
-#include "store/trouble.hpp"
+#include "store/common/trouble.hpp"
 
 #include "support/store_fixture.hpp"
 

@@ -1,4 +1,4 @@
-#include "store/worker.hpp"
+#include "store/common/worker.hpp"
 
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/io_context.hpp>

@@ -1,4 +1,4 @@
-#include "store/write_health.hpp"
+#include "store/common/write_health.hpp"
 
 #include "support/store_fixture.hpp"
 

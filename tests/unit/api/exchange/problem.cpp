@@ -1,6 +1,6 @@
 #include "api/exchange/problem.hpp"
 
-#include "store/json_text.hpp"
+#include "store/common/json_text.hpp"
 
 #include <boost/test/unit_test.hpp>
 

@@ -1,0 +1,91 @@
+#include "store/common/encoding.hpp"
+
+#include "store/errors.hpp"
+
+#include <array>
+#include <openssl/evp.h>
+
+namespace streamld::store {
+
+namespace {
+
+void require_digest(bool is_done) {
+    if (!is_done) throw error(errc::unavailable, "OpenSSL does not provide SHA-256");
+}
+
+// OpenSSL takes longer to find the algorithm than to hash a token.
+const EVP_MD* algorithm() noexcept {
+    static const EVP_MD* const found = EVP_MD_fetch(nullptr, "SHA256", nullptr);
+    return found;
+}
+
+const unsigned char* as_bytes(std::string_view text) {
+    return reinterpret_cast<const unsigned char*>(text.data());
+}
+
+} // namespace
+
+void sha256::free_context::operator()(evp_md_ctx_st* context) const noexcept {
+    EVP_MD_CTX_free(context);
+}
+
+sha256::sha256() : context_(EVP_MD_CTX_new()) {
+    const bool is_ready = context_ && algorithm() != nullptr;
+    require_digest(is_ready && EVP_DigestInit_ex(context_.get(), algorithm(), nullptr) == 1);
+}
+
+void sha256::add(std::string_view bytes) {
+    require_digest(EVP_DigestUpdate(context_.get(), bytes.data(), bytes.size()) == 1);
+}
+
+std::string sha256::finish() {
+    std::array<unsigned char, EVP_MAX_MD_SIZE> bytes{};
+    unsigned size = 0;
+    require_digest(EVP_DigestFinal_ex(context_.get(), bytes.data(), &size) == 1);
+    return {bytes.begin(), bytes.begin() + size};
+}
+
+std::string to_hex(std::string_view bytes) {
+    constexpr std::string_view digits = "0123456789abcdef";
+    std::string text;
+    for (const char byte : bytes) {
+        const auto value = static_cast<unsigned char>(byte);
+        text += digits[value >> 4U];
+        text += digits[value & 15U];
+    }
+    return text;
+}
+
+std::string to_base64(std::string_view bytes) {
+    std::string text((bytes.size() + 2) / 3 * 4 + 1, '\0'); // OpenSSL adds a NUL.
+    EVP_EncodeBlock(
+        reinterpret_cast<unsigned char*>(text.data()),
+        as_bytes(bytes),
+        static_cast<int>(bytes.size())
+    );
+    text.pop_back();
+    return text;
+}
+
+std::optional<std::string> from_base64(std::string_view text) {
+    // OpenSSL skips spaces at the ends, and decodes the padding as zeros.
+    constexpr std::string_view digits =
+        "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
+    if (text.empty()) return std::string();
+    const std::size_t end = text.find_last_not_of('=') + 1;
+    const std::size_t padding = text.size() - end;
+    if (text.size() % 4 != 0 || padding > 2 ||
+        text.substr(0, end).find_first_not_of(digits) != std::string_view::npos)
+        return std::nullopt;
+    std::string bytes(text.size() / 4 * 3, '\0');
+    const int size = EVP_DecodeBlock(
+        reinterpret_cast<unsigned char*>(bytes.data()),
+        as_bytes(text),
+        static_cast<int>(text.size())
+    );
+    if (size < 0) return std::nullopt;
+    bytes.resize(bytes.size() - padding);
+    return bytes;
+}
+
+} // namespace streamld::store

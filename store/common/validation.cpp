@@ -1,0 +1,149 @@
+#include "store/common/validation.hpp"
+
+#include "store/common/json_text.hpp"
+
+namespace streamld::store {
+
+namespace {
+
+constexpr std::size_t content_type_bytes_max = 255;
+constexpr std::size_t attribute_name_bytes_max = 1024;
+
+bool starts_object(std::string_view json) {
+    const auto first = json.find_first_not_of(" \t\r\n");
+    return first != std::string_view::npos && json[first] == '{';
+}
+
+void require_payload(const new_event& event, bool is_json, bool is_object) {
+    const std::string& payload = event.payload;
+    if (payload.empty()) throw error(errc::invalid_payload, "the payload is empty");
+    if (payload.size() > payload_bytes_max)
+        throw error(errc::too_large, "the payload is larger than 16 MiB");
+    if (!is_json) return;
+    if (!event.is_checked) {
+        const json_check check = check_json(payload, json_depth_max);
+        if (!check)
+            throw error(
+                errc::invalid_payload,
+                std::string("the payload is not valid JSON: ") + check.fault + " (at byte " +
+                    std::to_string(check.at) + ")"
+            );
+    }
+    if (is_object && !starts_object(payload))
+        throw error(errc::invalid_payload, "a JSON-LD payload must be an object");
+}
+
+void require_settable(const retention_scope& scope) {
+    require_valid(scope);
+    if (scope.is_prefix && scope.name.ends_with('*'))
+        throw error(errc::invalid_name, "a prefix is not a pattern; remove the *");
+}
+
+void require_limits(const retention_rule& rule) {
+    for (const auto& limit : {rule.count, rule.age, rule.bytes, rule.expire_after, rule.expire_at})
+        if (limit && (*limit < 0 || *limit > offset_max))
+            throw error(errc::invalid_payload, "a limit must be a number from 0 to 2^53-1");
+    if (rule.expire_at && *rule.expire_at < expire_at_min)
+        throw error(
+            errc::invalid_payload,
+            "the expiry time is before 1973; specify it in milliseconds, not seconds"
+        );
+}
+
+bool is_storable_text(std::string_view text) {
+    return is_utf8(text) && text.find('\0') == std::string_view::npos;
+}
+
+} // namespace
+
+void require_stream_name(const std::string& name) {
+    if (is_valid_name(name)) return;
+    throw error(
+        errc::invalid_name,
+        "a stream name must be 1 to 512 bytes of UTF-8 without control characters, and not \".\" "
+        "or \"..\""
+    );
+}
+
+void require_consumer_name(const std::string& name) {
+    if (is_valid_name(name)) return;
+    throw error(
+        errc::invalid_name,
+        "a consumer name must be 1 to 512 bytes of UTF-8 without control characters, and not \".\" "
+        "or \"..\""
+    );
+}
+
+void require_key(const std::string& key) {
+    if (is_valid_key(key)) return;
+    throw error(
+        errc::invalid_name, "a key must be 1 to 512 bytes of UTF-8 without control characters"
+    );
+}
+
+void require_offset(offset_t offset) {
+    if (offset >= 0 && offset <= offset_max) return;
+    throw error(errc::invalid_cursor, "an offset must be a number from 0 to 2^53-1");
+}
+
+void require_valid(const append_request& request) {
+    require_stream_name(request.stream);
+    if (request.events.empty() && !request.closes)
+        throw error(errc::invalid_payload, "there is no event to publish");
+    const std::string& type = request.content_type;
+    if (type.empty() || type.size() > content_type_bytes_max || !is_plain_utf8(type))
+        throw error(errc::invalid_payload, "the content type is not a valid media type");
+    if (request.expected_head) require_offset(*request.expected_head);
+    const bool is_json = is_json_type(type);
+    const bool is_object = type == "application/ld+json";
+    for (const auto& event : request.events) {
+        if (event.key) require_key(*event.key);
+        require_payload(event, is_json, is_object);
+    }
+}
+
+void require_valid(const trim_request& request) {
+    require_stream_name(request.stream);
+    require_offset(request.through);
+    if (request.expected_head) require_offset(*request.expected_head);
+}
+
+void require_valid(const delete_request& request) {
+    require_stream_name(request.stream);
+    if (request.expected_head) require_offset(*request.expected_head);
+}
+
+void require_valid(const retention_scope& scope) {
+    if (!scope.is_prefix) return require_stream_name(scope.name);
+    if (scope.name.empty() || is_valid_key(scope.name)) return;
+    throw error(
+        errc::invalid_name, "a prefix must be at most 512 bytes of UTF-8 without control characters"
+    );
+}
+
+void require_valid(const retention_rule& rule) {
+    require_settable(rule.scope);
+    require_limits(rule);
+}
+
+void require_valid(const schema_rule& rule) {
+    require_settable(rule.scope);
+    if (rule.schema.size() > schema_bytes_max)
+        throw error(errc::too_large, "the schema exceeds the limit of 256 KiB");
+    if (!is_storable_text(rule.schema))
+        throw error(errc::invalid_payload, "a schema must be JSON text in UTF-8");
+}
+
+void require_valid(const amend_request& request) {
+    require_stream_name(request.append.stream);
+    if (!request.append.events.empty()) require_valid(request.append);
+    if (request.rule) require_limits(*request.rule);
+    for (const auto& [name, value] : request.attributes)
+        if (name.size() > attribute_name_bytes_max || !is_storable_text(name) ||
+            !is_storable_text(value))
+            throw error(
+                errc::invalid_name, "an attribute must be UTF-8, with a name of at most 1 KiB"
+            );
+}
+
+} // namespace streamld::store

@@ -1,0 +1,255 @@
+#include "store/postgres/admin/verify.hpp"
+
+#include "store/postgres/admin/verify_journal.hpp"
+#include "store/postgres/blocking_connection.hpp"
+#include "store/postgres/migrations.hpp"
+#include "store/postgres/reader.hpp"
+
+#include <charconv>
+#include <set>
+#include <string_view>
+
+namespace streamld::store::postgres {
+
+namespace {
+
+constexpr std::size_t streams_a_list = 1000;
+
+constexpr const char* schema_parts = R"(
+SELECT CASE c.relkind WHEN 'r' THEN 'table ' WHEN 'v' THEN 'view ' ELSE 'index ' END || c.relname
+FROM pg_class AS c
+JOIN pg_namespace AS n ON n.oid = c.relnamespace
+WHERE n.nspname = 'streamld' AND c.relkind IN ('r', 'v', 'i')
+UNION ALL
+SELECT 'function ' || p.proname
+FROM pg_proc AS p
+JOIN pg_namespace AS n ON n.oid = p.pronamespace
+WHERE n.nspname = 'streamld')";
+
+constexpr const char* broken_indexes = R"(
+SELECT c.relname::text
+FROM pg_index AS i
+JOIN pg_class AS c ON c.oid = i.indexrelid
+JOIN pg_namespace AS n ON n.oid = c.relnamespace
+WHERE n.nspname = 'streamld' AND NOT i.indisvalid)";
+
+constexpr const char* stream_count = R"(
+SELECT count(*), coalesce(sum(head - horizon), 0)::bigint
+FROM streamld.stream)";
+
+// Events that can be read, and whether there are others behind the head.
+constexpr const char* count_events = R"(
+SELECT
+    (SELECT count(*) FROM streamld.event WHERE stream_id = s.id AND sequence > s.horizon AND sequence <= s.head),
+    EXISTS (SELECT 1 FROM streamld.event WHERE stream_id = s.id AND sequence > s.head)
+FROM streamld.stream AS s
+WHERE s.name = $1)";
+
+constexpr const char* first_missing = R"(
+SELECT min(before.sequence) + 1
+FROM streamld.stream AS s
+CROSS JOIN LATERAL (
+    SELECT s.horizon AS sequence
+    UNION ALL
+    SELECT sequence FROM streamld.event WHERE stream_id = s.id AND sequence > s.horizon AND sequence < s.head
+) AS before
+WHERE s.name = $1
+    AND NOT EXISTS (
+        SELECT 1 FROM streamld.event AS e WHERE e.stream_id = s.id AND e.sequence = before.sequence + 1))";
+
+constexpr const char* wrong_heads = R"(
+SELECT count(*)
+FROM (
+    SELECT i.id
+    FROM streamld.stream_identity AS i
+    FULL JOIN streamld.stream_head AS h ON h.stream_id = i.id
+    GROUP BY i.id
+    HAVING i.id IS NULL OR count(h.stream_id) <> 1
+) AS wrong)";
+
+constexpr const char* stray_events = R"(
+SELECT count(*)
+FROM streamld.event AS t
+WHERE NOT EXISTS (SELECT 1 FROM streamld.stream_identity AS i WHERE i.id = t.stream_id))";
+
+// Behind a statement over `t`: the rows of a deleted stream are no fault while they wait to be
+// swept.
+constexpr const char* and_not_leftover = R"(
+    AND NOT EXISTS (SELECT 1 FROM streamld.leftover AS l WHERE l.stream_id = t.stream_id AND l.part = $1))";
+
+constexpr const char* wrong_offsets = R"(
+SELECT s.name, c.name, c.saved
+FROM streamld.consumer AS c
+JOIN streamld.stream AS s ON s.id = c.stream_id
+WHERE c.saved NOT BETWEEN 0 AND s.head)";
+
+constexpr const char* wrong_idempotency = R"(
+SELECT count(*)
+FROM streamld.idempotency AS t
+LEFT JOIN streamld.stream AS s ON s.id = t.stream_id
+WHERE (s.id IS NULL OR t.first < 1 OR t.last < t.first OR t.last > s.head OR octet_length(t.fingerprint) NOT IN (0, 32)))";
+
+/// "view stream" and so on, for each line of the schema that creates a part of it.
+std::set<std::string> created_parts(std::string_view sql) {
+    std::set<std::string> parts;
+    for (const std::string_view kind : {"TABLE", "VIEW", "INDEX", "FUNCTION"}) {
+        const std::string begin = "\nCREATE " + std::string(kind) + " ";
+        for (auto at = sql.find(begin); at != std::string_view::npos;
+             at = sql.find(begin, at + 1)) {
+            std::string_view name = sql.substr(at + begin.size());
+            name = name.substr(0, name.find_first_of(" (\n"));
+            if (name.starts_with("streamld.")) name.remove_prefix(9);
+            std::string part;
+            for (const char c : kind)
+                part += static_cast<char>(c - 'A' + 'a');
+            parts.insert(part + " " + std::string(name));
+        }
+    }
+    return parts;
+}
+
+class verification {
+public:
+    verification(const std::string& url, const verify_options& options)
+        : db_(url), options_(options), report_(options.faults_max) {
+        db_.begin("ISOLATION LEVEL REPEATABLE READ READ ONLY");
+    }
+
+    verify_report run() {
+        if (!check_schema()) return std::move(report_);
+        check_heads();
+        check_streams();
+        check_belongings();
+        if (has_journal_) verify_journal(db_, report_);
+        return std::move(report_);
+    }
+
+private:
+    /// False where too much is missing to look further.
+    bool check_schema() {
+        const result rows = db_.ask(query(schema_parts));
+        std::set<std::string> found;
+        for (int row = 0; row < rows.rows(); ++row)
+            found.insert(rows.text(row, 0));
+        if (!found.contains("table meta"))
+            throw error(
+                errc::foreign,
+                "the database is not a streamld store: the table streamld.meta does not exist"
+            );
+        bool has_tables = true;
+        for (const auto& step : migrations()) {
+            for (const std::string& part : created_parts(step.sql)) {
+                if (found.contains(part)) continue;
+                report_.add_fault("the " + part + " is missing in the schema streamld");
+                if (part.starts_with("table") || part.starts_with("view")) has_tables = false;
+            }
+        }
+        check_version();
+        if (has_tables) has_journal_ = verify_additions(db_, report_);
+        const result broken = db_.ask(query(broken_indexes));
+        for (int row = 0; row < broken.rows(); ++row)
+            report_.add_fault(
+                "the index " + broken.text(row, 0) +
+                " is not valid; fix it with REINDEX INDEX streamld." + broken.text(row, 0)
+            );
+        return has_tables;
+    }
+
+    void check_version() {
+        const result rows =
+            db_.ask(query("SELECT value FROM streamld.meta WHERE key = 'schema_version'"));
+        const std::string text = rows.rows() == 0 ? "0" : rows.text(0, 0);
+        std::from_chars(text.data(), text.data() + text.size(), report_.schema_version);
+        const int newest = migrations().back().version;
+        if (report_.schema_version < 1 || report_.schema_version > newest)
+            report_.add_fault(
+                "the schema has version " + text + ", but this version of streamld supports 1 to " +
+                std::to_string(newest)
+            );
+    }
+
+    void check_heads() {
+        const std::int64_t wrong = db_.ask(query(wrong_heads)).integer(0, 0);
+        if (wrong > 0)
+            report_.add_fault(std::to_string(wrong) + " streams have no head, or more than one");
+        if (count_wrong(stray_events, "event") > 0)
+            report_.add_fault("there are events that belong to no stream");
+    }
+
+    void check_streams() {
+        progress_.total = static_cast<std::uint64_t>(db_.ask(query(stream_count)).integer(0, 1));
+        std::string after;
+        for (;;) {
+            const auto streams =
+                db_.wait_for(list_streams(db_.raw(), {}, after, streams_a_list, db_.deadline()));
+            if (streams.empty()) return;
+            for (const stream_info& stream : streams)
+                check_stream(stream);
+            after = streams.back().stream;
+        }
+    }
+
+    void check_stream(const stream_info& stream) {
+        const std::int64_t expected = stream.bounds.head - stream.bounds.horizon;
+        const result counted = ask_about(count_events, stream.stream);
+        const std::int64_t found = counted.integer(0, 0);
+        if (report_.check_stream(stream, found))
+            report_.add_missing(
+                stream.stream,
+                expected - found,
+                ask_about(first_missing, stream.stream).integer(0, 0)
+            );
+        if (counted.boolean(0, 1)) report_.add_behind_head(stream.stream);
+        progress_.done += static_cast<std::uint64_t>(expected);
+        store::report(options_.watch, progress_);
+    }
+
+    void check_belongings() {
+        report_.consumers = count_rows("consumer");
+        report_.idempotency_keys = count_rows("idempotency");
+        const result rows = db_.ask(query(wrong_offsets));
+        for (int row = 0; row < rows.rows(); ++row) {
+            consumer_offset consumer;
+            consumer.consumer = rows.text(row, 1);
+            consumer.offset = rows.integer(row, 2);
+            report_.add_wrong_offset(rows.text(row, 0), consumer);
+        }
+        const std::int64_t wrong = count_wrong(wrong_idempotency, "idempotency");
+        if (wrong > 0) report_.add_wrong_idempotency_keys(wrong);
+    }
+
+    result ask_about(const char* sql, const std::string& stream) {
+        query what(sql);
+        what.text(stream);
+        return db_.ask(std::move(what));
+    }
+
+    std::int64_t count_wrong(const char* sql, const char* table) {
+        query what(std::string(sql) + (has_journal_ ? and_not_leftover : ""));
+        if (has_journal_) what.text(table);
+        return db_.ask(std::move(what)).integer(0, 0);
+    }
+
+    std::uint64_t count_rows(const std::string& table) {
+        const result counted = db_.ask(query(
+            "SELECT count(*) FROM streamld." + table +
+            " WHERE stream_id IN (SELECT id FROM streamld.stream_identity)"
+        ));
+        return static_cast<std::uint64_t>(counted.integer(0, 0));
+    }
+
+    blocking_connection db_;
+    const verify_options& options_;
+    verify_report report_;
+    job_progress progress_;
+    bool has_journal_ = false;
+};
+
+} // namespace
+
+verify_report verify_store(const std::string& url, const verify_options& options) {
+    verification all(url, options);
+    return all.run();
+}
+
+} // namespace streamld::store::postgres

@@ -1,0 +1,40 @@
+#pragma once
+// A store's file seen from outside, without an engine: for copies, checks and moves, beside other
+// programs that use it. Throws store::error with a detail for the operator.
+
+#include "store/sqlite/file/connection.hpp"
+
+#include <memory>
+#include <string>
+
+namespace streamld::store::sqlite {
+
+/// For reading alone. Works on a file that cannot be written, too; creates no file that stays, and
+/// leaves a -wal as it is. Refuses what is no file, or no store.
+[[nodiscard]] std::unique_ptr<connection> open_store_to_read(const std::string& path);
+
+/// Would a gateway start on this file, or make one there? Changes nothing; what is in the way is
+/// thrown.
+void require_openable(const std::string& path);
+
+/// While it lives, the connection reads the store as it was when it began. Meanwhile the store's
+/// -wal cannot begin anew, so it grows by what others publish.
+class held_snapshot {
+public:
+    explicit held_snapshot(connection& db);
+    held_snapshot(const held_snapshot&) = delete;
+    held_snapshot& operator=(const held_snapshot&) = delete;
+
+    ~held_snapshot() { db_.roll_back(); }
+
+private:
+    connection& db_;
+};
+
+/// What SQLite's fault means for whoever gave this path.
+[[nodiscard]] error fault_at(const std::string& path, const storage_fault& fault);
+
+/// All that is in the file is on the disk, and its name in the folder as well.
+void make_durable(const std::string& path);
+
+} // namespace streamld::store::sqlite

@@ -1,0 +1,169 @@
+#include "store/sqlite/admin/restore.hpp"
+
+#include "store/sqlite/admin/file_copy.hpp"
+#include "store/sqlite/admin/outside.hpp"
+#include "store/sqlite/epochs.hpp"
+#include "store/sqlite/file/database_file.hpp"
+#include "store/sqlite/file/file_rights.hpp"
+#include "store/sqlite/queries.hpp"
+#include "store/sqlite/schema.hpp"
+
+#include <cerrno>
+#include <cstdio>
+#include <cstring>
+#include <filesystem>
+#include <optional>
+#include <sys/stat.h>
+#include <unistd.h>
+
+namespace streamld::store::sqlite {
+
+namespace {
+
+std::int64_t renew_in_transaction(connection& db, std::int64_t newest_known) {
+    db.execute("BEGIN IMMEDIATE");
+    renew_epochs(db, newest_known);
+    const std::int64_t streams = db.integer_of("SELECT count(*) FROM streamld_stream");
+    db.execute("COMMIT");
+    return streams;
+}
+
+/// Gateways must be able to write it, whoever restores it, and also where the backup is protected
+/// from writing. So it belongs to whom the store belongs, or else its folder.
+void take_owner(const std::string& file, const std::string& backup, const std::string& store) {
+    struct stat owner {};
+
+    struct stat permissions {};
+
+    const bool has_store = ::stat(store.c_str(), &owner) == 0;
+    if (!has_store && ::stat(folder_of_file(store).c_str(), &owner) != 0) return;
+    if (::stat(has_store ? store.c_str() : backup.c_str(), &permissions) != 0) return;
+    static_cast<void>(::chown(file.c_str(), owner.st_uid, owner.st_gid)); // Only root may.
+    static_cast<void>(::chmod(file.c_str(), (permissions.st_mode & 0777U) | S_IRUSR | S_IWUSR));
+}
+
+/// The copy that takes the store's place. Gone at the end, unless it was renamed.
+class prepared_copy {
+public:
+    prepared_copy(const std::string& store, const std::string& backup, const job_watch& watch)
+        : name_(store + ".restoring-" + std::to_string(::getpid())) { // Others may restore, too.
+        copy_store(backup, name_, true, watch);
+        take_owner(name_, backup, store);
+    }
+
+    prepared_copy(const prepared_copy&) = delete;
+    prepared_copy& operator=(const prepared_copy&) = delete;
+
+    ~prepared_copy() { std::remove(name_.c_str()); }
+
+    [[nodiscard]] const std::string& name() const noexcept { return name_; }
+
+    std::int64_t renew(std::int64_t newest_known) const {
+        connection db(name_, patience{}, file_access::exclusive);
+        // Running gateways go on with it at once, so it must not lack what they add at their start.
+        static_cast<void>(prepare_schema(db, name_));
+        return renew_in_transaction(db, newest_known);
+    }
+
+private:
+    std::string name_;
+};
+
+/// The newest number that running gateways know of; nothing where SQLite cannot read the file.
+std::optional<std::int64_t> newest_change_in(const std::string& store) {
+    if (!std::filesystem::exists(store)) return std::nullopt;
+    if (std::filesystem::is_regular_file(store) && file_size(store) == 0) return std::nullopt;
+    try {
+        const auto db = open_store_to_read(store);
+        return db->integer_of(queries::newest_change);
+    } catch (const error& fault) {
+        if (fault.which() == errc::corrupt) return std::nullopt;
+        throw;
+    }
+}
+
+void rename_file(const std::string& from, const std::string& to) {
+    if (std::rename(from.c_str(), to.c_str()) != 0)
+        throw error(
+            errc::unavailable, from + " cannot be renamed to " + to + ": " + std::strerror(errno)
+        );
+}
+
+/// Its -wal goes with it: beside another file it would damage that one.
+void move_away(const std::string& store, const std::string& kept) {
+    for (const char* suffix : {"", "-wal", "-shm"}) {
+        if (!std::filesystem::exists(store + suffix)) continue;
+        if (kept.empty()) {
+            std::filesystem::remove(store + suffix);
+        } else {
+            rename_file(store + suffix, kept + suffix);
+        }
+    }
+}
+
+/// Readers go on with the old pages until the commit. Nobody publishes between the copy that is
+/// kept and the new content.
+void replace_content(
+    const std::string& store,
+    const std::string& prepared,
+    const std::string& kept,
+    const job_watch& watch
+) {
+    connection to(store, patience{}, false);
+    to.execute("PRAGMA synchronous = FULL");
+    if (!kept.empty()) {
+        connection publisher(store, patience{}, false);
+        publisher.execute("BEGIN IMMEDIATE");
+        copy_store(store, kept, false, watch);
+        publisher.roll_back();
+    }
+    const auto from = open_store_to_read(prepared);
+    try {
+        copy_pages(*from, to, watch);
+    } catch (const error& fault) {
+        // Nothing was replaced, so the copy would only take space.
+        const bool is_unchanged = fault.which() == errc::closed || fault.which() == errc::full;
+        if (is_unchanged && !kept.empty()) std::remove(kept.c_str());
+        throw;
+    }
+}
+
+} // namespace
+
+std::int64_t renew_epochs_of(const std::string& store) {
+    static_cast<void>(open_store_to_read(store)); // Refuses what is no store: none is made here.
+    try {
+        const auto db = open_connection(prepare_database(store, open_options()), false);
+        return renew_in_transaction(*db, 0);
+    } catch (const storage_fault& fault) {
+        throw fault_at(store, fault);
+    }
+}
+
+std::int64_t restore_store(
+    const std::string& store,
+    const std::string& backup,
+    const std::string& kept,
+    const job_watch& watch
+) {
+    std::error_code ignored;
+    if (std::filesystem::equivalent(store, backup, ignored))
+        throw error(errc::foreign, backup + " is the store itself");
+    const auto newest_change = newest_change_in(store);
+    const prepared_copy prepared(store, backup, watch);
+    try {
+        const std::int64_t streams = prepared.renew(newest_change.value_or(0));
+        if (newest_change) {
+            replace_content(store, prepared.name(), kept, watch);
+        } else {
+            move_away(store, kept);
+            rename_file(prepared.name(), store);
+            make_durable(store);
+        }
+        return streams;
+    } catch (const storage_fault& fault) {
+        throw fault_at(store, fault);
+    }
+}
+
+} // namespace streamld::store::sqlite

@@ -1,0 +1,201 @@
+#include "store/sqlite/file/checkpointer.hpp"
+
+#include "store/sqlite/file/log_pages.hpp"
+#include "store/sqlite/queries.hpp"
+#include "store/sqlite/statistics.hpp"
+
+#include <sqlite3.h>
+
+#include <algorithm>
+#include <ctime>
+
+namespace streamld::store::sqlite {
+
+namespace {
+
+using clock = std::chrono::steady_clock;
+
+constexpr int pages_between = 1024; // 4 MiB of the usual pages.
+constexpr std::chrono::milliseconds tick{1000};
+// Publishes wait this long at most for somebody's old read.
+constexpr std::chrono::milliseconds restart_patience{250};
+constexpr std::chrono::milliseconds hold_off_max{8000};
+// A busy gateway commits again within this time.
+constexpr std::chrono::milliseconds next_commit_patience{20};
+
+int mode_of(checkpoint_kind kind) noexcept {
+    if (kind == checkpoint_kind::truncate) return SQLITE_CHECKPOINT_TRUNCATE;
+    return kind == checkpoint_kind::restart ? SQLITE_CHECKPOINT_RESTART : SQLITE_CHECKPOINT_PASSIVE;
+}
+
+} // namespace
+
+checkpointer::checkpointer(
+    const database_settings& settings,
+    std::size_t wal_bytes_max,
+    store_observer& observer,
+    held_files& files,
+    space_reserve& space
+)
+    : settings_(settings), log_path_(settings.path + "-wal"), wal_bytes_max_(wal_bytes_max),
+      files_(files), space_(space), trouble_(observer) {
+    thread_ = std::thread([this] { serve(); });
+}
+
+checkpointer::~checkpointer() {
+    stop();
+}
+
+void checkpointer::stop() {
+    {
+        const std::lock_guard lock(mutex_);
+        is_closed_ = true;
+    }
+    changed_.notify_all();
+    if (thread_.joinable()) thread_.join();
+}
+
+void checkpointer::log_has_pages(int pages) noexcept {
+    bool is_due = false;
+    {
+        const std::lock_guard lock(mutex_);
+        if (pages < pages_) pages_done_ = 0; // The log began anew.
+        pages_ = pages;
+        is_due = pages_ - pages_done_ >= pages_between;
+    }
+    if (is_due) changed_.notify_one();
+}
+
+// True if the writer asked, false at the tick.
+bool checkpointer::wait(std::chrono::milliseconds at_most) {
+    std::unique_lock lock(mutex_);
+    const bool is_due = changed_.wait_for(lock, at_most, [this] {
+        return is_closed_ || pages_ - pages_done_ >= pages_between;
+    });
+    pages_done_ = pages_;
+    return is_due;
+}
+
+void checkpointer::serve() {
+    for (;;) {
+        const bool is_due = wait(tick);
+        bool is_closed = false;
+        {
+            const std::lock_guard lock(mutex_);
+            is_closed = is_closed_;
+        }
+        try {
+            if (is_closed) {
+                open();
+                files_.sync_checkpoint(true); // The last connection to close deletes the log.
+                check_statistics();
+                if (!pages_in_log(*db_).are_copied()) checkpoint(checkpoint_kind::truncate);
+                db_.reset();
+                return;
+            }
+            look_after_log(!is_due);
+            files_.sync_checkpoint(false); // So that the next publish need not do it.
+            look_after_space();
+            check_statistics();
+            trouble_.clear();
+        } catch (const error& fault) {
+            db_.reset();
+            if (is_closed) return;
+            trouble_.raise(fault);
+            wait(tick);
+        }
+    }
+}
+
+void checkpointer::look_after_log(bool is_idle) {
+    log_limits limits;
+    limits.small = pages_between * page_bytes_;
+    limits.kept = static_cast<std::uint64_t>(settings_.wal_bytes_kept);
+    limits.longest = wal_bytes_max_;
+    log_state log;
+    log.size = file_size(log_path_);
+    log.settled_size = settled_size_;
+    log.is_idle = is_idle;
+    if (next_checkpoint(log, limits) == checkpoint_kind::none) return;
+
+    const progress passed = checkpoint(checkpoint_kind::passive);
+    log.used = passed.log_bytes;
+    const auto next = next_checkpoint(log, limits);
+    bool is_settled = passed.is_done && next == checkpoint_kind::none;
+    if (next != checkpoint_kind::none && clock::now() >= not_before_) {
+        is_settled = checkpoint(next).is_done;
+        // Somebody's long read is in the way; trying at once again would only keep the publishers
+        // waiting.
+        hold_off_ = is_settled ? std::chrono::milliseconds(0)
+                               : std::min(hold_off_ * 2 + tick, hold_off_max);
+        not_before_ = clock::now() + hold_off_;
+    }
+    settled_size_ = is_settled ? file_size(log_path_) : 0;
+}
+
+void checkpointer::look_after_space() {
+    if (!space_.needs_look()) return;
+    open();
+    const auto free_pages = static_cast<std::uint64_t>(db_->integer_of("PRAGMA freelist_count"));
+    space_.look(free_pages * page_bytes_);
+}
+
+// Costs no system call while nobody commits.
+void checkpointer::check_statistics() {
+    if (files_.is_replaced() || (db_ && pages_in_log(*db_) == statistics_checked_at_)) return;
+    open();
+    const log_pages log = pages_in_log(*db_);
+    if (remove_statistics(*db_)) statistics_checked_at_ = log;
+}
+
+void checkpointer::open() {
+    // Never by a path that leads to somebody else's file by now.
+    files_.check();
+    if (db_) return;
+    db_ = open_connection(settings_, false);
+    db_->be_patient(restart_patience);
+    db_->execute("PRAGMA schema_version"); // The first read opens the log.
+    page_bytes_ = static_cast<std::uint64_t>(db_->integer_of("PRAGMA page_size"));
+}
+
+checkpointer::progress checkpointer::checkpoint(checkpoint_kind kind) {
+    open();
+    progress made;
+    if (!has_news_for(kind)) {
+        const log_pages pages = pages_in_log(*db_);
+        made.log_bytes = pages.used * page_bytes_;
+        made.is_done = pages.are_copied() && kind == checkpoint_kind::passive; // None started over.
+        return made;
+    }
+    int log = 0;
+    int done = 0;
+    int result = sqlite3_wal_checkpoint_v2(db_->raw(), "main", mode_of(kind), &log, &done);
+    if (result == SQLITE_FULL && space_.spend())
+        result = sqlite3_wal_checkpoint_v2(db_->raw(), "main", mode_of(kind), &log, &done);
+    if (result != SQLITE_OK && (result & 0xFF) != SQLITE_BUSY) db_->fail(result);
+    made.log_bytes = static_cast<std::uint64_t>(std::max(log, 0)) * page_bytes_;
+    made.is_done = result == SQLITE_OK && log == done;
+    return made;
+}
+
+// False where everything is copied: no checkpoint may begin then (see log_pages). A log that has to
+// start over gets a commit first, our own where nobody else makes one.
+bool checkpointer::has_news_for(checkpoint_kind kind) {
+    if (!pages_in_log(*db_).are_copied()) return true;
+    if (kind == checkpoint_kind::passive) return false;
+    const auto until = clock::now() + next_commit_patience;
+    while (clock::now() < until) {
+        std::this_thread::sleep_for(std::chrono::milliseconds(1));
+        if (!pages_in_log(*db_).are_copied()) return true;
+    }
+    files_.sync_checkpoint(false);
+    try {
+        statement touch(*db_, queries::touch_probe);
+        touch.bind(1, std::int64_t{std::time(nullptr)}).run();
+    } catch (const storage_fault& fault) {
+        if (fault.which() != errc::busy) throw; // Whoever holds the lock is about to commit.
+    }
+    return !pages_in_log(*db_).are_copied();
+}
+
+} // namespace streamld::store::sqlite

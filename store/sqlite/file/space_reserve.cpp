@@ -1,0 +1,108 @@
+#include "store/sqlite/file/space_reserve.hpp"
+
+#include "store/sqlite/file/file_rights.hpp"
+
+#include <algorithm>
+#include <filesystem>
+
+#ifdef __linux__
+#include <fcntl.h>
+#include <unistd.h>
+#endif
+
+namespace streamld::store::sqlite {
+
+namespace {
+
+// A checkpoint is due each 4 MiB of the log, and a group may add its own to that.
+constexpr std::uint64_t reserve_bytes_max = std::uint64_t{16} << 20;
+
+std::uint64_t bytes_left_beside(const std::string& path) noexcept {
+    std::error_code failed;
+    const auto space = std::filesystem::space(path, failed);
+    return failed ? 0 : space.available;
+}
+
+} // namespace
+
+#ifdef __linux__
+
+space_reserve::space_reserve(const std::string& path, store_observer& observer)
+    : observer_(observer), path_(path) {
+    descriptor_ = ::open(folder_of_file(path).c_str(), O_TMPFILE | O_RDWR | O_CLOEXEC, 0600);
+    size_ = std::min(reserve_bytes_max, bytes_left_beside(path) / 4);
+    is_held_ = take();
+    if (!is_held_) size_ = 0; // This file system cannot do it.
+}
+
+space_reserve::~space_reserve() {
+    if (descriptor_ >= 0) ::close(descriptor_);
+}
+
+bool space_reserve::take() noexcept {
+    // Twice as much, so that a disk that is just full does not swing between the two.
+    if (descriptor_ < 0 || size_ == 0 || bytes_left_beside(path_) < 2 * size_) return false;
+    if (::fallocate(descriptor_, 0, 0, static_cast<off_t>(size_)) == 0) return true;
+    give();
+    return false;
+}
+
+void space_reserve::give() noexcept {
+    is_held_ = ::ftruncate(descriptor_, 0) != 0;
+}
+
+#else
+
+space_reserve::space_reserve(const std::string& path, store_observer& observer)
+    : observer_(observer), path_(path) {}
+
+space_reserve::~space_reserve() = default;
+
+bool space_reserve::take() noexcept {
+    return false;
+}
+
+void space_reserve::give() noexcept {}
+
+#endif
+
+bool space_reserve::spend() {
+    const std::lock_guard lock(mutex_);
+    if (!is_held_) return false;
+    give();
+    tell(true);
+    return !is_held_;
+}
+
+void space_reserve::check() {
+    if (!is_spent()) return;
+    const std::lock_guard lock(mutex_);
+    is_held_ = is_held_ || take();
+    if (!is_held_) throw error(errc::full, "no space is left on the disk for the store");
+    tell(false);
+}
+
+bool space_reserve::needs_look() {
+    const std::lock_guard lock(mutex_);
+    return size_ > 0 && !is_held_;
+}
+
+void space_reserve::look(std::uint64_t free_bytes) {
+    const std::lock_guard lock(mutex_);
+    is_held_ = take();
+    tell(!is_held_ && free_bytes < size_);
+}
+
+void space_reserve::tell(bool is_spent) {
+    if (is_spent_.exchange(is_spent) == is_spent) return;
+    if (is_spent) {
+        observer_.trouble(
+            make_error_code(errc::full),
+            "the disk is full, so publishes are refused; free disk space or trim streams"
+        );
+    } else {
+        observer_.trouble({}, "disk space is available again; publishing has resumed");
+    }
+}
+
+} // namespace streamld::store::sqlite

@@ -1,0 +1,265 @@
+#include "store/common/json_text.hpp"
+#include "store/transfer/export_file.hpp"
+
+#include <boost/json/parse.hpp>
+
+#include <array>
+#include <istream>
+#include <utility>
+
+namespace streamld::store {
+
+namespace {
+
+namespace json = boost::json;
+
+constexpr std::size_t chunk_bytes = std::size_t{256} << 10;
+// The largest payload in base64, with a key and the other members.
+constexpr std::size_t line_bytes_max = payload_bytes_max / 3 * 4 + (std::size_t{64} << 10);
+constexpr std::string_view payload_member = ",\"payload\":";
+
+struct file_kind {
+    std::string_view magic;
+    const char* advice;
+};
+
+// What people's tools make of an export, by its first bytes.
+constexpr std::array other_files{
+    file_kind{"\x1f\x8b", "it is compressed; use: gunzip -c FILE | streamld import STORE"},
+    file_kind{"\x28\xb5\x2f\xfd", "it is compressed; use: zstd -dc FILE | streamld import STORE"},
+    file_kind{
+        "\xfd"
+        "7zXZ",
+        "it is compressed; use: xz -dc FILE | streamld import STORE"},
+    file_kind{"BZh", "it is compressed; use: bunzip2 -c FILE | streamld import STORE"},
+    file_kind{"PK\x03\x04", "it is a ZIP file; use: unzip -p FILE | streamld import STORE"},
+    file_kind{
+        "\xff\xfe",
+        "it was saved as UTF-16; save it as UTF-8, or redirect the output with cmd instead of "
+        "PowerShell"},
+    file_kind{"\xfe\xff", "it was saved as UTF-16; save it as UTF-8"},
+    file_kind{"SQLite format 3", "it is a SQLite database; use: streamld restore STORE FILE"},
+    file_kind{"PGDMP", "it is a Postgres dump; use pg_restore, then: streamld restore STORE"},
+};
+
+/// The members of a line, by name. A payload is cut off first.
+class members {
+public:
+    members(const export_reader& reader, std::string_view text) : reader_(reader) {
+        boost::system::error_code fault;
+        const json::value value =
+            json::parse(json::string_view(text.data(), text.size()), fault, json::storage_ptr());
+        if (fault || !value.is_object()) reader_.refuse("is not a valid line of an export");
+        object_ = value.get_object();
+    }
+
+    [[nodiscard]] bool has(const char* name) const { return object_.contains(name); }
+
+    [[nodiscard]] std::string text(const char* name) const {
+        const json::value* const found = object_.if_contains(name);
+        if (found == nullptr || !found->is_string()) refuse_member(name);
+        return {found->get_string().begin(), found->get_string().end()};
+    }
+
+    [[nodiscard]] std::int64_t number(const char* name) const {
+        const json::value* const found = object_.if_contains(name);
+        if (found == nullptr || !found->is_int64() || found->get_int64() < 0) refuse_member(name);
+        return found->get_int64();
+    }
+
+    /// What createdAtMs has beyond the second createdAt.
+    [[nodiscard]] std::int16_t millisecond_of(std::int64_t created_at) const {
+        const std::int64_t moment = number("createdAtMs");
+        if (moment / 1000 != created_at) refuse_member("createdAtMs");
+        return static_cast<std::int16_t>(moment % 1000);
+    }
+
+    [[nodiscard]] std::string bytes(const char* name) const {
+        auto decoded = from_base64(text(name));
+        if (!decoded) refuse_member(name);
+        return std::move(*decoded);
+    }
+
+private:
+    [[noreturn]] void refuse_member(const char* name) const {
+        reader_.refuse("has no valid \"" + std::string(name) + "\"");
+    }
+
+    const export_reader& reader_;
+    json::object object_;
+};
+
+stream_info stream_of(const members& line) {
+    stream_info stream;
+    stream.stream = line.text("stream");
+    stream.bounds.exists = true;
+    stream.bounds.epoch = line.text("epoch");
+    stream.bounds.head = line.number("head");
+    stream.bounds.horizon =
+        line.has("oldestAvailable") ? line.number("oldestAvailable") - 1 : stream.bounds.head;
+    stream.bounds.is_closed = line.has("closed");
+    stream.created_at = line.number("createdAt");
+    if (line.has("lastEventAt")) stream.last_event_at = line.number("lastEventAt");
+    return stream;
+}
+
+carried_event event_of(const members& line) {
+    carried_event event;
+    event.offset = line.number("sequence");
+    event.created_at = line.number("createdAt");
+    if (line.has("createdAtMs")) event.millisecond = line.millisecond_of(event.created_at);
+    if (line.has("key")) event.key = line.text("key");
+    event.is_snapshot = line.has("isSnapshot");
+    if (line.has("contentType")) event.content_type = line.text("contentType");
+    if (line.has("base64")) event.payload = line.bytes("base64");
+    return event;
+}
+
+idempotency_record idempotency_of(const members& line) {
+    idempotency_record record;
+    record.key = line.text("idempotencyKey");
+    record.fingerprint = line.bytes("fingerprint");
+    record.first = line.number("first");
+    record.last = line.number("last");
+    record.created_at = line.number("createdAt");
+    return record;
+}
+
+schema_rule schema_of(const members& line) {
+    schema_rule rule;
+    rule.scope.is_prefix = line.has("schemaOfPrefix");
+    rule.scope.name = line.text(rule.scope.is_prefix ? "schemaOfPrefix" : "schemaOfStream");
+    rule.schema = line.text("schema");
+    rule.is_enforced = !line.has("onlyCounts");
+    return rule;
+}
+
+retention_rule rule_of(const members& line) {
+    retention_rule rule;
+    rule.scope.is_prefix = line.has("ruleOfPrefix");
+    rule.scope.name = line.text(rule.scope.is_prefix ? "ruleOfPrefix" : "ruleOfStream");
+    for (const auto& [name, member] : exported_limits)
+        if (line.has(name)) rule.*member = line.number(name);
+    rule.guard_consumers = line.has("guardConsumers");
+    return rule;
+}
+
+} // namespace
+
+export_reader::export_reader(std::istream& from) : from_(from) {
+    refuse_other_files();
+    if (!read_line()) throw error(errc::foreign, "there is nothing to import: the input is empty");
+    const members first(*this, line_);
+    if (!first.has("format") || first.text("format") != "streamld-export")
+        refuse("is not the header of a streamld export");
+    totals_.version = first.number("version");
+    if (totals_.version < 1 || totals_.version > 3)
+        refuse("specifies an export format that this version does not support; use a newer streamld"
+        );
+    totals_.streams = static_cast<std::uint64_t>(first.number("streams"));
+    totals_.events = static_cast<std::uint64_t>(first.number("events"));
+}
+
+export_reader::record export_reader::next() {
+    if (!read_line())
+        throw error(
+            errc::foreign,
+            "the input was cut off after line " + std::to_string(line_number_) +
+                "; import the complete file to resume"
+        );
+    // Payloads are kept as they were written, so they are cut out before the line is parsed. No
+    // text in front can hold these bytes, since its quotes are escaped.
+    const std::size_t payload = line_.find(payload_member);
+    if (payload != std::string::npos && line_.starts_with("{\"sequence\":"))
+        return read_event(payload);
+    const members line(*this, line_);
+    if (line.has("sequence")) return event_of(line);
+    if (line.has("stream")) return stream_of(line);
+    if (line.has("idempotencyKey")) return idempotency_of(line);
+    if (line.has("sha256")) return check_sum(line.text("sha256"), line.has("end"));
+    if (line.has("attribute")) return carried_attribute{line.text("attribute"), line.text("value")};
+    if (line.has("deletedStream"))
+        return deleted_stream{line.text("deletedStream"), line.number("head")};
+    if (line.has("ruleOfStream") || line.has("ruleOfPrefix")) return rule_of(line);
+    if (line.has("schemaOfStream") || line.has("schemaOfPrefix")) return schema_of(line);
+    consumer_offset consumer;
+    consumer.consumer = line.text("consumer");
+    consumer.offset = line.number("offset");
+    return consumer;
+}
+
+carried_event export_reader::read_event(std::size_t payload) const {
+    const members line(*this, line_.substr(0, payload) + "}");
+    carried_event event = event_of(line);
+    const std::size_t begin = payload + payload_member.size();
+    event.payload = line_.substr(begin, line_.size() - 1 - begin);
+    return event;
+}
+
+verified_lines export_reader::check_sum(const std::string& expected, bool is_end) {
+    if (to_hex(sum_.finish()) != expected)
+        refuse("has a checksum that does not match the preceding lines, so they were changed, for "
+               "example by an editor, jq or a disk error; use the file exactly as streamld export "
+               "wrote it");
+    sum_ = sha256();
+    verified_lines verified;
+    verified.is_end = is_end;
+    return verified;
+}
+
+void export_reader::refuse(const std::string& why) const {
+    throw error(errc::foreign, "line " + std::to_string(line_number_) + " " + why);
+}
+
+// ---------------------------------------------------------------- lines
+
+void export_reader::refuse_other_files() {
+    static_cast<void>(fill());
+    if (buffer_.starts_with("\xEF\xBB\xBF")) at_ = 3;
+    for (const file_kind& kind : other_files)
+        if (buffer_.starts_with(kind.magic))
+            throw error(errc::foreign, std::string("the input is not an export: ") + kind.advice);
+}
+
+/// Into `line_`, without its end. False at the end of the input; half a line is none, but editors
+/// take the end away from the last one.
+bool export_reader::read_line() {
+    std::size_t looked = at_;
+    for (;;) {
+        const std::size_t end = buffer_.find('\n', looked);
+        if (end != std::string::npos) {
+            line_.assign(buffer_, at_, end - at_);
+            at_ = end + 1;
+            break;
+        }
+        if (buffer_.size() - at_ > line_bytes_max)
+            refuse("is followed by a line that is too long for a streamld export");
+        looked = buffer_.size() - at_;
+        buffer_.erase(0, at_);
+        at_ = 0;
+        if (!fill()) {
+            const bool is_last = buffer_.starts_with("{\"sha256\":") && buffer_.ends_with('}');
+            if (!is_last) return false;
+            line_ = std::exchange(buffer_, {});
+            break;
+        }
+    }
+    ++line_number_;
+    if (line_.ends_with('\r')) line_.pop_back();
+    if (!line_.starts_with("{\"sha256\":")) {
+        sum_.add(line_);
+        sum_.add("\n");
+    }
+    return true;
+}
+
+/// More bytes at the buffer's end. False: there are none.
+bool export_reader::fill() {
+    const std::size_t before = buffer_.size();
+    buffer_.resize(before + chunk_bytes);
+    from_.read(buffer_.data() + before, static_cast<std::streamsize>(chunk_bytes));
+    buffer_.resize(before + static_cast<std::size_t>(from_.gcount()));
+    return buffer_.size() > before;
+}
+
+} // namespace streamld::store
