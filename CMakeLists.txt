@@ -211,6 +211,19 @@ streamld_sources(streamld_store -O2 store . common sqlite sqlite/file)
 streamld_sources(streamld_store -O1 store postgres postgres/libpq)
 streamld_sources(streamld_store -Os store transfer sqlite/admin postgres/admin)
 
+file(GLOB_RECURSE sql_files CONFIGURE_DEPENDS store/sqlite/sql/*.sql store/postgres/sql/*.sql)
+set(embed_sql "${PROJECT_SOURCE_DIR}/store/common/embed_sql.cmake")
+set(sql_source "${PROJECT_BINARY_DIR}/generated/streamld_sql.cpp")
+add_custom_command(
+  OUTPUT "${sql_source}"
+  COMMAND "${CMAKE_COMMAND}" "-DROOT=${PROJECT_SOURCE_DIR}/store" "-DFILES=${sql_files}" "-DOUTPUT=${sql_source}"
+          -P "${embed_sql}"
+  DEPENDS ${sql_files} "${embed_sql}"
+  COMMENT "Embedding the SQL files"
+  VERBATIM
+)
+target_sources(streamld_store PRIVATE "${sql_source}")
+
 # engine: SQLite
 streamld_schema(streamld_store sqlite)
 target_include_directories(streamld_store SYSTEM PRIVATE ${SQLite3_INCLUDE_DIRS})

@@ -6,6 +6,7 @@ namespace streamld::store {
 
 namespace {
 
+constexpr std::string_view attributed_json_type = "application/vnd.streamld.attributed+json";
 constexpr std::string_view before_type = R"({"streamldtype":")";
 constexpr std::string_view before_attributes = R"(",)";
 // Neither of these can stand in a JSON string.
@@ -23,18 +24,22 @@ std::string_view take_before(std::string_view& rest, std::string_view mark) noex
 
 } // namespace
 
+wrapped_content wrap(const published_content& content) {
+    // The wrapper adds one level of nesting.
+    const bool is_json =
+        is_json_type(content.content_type) && check_json(content.payload, json_depth_max - 1);
+    std::string text(before_type);
+    text.append(content.content_type).append(before_attributes).append(content.attributes);
+    text.append(is_json ? before_json : before_bytes).append(content.payload);
+    if (is_json) text += '}';
+    return {is_json ? attributed_json_type : attributed_type, std::move(text)};
+}
+
 void attach_attributes(append_request& request, std::string_view attributes) {
     std::string& payload = request.events.front().payload;
-    // Inside the object it is one level deeper.
-    const bool is_json =
-        is_json_type(request.content_type) && check_json(payload, json_depth_max - 1);
-    std::string head(before_type);
-    head.append(request.content_type).append(before_attributes).append(attributes);
-    payload.insert(0, head.append(is_json ? before_json : before_bytes));
-    request.content_type = attributed_type;
-    if (!is_json) return;
-    payload += '}';
-    request.content_type += "+json";
+    wrapped_content wrapped = wrap({request.content_type, payload, attributes});
+    payload = std::move(wrapped.payload);
+    request.content_type = wrapped.content_type;
 }
 
 published_content as_published(std::string_view content_type, std::string_view payload) noexcept {

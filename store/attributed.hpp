@@ -1,9 +1,9 @@
 #pragma once
-// A payload that was published with attributes beside it, as a CloudEvent in binary mode is. An
-// event has no place for them, so both are stored as one payload, under a type of its own:
+// A payload that was published with attributes beside it, as a CloudEvent in binary mode is. The
+// engine interface, exports and mirrors pass both as one payload, in a wrapper with its own type:
 //   attributed_type + "+json"  {"streamldtype":"<its type>",<attributes>,"data":<the payload>}
 //   attributed_type            {"streamldtype":"<its type>",<attributes>}, a line feed, the payload
-// Engines and exports carry that as it is; readers get what was published. Pure; any thread.
+// Engines store the parts in separate columns; readers get what was published. Pure; any thread.
 
 #include "store/engine.hpp"
 
@@ -21,6 +21,14 @@ struct published_content {
     // they nor the payload were checked, since anybody can publish under any type.
     std::string_view attributes = {};
 };
+
+struct wrapped_content {
+    std::string_view content_type; // A constant.
+    std::string payload;
+};
+
+/// The inverse of as_published(). The content must have attributes.
+[[nodiscard]] wrapped_content wrap(const published_content& content);
 
 /// To the request's one event. `attributes`: members on one line, all strings, none named `data`.
 void attach_attributes(append_request& request, std::string_view attributes);

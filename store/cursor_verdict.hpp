@@ -18,6 +18,17 @@ struct stream_bounds {
     offset_t head = 0;      // The newest offset ever given, 0 if none.
     offset_t horizon = 0;   // Everything up to here is trimmed.
     bool is_closed = false; // The stream has ended: the head is its last event for good.
+    // If this is below the horizon, the range after it, through the horizon, is compacted: the
+    // newest event of each key in that range is a "kept event". Use floor() to read this member.
+    offset_t kept_after = offset_max;
+    // The newest tombstone that compaction has purged, or 0. No tombstone up to here is kept.
+    offset_t purged_through = 0;
+    bool has_trimmed_snapshot = false; // A trim has passed a snapshot in this epoch.
+
+    /// No event up to here can be read. This is the horizon unless the stream is compacted.
+    [[nodiscard]] offset_t floor() const noexcept {
+        return kept_after < horizon ? kept_after : horizon;
+    }
 
     /// The first surviving event, if any.
     [[nodiscard]] std::optional<offset_t> oldest_available() const noexcept {

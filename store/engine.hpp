@@ -104,6 +104,8 @@ struct read_request {
     std::size_t bytes_max = std::size_t{1} << 20; // A page ends behind the event that reaches it.
     std::string key;                              // Empty: all. Otherwise only this key's events.
     std::vector<offset_t> offsets; // Empty: all. Otherwise only these, ascending; then no key.
+    // Also returns kept events (see stream_bounds). The page is not dense below the horizon.
+    bool includes_kept = false;
 };
 
 /// A page never waits and never fails for a cursor: it begins at the first surviving event after
@@ -136,6 +138,7 @@ struct position {
     // unless it was deleted), or the `value` of a start `after`.
     stream_info info;
     offset_t after = 0;
+    bool is_before_snapshot = false; // A start of the kind `snapshot` has found one.
 };
 
 /// Where moments fall in a stream: for each the first event that is not older, or head + 1 where
@@ -152,7 +155,9 @@ struct latest_request {
     std::size_t offsets_max = 65536;
 };
 
-/// For each key its newest event up to `through`, where that is behind `after` and not trimmed.
+/// The newest event of each key up to `through`, if it follows `after` and is untrimmed or kept.
+/// Read them with read_request::includes_kept. The result is exact if `through` is at least the
+/// horizon. Otherwise it can also name superseded events, which a read omits.
 struct latest_offsets {
     stream_bounds bounds;
     std::vector<offset_t> offsets; // Ascending; the lowest ones, if there are more than asked for.
@@ -184,10 +189,16 @@ struct trim_request {
     // errc::consumers_behind while a saved offset is below the new horizon.
     bool guard_consumers = false;
     std::optional<offset_t> expected_head; // errc::precondition unless the head is still this.
+    // True: the newest trimmed event of each key becomes a kept event (see stream_bounds).
+    // False: kept events up to `through` are removed as well, even if the horizon does not move.
+    bool keep_latest = false;
+    // With keep_latest, the trim purges kept tombstones that are at least this many seconds old,
+    // even if the horizon does not move. It goes in sequence order and stops at a younger one.
+    std::int64_t tombstone_age = default_tombstone_age;
 };
 
 struct trim_outcome {
-    std::int64_t removed = 0;
+    std::int64_t removed = 0;                      // How far the horizon has moved.
     stream_info info;                              // After the trim (dry run: as it would be).
     std::vector<consumer_offset> consumers_behind; // Saved offsets below the new horizon.
 };

@@ -133,17 +133,17 @@ move_report import_store(std::istream& from, const std::string& url, const job_w
     return import_streams(reader, *to, watch);
 }
 
-migrate_report migrate(const std::string& url) {
+migrate_report migrate(const std::string& url, const job_watch& watch) {
     require_store_url(url);
     migrate_report report;
     if (is_postgres_url(url)) {
         report.before = postgres::schema_state_of(url);
-        postgres::migrate_store(url);
+        postgres::migrate_store(url, watch);
         report.after = postgres::schema_state_of(url);
     } else {
         const std::string path = sqlite_path(url);
         report.before = sqlite::schema_state_of(path);
-        sqlite::migrate_store(path);
+        sqlite::migrate_store(path, watch);
         report.after = sqlite::schema_state_of(path);
     }
     return report;

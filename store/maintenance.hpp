@@ -91,8 +91,10 @@ struct migrate_report {
     schema_state after;
 };
 
-/// Brings the tables of a store up to date with this program; the only function that will raise
-/// their version. errc::foreign where there is no store.
-migrate_report migrate(const std::string& url);
+/// Converts a store to the current format in one transaction, even if older gateways are using it.
+/// Their reads and writes fail afterwards. Throws errc::foreign if there is no store, and
+/// errc::full if the disk has too little free space. If there is something to convert, the watch is
+/// called at the start and then at least every few seconds, with numbers of events.
+migrate_report migrate(const std::string& url, const job_watch& watch = {});
 
 } // namespace streamld::store

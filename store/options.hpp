@@ -2,6 +2,8 @@
 // How a store is opened: waits, limits, threads. Plain values with their defaults; both engines
 // read them.
 
+#include "store/job.hpp"
+
 #include <chrono>
 #include <cstddef>
 #include <string>
@@ -25,6 +27,10 @@ struct open_options {
     std::chrono::milliseconds busy_timeout{10'000}; // Waiting for another process's write lock.
     std::size_t wal_bytes_max = std::size_t{64} << 20;
     postgres_options postgres;
+    // Opening a store in an older format migrates it, provided that no other gateway can be using
+    // it. Otherwise, or if this is false, the open fails with errc::foreign.
+    bool may_migrate = true;
+    job_watch migration_watch; // See migrate() in maintenance.hpp.
 };
 
 } // namespace streamld::store

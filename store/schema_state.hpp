@@ -6,7 +6,7 @@ namespace streamld::store {
 
 struct schema_state {
     int version = 0;   // Of the tables; an older program refuses a higher one.
-    int additions = 0; // The newest of those parts that older programs can do without.
+    int additions = 0; // The number of optional parts that a store in format 1 has; otherwise 0.
 
     [[nodiscard]] bool operator==(const schema_state&) const = default;
 };

@@ -40,7 +40,8 @@ void require_settable(const retention_scope& scope) {
 }
 
 void require_limits(const retention_rule& rule) {
-    for (const auto& limit : {rule.count, rule.age, rule.bytes, rule.expire_after, rule.expire_at})
+    for (const auto& limit :
+         {rule.count, rule.age, rule.bytes, rule.expire_after, rule.expire_at, rule.tombstone_age})
         if (limit && (*limit < 0 || *limit > offset_max))
             throw error(errc::invalid_payload, "a limit must be a number from 0 to 2^53-1");
     if (rule.expire_at && *rule.expire_at < expire_at_min)
@@ -102,9 +103,17 @@ void require_valid(const append_request& request) {
     }
 }
 
+void require_valid(const read_request& request) {
+    require_stream_name(request.stream);
+    require_offset(request.after);
+    if (!request.key.empty()) require_key(request.key);
+}
+
 void require_valid(const trim_request& request) {
     require_stream_name(request.stream);
     require_offset(request.through);
+    if (request.tombstone_age < 0 || request.tombstone_age > offset_max)
+        throw error(errc::invalid_payload, "the tombstone age must be a number from 0 to 2^53-1");
     if (request.expected_head) require_offset(*request.expected_head);
 }
 
@@ -137,6 +146,7 @@ void require_valid(const schema_rule& rule) {
 void require_valid(const amend_request& request) {
     require_stream_name(request.append.stream);
     if (!request.append.events.empty()) require_valid(request.append);
+    if (request.append.expected_head) require_offset(*request.append.expected_head);
     if (request.rule) require_limits(*request.rule);
     for (const auto& [name, value] : request.attributes)
         if (name.size() > attribute_name_bytes_max || !is_storable_text(name) ||

@@ -23,7 +23,7 @@ schema_state schema_state_of(const std::string& url) {
     return {.version = number("schema_version"), .additions = number("additions")};
 }
 
-void migrate_store(const std::string& url) {
+void migrate_store(const std::string& url, const job_watch&) {
     silent_observer nobody; // What could not be made shows in the state afterwards.
     prepare_database(dsn::parse(url), postgres_options().start_patience, nobody);
 }

@@ -15,7 +15,7 @@ schema_state schema_state_of(const std::string& path) {
     return {.version = number("schema_version"), .additions = number("additions")};
 }
 
-void migrate_store(const std::string& path) {
+void migrate_store(const std::string& path, const job_watch&) {
     static_cast<void>(prepare_database(path, open_options()));
 }
 

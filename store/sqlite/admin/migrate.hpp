@@ -1,6 +1,7 @@
 #pragma once
 // Brings a store's tables up to date without serving it.
 
+#include "store/job.hpp"
 #include "store/schema_state.hpp"
 
 #include <string>
@@ -10,6 +11,6 @@ namespace streamld::store::sqlite {
 /// Changes nothing. Throws store::error for what is no store.
 [[nodiscard]] schema_state schema_state_of(const std::string& path);
 
-void migrate_store(const std::string& path);
+void migrate_store(const std::string& path, const job_watch& watch);
 
 } // namespace streamld::store::sqlite

@@ -1,0 +1,203 @@
+#include "store/common/validating_engine.hpp"
+
+#include "store/common/validation.hpp"
+
+namespace streamld::store {
+
+namespace {
+
+using boost::asio::awaitable;
+
+class validating_engine final : public engine {
+public:
+    explicit validating_engine(std::unique_ptr<engine> inner) : inner_(std::move(inner)) {}
+
+    awaitable<append_outcome> append(append_request request, deadline_t deadline) override {
+        return inner_->append(std::move(request), deadline);
+    }
+
+    awaitable<event_page> read(read_request request, deadline_t deadline) override {
+        require_valid(request);
+        return inner_->read(std::move(request), deadline);
+    }
+
+    awaitable<std::optional<stream_info>> info(std::string stream, deadline_t deadline) override {
+        require_stream_name(stream);
+        return inner_->info(std::move(stream), deadline);
+    }
+
+    awaitable<position>
+    locate(std::string stream, start_point start, std::string key, deadline_t deadline) override {
+        require_stream_name(stream);
+        if (!key.empty()) require_key(key);
+        if (start.kind == start_kind::consumer) require_consumer_name(start.consumer);
+        if (start.kind == start_kind::after || start.kind == start_kind::last)
+            require_offset(start.value);
+        return inner_->locate(std::move(stream), std::move(start), std::move(key), deadline);
+    }
+
+    awaitable<found_moments> find_moments(
+        std::string stream, std::vector<std::int64_t> moments, deadline_t deadline
+    ) override {
+        require_stream_name(stream);
+        return inner_->find_moments(std::move(stream), std::move(moments), deadline);
+    }
+
+    awaitable<std::vector<stream_info>> streams(
+        std::string prefix, std::string after, std::size_t limit, deadline_t deadline
+    ) override {
+        return inner_->streams(std::move(prefix), std::move(after), limit, deadline);
+    }
+
+    awaitable<created> create(std::string stream, deadline_t deadline) override {
+        require_stream_name(stream);
+        return inner_->create(std::move(stream), deadline);
+    }
+
+    awaitable<trim_outcome> trim(trim_request request, deadline_t deadline) override {
+        require_valid(request);
+        return inner_->trim(std::move(request), deadline);
+    }
+
+    awaitable<save_outcome> save_offset(
+        std::string stream, std::string consumer, offset_t offset, deadline_t deadline
+    ) override {
+        require_stream_name(stream);
+        require_consumer_name(consumer);
+        require_offset(offset);
+        return inner_->save_offset(std::move(stream), std::move(consumer), offset, deadline);
+    }
+
+    awaitable<offset_t>
+    get_offset(std::string stream, std::string consumer, deadline_t deadline) override {
+        require_stream_name(stream);
+        require_consumer_name(consumer);
+        return inner_->get_offset(std::move(stream), std::move(consumer), deadline);
+    }
+
+    awaitable<std::vector<consumer_offset>>
+    consumers(std::string stream, deadline_t deadline) override {
+        require_stream_name(stream);
+        return inner_->consumers(std::move(stream), deadline);
+    }
+
+    awaitable<void>
+    forget_consumer(std::string stream, std::string consumer, deadline_t deadline) override {
+        require_stream_name(stream);
+        require_consumer_name(consumer);
+        return inner_->forget_consumer(std::move(stream), std::move(consumer), deadline);
+    }
+
+    awaitable<void>
+    transaction(std::function<awaitable<void>(tx_handle&)> work, deadline_t deadline) override {
+        return inner_->transaction(std::move(work), deadline);
+    }
+
+    awaitable<void> probe(deadline_t deadline) override { return inner_->probe(deadline); }
+
+    awaitable<std::vector<stream_info>>
+    named_streams(std::vector<std::string> names, deadline_t deadline) override {
+        return inner_->named_streams(std::move(names), deadline);
+    }
+
+    awaitable<std::vector<event_page>> read_many(
+        std::vector<read_request> requests, std::size_t bytes_max, deadline_t deadline
+    ) override {
+        for (const read_request& request : requests)
+            require_valid(request);
+        return inner_->read_many(std::move(requests), bytes_max, deadline);
+    }
+
+    awaitable<latest_offsets> find_latest(latest_request request, deadline_t deadline) override {
+        require_stream_name(request.stream);
+        require_offset(request.after);
+        return inner_->find_latest(std::move(request), deadline);
+    }
+
+    awaitable<journal_page> read_journal(journal_request request, deadline_t deadline) override {
+        return inner_->read_journal(std::move(request), deadline);
+    }
+
+    awaitable<stream_info> delete_stream(delete_request request, deadline_t deadline) override {
+        require_valid(request);
+        return inner_->delete_stream(std::move(request), deadline);
+    }
+
+    awaitable<std::vector<std::uint32_t>> payload_sizes(
+        std::string stream, offset_t after, offset_t through, deadline_t deadline
+    ) override {
+        require_stream_name(stream);
+        require_offset(after);
+        return inner_->payload_sizes(std::move(stream), after, through, deadline);
+    }
+
+    awaitable<std::vector<retention_rule>>
+    rules(bool of_prefixes, std::string from, std::size_t limit, deadline_t deadline) override {
+        return inner_->rules(of_prefixes, std::move(from), limit, deadline);
+    }
+
+    awaitable<void> set_rule(retention_rule rule, deadline_t deadline) override {
+        require_valid(rule);
+        return inner_->set_rule(std::move(rule), deadline);
+    }
+
+    awaitable<void> remove_rule(retention_scope scope, deadline_t deadline) override {
+        require_valid(scope);
+        return inner_->remove_rule(std::move(scope), deadline);
+    }
+
+    awaitable<std::optional<schema_rules>>
+    schemas(std::optional<std::int64_t> known_version, deadline_t deadline) override {
+        return inner_->schemas(known_version, deadline);
+    }
+
+    awaitable<std::optional<schema_rules>>
+    schema_of(retention_scope scope, deadline_t deadline) override {
+        require_valid(scope);
+        return inner_->schema_of(std::move(scope), deadline);
+    }
+
+    awaitable<void> set_schema(schema_rule rule, deadline_t deadline) override {
+        require_valid(rule);
+        return inner_->set_schema(std::move(rule), deadline);
+    }
+
+    awaitable<void> remove_schema(retention_scope scope, deadline_t deadline) override {
+        require_valid(scope);
+        return inner_->remove_schema(std::move(scope), deadline);
+    }
+
+    awaitable<described_stream> describe(
+        std::string stream, std::vector<std::string> attributes, deadline_t deadline
+    ) override {
+        require_stream_name(stream);
+        return inner_->describe(std::move(stream), std::move(attributes), deadline);
+    }
+
+    awaitable<stream_info> amend(amend_request request, deadline_t deadline) override {
+        require_valid(request);
+        return inner_->amend(std::move(request), deadline);
+    }
+
+    awaitable<std::vector<consumer_progress>>
+    consumers_by_lag(std::size_t limit, deadline_t deadline) override {
+        return inner_->consumers_by_lag(limit, deadline);
+    }
+
+    awaitable<void> close() override { return inner_->close(); }
+
+    [[nodiscard]] engine_figures figures() const noexcept override { return inner_->figures(); }
+
+    [[nodiscard]] std::string secret() const override { return inner_->secret(); }
+
+private:
+    std::unique_ptr<engine> inner_;
+};
+
+} // namespace
+
+std::unique_ptr<engine> with_validation(std::unique_ptr<engine> inner) {
+    return std::make_unique<validating_engine>(std::move(inner));
+}
+
+} // namespace streamld::store
