@@ -2,7 +2,7 @@
 // What the writer and the watcher of one engine tell each other, so that the watcher need not look
 // at commits the writer has reported itself. Any thread.
 
-#include "store/sqlite/known_past.hpp"
+#include "store/sqlite/restore_detector.hpp"
 
 #include <atomic>
 #include <cstdint>

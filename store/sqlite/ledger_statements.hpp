@@ -3,8 +3,8 @@
 // and the rows of streams, ledger_publishing.cpp and ledger_removing.cpp the rules.
 
 #include "store/sqlite/event_inserter.hpp"
-#include "store/sqlite/ledger.hpp"
 #include "store/sqlite/queries.hpp"
+#include "store/sqlite/write_transaction.hpp"
 
 namespace streamld::store::sqlite {
 

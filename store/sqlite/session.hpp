@@ -4,7 +4,7 @@
 // after the end is refused.
 
 #include "store/common/worker.hpp"
-#include "store/sqlite/ledger.hpp"
+#include "store/sqlite/write_transaction.hpp"
 
 #include <condition_variable>
 #include <deque>

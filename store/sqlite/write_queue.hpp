@@ -6,8 +6,8 @@
 #include "store/common/refusals.hpp"
 #include "store/common/worker.hpp"
 #include "store/options.hpp"
-#include "store/sqlite/ledger.hpp"
 #include "store/sqlite/session.hpp"
+#include "store/sqlite/write_transaction.hpp"
 
 #include <atomic>
 #include <condition_variable>

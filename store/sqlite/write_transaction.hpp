@@ -9,8 +9,8 @@
 #include "store/common/publishing.hpp"
 #include "store/sqlite/commit_news.hpp"
 #include "store/sqlite/file/database_file.hpp"
-#include "store/sqlite/known_past.hpp"
 #include "store/sqlite/life_tables.hpp"
+#include "store/sqlite/restore_detector.hpp"
 #include "store/sqlite/schema_rules.hpp"
 #include "store/sqlite/sweeper.hpp"
 

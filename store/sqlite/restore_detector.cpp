@@ -1,4 +1,4 @@
-#include "store/sqlite/known_past.hpp"
+#include "store/sqlite/restore_detector.hpp"
 
 #include "store/common/copy_marks.hpp"
 #include "store/common/restore_cause.hpp"

@@ -1,10 +1,10 @@
-#include "store/sqlite/ledger.hpp"
+#include "store/sqlite/write_transaction.hpp"
 
 #include "store/common/refusals.hpp"
 #include "store/sqlite/callers_statement.hpp"
 #include "store/sqlite/end_mark.hpp"
 #include "store/sqlite/epochs.hpp"
-#include "store/sqlite/file/joined_commit.hpp"
+#include "store/sqlite/file/wal_vfs.hpp"
 #include "store/sqlite/ledger_statements.hpp"
 #include "store/sqlite/page_builder.hpp"
 #include "store/sqlite/schema.hpp"

@@ -1,4 +1,4 @@
-#include "store/sqlite/file/joined_commit.hpp"
+#include "store/sqlite/file/wal_vfs.hpp"
 
 #include <sqlite3.h>
 
