@@ -48,6 +48,7 @@ struct journal_page {
     // although the page is not full, or is empty.
     std::int64_t scanned = 0;
     std::vector<journal_entry> entries;
+    std::string origins; // Opaque. Records which positions of other stores an import has preserved.
 };
 
 } // namespace streamld::store

@@ -24,7 +24,7 @@ bool scans_events(connection& db) {
 
 struct analyzed_store {
     analyzed_store() {
-        streamld::store::sqlite::migrate_store(path);
+        streamld::store::sqlite::migrate_store(path, {});
         application.execute("INSERT INTO streamld_publish (stream, key, payload, is_snapshot) "
                             "VALUES ('s', 'k', '1', 1); ANALYZE");
         BOOST_REQUIRE(scans_events(application));
