@@ -225,7 +225,6 @@ add_custom_command(
 target_sources(streamld_store PRIVATE "${sql_source}")
 
 # engine: SQLite
-streamld_schema(streamld_store sqlite)
 target_include_directories(streamld_store SYSTEM PRIVATE ${SQLite3_INCLUDE_DIRS})
 # Two copies of SQLite in one process can damage a file that both have open. So a program that uses the
 # store as a library shares the system's, and only ours, which are alone, have one of their own.

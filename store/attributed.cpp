@@ -28,6 +28,10 @@ wrapped_content wrap(const published_content& content) {
     // The wrapper adds one level of nesting.
     const bool is_json =
         is_json_type(content.content_type) && check_json(content.payload, json_depth_max - 1);
+    return wrap(content, is_json);
+}
+
+wrapped_content wrap(const published_content& content, bool is_json) {
     std::string text(before_type);
     text.append(content.content_type).append(before_attributes).append(content.attributes);
     text.append(is_json ? before_json : before_bytes).append(content.payload);

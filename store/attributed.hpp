@@ -29,6 +29,8 @@ struct wrapped_content {
 
 /// The inverse of as_published(). The content must have attributes.
 [[nodiscard]] wrapped_content wrap(const published_content& content);
+/// The same, with the form of the wrapper given.
+[[nodiscard]] wrapped_content wrap(const published_content& content, bool is_json);
 
 /// To the request's one event. `attributes`: members on one line, all strings, none named `data`.
 void attach_attributes(append_request& request, std::string_view attributes);

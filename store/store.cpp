@@ -160,6 +160,7 @@ read_request subscription::next_request() const {
     request.stream = stream_;
     request.after = cursor_;
     request.events_max = subscription_page;
+    request.includes_kept = reads_table_;
     if (latest_.empty()) return request;
     const auto count = static_cast<std::ptrdiff_t>(std::min(latest_.size(), subscription_page));
     request.offsets.assign(latest_.rbegin(), latest_.rbegin() + count);
@@ -184,18 +185,22 @@ awaitable<std::vector<stream_event>> subscription::next(std::chrono::millisecond
         read_request request = next_request();
         const auto deadline = store_->impl_->deadline();
         const event_page page = co_await store_->raw().read(std::move(request), deadline);
+        // Compaction harms a table only if it purges a tombstone that came after the subscription
+        // began.
+        stream_bounds bounds = page.bounds;
+        const offset_t purged = bounds.purged_through > latest_through_ ? bounds.purged_through : 0;
+        if (reads_table_) bounds.horizon = std::max(bounds.floor(), purged);
         // Whoever never read anything yet may wait for a stream that does not exist.
-        const verdict judged = judge(cursor_, epoch_, page.bounds);
+        const verdict judged = judge(cursor_, epoch_, bounds);
         if (judged != verdict::resolvable)
             throw error(errc::invalid_cursor, std::string(reason_of(judged)), page.bounds.head);
         epoch_ = page.bounds.epoch;
         // Told once: a program that does not ask has_ended() must not spin.
         const bool had_ended =
             std::exchange(has_ended_, page.bounds.is_closed && page.scanned == page.bounds.head);
-        if (!page.events.empty()) {
-            move_behind(page.scanned);
-            co_return owned_events(page, stream_);
-        }
+        move_behind(page.scanned);
+        if (!page.events.empty()) co_return owned_events(page, stream_);
+        if (cursor_ < page.bounds.head) continue; // Compaction has removed the requested events.
         const auto now = std::chrono::steady_clock::now();
         if (now >= until || (has_ended_ && !had_ended)) co_return std::vector<stream_event>();
         co_await who->sleep(std::min(until, now + look_again));
@@ -312,6 +317,7 @@ awaitable<subscription> stream::subscribe_latest() {
     subscription made(*store_, name_, 0, std::move(found.bounds.epoch));
     made.latest_.assign(found.offsets.rbegin(), found.offsets.rend());
     made.latest_through_ = found.bounds.head;
+    made.reads_table_ = true;
     made.move_behind(0);
     co_return made;
 }
@@ -332,6 +338,13 @@ awaitable<trim_outcome> stream::trim_to(offset_t horizon, std::optional<offset_t
     request.expected_head = expected_head;
     const auto deadline = store_->impl_->deadline();
     trim_outcome outcome = co_await store_->raw().trim(std::move(request), deadline);
+    co_return outcome;
+}
+
+awaitable<trim_outcome> stream::compact_to(offset_t horizon) {
+    const trim_request request{.stream = name_, .through = horizon, .keep_latest = true};
+    const auto deadline = store_->impl_->deadline();
+    trim_outcome outcome = co_await store_->raw().trim(request, deadline);
     co_return outcome;
 }
 

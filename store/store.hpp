@@ -52,6 +52,7 @@ private:
     bool has_ended_ = false;
     std::vector<offset_t> latest_; // Those that are still to come, the next one last.
     offset_t latest_through_ = 0;
+    bool reads_table_ = false; // It came from subscribe_latest(), so it also reads kept events.
 };
 
 class stream {
@@ -103,6 +104,9 @@ public:
     /// stream's head is still this.
     boost::asio::awaitable<trim_outcome>
     trim_to(offset_t horizon, std::optional<offset_t> expected_head = {});
+
+    /// Like trim_to(), but keeps the newest event of each key for subscribe_latest().
+    boost::asio::awaitable<trim_outcome> compact_to(offset_t horizon);
 
     /// Deletes the stream with its consumers, idempotency keys and own rule, and returns it as it
     /// was. Made again, it goes on behind that head. errc::unknown_stream; `expected_head` as

@@ -30,6 +30,7 @@ set(postgres_file "${CMAKE_BINARY_DIR}/postgres/url")
 set(test_environment
     "UBSAN_OPTIONS=print_stacktrace=1"
     "TSAN_OPTIONS=suppressions=${CMAKE_CURRENT_SOURCE_DIR}/support/tsan_suppressions.txt"
+    "STREAMLD_TEST_FIXTURES=${CMAKE_CURRENT_SOURCE_DIR}/fixtures"
     "STREAMLD_TEST_POSTGRES_FILE=${postgres_file}"
 )
 

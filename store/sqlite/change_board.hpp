@@ -11,11 +11,11 @@ namespace streamld::store::sqlite {
 
 class change_board {
 public:
-    explicit change_board(store_observer& observer) noexcept : past_(observer) {}
+    explicit change_board(store_observer& observer) noexcept : restores_(observer) {}
 
-    [[nodiscard]] known_past& past() noexcept { return past_; }
+    [[nodiscard]] restore_detector& restores() noexcept { return restores_; }
 
-    /// Every change up to here was reported to the observer (see streamld_stream.changed).
+    /// Every change up to here was reported to the observer (see streamld_stream.change_number).
     [[nodiscard]] std::int64_t reported() const noexcept { return reported_.load(); }
 
     void raise_reported(std::int64_t change) noexcept {
@@ -55,7 +55,7 @@ public:
     void end_writing() noexcept { is_writing_.store(false); }
 
 private:
-    known_past past_;
+    restore_detector restores_;
     std::atomic<std::int64_t> reported_{0};
     std::atomic<std::uint64_t> turns_{0};
     std::atomic<bool> is_writing_{false};

@@ -1,5 +1,6 @@
 #pragma once
-// What one transaction has to tell the observer, in its order. Part of a ledger, on its thread.
+// What one transaction has to tell the observer, in its order. Part of a write_transaction, on its
+// thread.
 
 #include "store/engine.hpp"
 

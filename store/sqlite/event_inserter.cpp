@@ -1,92 +1,120 @@
 #include "store/sqlite/event_inserter.hpp"
 
-#include "store/sqlite/check_mark.hpp"
-#include "store/sqlite/queries.hpp"
-
-#include <algorithm>
+#include "store/attributed.hpp"
+#include "store/sqlite/bulk_insert.hpp"
 
 namespace streamld::store::sqlite {
 
 namespace {
 
-// Parameters 1 and 2 are the time, then come these of each row.
-constexpr int first_row = 3;
-constexpr int row_parameters = 5;
+constexpr std::size_t buffered_events_max = 4096;
 
-// For fewer rows the large statement takes longer than one statement each.
-constexpr std::size_t many = 4;
-constexpr std::size_t statement_rows = 16;
-constexpr std::size_t waiting_rows_max = 4096;
+constexpr int event_column_count = 8;
+constexpr const char* event_columns =
+    "id, created_at, millisecond, is_snapshot, content_type, key, attributes, payload";
+
+std::optional<std::string_view> null_if(std::string_view text, std::string_view absent = {}) {
+    return text == absent ? std::nullopt : std::optional(text);
+}
+
+void bind_event(statement& insert, int first, std::int64_t id, const event_view& event) {
+    // The payload's storage class also records which form of the wrapper it had.
+    const bool is_json = is_json_type(event.content_type);
+    published_content content = as_published(event.content_type, event.payload);
+    if (!content.attributes.empty()) {
+        const wrapped_content again = wrap(content, is_json);
+        if (again.content_type != event.content_type || again.payload != event.payload)
+            content = {event.content_type, event.payload};
+    }
+    insert.bind_from(first, id, event.created_at, event.millisecond, event.is_snapshot);
+    insert.bind_from(first + 4, null_if(content.content_type, default_content_type));
+    insert.bind_from(first + 5, null_if(event.key), null_if(content.attributes));
+    if (is_json)
+        insert.bind_text(first + 7, content.payload);
+    else
+        insert.bind_blob(first + 7, content.payload);
+}
 
 } // namespace
 
-event_inserter::event_inserter(connection& db)
-    : insert_one_(db, queries::insert_event), insert_many_(db, queries::insert_events) {}
-
-void event_inserter::begin(std::int64_t now, std::int16_t millisecond) {
-    rows_.clear();
-    const std::int64_t checked = check_mark::checked_in(millisecond);
-    insert_one_.bind(1, now).bind(2, checked);
-    insert_many_.bind(1, now).bind(2, checked);
+void event_inserter::add(
+    const stream_row& stream, const event_view& event, const publish_key& key
+) {
+    events_.push_back({stream.event_id(event.offset), event, key});
+    if (events_.size() == buffered_events_max) flush();
 }
 
-void event_inserter::add(const append_request& request, std::int64_t last_id) {
-    row next;
-    next.id = last_id;
-    if (request.content_type != default_content_type) next.content_type = request.content_type;
-    next.is_json = is_json_type(request.content_type);
-    for (const auto& event : request.events) {
-        ++next.id;
-        next.event = &event;
-        rows_.push_back(next);
-        if (rows_.size() == waiting_rows_max) finish();
-    }
+void event_inserter::stage(stream_row& stream, const event_view& event, const publish_key& key) {
+    constexpr const char* sql = "SELECT max(slot) FROM streamld_staged_event";
+    const auto slot = 1 + (staged_.empty() ? db_.integer(sql).value_or(0) : staged_.back().slot);
+    staged_.push_back({stream.event_id(event.offset), event, key, slot, stream.last_staged});
+    stream.last_staged = slot;
+    ++stream.staged_count;
 }
 
-// Stream by stream: SQLite finds the place behind the last row without a search.
-void event_inserter::finish() {
-    if (!std::ranges::is_sorted(rows_, {}, &row::id)) std::ranges::sort(rows_, {}, &row::id);
-    std::span<const row> rest = rows_;
-    for (; rest.size() >= many; rest = rest.subspan(std::min(rest.size(), statement_rows)))
-        insert_many(rest);
-    for (const row& next : rest) {
-        bind(insert_one_, first_row, next);
-        insert_one_.run();
-    }
-    rows_.clear();
+void event_inserter::add_entry(stream_row& stream, journal_kind kind, offset_t after) {
+    constexpr const char* sql = "SELECT max(position) FROM streamld_journal";
+    const auto last = entries_.empty() ? db_.integer(sql).value_or(0) : entries_.back().position;
+    const auto previous = std::exchange(stream.last_position, last + 1);
+    const stream_info& info = stream.info;
+    entries_.push_back(
+        {last + 1, info.stream, after, info.bounds.head, static_cast<int>(kind), previous}
+    );
 }
 
-/// The first of them, as many as the statement takes.
-void event_inserter::insert_many(std::span<const row> rows) {
-    int parameter = first_row;
-    for (std::size_t at = 0; at < statement_rows; ++at, parameter += row_parameters)
-        bind(insert_many_, parameter, at < rows.size() ? rows[at] : row{});
-    insert_many_.run();
+void event_inserter::flush() {
+    insert_events();
+    insert_staged();
+    insert_entries();
+    clear();
 }
 
-void event_inserter::bind(statement& insert, int first, const row& from) {
-    if (from.event == nullptr) {
-        for (int at = 0; at < row_parameters; ++at)
-            insert.bind_null(first + at);
-        return;
-    }
-    const new_event& event = *from.event;
-    insert.bind(first, from.id).bind(first + 1, std::int64_t{event.is_snapshot});
-    if (from.content_type.empty()) {
-        insert.bind_null(first + 2);
-    } else {
-        insert.bind_text(first + 2, from.content_type);
-    }
-    if (event.key) {
-        insert.bind_text(first + 3, *event.key);
-    } else {
-        insert.bind_null(first + 3);
-    }
-    if (from.is_json) {
-        insert.bind_text(first + 4, event.payload);
-    } else {
-        insert.bind_blob(first + 4, event.payload);
-    }
+void event_inserter::clear() noexcept {
+    events_.clear();
+    staged_.clear();
+    entries_.clear();
+}
+
+void event_inserter::insert_events() {
+    static const bulk_insert events(
+        "streamld_event", event_columns + std::string(", is_validated")
+    );
+    events.run<event_row>(db_, events_, [](statement& insert, int first, const event_row& row) {
+        bind_event(insert, first, row.id, row.event);
+        insert.bind_from(first + event_column_count, row.event.is_checked);
+    });
+    static const bulk_insert keys(
+        "streamld_idempotency", "stream, token, fingerprint, first, last, created_at"
+    );
+    std::erase_if(events_, [](const event_row& row) { return row.key.token.empty(); });
+    keys.run<event_row>(db_, events_, [](statement& insert, int first, const event_row& row) {
+        insert.bind_from(first, row.id >> offset_bits, row.key.token, blob{row.key.fingerprint});
+        insert.bind_from(first + 3, row.key.first, row.event.offset, row.event.created_at);
+    });
+}
+
+void event_inserter::insert_staged() {
+    static const bulk_insert staged(
+        "streamld_staged_event",
+        event_columns + std::string(", slot, previous_slot, token, fingerprint, first")
+    );
+    staged.run<event_row>(db_, staged_, [](statement& insert, int first, const event_row& row) {
+        bind_event(insert, first, row.id, row.event);
+        first += event_column_count;
+        insert.bind_from(first, row.slot, row.previous_slot, null_if(row.key.token));
+        insert.bind_from(first + 3, blob{row.key.fingerprint}, row.key.first);
+    });
+}
+
+void event_inserter::insert_entries() {
+    static const bulk_insert entries(
+        "streamld_journal", "position, stream, previous, head, kind, previous_position"
+    );
+    entries.run<entry_row>(db_, entries_, [](statement& insert, int first, const entry_row& row) {
+        insert.bind_from(
+            first, row.position, row.stream, row.after, row.through, row.kind, row.previous_position
+        );
+    });
 }
 
 } // namespace streamld::store::sqlite

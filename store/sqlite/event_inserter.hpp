@@ -1,45 +1,61 @@
 #pragma once
-// Puts events into their table, many with one statement: beginning and ending one costs SQLite as
-// much as a row does. Part of a ledger, on its thread.
+// Collects the rows of a transaction, and inserts them in bulk. It holds views, so the strings that
+// it is given must live until flush() or clear(). One thread.
 
-#include "store/engine.hpp"
-#include "store/sqlite/file/connection.hpp"
-
-#include <cstdint>
-#include <span>
-#include <string_view>
-#include <vector>
+#include "store/sqlite/stream_table.hpp"
 
 namespace streamld::store::sqlite {
 
+/// The idempotency key of a publish. It is added together with the publish's last event.
+struct publish_key {
+    std::string_view token; // Empty if there is none.
+    std::string_view fingerprint;
+    offset_t first = 0;
+};
+
 class event_inserter {
 public:
-    explicit event_inserter(connection& db);
+    explicit event_inserter(connection& db) noexcept : db_(db) {}
 
-    /// A transaction begins, in this millisecond of the second `now`. What an earlier one left
-    /// behind is forgotten.
-    void begin(std::int64_t now, std::int16_t millisecond);
+    /// Adds an event to streamld_event. The stream must have no staged events.
+    void add(const stream_row& stream, const event_view& event, const publish_key& key = {});
 
-    /// The request's events get the ids after `last_id`. It must live until finish() or begin().
-    void add(const append_request& request, std::int64_t last_id);
+    /// Adds a validated event to the staging table. The caller must save the changed stream.
+    void stage(stream_row& stream, const event_view& event, const publish_key& key);
 
-    /// All that was added is in the table afterwards.
-    void finish();
+    /// Adds a journal entry that ends at the stream's head. The caller must save the changed
+    /// stream.
+    void add_entry(stream_row& stream, journal_kind kind, offset_t after);
+
+    void flush();
+    void clear() noexcept;
 
 private:
-    struct row {
+    struct event_row {
         std::int64_t id = 0;
-        const new_event* event = nullptr; // Null: no row.
-        std::string_view content_type;    // Empty: the default.
-        bool is_json = false;
+        event_view event;
+        publish_key key;
+        std::int64_t slot = 0;
+        std::int64_t previous_slot = 0;
     };
 
-    static void bind(statement& insert, int first, const row& from);
-    void insert_many(std::span<const row> rows);
+    struct entry_row {
+        std::int64_t position = 0;
+        std::string_view stream;
+        offset_t after = 0;
+        offset_t through = 0;
+        int kind = 0;
+        std::int64_t previous_position = 0;
+    };
 
-    statement insert_one_;
-    statement insert_many_;
-    std::vector<row> rows_;
+    void insert_events();
+    void insert_staged();
+    void insert_entries();
+
+    connection& db_;
+    std::vector<event_row> events_;
+    std::vector<event_row> staged_;
+    std::vector<entry_row> entries_;
 };
 
 } // namespace streamld::store::sqlite

@@ -1,18 +1,37 @@
 #include "store/sqlite/journal_table.hpp"
 
-#include "store/sqlite/journal_queries.hpp"
+#include "store/sqlite/stream_table.hpp"
 
 #include <algorithm>
+#include <map>
 
 namespace streamld::store::sqlite {
 
 namespace {
 
-constexpr std::int64_t journal_rows_a_read = 16384;
-constexpr std::int64_t unsaved_rows_max = 8192; // Saving the place costs a commit one more page.
+// A read with a prefix scans a sample first. If few rows match, it follows the links of the
+// matching streams instead, but gives up when that has cost as much as the scan would.
+constexpr std::int64_t sampled_rows = 1024;
+constexpr std::int64_t scanned_rows_min = 16384;
+constexpr std::int64_t scanned_rows_max = 262144;
+constexpr std::int64_t scanned_rows_per_lookup = 8;
+
+// The rows in a range of positions whose streams have the prefix ?3.
+constexpr const char* journal_rows = R"(
+    SELECT j.position, j.kind, j.stream, j.previous, j.head, s.epoch, j.previous_position,
+        CASE
+            WHEN j.position <= d.position THEN j.position = d.position
+            WHEN j.kind = 0 THEN j.head >= s.horizon
+            ELSE j.head = s.head AND s.is_closed
+        END
+    FROM streamld_journal AS j
+    LEFT JOIN streamld_stream AS s ON s.name = j.stream
+    LEFT JOIN streamld_deleted AS d ON d.name = j.stream
+    WHERE j.position > ?1 AND j.position <= ?2 AND j.stream >= ?3 AND j.stream < ?3 || x'FF'
+    ORDER BY j.position)";
 
 bool is_live_row(const statement& row) {
-    return row.integer(6) != 0;
+    return row.integer(7) != 0;
 }
 
 journal_entry entry_of_row(const statement& row) {
@@ -26,86 +45,152 @@ journal_entry entry_of_row(const statement& row) {
     return entry;
 }
 
-} // namespace
-
-journal_table::journal_table(connection& db) noexcept
-    : db_(db), journal_head_(db, queries::journal_head), journal_skip_(db, queries::journal_skip),
-      journal_rows_(db, queries::journal_rows),
-      delete_journal_rows_(db, queries::delete_journal_rows),
-      save_journal_sweep_(db, queries::save_journal_sweep) {}
-
-journal_page journal_table::bounds() {
-    auto& query = journal_head_.get();
-    const row_scope scope(query);
-    query.step();
-    journal_page page;
-    page.epoch = query.bytes(0);
-    page.head = query.integer(1);
-    return page;
+std::int64_t journal_head(connection& db) {
+    return db.integer("SELECT max(position) FROM streamld_journal").value_or(0);
 }
 
-// The position so many rows behind `after`, but at most `last`.
-std::int64_t journal_table::skip(std::int64_t after, std::int64_t rows, std::int64_t last) {
+/// The position that is `rows` rows after `after`, but at most `last`.
+std::int64_t skip_rows(connection& db, std::int64_t after, std::int64_t rows, std::int64_t last) {
     if (last - rows <= after) return last;
-    auto& query = journal_skip_.get().bind(1, after).bind(2, rows);
-    const row_scope scope(query);
-    return query.step() ? std::min(query.integer(0), last) : last;
+    constexpr const char* sql = R"(
+        SELECT position FROM streamld_journal WHERE position > ?1 ORDER BY position LIMIT 1 OFFSET ?2)";
+    return std::min(db.integer(sql, after, rows - 1).value_or(last), last);
 }
 
-journal_page journal_table::read(const journal_request& request) {
-    journal_page page = bounds();
-    page.scanned = request.after;
-    if (request.entries_max == 0 || request.after >= page.head) return page;
-    page.scanned = skip(request.after, journal_rows_a_read, page.head);
-    auto& query = journal_rows_.get();
-    query.bind(1, request.after).bind(2, page.scanned).bind_text(3, request.prefix);
-    const row_scope scope(query);
-    while (query.step()) {
-        if (!is_live_row(query)) continue;
+/// Extends the page by scanning up to `rows` rows. Returns true if it is full or at the head.
+bool scan_journal(
+    connection& db, const journal_request& request, std::int64_t rows, journal_page& page
+) {
+    const auto after = std::exchange(page.scanned, skip_rows(db, page.scanned, rows, page.head));
+    for (const auto row = db.query(journal_rows, after, page.scanned, request.prefix);
+         row->step();) {
+        if (!is_live_row(*row)) continue;
         if (page.entries.size() == request.entries_max) {
             page.scanned = page.entries.back().position;
             break;
         }
-        page.entries.push_back(entry_of_row(query));
+        page.entries.push_back(entry_of_row(*row));
+    }
+    return page.entries.size() == request.entries_max || page.scanned == page.head;
+}
+
+/// Finds the first `entries_max` entries in a range of positions by following each stream's links.
+struct linked_search {
+    connection& db;
+    std::int64_t after;
+    std::int64_t through; // Falls to the last entry once there are too many.
+    std::size_t entries_max;
+    std::int64_t lookups_left;
+    std::map<std::int64_t, journal_entry> entries = {};
+
+    /// Returns false if the search ran out of lookups.
+    bool run(const std::string& prefix) {
+        constexpr const char* sql = R"(
+            SELECT name, last_position FROM streamld_stream WHERE name >= ?1 AND name < ?1 || x'FF'
+            UNION ALL
+            SELECT NULL, position FROM streamld_deleted WHERE name >= ?1 AND name < ?1 || x'FF')";
+        for (const auto row = db.query(sql, prefix); --lookups_left > 0 && row->step();) {
+            const std::int64_t last = row->integer(1);
+            if (row->is_null(0))
+                walk_back(last, std::max(after, last - 1));
+            else
+                walk_stream(row->bytes(0), last);
+        }
+        return lookups_left > 0;
+    }
+
+    // Links point backward, so each step jumps to the next indexed row and walks back from there.
+    void walk_stream(std::string_view name, std::int64_t last) {
+        constexpr const char* next_indexed = R"(
+            SELECT min(position)
+            FROM streamld_journal
+            WHERE stream = ?1 AND previous >> 7 < head >> 7 AND position > ?2)";
+        for (std::int64_t done = after; done < std::min(last, through) && lookups_left > 0;) {
+            const std::int64_t next = db.integer(next_indexed, name, done).value_or(last);
+            walk_back(next, std::exchange(done, next));
+        }
+    }
+
+    void walk_back(std::int64_t position, std::int64_t stop) {
+        while (position > stop && --lookups_left > 0) {
+            const auto row = db.query(journal_rows, position - 1, position, "");
+            // If a row is dead or deleted, so are the earlier rows of its stream.
+            if (!row->step() || !is_live_row(*row)) return;
+            if (position <= through) add(entry_of_row(*row));
+            position = row->integer(6);
+        }
+    }
+
+    void add(journal_entry entry) {
+        const std::int64_t position = entry.position;
+        entries.emplace(position, std::move(entry));
+        if (entries.size() <= entries_max) return;
+        entries.erase(std::prev(entries.end()));
+        through = entries.rbegin()->first;
+    }
+};
+
+/// Returns the number of rows that it examined.
+std::int64_t delete_dead_rows(connection& db, std::int64_t after, std::int64_t through) {
+    std::vector<std::pair<std::int64_t, std::int64_t>> runs;
+    std::int64_t rows = 0;
+    bool is_in_run = false;
+    for (const auto row = db.query(journal_rows, after, through, ""); row->step(); ++rows) {
+        const bool was_in_run = std::exchange(is_in_run, !is_live_row(*row));
+        if (!is_in_run) continue;
+        if (!was_in_run) runs.emplace_back().first = row->integer(0);
+        runs.back().second = row->integer(0);
+    }
+    for (const auto& [first, last] : runs)
+        db.run("DELETE FROM streamld_journal WHERE position >= ?1 AND position <= ?2", first, last);
+    return rows;
+}
+
+} // namespace
+
+journal_page read_journal(connection& db, const journal_request& request) {
+    journal_page page;
+    page.epoch = find_meta(db, "journal_epoch");
+    page.origins = find_meta(db, "journal_origins");
+    page.head = journal_head(db);
+    page.scanned = request.after;
+    if (request.entries_max == 0 || request.after >= page.head) return page;
+    if (scan_journal(db, request, sampled_rows, page)) return page;
+
+    const std::size_t missing = request.entries_max - page.entries.size();
+    const auto wanted = static_cast<std::int64_t>(std::min<std::size_t>(missing, scanned_rows_max));
+    const std::int64_t rows_to_fill =
+        page.entries.empty() ? scanned_rows_max : wanted * sampled_rows / std::ssize(page.entries);
+    const std::int64_t rows =
+        request.prefix.empty()
+            ? 0
+            : std::min({rows_to_fill, page.head - page.scanned, scanned_rows_max});
+    linked_search search{db, page.scanned, page.head, missing, rows / scanned_rows_per_lookup};
+    if (search.run(request.prefix)) {
+        for (auto& [position, entry] : search.entries)
+            page.entries.push_back(std::move(entry));
+        page.scanned = search.through;
+    } else {
+        scan_journal(db, request, std::max(rows, scanned_rows_min), page);
     }
     return page;
 }
 
-void journal_table::sweep(std::int64_t rows) {
-    if (swept_ < 0) swept_ = db_.integer_of(queries::find_journal_sweep);
-    const std::int64_t last = bounds().head - 1; // The newest row keeps the count of positions.
-    const std::int64_t began = std::min(swept_, last);
-    const std::int64_t left = rows - sweep_through(skip(swept_, rows, last));
-    if (left > 0) {
-        swept_ = 0;
-        sweep_through(skip(0, left, began));
-    }
-    unsaved_rows_ += rows;
-    if (unsaved_rows_ >= unsaved_rows_max) save_sweep();
+void add_journal_entry(connection& db, const journal_entry& entry) {
+    constexpr const char* sql =
+        "INSERT INTO streamld_add_entry VALUES (nullif(?1, 0), ?2, ?3, ?4, ?5)";
+    const auto kind = static_cast<int>(entry.kind);
+    db.run(sql, entry.position, entry.stream, entry.after, entry.through, kind);
 }
 
-// Returns how many rows it looked at.
-std::int64_t journal_table::sweep_through(std::int64_t through) {
-    std::vector<std::pair<std::int64_t, std::int64_t>> dead; // From and to; they come in runs.
-    std::int64_t rows = 0;
-    {
-        auto& query = journal_rows_.get().bind(1, swept_).bind(2, through).bind_text(3, "");
-        const row_scope scope(query);
-        for (bool is_in_run = false; query.step(); ++rows) {
-            const bool was_in_run = std::exchange(is_in_run, !is_live_row(query));
-            if (!is_in_run) continue;
-            if (!was_in_run) dead.emplace_back().first = query.integer(0);
-            dead.back().second = query.integer(0);
-        }
-    }
-    for (const auto& [first, last] : dead)
-        delete_journal_rows_.get().bind(1, first).bind(2, last).run();
-    swept_ = through;
-    return rows;
-}
-
-void journal_table::save_sweep() {
-    if (std::exchange(unsaved_rows_, 0) > 0) save_journal_sweep_.get().bind(1, swept_).run();
+std::int64_t sweep_journal(connection& db, std::int64_t after, std::int64_t rows) {
+    const std::int64_t last = journal_head(db) - 1; // The newest row must stay.
+    std::int64_t through = skip_rows(db, after, rows, last);
+    rows -= delete_dead_rows(db, after, through);
+    if (rows <= 0) return through;
+    through = skip_rows(db, 0, rows, std::min(after, last));
+    delete_dead_rows(db, 0, through);
+    return through;
 }
 
 } // namespace streamld::store::sqlite

@@ -1,35 +1,20 @@
 #pragma once
-// The journal as one connection sees it, inside its caller's transaction. Rows of trimmed events
-// and deleted streams are dead: reads leave them out, and a sweep goes round the table and deletes
-// them, since there is no index that would find them.
+// The journal of store/journal.hpp. The rows of trimmed events and deleted streams are dead: reads
+// omit them, and the sweeper cycles through the table to delete them. The functions run in the
+// caller's transaction, on the connection's thread.
 
 #include "store/journal.hpp"
 #include "store/sqlite/file/connection.hpp"
 
 namespace streamld::store::sqlite {
 
-class journal_table {
-public:
-    explicit journal_table(connection& db) noexcept;
+[[nodiscard]] journal_page read_journal(connection& db, const journal_request& request);
 
-    [[nodiscard]] journal_page read(const journal_request& request);
+/// An entry at position 0 gets the next position. This changes the stream's last_position.
+void add_journal_entry(connection& db, const journal_entry& entry);
 
-    /// Looks at the next `rows` rows of the round.
-    void sweep(std::int64_t rows);
-
-    /// Whoever opens the store next goes on with the round where it is now.
-    void save_sweep();
-
-private:
-    journal_page bounds();
-    std::int64_t skip(std::int64_t after, std::int64_t rows, std::int64_t last);
-    std::int64_t sweep_through(std::int64_t through);
-
-    connection& db_;
-    late_statement journal_head_, journal_skip_, journal_rows_;
-    late_statement delete_journal_rows_, save_journal_sweep_;
-    std::int64_t swept_ = -1; // The position that the round has reached; -1: not read yet.
-    std::int64_t unsaved_rows_ = 0;
-};
+/// Deletes the dead rows among the next `rows` rows after a position, wrapping around at the end.
+/// Returns the position at which to continue.
+std::int64_t sweep_journal(connection& db, std::int64_t after, std::int64_t rows);
 
 } // namespace streamld::store::sqlite

@@ -1,24 +1,39 @@
 #include "store/sqlite/page_builder.hpp"
 
-#include "store/sqlite/check_mark.hpp"
+#include "store/attributed.hpp"
+#include "store/sqlite/stream_table.hpp"
 
 #include <algorithm>
 
 namespace streamld::store::sqlite {
 
-void page_builder::add(statement& query, offset_t offset) {
-    event_view view;
-    view.offset = offset;
-    view.created_at = query.integer(1);
-    view.is_snapshot = query.integer(2) != 0;
-    const auto mark = check_mark::of(query, 3);
-    view.is_checked = mark.is_checked;
-    view.millisecond = mark.millisecond;
-    view.content_type = query.is_null(4) ? default_content_type : keep_type(query.bytes(4));
-    if (!query.is_null(5)) view.key = keep(query.bytes(5));
-    view.payload = keep(query.bytes(6));
-    size_ += view.payload.size() + view.key.size();
-    page_.events.push_back(view);
+void page_builder::add(const statement& row) {
+    event_view event{
+        .offset = offset_of(row.integer(0)),
+        .created_at = row.integer(1),
+        .key = row.is_null(6) ? std::string_view() : row.bytes(6),
+        .content_type = row.is_null(5) ? default_content_type : row.bytes(5),
+        .is_snapshot = row.integer(3) != 0,
+        .is_checked = row.integer(4) != 0,
+        .millisecond = static_cast<std::int16_t>(row.integer(2)),
+    };
+    if (row.is_null(7)) {
+        event.payload = row.bytes(8);
+        return add(event);
+    }
+    const bool is_json = row.is_text(8); // Reading the bytes can change the type.
+    const wrapped_content wrapped = wrap({event.content_type, row.bytes(8), row.bytes(7)}, is_json);
+    event.content_type = wrapped.content_type;
+    event.payload = wrapped.payload;
+    add(event);
+}
+
+void page_builder::add(event_view event) {
+    event.content_type = keep_type(event.content_type);
+    event.key = keep(event.key);
+    event.payload = keep(event.payload);
+    size_ += event.payload.size() + event.key.size();
+    page_.events.push_back(event);
 }
 
 // Neighbours mostly share their type.

@@ -13,8 +13,12 @@ class page_builder {
 public:
     explicit page_builder(event_page& page) noexcept : page_(page) {}
 
-    /// Takes the row that `query` stands on (the columns of queries::read_events).
-    void add(statement& query, offset_t offset);
+    /// The row must begin with the columns of streamld_event, in their order.
+    void add(const statement& row);
+    void add(event_view event);
+
+    /// Returns a copy that lives as long as the page.
+    std::string_view keep(std::string_view bytes);
 
     [[nodiscard]] std::size_t size() const noexcept { return size_; }
 
@@ -23,7 +27,6 @@ private:
     // Below malloc's threshold for mapping, where each page of a chunk would cost a fault.
     static constexpr std::size_t chunk_max = std::size_t{64} << 10;
 
-    std::string_view keep(std::string_view bytes);
     std::string_view keep_type(std::string_view type);
     char* room_for(std::size_t size);
 

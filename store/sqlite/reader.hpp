@@ -1,24 +1,22 @@
 #pragma once
-// One reading connection: short transactions, everything copied out before they end. One thread at
-// a time (a worker's).
+// A read-only connection. Each read is one short transaction, and its result is durable before the
+// caller gets it. One worker thread uses a reader at a time.
 
-#include "store/engine.hpp"
 #include "store/sqlite/file/held_files.hpp"
 #include "store/sqlite/file/seen_damage.hpp"
-
-#include <memory>
-#include <optional>
-#include <string>
-#include <vector>
+#include "store/sqlite/stream_table.hpp"
 
 namespace streamld::store::sqlite {
 
 class reader {
 public:
-    reader(const database_settings& settings, held_files& files, seen_damage& damage);
-    reader(const reader&) = delete;
-    reader& operator=(const reader&) = delete;
-    ~reader();
+    reader(database_settings settings, held_files& files, seen_damage& damage)
+        : settings_(std::move(settings)), files_(files), damage_(damage) {}
+
+    /// Runs `work` in one snapshot. After a storage error, the next call opens a new connection.
+    void in_snapshot(const std::function<void()>& work);
+
+    // The following must be called in a snapshot. engine.hpp describes them.
 
     event_page read(const read_request& request);
     std::vector<event_page>
@@ -26,11 +24,6 @@ public:
     latest_offsets find_latest(const latest_request& request);
     std::vector<std::uint32_t>
     payload_sizes(const std::string& stream, offset_t after, offset_t through);
-    /// Nothing where the store has no journal yet.
-    std::optional<journal_page> read_journal(const journal_request& request);
-    std::vector<retention_rule> rules(bool of_prefixes, const std::string& from, std::size_t limit);
-    std::optional<schema_rules> schemas(std::optional<std::int64_t> known_version);
-    schema_rules schema_of(const retention_scope& scope);
     described_stream
     describe(const std::string& stream, const std::vector<std::string>& attributes);
     std::optional<stream_info> info(const std::string& stream);
@@ -43,17 +36,20 @@ public:
     std::vector<consumer_offset> consumers(const std::string& stream);
     std::vector<consumer_progress> consumers_by_lag(std::size_t limit);
 
-private:
-    struct opened;
-    struct found_stream;
+    /// The connection, for a read that can reveal any commit.
+    connection& database();
 
-    template <class Work>
-    auto in_snapshot(Work work);
+private:
+    /// Also describes a stream that does not exist.
+    stream_row find(const std::string& stream);
+    /// Throws errc::unknown_stream.
+    std::int64_t id_of(const std::string& stream);
 
     const database_settings settings_;
     held_files& files_;
     seen_damage& damage_;
-    std::unique_ptr<opened> open_;
+    std::unique_ptr<connection> db_;
+    std::int64_t seen_change_ = 0; // The newest change that this read can reveal.
 };
 
 } // namespace streamld::store::sqlite

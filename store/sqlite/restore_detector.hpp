@@ -1,68 +1,50 @@
 #pragma once
-// What this engine knows of the store's past. SQLite takes a copy that somebody restores into a
-// running store (`.restore`) for a commit like any other; it is told from one by the newest publish
-// that was known, which is missing then. Any thread.
+// Detects a backup that was restored into the running store, for example with sqlite3's .restore.
+// SQLite presents that as an ordinary commit, so the detector remembers the newest publish and
+// checks that it is still there. Any thread.
 
 #include "store/engine.hpp"
-#include "store/sqlite/copy_tables.hpp"
+#include "store/sqlite/file/connection.hpp"
 
-#include <cstdint>
 #include <mutex>
-#include <optional>
-#include <string>
 
 namespace streamld::store::sqlite {
 
-/// The newest publish of a store; all but `change` are zero where there is none.
+/// The head is 0 if the store has no publish, or if only the change number is known.
 struct newest_publish {
-    std::int64_t change = 0; // streamld_stream.changed
-    std::int64_t stream_id = 0;
+    std::int64_t change = 0;
     std::string stream;
     std::string epoch;
     offset_t head = 0;
     std::int64_t created_at = 0;
 };
 
-/// What is asked of a connection to compare the store with its past.
-struct past_queries {
-    explicit past_queries(connection& db);
+[[nodiscard]] newest_publish find_newest_publish(connection& db);
 
-    [[nodiscard]] newest_publish newest();
-    [[nodiscard]] std::int64_t newest_change();
-    [[nodiscard]] bool has(const newest_publish& publish);
-
-    statement newest_stream, known_event, last_change;
-    life_tables lives;
-    copy_tables copies;
-};
-
-class known_past {
+class restore_detector {
 public:
-    explicit known_past(store_observer& observer) noexcept : observer_(observer) {}
+    explicit restore_detector(store_observer& observer) noexcept : observer_(observer) {}
 
-    /// A publish of our own.
     void remember(newest_publish newest);
 
-    /// The newest publish that is known now. A transaction that begins later must find it.
-    [[nodiscard]] std::optional<newest_publish> newest() const;
+    /// The newest known publish. Every transaction that begins later must find it.
+    [[nodiscard]] newest_publish newest() const;
 
-    /// Looks at the store in the open transaction of `ask`; `before` is what was newest() before it
-    /// began, or under the write lock. True: the store was put back to an earlier state, or is
-    /// another store, and nobody has renewed its epochs since. Where somebody has, the observer is
-    /// told.
-    [[nodiscard]] bool
-    has_gone_back(past_queries& ask, const std::optional<newest_publish>& before);
+    /// Returns true if the store was restored or replaced and its epochs have not been renewed. If
+    /// another program has renewed them, this notifies the observer. The caller must have obtained
+    /// `known` from newest() before its transaction began, or must hold the write lock.
+    [[nodiscard]] bool is_restored(connection& db, const newest_publish& known);
 
-    /// The epochs were renewed by us: tells the observer, and knows the store as it is now.
-    void begin_anew(past_queries& ask);
-
-    /// The highest number of streamld_stream.changed that was seen.
-    [[nodiscard]] std::int64_t newest_change() const;
+    /// Notifies the observer after this engine has renewed the epochs.
+    void report_renewal(connection& db);
 
 private:
+    /// Like remember(), but notifies the observer of renewed epochs, once.
+    void advance(newest_publish newest);
+
     store_observer& observer_;
     mutable std::mutex mutex_;
-    std::optional<newest_publish> known_;
+    newest_publish known_;
 };
 
 } // namespace streamld::store::sqlite

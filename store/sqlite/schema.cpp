@@ -1,319 +1,208 @@
 #include "store/sqlite/schema.hpp"
 
+#include "store/common/embedded_sql.hpp"
 #include "store/common/secret.hpp"
-#include "store/sqlite/journal_queries.hpp"
-#include "store/sqlite/migrations.hpp"
-#include "store/sqlite/queries.hpp"
 #include "store/sqlite/statistics.hpp"
+#include "store/sqlite/stream_table.hpp"
 
 #include <sqlite3.h>
 
 #include <algorithm>
-#include <string_view>
-#include <vector>
 
 namespace streamld::store::sqlite {
 
 namespace {
 
-constexpr std::int64_t application_id = 0x53744C44; // "StLD"
+constexpr const char* mark_file = "PRAGMA application_id = 1400130628;\n"; // "StLD"
 
-/// A table, index, view or trigger, as SQLite's catalogue has it.
-struct schema_part {
-    std::string type;
-    std::string name;
-    std::string sql;
-    int addition = 0; // The one that brings it; 0: the schema itself.
+constexpr const char* record_format = R"(
+INSERT OR REPLACE INTO streamld_meta (key, value) VALUES ('schema_version', 2);
+INSERT OR IGNORE INTO streamld_meta (key, value) VALUES ('journal_epoch', lower(hex(randomblob(8))));
+)";
 
-    [[nodiscard]] bool is_table() const { return type == "table"; }
-};
-
-// In the order in which they were made, so that each finds what it refers to.
-std::vector<schema_part> parts_in(connection& db) {
-    statement query(
-        db,
-        "SELECT type, name, sql FROM sqlite_schema "
-        "WHERE name GLOB 'streamld_*' AND sql IS NOT NULL ORDER BY rowid"
-    );
-    std::vector<schema_part> parts;
-    while (query.step()) {
-        schema_part& added = parts.emplace_back();
-        added.type = query.bytes(0);
-        added.name = query.bytes(1);
-        added.sql = query.bytes(2);
-    }
-    return parts;
+std::string schema_sql() {
+    return std::string(embedded_sql("sqlite/sql/schema.sql"));
 }
 
-const schema_part* find_part(const std::vector<schema_part>& parts, const std::string& name) {
-    const auto found = std::find_if(parts.begin(), parts.end(), [&](const schema_part& part) {
-        return part.name == name;
-    });
-    return found == parts.end() ? nullptr : &*found;
-}
-
-void run_scripts(connection& db, std::span<const migration> scripts, int after) {
-    for (const auto& step : scripts)
-        if (step.version > after) db.execute(std::string(step.sql).c_str());
-}
-
-/// What the engine needs of a table, in words.
+/// Describes the columns and keys of a table.
 std::vector<std::string> features_of(connection& db, const std::string& table) {
-    statement query(
-        db,
-        "SELECT 'the column ' || name FROM pragma_table_info(?1) "
-        "UNION ALL "
-        "SELECT 'the INTEGER PRIMARY KEY ' || name FROM pragma_table_info(?1) "
-        "WHERE pk = 1 AND upper(type) = 'INTEGER' "
-        "AND NOT EXISTS (SELECT 1 FROM pragma_index_list(?1) WHERE origin = 'pk') "
-        "UNION ALL "
-        "SELECT 'the key (' || group_concat(i.name, ', ') || ')' "
-        "FROM pragma_index_list(?1) AS l JOIN pragma_index_info(l.name) AS i "
-        "WHERE l.\"unique\" AND NOT l.partial GROUP BY l.name"
-    );
-    query.bind_text(1, table);
+    constexpr const char* sql = R"sql(
+        SELECT 'the column ' || name FROM pragma_table_info(?1)
+        UNION ALL
+        SELECT 'the INTEGER PRIMARY KEY ' || name
+        FROM pragma_table_info(?1)
+        WHERE pk = 1 AND upper(type) = 'INTEGER'
+            AND NOT EXISTS (SELECT 1 FROM pragma_index_list(?1) WHERE origin = 'pk')
+        UNION ALL
+        SELECT 'the key (' || group_concat(i.name, ', ') || ')'
+        FROM pragma_index_list(?1) AS l
+        JOIN pragma_index_info(l.name) AS i
+        WHERE l."unique" AND NOT l.partial
+        GROUP BY l.name)sql";
     std::vector<std::string> features;
-    while (query.step())
-        features.emplace_back(query.bytes(0));
+    for (const auto row = db.query(sql, table); row->step();)
+        features.emplace_back(row->bytes(0));
     return features;
 }
 
-int newest_of(std::span<const migration> scripts) {
-    return scripts.empty() ? 0 : scripts.back().version;
-}
-
-// Kept in a table, since PRAGMA user_version belongs to the application that shares the file.
-int number_in_meta(connection& db, std::string_view key) {
-    if (find_part(parts_in(db), "streamld_meta") == nullptr) return 0;
-    statement query(db, "SELECT value FROM streamld_meta WHERE key = ?1");
-    query.bind_text(1, key);
-    return query.step() ? static_cast<int>(query.integer(0)) : 0;
-}
-
-void save_in_meta(connection& db, std::string_view key, int number) {
-    statement save(db, "INSERT OR REPLACE INTO streamld_meta (key, value) VALUES (?1, ?2)");
-    save.bind_text(1, key).bind(2, std::int64_t{number}).run();
-}
-
-void refuse_newer(connection& db, const std::string& path) {
-    const int version = number_in_meta(db, "schema_version");
-    const int newest = newest_of(migrations());
-    if (version <= newest) return;
-    throw error(
-        errc::foreign,
-        path + " has schema version " + std::to_string(version) +
-            ", but the newest version that this program supports is " + std::to_string(newest) +
-            "; use a newer streamld"
-    );
+/// Returns the first column or key that a table lacks, or an empty string.
+std::string
+missing_feature(connection& db, reference_schema& reference, const schema_object& table) {
+    if (table.sql == find_object(reference.objects, table.name)->sql) return {};
+    const auto present = features_of(db, table.name);
+    for (const std::string& feature : features_of(reference.db, table.name))
+        if (std::find(present.begin(), present.end(), feature) == present.end()) return feature;
+    return {};
 }
 
 bool has_rows(connection& db, const std::string& table) {
-    return db.integer_of("SELECT EXISTS (SELECT 1 FROM \"" + table + "\")") != 0;
+    return db.has_table(table.c_str()) && db.integer_of("SELECT 1 FROM " + table) != 0;
 }
 
-// ---------------------------------------------------------------- a file that is being opened
-
-/// Brings one file up to date inside a transaction.
-class schema_repair {
-public:
-    schema_repair(connection& db, const std::string& path)
-        : db_(db), path_(path), blueprint_(":memory:", {}, true) {
-        run_scripts(blueprint_, migrations(), 0);
-        wanted_ = parts_in(blueprint_);
-        for (const migration& step : additions()) {
-            blueprint_.execute(std::string(step.sql).c_str());
-            auto parts = parts_in(blueprint_);
-            for (schema_part& part : parts) {
-                const schema_part* const earlier = find_part(wanted_, part.name);
-                part.addition = earlier == nullptr ? step.version : earlier->addition;
-            }
-            wanted_ = std::move(parts);
-        }
-    }
-
-    [[nodiscard]] bool has_tables() {
-        const int last = number_in_meta(db_, "additions");
-        const auto present = parts_in(db_);
-        return number_in_meta(db_, "schema_version") == newest_of(migrations()) &&
-               std::all_of(wanted_.begin(), wanted_.end(), [&](const schema_part& part) {
-                   if (!part.is_table()) return true;
-                   const schema_part* const found = find_part(present, part.name);
-                   if (found == nullptr) return part.addition > last;
-                   return missing_in(part, *found).empty();
-               });
-    }
-
-    [[nodiscard]] bool has_additions() {
-        const int last = number_in_meta(db_, "additions");
-        // A newer program may have done away with a part that this one knows.
-        if (last > newest_of(additions())) return true;
-        const auto present = parts_in(db_);
-        return last == newest_of(additions()) &&
-               std::all_of(wanted_.begin(), wanted_.end(), [&](const schema_part& part) {
-                   return find_part(present, part.name) != nullptr;
-               });
-    }
-
-    void make_tables() {
-        const bool is_empty_file = db_.integer_of("SELECT count(*) FROM sqlite_schema") == 0;
-        const int version = number_in_meta(db_, "schema_version");
-        // Tools that copy a schema leave out the row with its version: then there are tables, but
-        // no number.
-        if (version > 0 || parts_in(db_).empty()) run_scripts(db_, migrations(), version);
-        remove_unfit_tables();
-        create_missing(true);
-        save_in_meta(db_, "schema_version", newest_of(migrations()));
-        // A database that somebody else began keeps its own mark.
-        if (is_empty_file)
-            db_.execute(("PRAGMA application_id = " + std::to_string(application_id)).c_str());
-    }
-
-    void make_additions() {
-        create_missing(true);
-        create_missing(false); // First, since the scripts refer to earlier parts.
-        run_scripts(db_, additions(), number_in_meta(db_, "additions"));
-        db_.execute(queries::complete_journal);
-        save_in_meta(db_, "additions", newest_of(additions()));
-    }
-
-private:
-    /// What a table lacks of ours; empty: nothing.
-    std::string missing_in(const schema_part& own, const schema_part& found) {
-        if (own.sql == found.sql) return {};
-        const auto present = features_of(db_, found.name);
-        for (const std::string& feature : features_of(blueprint_, own.name))
-            if (std::find(present.begin(), present.end(), feature) == present.end()) return feature;
-        return {};
-    }
-
-    // Some tools write the tables their own way, without the keys that we need. Such a table is
-    // made anew, if there is nothing in it.
-    void remove_unfit_tables() {
-        for (const schema_part& found : parts_in(db_)) {
-            const schema_part* const own = find_part(wanted_, found.name);
-            if (own == nullptr || !own->is_table() || !found.is_table()) continue;
-            const std::string missing = missing_in(*own, found);
-            if (missing.empty()) continue;
-            if (has_rows(db_, found.name))
-                refuse_copy("its table " + found.name + " lacks " + missing);
-            db_.execute(("DROP TABLE \"" + found.name + "\"").c_str());
-        }
-    }
-
-    [[noreturn]] void refuse_copy(const std::string& reason) const {
-        throw error(
-            errc::foreign,
-            path_ + " is not a complete copy of a store: " + reason +
-                ". Copy the entire store with `streamld backup` or sqlite3's .dump"
-        );
-    }
-
-    void create_missing(bool are_tables) {
-        const auto present = parts_in(db_);
-        for (const schema_part& part : wanted_) {
-            if (part.is_table() != are_tables || find_part(present, part.name) != nullptr) continue;
-            if (are_tables) require_no_loss(part, present);
-            db_.execute(part.sql.c_str());
-        }
-    }
-
-    // An empty table in place of a lost one would be a silent loss, unless there was nothing to
-    // lose.
-    void require_no_loss(const schema_part& table, const std::vector<schema_part>& present) {
-        if (table.name == "streamld_meta" || table.addition > number_in_meta(db_, "additions"))
-            return;
-        for (const char* const other : {"streamld_stream", "streamld_event"}) {
-            if (find_part(present, other) == nullptr || !has_rows(db_, other)) continue;
-            refuse_copy("the table " + table.name + " and its data are missing");
-        }
-    }
-
-    connection& db_;
-    const std::string& path_;
-    connection blueprint_; // In memory: all that a store of this program's version has.
-    std::vector<schema_part> wanted_;
-};
-
-std::string complete_schema(connection& db, const std::string& path) {
-    refuse_newer(db, path);
-    remove_statistics(db);
-    schema_repair repair(db, path);
-    const bool can_serve = repair.has_tables();
-    if (can_serve && repair.has_additions()) return {};
-    try {
-        db.execute("BEGIN IMMEDIATE");
-        // Another process may have been faster, so all is looked at again under the lock.
-        refuse_newer(db, path);
-        if (!repair.has_tables()) repair.make_tables();
-        if (!repair.has_additions()) repair.make_additions();
-        db.execute("COMMIT");
-        return {};
-    } catch (const storage_fault&) {
-        if (!can_serve) throw;
-        const std::string reason = sqlite3_errmsg(db.raw());
-        db.roll_back();
-        return "the tables, views and triggers could not be brought up to date (" + reason +
-               "); events can still be read, and the update will be retried";
-    }
+error incomplete_copy(const std::string& path, const std::string& reason) {
+    return error(
+        errc::foreign,
+        path + " is not a complete copy of a store: " + reason +
+            ". Copy the entire store with `streamld backup` or sqlite3's .dump"
+    );
 }
 
-std::string find_secret(connection& db) {
-    statement query(db, queries::find_secret);
-    return query.step() ? std::string{query.bytes(0)} : std::string{};
+// Some tools create the tables without their keys. An empty table of that kind is recreated.
+void drop_unusable_tables(connection& db, const std::string& path, reference_schema& reference) {
+    const auto present = schema_objects(db);
+    for (const schema_object& table : reference.objects) {
+        if (!table.is_table()) continue;
+        const schema_object* const found = find_object(present, table.name);
+        if (found == nullptr) {
+            require_nothing_lost(db, path, table.name);
+        } else if (const auto missing = missing_feature(db, reference, *found); !missing.empty()) {
+            if (has_rows(db, table.name))
+                throw incomplete_copy(path, "its table " + table.name + " lacks " + missing);
+            db.execute(("DROP TABLE " + table.name).c_str());
+        }
+    }
 }
 
 } // namespace
 
-std::string prepare_schema(connection& db, const std::string& path) {
-    try {
-        return complete_schema(db, path);
-    } catch (const storage_fault&) {
-        if ((sqlite3_errcode(db.raw()) & 0xFF) != SQLITE_ERROR) throw;
-        // No fault of the storage: something in the file is in the way of a statement of ours.
-        throw error(
-            errc::foreign,
-            path + ": cannot create or update streamld's tables: " + sqlite3_errmsg(db.raw())
-        );
-    }
+reference_schema::reference_schema() {
+    db.execute(schema_sql().c_str());
+    objects = schema_objects(db);
 }
 
-void make_additions(connection& db, const std::string& path) {
-    schema_repair(db, path).make_additions();
+std::vector<schema_object> schema_objects(connection& db) {
+    const auto row = db.query(R"(
+        SELECT type, name, lower(tbl_name), sql
+        FROM sqlite_schema
+        WHERE lower(tbl_name) GLOB 'streamld_*' AND sql IS NOT NULL
+        ORDER BY rowid)");
+    const auto text = [&row](int column) { return std::string(row->bytes(column)); };
+    std::vector<schema_object> objects;
+    while (row->step())
+        objects.push_back({text(0), text(1), text(2), text(3)});
+    return objects;
+}
+
+const schema_object* find_object(const std::vector<schema_object>& objects, std::string_view name) {
+    for (const schema_object& object : objects)
+        if (object.name == name) return &object;
+    return nullptr;
+}
+
+int stored_format(connection& db) {
+    db.run("SELECT 1 FROM sqlite_schema"); // Loads the current schema for has_table().
+    constexpr const char* recorded =
+        "SELECT value FROM main.streamld_meta WHERE key = 'schema_version'";
+    if (db.has_table("streamld_meta"))
+        if (const auto format = db.integer(recorded)) return static_cast<int>(*format);
+    // Tools that copy a schema omit that row. Only format 1 has this column.
+    constexpr const char* inferred =
+        "SELECT 1 FROM pragma_table_info('streamld_stream', 'main') WHERE name = 'changed'";
+    return db.integer(inferred) ? 1 : 0;
+}
+
+int supported_format(connection& db, const std::string& path) {
+    const int format = stored_format(db);
+    if (format <= current_format) return format;
+    throw error(
+        errc::foreign,
+        path + " has schema version " + std::to_string(format) +
+            ", but the newest version that this program supports is " +
+            std::to_string(current_format) + "; use a newer streamld"
+    );
+}
+
+void require_nothing_lost(
+    connection& db, const std::string& path, const std::string& missing_table
+) {
+    if (missing_table == "streamld_meta") return;
+    if (has_rows(db, "streamld_stream") || has_rows(db, "streamld_event"))
+        throw incomplete_copy(path, "the table " + missing_table + " and its data are missing");
+}
+
+void create_missing_objects(connection& db, const reference_schema& reference) {
+    const auto present = schema_objects(db);
+    for (const schema_object& object : reference.objects)
+        if (find_object(present, object.name) == nullptr) db.execute(object.sql.c_str());
+    db.execute(record_format);
+}
+
+std::string prepare_schema(connection& db, const std::string& path) {
+    bool has_tables = supported_format(db, path) == current_format;
+    bool has_all = true;
+    remove_statistics(db);
+    reference_schema reference;
+    const auto present = schema_objects(db);
+    for (const schema_object& object : reference.objects) {
+        const schema_object* const found = find_object(present, object.name);
+        has_all &= found != nullptr;
+        if (object.is_table())
+            has_tables &= found != nullptr && missing_feature(db, reference, *found).empty();
+    }
+    if (has_tables && has_all) return {};
+    try {
+        db.execute("BEGIN IMMEDIATE");
+        supported_format(db, path); // Another process may have been faster.
+        // A database that an application created keeps its own mark.
+        if (db.integer_of("SELECT count(*) FROM sqlite_schema") == 0) db.execute(mark_file);
+        drop_unusable_tables(db, path, reference);
+        create_missing_objects(db, reference);
+        db.execute("COMMIT");
+        return {};
+    } catch (const storage_fault&) {
+        const std::string reason = sqlite3_errmsg(db.raw());
+        const bool is_conflict = (sqlite3_errcode(db.raw()) & 0xFF) == SQLITE_ERROR;
+        db.roll_back();
+        if (has_tables)
+            return "missing views, triggers or indexes could not be created (" + reason +
+                   "); events can still be read, and the next start will try again";
+        if (!is_conflict) throw;
+        throw error(errc::foreign, path + ": cannot create or update streamld's tables: " + reason);
+    }
 }
 
 std::string kept_secret(connection& db) {
-    std::string known = find_secret(db);
-    if (!known.empty()) return known;
+    if (std::string secret = find_meta(db, "secret"); !secret.empty()) return secret;
     db.be_patient(std::chrono::seconds{1}); // The next start tries again.
     try {
-        const std::string made = new_secret();
-        statement save(db, queries::save_secret);
-        save.bind_text(1, made).run();
+        db.run(
+            "INSERT OR IGNORE INTO streamld_meta (key, value) VALUES ('secret', ?1)", new_secret()
+        );
     } catch (const storage_fault&) {
         return {};
     }
-    return find_secret(db); // Another process may have been faster.
-}
-
-void require_known_version(connection& db, const std::string& path) {
-    refuse_newer(db, path);
+    return find_meta(db, "secret"); // Another process may have been faster.
 }
 
 std::string schema_script() {
-    const std::string version = std::to_string(newest_of(migrations()));
-    std::string script =
-        "-- The streamld schema for SQLite 3.38 or later, version " + version +
-        ". Apply it to a file that has no streamld tables:\n--   streamld sql --engine sqlite | "
-        "sqlite3 -bail <file>\n\nPRAGMA journal_mode = WAL;\nBEGIN IMMEDIATE;\n\n";
-    for (const auto& step : migrations())
-        script += std::string(step.sql) + "\n";
-    for (const auto& step : additions())
-        script += std::string(step.sql) + "\n";
-    return script + "INSERT INTO streamld_meta (key, value)\nVALUES ('schema_version', " + version +
-           "), ('additions', " + std::to_string(newest_of(additions())) +
-           ");\n\n-- Marks the file as a streamld store. Omit this if the file belongs to your "
-           "application.\nPRAGMA application_id = " +
-           std::to_string(application_id) + ";\n\nCOMMIT;\n";
+    return "-- The streamld schema for SQLite 3.38 or later, version " +
+           std::to_string(current_format) +
+           ". Apply it to a file that has no streamld tables:\n--   streamld sql --engine sqlite | "
+           "sqlite3 -bail <file>\n\nPRAGMA journal_mode = WAL;\nBEGIN IMMEDIATE;\n\n" +
+           schema_sql() + record_format +
+           "\n-- Marks the file as a streamld store. Omit this if the file belongs to your "
+           "application.\n" +
+           mark_file + "\nCOMMIT;\n";
 }
 
 } // namespace streamld::store::sqlite

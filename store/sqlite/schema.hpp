@@ -1,39 +1,61 @@
 #pragma once
-// Our tables, views and triggers inside a SQLite file: makes them, migrates them, and gives back
-// what a copy lacks.
-//
-// streamld_meta holds the version of the tables, and the number of the newest addition: a table, a
-// view, a trigger or an index that older programs can do without, so that it does not raise the
-// version.
+// Creates the objects of sql/schema.sql in a database, and recreates those that a copying or
+// migration tool has left out. The format's number is in streamld_meta, because PRAGMA user_version
+// belongs to the application that shares the file. Runs on the connection's thread.
 
 #include "store/sqlite/file/connection.hpp"
 
-#include <string>
+#include <vector>
 
 namespace streamld::store::sqlite {
 
-/// Throws errc::foreign where the tables are newer than this program, or a copy of a store lacks
-/// events. Returns words for the log where additions are missing and cannot be made now, since the
-/// store serves without them.
+inline constexpr int current_format = 2;
+
+/// A row of sqlite_schema.
+struct schema_object {
+    std::string type;
+    std::string name;
+    std::string table;
+    std::string sql;
+
+    [[nodiscard]] bool is_table() const { return type == "table"; }
+};
+
+/// The tables and views with our prefix, and their indexes and triggers, in the order of creation.
+[[nodiscard]] std::vector<schema_object> schema_objects(connection& db);
+[[nodiscard]] const schema_object*
+find_object(const std::vector<schema_object>& objects, std::string_view name);
+
+/// An empty store in memory, with which a file can be compared.
+struct reference_schema {
+    reference_schema();
+
+    connection db{":memory:", {}, true};
+    std::vector<schema_object> objects;
+};
+
+/// Returns 0 if the database has no store, or if the format is current but not recorded.
+[[nodiscard]] int stored_format(connection& db);
+
+/// The same, but throws errc::foreign if the format is newer than this program.
+int supported_format(connection& db, const std::string& path);
+
+/// Throws errc::foreign if the store has data, which would mean that a missing table had some, too.
+void require_nothing_lost(
+    connection& db, const std::string& path, const std::string& missing_table
+);
+
+/// Creates the missing objects and records the format, in the caller's transaction.
+void create_missing_objects(connection& db, const reference_schema& reference);
+
+/// Creates or completes the schema. Throws errc::foreign if the store has lost a table. Returns a
+/// warning if only views, triggers or indexes are missing and cannot be created now.
 [[nodiscard]] std::string prepare_schema(connection& db, const std::string& path);
 
-/// Does the store have the tables that the additions bring? They come together. It lacks them where
-/// its lock was held at the start, and where a copy of an older store was put back. It can be read
-/// then, and the first write makes them.
-[[nodiscard]] inline bool has_added_tables(const connection& db) {
-    return db.has_table("streamld_deleted");
-}
-
-/// Inside the caller's transaction.
-void make_additions(connection& db, const std::string& path);
-
-/// The store's secret, made now if it has none; empty where it cannot be written.
+/// Returns the store's secret, and creates it if necessary. It is empty if it cannot be written.
 [[nodiscard]] std::string kept_secret(connection& db);
 
-/// Throws errc::foreign where the tables are newer than this program.
-void require_known_version(connection& db, const std::string& path);
-
-/// What prepare_schema() does to an empty file, for the sqlite3 shell, in one transaction.
+/// A script for the sqlite3 shell that does what prepare_schema() does to an empty file.
 [[nodiscard]] std::string schema_script();
 
 } // namespace streamld::store::sqlite

@@ -4,7 +4,7 @@
 
 namespace streamld::store::sqlite {
 
-void session::push(std::unique_ptr<job<ledger>> step) {
+void session::push(std::unique_ptr<job<write_transaction>> step) {
     std::exception_ptr refusal;
     {
         const std::lock_guard lock(mutex_);
@@ -55,7 +55,7 @@ checked_append& session::keep(checked_append publish) {
     return *kept_.emplace_back(std::make_unique<checked_append>(std::move(publish)));
 }
 
-std::unique_ptr<job<ledger>> session::next(deadline_t until) {
+std::unique_ptr<job<write_transaction>> session::next(deadline_t until) {
     std::unique_lock lock(mutex_);
     changed_.wait_until(lock, until, [this] { return !steps_.empty() || ending_ != ending::none; });
     if (steps_.empty()) return nullptr;
@@ -70,7 +70,7 @@ session::ending session::asked_ending() {
 }
 
 void session::close(std::exception_ptr fault) noexcept {
-    std::deque<std::unique_ptr<job<ledger>>> left;
+    std::deque<std::unique_ptr<job<write_transaction>>> left;
     completion<nothing> ended;
     {
         const std::lock_guard lock(mutex_);

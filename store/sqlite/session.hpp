@@ -26,11 +26,12 @@ public:
     completion<nothing> entered;
 
     template <class Work>
-    boost::asio::awaitable<std::invoke_result_t<Work&, ledger&>> run(Work work) {
-        using result = std::invoke_result_t<Work&, ledger&>;
-        auto guarded = [this, work = std::move(work)](ledger& books) mutable -> result {
+    boost::asio::awaitable<std::invoke_result_t<Work&, write_transaction&>> run(Work work) {
+        using result = std::invoke_result_t<Work&, write_transaction&>;
+        auto guarded = [this,
+                        work = std::move(work)](write_transaction& transaction) mutable -> result {
             try {
-                return work(books);
+                return work(transaction);
             } catch (const storage_fault&) {
                 // The transaction is over, whatever the caller does next.
                 fault_ = std::current_exception();
@@ -39,7 +40,7 @@ public:
         };
         using guarded_work = decltype(guarded);
         auto start = [this, guarded = std::move(guarded)](completion<result> done) mutable {
-            push(std::make_unique<job_of<ledger, guarded_work>>(
+            push(std::make_unique<job_of<write_transaction, guarded_work>>(
                 std::move(guarded), std::move(done), deadline_
             ));
         };
@@ -60,7 +61,7 @@ public:
     [[nodiscard]] deadline_t deadline() const noexcept { return deadline_; }
 
     /// The next step, or null at `until` or when an end was asked for.
-    std::unique_ptr<job<ledger>> next(deadline_t until);
+    std::unique_ptr<job<write_transaction>> next(deadline_t until);
 
     [[nodiscard]] ending asked_ending();
 
@@ -71,12 +72,12 @@ public:
     void close(std::exception_ptr fault) noexcept;
 
 private:
-    void push(std::unique_ptr<job<ledger>> step);
+    void push(std::unique_ptr<job<write_transaction>> step);
 
     const deadline_t deadline_;
     std::mutex mutex_;
     std::condition_variable changed_;
-    std::deque<std::unique_ptr<job<ledger>>> steps_;
+    std::deque<std::unique_ptr<job<write_transaction>>> steps_;
     ending ending_ = ending::none;
     completion<nothing> ended_;
     bool is_closed_ = false;

@@ -2,9 +2,10 @@
 
 #include "store/common/closer.hpp"
 #include "store/common/silent_observer.hpp"
-#include "store/common/validation.hpp"
 #include "store/sqlite/file/checkpointer.hpp"
+#include "store/sqlite/journal_table.hpp"
 #include "store/sqlite/reader.hpp"
+#include "store/sqlite/rule_tables.hpp"
 #include "store/sqlite/transaction.hpp"
 #include "store/sqlite/watcher.hpp"
 #include "store/sqlite/writer.hpp"
@@ -31,10 +32,13 @@ std::vector<std::unique_ptr<reader>> make_readers(
     return readers;
 }
 
-void require_readable(const read_request& request) {
-    require_stream_name(request.stream);
-    require_offset(request.after);
-    if (!request.key.empty()) require_key(request.key);
+/// Calls a member function of `owner`, or a function that takes its connection.
+template <auto Operation, class Owner, class... Arguments>
+auto call_operation(Owner& owner, const Arguments&... arguments) {
+    if constexpr (std::is_member_function_pointer_v<decltype(Operation)>)
+        return (owner.*Operation)(arguments...);
+    else
+        return Operation(owner.database(), arguments...);
 }
 
 // The members' order is the order of construction; close() ends them the other way round.
@@ -60,186 +64,149 @@ public:
         auto publish = std::make_unique<checked_append>(check_append(std::move(request)));
         const std::size_t events = publish->request.events.size();
         const std::size_t bytes = bytes_of(publish->request);
-        auto work = [publish = std::move(publish)](ledger& books) {
-            return books.append(*publish);
+        auto work = [publish = std::move(publish)](write_transaction& transaction) {
+            return transaction.append(*publish);
         };
         return writer_.run(std::move(work), deadline, events, bytes);
     }
 
     awaitable<event_page> read(read_request request, deadline_t deadline) override {
-        require_readable(request);
-        auto work = [request = std::move(request)](reader& from) { return from.read(request); };
-        event_page page = co_await readers_.run(std::move(work), deadline);
-        co_return page;
+        return run_read<&reader::read>(deadline, std::move(request));
     }
 
     awaitable<std::optional<stream_info>> info(std::string stream, deadline_t deadline) override {
-        require_stream_name(stream);
-        auto work = [stream = std::move(stream)](reader& from) { return from.info(stream); };
-        auto found = co_await readers_.run(std::move(work), deadline);
-        co_return found;
+        return run_read<&reader::info>(deadline, std::move(stream));
     }
 
     awaitable<position>
     locate(std::string stream, start_point start, std::string key, deadline_t deadline) override {
-        require_stream_name(stream);
-        if (!key.empty()) require_key(key);
-        if (start.kind == start_kind::consumer) require_consumer_name(start.consumer);
-        if (start.kind == start_kind::after || start.kind == start_kind::last)
-            require_offset(start.value);
-        auto work = [stream = std::move(stream), start = std::move(start), key = std::move(key)](
-                        reader& from
-                    ) { return from.locate(stream, start, key); };
-        position found = co_await readers_.run(std::move(work), deadline);
-        co_return found;
+        return run_read<&reader::locate>(
+            deadline, std::move(stream), std::move(start), std::move(key)
+        );
     }
 
     awaitable<found_moments> find_moments(
         std::string stream, std::vector<std::int64_t> moments, deadline_t deadline
     ) override {
-        require_stream_name(stream);
-        auto work = [stream = std::move(stream), moments = std::move(moments)](reader& from) {
-            return from.find_moments(stream, moments);
-        };
-        auto found = co_await readers_.run(std::move(work), deadline);
-        co_return found;
+        return run_read<&reader::find_moments>(deadline, std::move(stream), std::move(moments));
     }
 
     awaitable<std::vector<stream_info>> streams(
         std::string prefix, std::string after, std::size_t limit, deadline_t deadline
     ) override {
-        auto work = [prefix = std::move(prefix), after = std::move(after), limit](reader& from) {
-            return from.streams(prefix, after, limit);
-        };
-        auto found = co_await readers_.run(std::move(work), deadline);
-        co_return found;
+        return run_read<&reader::streams>(deadline, std::move(prefix), std::move(after), limit);
     }
 
     awaitable<std::vector<stream_info>>
     named_streams(std::vector<std::string> names, deadline_t deadline) override {
-        auto work = [names = std::move(names)](reader& from) { return from.named_streams(names); };
-        auto found = co_await readers_.run(std::move(work), deadline);
-        co_return found;
+        return run_read<&reader::named_streams>(deadline, std::move(names));
     }
 
     awaitable<std::vector<event_page>> read_many(
         std::vector<read_request> requests, std::size_t bytes_max, deadline_t deadline
     ) override {
-        for (const read_request& request : requests)
-            require_readable(request);
-        auto work = [requests = std::move(requests), bytes_max](reader& from) {
-            return from.read_many(requests, bytes_max);
-        };
-        auto found = co_await readers_.run(std::move(work), deadline);
-        co_return found;
+        return run_read<&reader::read_many>(deadline, std::move(requests), bytes_max);
     }
 
     awaitable<latest_offsets> find_latest(latest_request request, deadline_t deadline) override {
-        require_stream_name(request.stream);
-        require_offset(request.after);
-        auto work = [request = std::move(request)](reader& from) {
-            return from.find_latest(request);
-        };
-        auto found = co_await readers_.run(std::move(work), deadline);
-        co_return found;
+        return run_read<&reader::find_latest>(deadline, std::move(request));
     }
 
     awaitable<std::vector<std::uint32_t>> payload_sizes(
         std::string stream, offset_t after, offset_t through, deadline_t deadline
     ) override {
-        require_stream_name(stream);
-        require_offset(after);
-        auto work = [stream = std::move(stream), after, through](reader& from) {
-            return from.payload_sizes(stream, after, through);
-        };
-        auto found = co_await readers_.run(std::move(work), deadline);
-        co_return found;
+        return run_read<&reader::payload_sizes>(deadline, std::move(stream), after, through);
+    }
+
+    awaitable<described_stream> describe(
+        std::string stream, std::vector<std::string> attributes, deadline_t deadline
+    ) override {
+        return run_read<&reader::describe>(deadline, std::move(stream), std::move(attributes));
+    }
+
+    awaitable<std::vector<consumer_offset>>
+    consumers(std::string stream, deadline_t deadline) override {
+        return run_read<&reader::consumers>(deadline, std::move(stream));
+    }
+
+    awaitable<std::vector<consumer_progress>>
+    consumers_by_lag(std::size_t limit, deadline_t deadline) override {
+        return run_read<&reader::consumers_by_lag>(deadline, limit);
+    }
+
+    awaitable<offset_t>
+    get_offset(std::string stream, std::string consumer, deadline_t deadline) override {
+        return run_read<&reader::saved_offset>(deadline, std::move(stream), std::move(consumer));
     }
 
     awaitable<std::vector<retention_rule>>
-    rules(bool of_prefixes, std::string first, std::size_t limit, deadline_t deadline) override {
-        auto work = [of_prefixes, first = std::move(first), limit](reader& from) {
-            return from.rules(of_prefixes, first, limit);
-        };
-        auto found = co_await readers_.run(std::move(work), deadline);
-        co_return found;
-    }
-
-    awaitable<described_stream>
-    describe(std::string stream, std::vector<std::string> names, deadline_t deadline) override {
-        require_stream_name(stream);
-        auto work = [stream = std::move(stream), names = std::move(names)](reader& from) {
-            return from.describe(stream, names);
-        };
-        auto found = co_await readers_.run(std::move(work), deadline);
-        co_return found;
+    rules(bool of_prefixes, std::string from, std::size_t limit, deadline_t deadline) override {
+        return run_read<&list_rules>(deadline, of_prefixes, std::move(from), limit);
     }
 
     awaitable<journal_page> read_journal(journal_request request, deadline_t deadline) override {
-        for (;;) {
-            auto work = [request](reader& from) { return from.read_journal(request); };
-            auto page = co_await readers_.run(std::move(work), deadline);
-            if (page) co_return std::move(*page);
-            // Any turn of the writer gives the store its journal.
-            auto turn = [](ledger&) { return nothing{}; };
-            co_await writer_.run(std::move(turn), deadline, 1, write_bytes);
-        }
-    }
-
-    awaitable<void> set_rule(retention_rule rule, deadline_t deadline) override {
-        require_valid(rule);
-        auto work = [rule = std::move(rule)](ledger& books) {
-            books.set_rule(rule);
-            return nothing{};
-        };
-        co_await writer_.run(std::move(work), deadline, 1, write_bytes);
-    }
-
-    awaitable<void> remove_rule(retention_scope scope, deadline_t deadline) override {
-        require_valid(scope);
-        auto work = [scope = std::move(scope)](ledger& books) {
-            books.remove_rule(scope);
-            return nothing{};
-        };
-        co_await writer_.run(std::move(work), deadline, 1, write_bytes);
+        return run_read<&sqlite::read_journal>(deadline, std::move(request));
     }
 
     awaitable<std::optional<schema_rules>>
     schemas(std::optional<std::int64_t> known_version, deadline_t deadline) override {
-        auto work = [known_version](reader& from) { return from.schemas(known_version); };
-        auto found = co_await readers_.run(std::move(work), deadline);
-        co_return found;
+        return run_read<&read_schemas>(deadline, known_version);
     }
 
     awaitable<std::optional<schema_rules>>
     schema_of(retention_scope scope, deadline_t deadline) override {
-        require_valid(scope);
-        auto work = [scope = std::move(scope)](reader& from) { return from.schema_of(scope); };
-        auto found = co_await readers_.run(std::move(work), deadline);
-        co_return found;
+        return run_read<&read_schema_of>(deadline, std::move(scope));
+    }
+
+    awaitable<created> create(std::string stream, deadline_t deadline) override {
+        return run_write<&write_transaction::create>(deadline, std::move(stream));
+    }
+
+    awaitable<trim_outcome> trim(trim_request request, deadline_t deadline) override {
+        return run_write<&write_transaction::trim>(deadline, std::move(request));
+    }
+
+    awaitable<save_outcome> save_offset(
+        std::string stream, std::string consumer, offset_t offset, deadline_t deadline
+    ) override {
+        return run_write<&write_transaction::save_offset>(
+            deadline, std::move(stream), std::move(consumer), offset
+        );
+    }
+
+    awaitable<stream_info> delete_stream(delete_request request, deadline_t deadline) override {
+        return run_write<&write_transaction::delete_stream>(deadline, std::move(request));
+    }
+
+    awaitable<void>
+    forget_consumer(std::string stream, std::string consumer, deadline_t deadline) override {
+        return run_update<&write_transaction::forget_consumer>(
+            deadline, std::move(stream), std::move(consumer)
+        );
+    }
+
+    awaitable<void> set_rule(retention_rule rule, deadline_t deadline) override {
+        return run_update<&save_rule>(deadline, std::move(rule));
+    }
+
+    awaitable<void> remove_rule(retention_scope scope, deadline_t deadline) override {
+        return run_update<&delete_rule>(deadline, std::move(scope));
+    }
+
+    awaitable<void> remove_schema(retention_scope scope, deadline_t deadline) override {
+        return run_update<&delete_schema>(deadline, std::move(scope));
     }
 
     awaitable<void> set_schema(schema_rule rule, deadline_t deadline) override {
-        require_valid(rule);
         const std::size_t bytes = write_bytes + rule.schema.size();
-        auto work = [rule = std::move(rule)](ledger& books) {
-            books.set_schema(rule);
+        auto work = [rule = std::move(rule)](write_transaction& transaction) {
+            save_schema(transaction.database(), rule);
             return nothing{};
         };
         co_await writer_.run(std::move(work), deadline, 1, bytes);
     }
 
-    awaitable<void> remove_schema(retention_scope scope, deadline_t deadline) override {
-        require_valid(scope);
-        auto work = [scope = std::move(scope)](ledger& books) {
-            books.remove_schema(scope);
-            return nothing{};
-        };
-        co_await writer_.run(std::move(work), deadline, 1, write_bytes);
-    }
-
     awaitable<stream_info> amend(amend_request request, deadline_t deadline) override {
-        require_valid(request);
         space_.check();
         checked_append publish;
         publish.request = std::move(request.append);
@@ -248,85 +215,12 @@ public:
         std::size_t bytes = bytes_of(publish.request);
         for (const auto& [name, value] : request.attributes)
             bytes += name.size() + value.size();
-        auto work = [publish = std::move(publish), request = std::move(request)](ledger& books) {
-            return books.amend(publish, request);
+        auto work = [publish = std::move(publish),
+                     request = std::move(request)](write_transaction& transaction) {
+            return transaction.amend(publish, request);
         };
         stream_info amended = co_await writer_.run(std::move(work), deadline, events, bytes);
         co_return amended;
-    }
-
-    awaitable<stream_info> delete_stream(delete_request request, deadline_t deadline) override {
-        require_valid(request);
-        auto work = [request = std::move(request)](ledger& books) {
-            return books.delete_stream(request);
-        };
-        stream_info last = co_await writer_.run(std::move(work), deadline, 1, write_bytes);
-        co_return last;
-    }
-
-    awaitable<created> create(std::string stream, deadline_t deadline) override {
-        require_stream_name(stream);
-        auto work = [stream = std::move(stream)](ledger& books) { return books.create(stream); };
-        created result = co_await writer_.run(std::move(work), deadline, 1, write_bytes);
-        co_return result;
-    }
-
-    awaitable<trim_outcome> trim(trim_request request, deadline_t deadline) override {
-        require_valid(request);
-        auto work = [request = std::move(request)](ledger& books) { return books.trim(request); };
-        trim_outcome outcome = co_await writer_.run(std::move(work), deadline, 1, write_bytes);
-        co_return outcome;
-    }
-
-    awaitable<save_outcome> save_offset(
-        std::string stream, std::string consumer, offset_t offset, deadline_t deadline
-    ) override {
-        require_stream_name(stream);
-        require_consumer_name(consumer);
-        require_offset(offset);
-        auto work = [stream = std::move(stream),
-                     consumer = std::move(consumer),
-                     offset](ledger& books) { return books.save_offset(stream, consumer, offset); };
-        const save_outcome outcome =
-            co_await writer_.run(std::move(work), deadline, 1, write_bytes);
-        co_return outcome;
-    }
-
-    awaitable<offset_t>
-    get_offset(std::string stream, std::string consumer, deadline_t deadline) override {
-        require_stream_name(stream);
-        require_consumer_name(consumer);
-        auto work = [stream = std::move(stream), consumer = std::move(consumer)](reader& from) {
-            return from.saved_offset(stream, consumer);
-        };
-        const offset_t offset = co_await readers_.run(std::move(work), deadline);
-        co_return offset;
-    }
-
-    awaitable<std::vector<consumer_offset>>
-    consumers(std::string stream, deadline_t deadline) override {
-        require_stream_name(stream);
-        auto work = [stream = std::move(stream)](reader& from) { return from.consumers(stream); };
-        auto found = co_await readers_.run(std::move(work), deadline);
-        co_return found;
-    }
-
-    awaitable<std::vector<consumer_progress>>
-    consumers_by_lag(std::size_t limit, deadline_t deadline) override {
-        auto work = [limit](reader& from) { return from.consumers_by_lag(limit); };
-        auto found = co_await readers_.run(std::move(work), deadline);
-        co_return found;
-    }
-
-    awaitable<void>
-    forget_consumer(std::string stream, std::string consumer, deadline_t deadline) override {
-        require_stream_name(stream);
-        require_consumer_name(consumer);
-        auto work = [stream = std::move(stream), consumer = std::move(consumer)](ledger& books) {
-            books.forget_consumer(stream, consumer);
-            return nothing{};
-        };
-        co_await writer_.run(std::move(work), deadline, 1, write_bytes);
     }
 
     awaitable<void>
@@ -339,11 +233,7 @@ public:
         damage_.check();
         space_.check();
         if (writer_.health().is_known_good()) co_return;
-        auto work = [](ledger& books) {
-            books.touch_probe();
-            return nothing{};
-        };
-        co_await writer_.run(std::move(work), deadline, 1, write_bytes);
+        co_await run_update<&write_probe>(deadline);
     }
 
     [[nodiscard]] engine_figures figures() const noexcept override {
@@ -363,6 +253,42 @@ public:
     }
 
 private:
+    template <auto Operation, class Owner, class... Arguments>
+    using result_of =
+        decltype(call_operation<Operation>(std::declval<Owner&>(), std::declval<Arguments>()...));
+
+    /// Runs the operation on a reader thread, in one snapshot.
+    template <auto Operation, class... Arguments>
+    awaitable<result_of<Operation, reader, Arguments...>>
+    run_read(deadline_t deadline, Arguments... arguments) {
+        auto work = [... arguments = std::move(arguments)](reader& from) {
+            result_of<Operation, reader, Arguments...> result{};
+            from.in_snapshot([&] { result = call_operation<Operation>(from, arguments...); });
+            return result;
+        };
+        return readers_.run(std::move(work), deadline);
+    }
+
+    /// Runs the operation in the next group commit.
+    template <auto Operation, class... Arguments>
+    awaitable<result_of<Operation, write_transaction, Arguments...>>
+    run_write(deadline_t deadline, Arguments... arguments) {
+        auto work = [... arguments = std::move(arguments)](write_transaction& transaction) {
+            return call_operation<Operation>(transaction, arguments...);
+        };
+        return writer_.run(std::move(work), deadline, 1, write_bytes);
+    }
+
+    /// The same for an operation without a result.
+    template <auto Operation, class... Arguments>
+    awaitable<void> run_update(deadline_t deadline, Arguments... arguments) {
+        auto work = [... arguments = std::move(arguments)](write_transaction& transaction) {
+            call_operation<Operation>(transaction, arguments...);
+            return nothing{};
+        };
+        co_await writer_.run(std::move(work), deadline, 1, write_bytes);
+    }
+
     writer::signals signals() {
         writer::signals tell;
         tell.foreign_commit = [this] { watcher_.poke(); };

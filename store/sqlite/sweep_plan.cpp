@@ -32,7 +32,9 @@ sweep_plan::piece_beside(std::size_t events, std::size_t bytes, moment now) cons
 }
 
 sweep_plan::moment sweep_plan::next_alone() const noexcept {
-    return has_failed_ ? not_before_ : std::max(not_before_, last_group_ + quiet_after);
+    if (has_failed_) return not_before_;
+    const moment due = streams.empty() ? drain_at.value_or(moment{}) : moment{};
+    return std::max({due, not_before_, last_group_ + quiet_after});
 }
 
 void sweep_plan::note_backlog(moment now) noexcept {

@@ -24,17 +24,18 @@ public:
     using moment = std::chrono::steady_clock::time_point;
 
     std::set<std::int64_t> streams; // Their ids.
+    std::optional<moment> drain_at; // When the oldest staged row is due, if there is one.
+
+    [[nodiscard]] bool has_work() const noexcept { return !streams.empty() || drain_at; }
 
     /// Not after a piece has failed, until one has succeeded alone: publishes would fail with it.
-    [[nodiscard]] bool goes_with_groups() const noexcept {
-        return !streams.empty() && !has_failed_;
-    }
+    [[nodiscard]] bool goes_with_groups() const noexcept { return has_work() && !has_failed_; }
 
     /// More than the group brings, so that the sweep keeps up with any number of publishes.
     [[nodiscard]] sweep_piece
     piece_beside(std::size_t events, std::size_t bytes, moment now) const noexcept;
 
-    /// When a piece in a transaction of its own is due, if there are streams.
+    /// When a piece in a transaction of its own is due, if there is work.
     [[nodiscard]] moment next_alone() const noexcept;
 
     void note_group(moment now) noexcept;

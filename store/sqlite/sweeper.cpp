@@ -1,12 +1,10 @@
 #include "store/sqlite/sweeper.hpp"
 
-#include "store/sqlite/queries.hpp"
-#include "store/sqlite/schema.hpp"
-#include "store/sqlite/sweep_queries.hpp"
-
-#include <sqlite3.h>
+#include "store/sqlite/event_table.hpp"
+#include "store/sqlite/journal_table.hpp"
 
 #include <algorithm>
+#include <array>
 
 namespace streamld::store::sqlite {
 
@@ -14,32 +12,59 @@ namespace {
 
 constexpr std::int64_t idempotency_seconds = 86'400; // An idempotency key lives at least this long.
 
-// An event leaves at most one dead row in the journal, so at most a third die during a round.
-constexpr std::int64_t journal_rows_an_event = 3;
+// An event leaves at most one dead row in the journal, so at most a third die during a cycle.
+constexpr std::int64_t journal_rows_per_event = 3;
+// Saving the position of the journal's sweep adds a page to the commit, so it is done rarely.
+constexpr std::int64_t unsaved_journal_rows_max = 8192;
+
+// A trim holds the write lock, so it leaves further tombstones to the next trim.
+constexpr std::int64_t purged_tombstones_max = 100'000;
+
+constexpr const char* tombstones_in_range = R"(
+    SELECT id, created_at, key
+    FROM streamld_event
+    WHERE content_type = 'application/vnd.streamld.tombstone+json'
+        AND id >> 40 = ?1 >> 40 AND id > ?1 AND id <= ?2
+    ORDER BY id
+    LIMIT ?3)";
 
 } // namespace
 
-sweeper::sweeper(connection& db, std::set<std::int64_t>& streams) noexcept
-    : db_(db), streams_(streams), journal_(db), sizes_(db, queries::payload_sizes()),
-      unswept_ids_(db, queries::unswept_ids), hidden_through_(db, queries::hidden_through),
-      delete_events_(db, queries::delete_events),
-      delete_idempotency_(db, queries::delete_idempotency),
-      sweep_idempotency_(db, queries::sweep_idempotency),
-      sweep_consumers_(db, queries::sweep_consumers),
-      sweep_attributes_(db, queries::sweep_attributes), free_id_(db, queries::free_id) {}
+stream_bounds bounds_after_trim(
+    connection& db, const stream_row& stream, const trim_request& request, std::int64_t now
+) {
+    stream_bounds bounds = stream.info.bounds;
+    const offset_t through = std::min(request.through, bounds.head);
+    const offset_t floor = std::max(bounds.floor(), request.keep_latest ? 0 : through);
+    bounds.horizon = std::max(bounds.horizon, through);
+    bounds.kept_after = floor < bounds.horizon ? floor : offset_max;
+    if (newest_snapshot(db, stream, through, {})) bounds.has_trimmed_snapshot = true;
+    if (!request.keep_latest) return bounds;
 
-void sweeper::find_trimmed() {
-    statement query(db_, queries::unfinished_trims);
-    while (query.step())
-        add(query.integer(0));
+    const std::int64_t first = stream.event_id(std::max(floor, bounds.purged_through));
+    const std::int64_t last = stream.event_id(bounds.horizon);
+    const auto row = db.query(tombstones_in_range, first, last, purged_tombstones_max);
+    while (row->step() && row->integer(1) <= now - request.tombstone_age)
+        if (!row->is_null(2) && !newest_of_key(db, row->bytes(2), row->integer(0), last))
+            bounds.purged_through = offset_of(row->integer(0));
+    return bounds;
 }
 
-void sweeper::find_deleted() {
-    if (!has_added_tables(db_)) return;
-    auto& query = unswept_ids_.get();
-    const row_scope scope(query);
-    while (query.step())
-        add(query.integer(0));
+void sweeper::find_work() {
+    static const std::string unfinished = R"(
+        SELECT id FROM streamld_spare_id WHERE is_swept = 0
+        UNION ALL
+        SELECT id
+        FROM streamld_stream AS s
+        WHERE (kept_after IS NOT NULL
+            OR EXISTS (SELECT 1 FROM streamld_event WHERE id > s.id << 40 AND id <= (s.id << 40) + s.horizon)
+            OR EXISTS (SELECT 1 FROM streamld_idempotency WHERE stream = s.id AND last <= s.horizon)))";
+    static const std::string all = unfinished + " AND horizon > 0";
+    static const std::string changed = unfinished + " AND change_number > ?1 AND +horizon > 0";
+    const auto since = std::exchange(examined_change_, newest_change(db_));
+    const auto row = since ? db_.query(changed.c_str(), since) : db_.query(all.c_str());
+    while (row->step())
+        streams_.insert(row->integer(0));
 }
 
 void sweeper::sweep(sweep_piece piece, std::int64_t now) {
@@ -51,8 +76,17 @@ void sweeper::sweep(sweep_piece piece, std::int64_t now) {
         last_id_ = next == streams_.end() ? *streams_.begin() : *next;
         if (sweep_stream(last_id_, now)) finished_.push_back(last_id_);
     }
-    if (left_.rows < piece.rows) journal_.sweep((piece.rows - left_.rows) * journal_rows_an_event);
-    if (finished_.size() == streams_.size()) journal_.save_sweep();
+    if (const auto rows = (piece.rows - left_.rows) * journal_rows_per_event; rows > 0) {
+        if (!journal_position_)
+            journal_position_ =
+                db_.integer("SELECT value FROM streamld_meta WHERE key = 'journal_sweep'");
+        journal_position_ = sweep_journal(db_, journal_position_.value_or(0), rows);
+        unsaved_journal_rows_ += rows;
+    }
+    const bool is_done = finished_.size() == streams_.size();
+    if (unsaved_journal_rows_ < (is_done ? 1 : unsaved_journal_rows_max)) return;
+    save_meta(db_, "journal_sweep", std::to_string(*journal_position_));
+    unsaved_journal_rows_ = 0;
 }
 
 void sweeper::committed() noexcept {
@@ -62,55 +96,98 @@ void sweeper::committed() noexcept {
 }
 
 bool sweeper::sweep_stream(std::int64_t id, std::int64_t now) {
-    std::optional<offset_t> horizon;
-    {
-        // Asked each time: another gateway may have finished, and given the id to a new stream.
-        auto& query = hidden_through_.get().bind(1, id);
-        const row_scope scope(query);
-        if (!query.step()) return true;
-        horizon = query.integer_or_null(0);
-    }
-    if (!horizon) return sweep_deleted(id);
-    const bool are_events_gone = sweep_events(id, *horizon);
-    return sweep_keys(id, now) && are_events_gone;
+    constexpr const char* bounds = R"(
+        SELECT coalesce(kept_after, horizon), compacted_through, horizon, purged_through
+        FROM streamld_stream
+        WHERE id = ?1)";
+    // Younger keys follow the older ones, so it is enough to examine the first ?4.
+    constexpr const char* delete_keys = R"(
+        DELETE FROM streamld_idempotency
+        WHERE stream = ?1 AND token IN (
+            SELECT token
+            FROM (
+                SELECT token, created_at
+                FROM streamld_idempotency
+                WHERE stream = ?1 AND last <= ?2
+                ORDER BY last
+                LIMIT ?4)
+            WHERE created_at < ?3))";
+    // The row is read each time, because another gateway may have given the id to a new stream.
+    const auto row = db_.query(bounds, id);
+    if (!row->step()) return sweep_deleted(id);
+    const offset_t floor = row->integer(0);
+    const offset_t compacted = std::max(floor, row->integer(1));
+    const offset_t horizon = row->integer(2);
+    const offset_t purged = row->integer(3);
+    row->reset();
+    keys_left_ -= db_.run(delete_keys, id, horizon, now - idempotency_seconds, keys_left_);
+    // A tombstone must outlive the older events of its key, or one of them would reappear.
+    const bool are_tombstones_done = delete_tombstones(id, std::min(purged, compacted));
+    return delete_events(id, floor) && compact(id, compacted, horizon) && are_tombstones_done &&
+           purged <= compacted && keys_left_ > 0;
 }
 
 bool sweeper::sweep_deleted(std::int64_t id) {
-    const bool are_events_gone = sweep_events(id, stream_offset_max);
-    for (late_statement* removal : {&sweep_idempotency_, &sweep_consumers_, &sweep_attributes_})
-        if (!sweep_rows(removal->get().bind(1, id).bind(2, keys_left_))) return false;
-    if (!are_events_gone) return false;
-    free_id_.get().bind(1, id).run();
-    left_.rows -= 2; // In the journal its end is dead, too, and the deletion before this one.
+    static constexpr std::array deletions{
+        R"(DELETE FROM streamld_idempotency WHERE stream = ?1
+           AND token IN (SELECT token FROM streamld_idempotency WHERE stream = ?1 LIMIT ?2))",
+        R"(DELETE FROM streamld_consumer WHERE stream = ?1
+           AND name IN (SELECT name FROM streamld_consumer WHERE stream = ?1 LIMIT ?2))",
+        R"(DELETE FROM streamld_attribute WHERE stream = ?1
+           AND name IN (SELECT name FROM streamld_attribute WHERE stream = ?1 LIMIT ?2))",
+    };
+    if (!db_.integer("SELECT 1 FROM streamld_spare_id WHERE is_swept = 0 AND id = ?1", id))
+        return true;
+    const bool are_events_gone = delete_events(id, stream_offset_max);
+    for (const char* const sql : deletions)
+        keys_left_ -= db_.run(sql, id, keys_left_);
+    if (!are_events_gone || keys_left_ == 0) return false;
+    db_.run("UPDATE streamld_spare_id SET is_swept = 1 WHERE is_swept = 0 AND id = ?1", id);
+    left_.rows -= 2; // The journal rows of its close and of the previous deletion are dead, too.
     return true;
 }
 
-bool sweeper::sweep_events(std::int64_t id, offset_t through) {
-    std::int64_t last = 0;
-    bool has_more = false;
-    {
-        auto& query = sizes_.get().bind(1, packed_id(id, 0)).bind(2, packed_id(id, through));
-        const row_scope scope(query);
-        has_more = query.step();
-        for (; has_more && left_.rows > 0 && left_.bytes > 0; has_more = query.step()) {
-            last = query.integer(0);
-            left_.bytes -= query.integer(1);
-            --left_.rows;
-        }
+offset_t sweeper::take_events(std::int64_t id, offset_t after, offset_t through) {
+    const auto row = query_sizes(db_, packed_id(id, after), packed_id(id, through));
+    for (; row->step(); --left_.rows) {
+        if (left_.rows <= 0 || left_.bytes <= 0) return offset_of(row->integer(0)) - 1;
+        left_.bytes -= row->integer(1);
     }
-    if (last > 0) delete_events_.get().bind(1, packed_id(id, 0)).bind(2, last).run();
-    return !has_more;
+    return through;
 }
 
-bool sweeper::sweep_keys(std::int64_t id, std::int64_t now) {
-    auto& removal = delete_idempotency_.get();
-    return sweep_rows(removal.bind(1, id).bind(2, now - idempotency_seconds).bind(3, keys_left_));
+bool sweeper::delete_events(std::int64_t id, offset_t through) {
+    const offset_t last = take_events(id, 0, through);
+    constexpr const char* sql = "DELETE FROM streamld_event WHERE id > ?1 AND id <= ?2";
+    db_.run(sql, packed_id(id, 0), packed_id(id, last));
+    return last == through;
 }
 
-bool sweeper::sweep_rows(statement& removal) {
-    removal.run();
-    keys_left_ -= sqlite3_changes64(db_.raw());
-    return keys_left_ > 0;
+// Each newly trimmed event deletes the previous event of its key, or itself if it has no key.
+bool sweeper::compact(std::int64_t id, offset_t after, offset_t horizon) {
+    constexpr const char* sql = R"(
+        DELETE FROM streamld_event
+        WHERE id IN (
+            SELECT iif(e.key IS NULL, e.id, (
+                SELECT max(p.id)
+                FROM streamld_event AS p
+                WHERE p.id >> 40 = ?1 >> 40 AND p.key = e.key AND p.id < e.id))
+            FROM streamld_event AS e
+            WHERE e.id > ?1 AND e.id <= ?2))";
+    if (after >= horizon) return true;
+    const offset_t last = take_events(id, after, horizon);
+    db_.run(sql, packed_id(id, after), packed_id(id, last));
+    db_.run("UPDATE streamld_stream SET compacted_through = ?2 WHERE id = ?1", id, last);
+    return last == horizon;
+}
+
+// Tombstones do not reduce the budget, because compact() has already counted each of them.
+bool sweeper::delete_tombstones(std::int64_t id, offset_t through) {
+    static const std::string sql =
+        std::string("DELETE FROM streamld_event WHERE id IN (SELECT id FROM (") +
+        tombstones_in_range + "))";
+    return through == 0 ||
+           db_.run(sql.c_str(), packed_id(id, 0), packed_id(id, through), left_.rows) < left_.rows;
 }
 
 } // namespace streamld::store::sqlite

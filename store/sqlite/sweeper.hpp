@@ -1,50 +1,56 @@
 #pragma once
-// Deletes what trims and deletions have hidden, a piece at a time, and frees the id of a deleted
-// stream behind its last row. Part of a ledger, inside its transactions.
+// Deletes, in small batches, the rows that trims, compaction and deletions have hidden. It frees
+// the id of a deleted stream after its last row. It runs in the writer's transactions.
 
-#include "store/sqlite/journal_table.hpp"
+#include "store/sqlite/stream_table.hpp"
 #include "store/sqlite/sweep_plan.hpp"
-
-#include <vector>
 
 namespace streamld::store::sqlite {
 
 class sweeper {
 public:
-    /// `streams`: the ids of those with hidden rows. The set outlives the connection.
-    sweeper(connection& db, std::set<std::int64_t>& streams) noexcept;
+    /// `streams` has the ids of the streams with hidden rows. It outlives the connection.
+    sweeper(connection& db, std::set<std::int64_t>& streams) noexcept
+        : db_(db), streams_(streams) {}
 
-    void add(std::int64_t stream_id) { streams_.insert(stream_id); }
+    /// Adds the streams that an earlier run or another program has left unfinished.
+    void find_work();
 
-    /// Add what the store itself knows to be left.
-    void find_trimmed();
-    void find_deleted();
-
-    /// The streams take turns. `now` is in seconds since 1970.
+    /// Visits the streams in turn. `now` is in seconds since 1970.
     void sweep(sweep_piece piece, std::int64_t now);
 
-    /// The transaction's end: only a commit takes the streams that were finished off the set.
+    /// Only a commit removes the finished streams from the set.
     void committed() noexcept;
 
     void rolled_back() noexcept { finished_.clear(); }
 
 private:
-    // These take from `left_`, and are true when nothing is left to delete.
+    // These reduce the budgets, and return true if nothing is left to delete.
     bool sweep_stream(std::int64_t id, std::int64_t now);
     bool sweep_deleted(std::int64_t id);
-    bool sweep_events(std::int64_t id, offset_t through);
-    bool sweep_keys(std::int64_t id, std::int64_t now);
-    bool sweep_rows(statement& removal);
+    bool delete_events(std::int64_t id, offset_t through);
+    bool compact(std::int64_t id, offset_t after, offset_t horizon);
+    bool delete_tombstones(std::int64_t id, offset_t through);
+
+    /// Returns the end of the longest part of this range that fits the budget, and deducts that
+    /// part.
+    offset_t take_events(std::int64_t id, offset_t after, offset_t through);
 
     connection& db_;
     std::set<std::int64_t>& streams_;
-    journal_table journal_;
-    late_statement sizes_, unswept_ids_, hidden_through_, delete_events_, delete_idempotency_;
-    late_statement sweep_idempotency_, sweep_consumers_, sweep_attributes_, free_id_;
     std::vector<std::int64_t> finished_;
-    std::int64_t last_id_ = 0; // Whose turn it was.
+    std::int64_t last_id_ = 0;
+    std::optional<std::int64_t> examined_change_; // The newest change at the last find_work().
     sweep_piece left_;
-    std::int64_t keys_left_ = 0; // Each event may have an idempotency key, so they count apart.
+    std::int64_t keys_left_ =
+        0; // A separate budget, since every event can have an idempotency key.
+    std::optional<std::int64_t> journal_position_;
+    std::int64_t unsaved_journal_rows_ = 0;
 };
+
+/// Returns a stream's bounds after a trim. None of the trimmed events may be staged.
+[[nodiscard]] stream_bounds bounds_after_trim(
+    connection& db, const stream_row& stream, const trim_request& request, std::int64_t now
+);
 
 } // namespace streamld::store::sqlite

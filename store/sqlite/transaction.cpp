@@ -23,9 +23,8 @@ public:
     ) override {
         append_request request(std::move(stream), new_event(std::move(payload), std::move(key)));
         checked_append publish = check_append(std::move(request));
-        auto step = [own = own_.get(), publish = std::move(publish)](ledger& books) mutable {
-            return books.append(own->keep(std::move(publish)));
-        };
+        auto step = [own = own_.get(), publish = std::move(publish)](write_transaction& transaction
+                    ) mutable { return transaction.append(own->keep(std::move(publish))); };
         const append_outcome outcome = co_await own_->run(std::move(step));
         co_return outcome.first;
     }
@@ -35,17 +34,18 @@ public:
         require_stream_name(stream);
         require_consumer_name(consumer);
         require_offset(offset);
-        auto step = [stream = std::move(stream),
-                     consumer = std::move(consumer),
-                     offset](ledger& books) { return books.save_offset(stream, consumer, offset); };
+        auto step = [stream = std::move(stream), consumer = std::move(consumer), offset](
+                        write_transaction& transaction
+                    ) { return transaction.save_offset(stream, consumer, offset); };
         const save_outcome outcome = co_await own_->run(std::move(step));
         co_return outcome;
     }
 
     awaitable<std::vector<sql_row>>
     execute(std::string sql, std::vector<sql_value> parameters) override {
-        auto step = [sql = std::move(sql), parameters = std::move(parameters)](ledger& books) {
-            return books.execute(sql, parameters);
+        auto step = [sql = std::move(sql),
+                     parameters = std::move(parameters)](write_transaction& transaction) {
+            return transaction.execute(sql, parameters);
         };
         auto rows = co_await own_->run(std::move(step));
         co_return rows;
@@ -54,14 +54,16 @@ public:
     awaitable<offset_t> get_offset_tx(std::string stream, std::string consumer) override {
         require_stream_name(stream);
         require_consumer_name(consumer);
-        return own_->run([stream, consumer](ledger& books) {
-            return books.saved_offset(stream, consumer).value_or(0);
+        return own_->run([stream, consumer](write_transaction& transaction) {
+            return transaction.saved_offset(stream, consumer);
         });
     }
 
 private:
     awaitable<event_page> read_page_tx(read_request request) override {
-        return own_->run([request](ledger& books) { return books.read(request); });
+        return own_->run([request](write_transaction& transaction) {
+            return transaction.read(request);
+        });
     }
 
     std::shared_ptr<session> own_;
@@ -70,10 +72,10 @@ private:
 } // namespace
 
 awaitable<void> run_transaction(
-    writer& books, std::function<awaitable<void>(tx_handle&)> work, deadline_t deadline
+    writer& writes, std::function<awaitable<void>(tx_handle&)> work, deadline_t deadline
 ) {
     auto own = std::make_shared<session>(deadline);
-    co_await books.enter(own);
+    co_await writes.enter(own);
     session_handle handle(own);
     std::exception_ptr fault;
     try {

@@ -8,9 +8,11 @@
 
 namespace streamld::store::sqlite {
 
-/// Begins, runs `work`, commits or rolls back. `books` outlives it.
+/// Begins, runs `work`, commits or rolls back. `transaction` outlives it.
 [[nodiscard]] boost::asio::awaitable<void> run_transaction(
-    writer& books, std::function<boost::asio::awaitable<void>(tx_handle&)> work, deadline_t deadline
+    writer& writes,
+    std::function<boost::asio::awaitable<void>(tx_handle&)> work,
+    deadline_t deadline
 );
 
 } // namespace streamld::store::sqlite

@@ -1,10 +1,8 @@
 #include "store/sqlite/watcher.hpp"
 
-#include "store/sqlite/end_mark.hpp"
-#include "store/sqlite/life_queries.hpp"
-#include "store/sqlite/page_builder.hpp"
-#include "store/sqlite/queries.hpp"
+#include "store/sqlite/event_table.hpp"
 #include "store/sqlite/schema.hpp"
+#include "store/sqlite/stream_table.hpp"
 #include "store/sqlite/watch_pause.hpp"
 
 #include <algorithm>
@@ -25,35 +23,9 @@ constexpr std::size_t page_bytes_max = std::size_t{256} << 10;
 
 } // namespace
 
-struct watcher::prepared {
-    explicit prepared(connection& db)
-        : data_version(db, "PRAGMA data_version"), changed_streams(db, queries::changed_streams),
-          read_events(db, queries::read_events), deletions_since(db, queries::deletions_since),
-          past(db) {}
-
-    statement data_version, changed_streams, read_events;
-    late_statement deletions_since;
-    past_queries past;
-};
-
 struct watcher::change {
-    change() = default;
-
-    explicit change(const statement& row) : number(row.integer(2)), id(row.integer(3)) {
-        stream.stream = row.bytes(0);
-        stream.head = row.integer(1);
-        stream.is_closed = has_end_mark(row, 6);
-        bounds.exists = true;
-        bounds.head = stream.head;
-        bounds.epoch = row.bytes(4);
-        bounds.horizon = row.integer(5);
-        bounds.is_closed = stream.is_closed;
-    }
-
     store_observer::grown_stream stream;
-    stream_bounds bounds;
     std::int64_t number = 0;
-    std::int64_t id = 0;
 };
 
 watcher::watcher(
@@ -66,8 +38,8 @@ watcher::watcher(
     : settings_(settings), poll_interval_(poll_interval), observer_(observer), files_(files),
       board_(board), signal_(settings.path), trouble_(observer) {
     open();
-    board_.raise_reported(sql_->past.newest_change());
-    board_.past().remember(sql_->past.newest());
+    board_.raise_reported(newest_change(*db_));
+    board_.restores().remember(find_newest_publish(*db_));
 }
 
 watcher::~watcher() {
@@ -87,10 +59,7 @@ void watcher::start(std::function<void()> call_writer) {
 
 void watcher::open() {
     db_ = open_connection(settings_, true);
-    sql_ = std::make_unique<prepared>(*db_);
-    const row_scope scope(sql_->data_version);
-    sql_->data_version.step();
-    data_version_ = sql_->data_version.integer(0);
+    data_version_ = db_->integer_of("PRAGMA data_version");
 }
 
 void watcher::serve() {
@@ -108,7 +77,6 @@ void watcher::serve() {
             }
             trouble_.clear();
         } catch (const error& fault) {
-            sql_.reset();
             db_.reset();
             has_missed_ = true;
             trouble_.raise(fault);
@@ -158,15 +126,16 @@ bool watcher::look() {
     is_poked_.store(false);
     std::vector<change> changes;
     bool is_restored = false;
-    const auto known = board_.past().newest();
+    const auto known = board_.restores().newest();
     {
         // As long as its row is open, all that is read here is of one snapshot.
-        const row_scope snapshot(sql_->data_version);
-        sql_->data_version.step();
-        const std::int64_t version = sql_->data_version.integer(0);
+        const auto snapshot = db_->query("PRAGMA data_version");
+        snapshot->step();
+        const std::int64_t version = snapshot->integer(0);
         if (version == data_version_ && !has_missed_) return false;
         data_version_ = version;
-        is_restored = board_.past().has_gone_back(sql_->past, known);
+        is_restored = supported_format(*db_, settings_.path) == 1 ||
+                      board_.restores().is_restored(*db_, known);
         if (!is_restored) changes = changes_after(board_.reported());
     }
     if (is_restored) {
@@ -191,7 +160,7 @@ void watcher::report(std::vector<change> changes) {
     }
     if (!grown.empty() && grown.front().is_deleted) call_writer_();
     if (is_lost) {
-        newest = std::max(newest, sql_->past.newest_change());
+        newest = std::max(newest, newest_change(*db_));
         has_missed_ = false;
         board_.raise_reported(newest);
         observer_.look_at_all();
@@ -204,15 +173,18 @@ void watcher::report(std::vector<change> changes) {
 
 std::vector<watcher::change> watcher::deletions_after(std::int64_t number) {
     std::vector<change> changes;
-    if (!has_added_tables(*db_)) return changes;
-    auto& query = sql_->deletions_since.get().bind(1, number).bind(2, report_max + 1);
-    const row_scope scope(query);
-    while (query.step()) {
+    constexpr const char* sql = R"(
+        SELECT name, head, change_number
+        FROM streamld_deleted
+        WHERE change_number > ?1
+        ORDER BY change_number
+        LIMIT ?2)";
+    for (const auto row = db_->query(sql, number, report_max + 1); row->step();) {
         change& added = changes.emplace_back();
-        added.stream.stream = query.bytes(0);
-        added.stream.head = query.integer(1);
+        added.stream.stream = row->bytes(0);
+        added.stream.head = row->integer(1);
         added.stream.is_deleted = true;
-        added.number = query.integer(2);
+        added.number = row->integer(2);
     }
     return changes;
 }
@@ -221,41 +193,32 @@ std::vector<watcher::change> watcher::deletions_after(std::int64_t number) {
 /// follows, which saves a reader's thread its turn.
 std::vector<watcher::change> watcher::changes_after(std::int64_t number) {
     std::vector<change> changes = deletions_after(number);
-    {
-        auto& query = sql_->changed_streams;
-        query.bind(1, number).bind(2, report_max + 1);
-        const row_scope scope(query);
-        while (query.step())
-            changes.emplace_back(query);
-    }
-    if (changes.size() <= paged_streams_max) {
-        for (change& one : changes)
-            if (one.bounds.exists && observer_.is_followed(one.stream.stream))
-                one.stream.page = newest_events(one);
+    const auto streams = changed_streams(*db_, number, report_max + 1);
+    const bool reads_events = changes.size() + streams.size() <= paged_streams_max;
+    for (const stream_row& row : streams) {
+        const stream_info& info = row.info;
+        changes.push_back(
+            {{info.stream, info.bounds.head, info.bounds.is_closed}, row.change_number}
+        );
+        if (reads_events && observer_.is_followed(info.stream))
+            changes.back().stream.page = newest_events(row);
     }
     return changes;
 }
 
 /// Null where they are many: a reader does not hold up the others then.
-std::shared_ptr<const event_page> watcher::newest_events(const change& of) {
+std::shared_ptr<const event_page> watcher::newest_events(const stream_row& of) {
     if (reported_heads_.size() > static_cast<std::size_t>(report_max)) reported_heads_.clear();
-    const offset_t head = of.bounds.head;
-    auto& known = reported_heads_.try_emplace(of.stream.stream, head - 1).first->second;
+    const offset_t head = of.info.bounds.head;
+    auto& known = reported_heads_.try_emplace(of.info.stream, head - 1).first->second;
     const offset_t after = std::exchange(known, head);
-    if (after < of.bounds.horizon || after >= head || head - after > page_events_max)
+    if (after < of.info.bounds.horizon || after >= head || head - after > page_events_max)
         return nullptr;
-    auto page = std::make_shared<event_page>();
-    page->bounds = of.bounds;
-    page->scanned = head;
-    auto& query = sql_->read_events;
-    query.bind(1, packed_id(of.id, after)).bind(2, packed_id(of.id, head)).bind(3, page_events_max);
-    const row_scope scope(query);
-    page_builder build(*page);
-    while (query.step()) {
-        build.add(query, offset_of(query.integer(0)));
-        if (build.size() > page_bytes_max) return nullptr;
-    }
-    return page;
+    event_page page = read_events(*db_, of, {.after = after, .bytes_max = page_bytes_max});
+    if (std::ssize(page.events) < head - after ||
+        page.events.back().payload.size() > page_bytes_max)
+        return nullptr;
+    return std::make_shared<event_page>(std::move(page));
 }
 
 } // namespace streamld::store::sqlite

@@ -9,6 +9,7 @@
 #include "store/sqlite/change_board.hpp"
 #include "store/sqlite/file/file_signal.hpp"
 #include "store/sqlite/file/held_files.hpp"
+#include "store/sqlite/stream_table.hpp"
 
 #include <atomic>
 #include <cstdint>
@@ -52,7 +53,6 @@ public:
     void stop();
 
 private:
-    struct prepared;
     struct change;
 
     void serve();
@@ -64,7 +64,7 @@ private:
     void report(std::vector<change> changes);
     std::vector<change> deletions_after(std::int64_t number);
     std::vector<change> changes_after(std::int64_t number);
-    std::shared_ptr<const event_page> newest_events(const change& of);
+    std::shared_ptr<const event_page> newest_events(const stream_row& of);
 
     const database_settings settings_;
     const std::chrono::milliseconds poll_interval_;
@@ -77,7 +77,6 @@ private:
     std::atomic<bool> is_closed_{false};
     std::atomic<bool> is_poked_{false};
     std::unique_ptr<connection> db_;
-    std::unique_ptr<prepared> sql_;
     std::int64_t data_version_ = -1;
     std::map<std::string, offset_t, std::less<>> reported_heads_; // Of streams that are followed.
     bool has_missed_ = false; // The connection was lost: hints may have been, too.

@@ -27,7 +27,7 @@ public:
     virtual ~pending_write() = default;
 
     /// Throws storage_fault only; any other fault is this write's own, kept for settle().
-    virtual void apply(ledger& books) = 0;
+    virtual void apply(write_transaction& transaction) = 0;
 
     /// Its turn came too late: settle() will say so.
     virtual void expire() noexcept = 0;
@@ -50,7 +50,7 @@ private:
 template <class Work>
 class pending_write_of final : public pending_write {
 public:
-    using result = std::invoke_result_t<Work&, ledger&>;
+    using result = std::invoke_result_t<Work&, write_transaction&>;
 
     pending_write_of(
         Work work,
@@ -61,9 +61,9 @@ public:
     )
         : pending_write(deadline, events, bytes), work_(std::move(work)), done_(std::move(done)) {}
 
-    void apply(ledger& books) override {
+    void apply(write_transaction& transaction) override {
         try {
-            value_ = work_(books);
+            value_ = work_(transaction);
         } catch (const storage_fault&) {
             throw;
         } catch (...) {

@@ -19,7 +19,7 @@ class empty_turn final : public pending_write {
 public:
     explicit empty_turn(deadline_t deadline) noexcept : pending_write(deadline, 0, 0) {}
 
-    void apply(ledger& /*books*/) override {}
+    void apply(write_transaction& /*transaction*/) override {}
 
     void expire() noexcept override {}
 
@@ -38,7 +38,7 @@ writer::writer(
 )
     : settings_(settings), observer_(observer), files_(files), board_(board),
       tell_(std::move(tell)), queue_(options), health_(observer) {
-    books().find_unswept();
+    transaction(); // Opening the connection finds the work that an earlier run has left.
     thread_ = std::thread([this] { serve(); });
 }
 
@@ -82,33 +82,36 @@ bool writer::wait_for_work() {
     if (!is_sweep_due()) {
         if (!board_.is_resting() && !queue_.wait(rest_after)) rest();
         const auto pause = ceil<std::chrono::milliseconds>(sweep_.next_alone() - clock::now());
-        if (sweep_.streams.empty() || queue_.wait(pause)) queue_.gather(last_group_);
+        if (!sweep_.has_work() || queue_.wait(pause)) queue_.gather(last_group_);
     }
     return !queue_.is_finished();
 }
 
 /// Others' commits are the watcher's business again, until the next turn.
 void writer::rest() {
-    if (!board_.is_resting() && books_ && !books_->is_in_transaction()) books_->tell_past();
+    if (!board_.is_resting() && transaction_ && !transaction_->is_in_transaction())
+        transaction_->record_newest_publish();
     if (board_.begin_rest()) tell_.rests();
 }
 
-ledger& writer::books() {
-    if (!books_) {
+write_transaction& writer::transaction() {
+    if (!transaction_) {
         patience how_long;
         how_long.busy_timeout = settings_.busy_timeout;
         how_long.meanwhile = [this] {
             rest(); // Somebody else has the lock, and may commit many times.
             queue_.refuse_late();
         };
-        books_ = std::make_unique<ledger>(settings_, std::move(how_long), board_.past(), sweep_);
+        transaction_ = std::make_unique<write_transaction>(
+            settings_, std::move(how_long), board_.restores(), sweep_
+        );
     }
-    return *books_;
+    return *transaction_;
 }
 
 void writer::begin() {
     files_.check();
-    const bool has_foreign = books().begin();
+    const bool has_foreign = transaction().begin();
     board_.begin_writing();
     if (has_foreign) {
         foreign_at_ = clock::now();
@@ -118,18 +121,19 @@ void writer::begin() {
 }
 
 void writer::commit() {
-    books_->commit();
+    transaction_->commit();
     files_.confirm_commit();
-    if (const auto change = books_->change()) files_.note_durable(*change);
+    if (const auto change = transaction_->change()) files_.note_durable(*change);
 }
 
 // After the COMMIT: first the reports, in commit order, then the answers (by the caller of this).
 void writer::finish_commit() {
-    if (const auto change = books_->change()) board_.report_own(*change, books_->changes());
+    if (const auto change = transaction_->change())
+        board_.report_own(*change, transaction_->changes());
     board_.end_writing();
-    books_->report(observer_);
-    if (!books_->has_written()) return;
-    tell_.wal_has_pages(books_->wal_pages());
+    transaction_->report(observer_);
+    if (!transaction_->has_written()) return;
+    tell_.wal_has_pages(transaction_->wal_pages());
     health_.good();
 }
 
@@ -175,7 +179,7 @@ void writer::apply_group(const write_group& members) {
     const auto now = clock::now();
     for (const auto& member : members) {
         if (member->deadline() > now) {
-            member->apply(*books_);
+            member->apply(*transaction_);
         } else {
             member->expire();
         }
@@ -185,10 +189,10 @@ void writer::apply_group(const write_group& members) {
 // Rolls back. Returns what those are told who waited for the commit.
 std::exception_ptr writer::recover(const error& fault) noexcept {
     board_.end_writing();
-    const bool is_usable = books_ && books_->roll_back();
+    const bool is_usable = transaction_ && transaction_->roll_back();
     const bool is_passing = fault.which() == errc::busy || fault.which() == errc::full;
     // A connection that met an I/O fault is not trusted again; the next turn opens another.
-    if (!is_usable || !is_passing) books_.reset();
+    if (!is_usable || !is_passing) transaction_.reset();
     health_.bad(fault, fault.detail());
     return std::make_exception_ptr(fault);
 }
@@ -220,9 +224,9 @@ std::exception_ptr writer::run_session(session& own) {
             const auto now = clock::now();
             if (now >= own.deadline()) throw transaction_too_late();
             const auto until = std::min(own.deadline(), now + session_step_most);
-            if (const auto step = own.next(until)) step->run(*books_);
+            if (const auto step = own.next(until)) step->run(*transaction_);
             if (own.fault()) std::rethrow_exception(own.fault());
-            if (!books_->is_in_transaction())
+            if (!transaction_->is_in_transaction())
                 throw error(errc::statement, "a statement ended the transaction");
             queue_.refuse_late();
             ending = own.asked_ending();
@@ -244,7 +248,7 @@ std::exception_ptr writer::run_session(session& own) {
 }
 
 void writer::leave_session() noexcept {
-    if (!books_->roll_back()) books_.reset();
+    if (!transaction_->roll_back()) transaction_.reset();
     board_.end_writing();
 }
 
@@ -257,26 +261,29 @@ void writer::sweep_beside(const write_group& members) {
         events += member->events();
         bytes += member->bytes();
     }
-    books_->sweep(sweep_.piece_beside(events, bytes, clock::now()));
+    transaction_->sweep(sweep_.piece_beside(events, bytes, clock::now()));
 }
 
 bool writer::is_sweep_due() const {
-    return !sweep_.streams.empty() && clock::now() >= sweep_.next_alone();
+    return sweep_.has_work() && clock::now() >= sweep_.next_alone();
 }
 
 // One piece in a short transaction of its own, so a publish waits for no more than that.
 void writer::sweep_alone() {
     try {
         begin();
-        books_->sweep(sweep_piece());
+        transaction_->sweep(sweep_piece());
         commit();
         board_.end_writing();
-        tell_.wal_has_pages(books_->wal_pages());
-        sweep_.note_alone(books_->wal_pages(), clock::now());
+        tell_.wal_has_pages(transaction_->wal_pages());
+        sweep_.note_alone(transaction_->wal_pages(), clock::now());
     } catch (const error& fault) {
         recover(fault);
         // The events are hidden already, so their rows can wait for the lock or for space.
-        if (fault.which() != errc::busy && fault.which() != errc::full) sweep_.streams.clear();
+        if (fault.which() != errc::busy && fault.which() != errc::full) {
+            sweep_.streams.clear();
+            sweep_.drain_at.reset();
+        }
         sweep_.note_failure(clock::now());
     }
 }

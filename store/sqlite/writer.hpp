@@ -36,12 +36,12 @@ public:
     writer& operator=(const writer&) = delete;
     ~writer();
 
-    /// Runs work(ledger) inside a group's transaction. `events` and `bytes` count against the
-    /// limits.
+    /// Runs work(write_transaction) inside a group's transaction. `events` and `bytes` count
+    /// against the limits.
     template <class Work>
-    boost::asio::awaitable<std::invoke_result_t<Work&, ledger&>>
+    boost::asio::awaitable<std::invoke_result_t<Work&, write_transaction&>>
     run(Work work, deadline_t deadline, std::size_t events, std::size_t bytes) {
-        using result = std::invoke_result_t<Work&, ledger&>;
+        using result = std::invoke_result_t<Work&, write_transaction&>;
         auto start = [this, work = std::move(work), deadline, events, bytes](completion<result> done
                      ) mutable {
             queue_.push(std::make_unique<pending_write_of<Work>>(
@@ -68,7 +68,7 @@ private:
     void serve();
     bool wait_for_work();
     void rest();
-    ledger& books();
+    write_transaction& transaction();
     void begin();
     void commit();
     void finish_commit();
@@ -93,7 +93,7 @@ private:
 
     // The writer's thread only.
     sweep_plan sweep_;
-    std::unique_ptr<ledger> books_;
+    std::unique_ptr<write_transaction> transaction_;
     past_group last_group_;
     deadline_t foreign_at_{}; // When another program's commit was last met.
 

@@ -44,8 +44,8 @@ struct dated_stream {
         } else {
             streamld::tests::plain_sqlite(streamld::store::sqlite_path(url))
                 .run(
-                    "UPDATE streamld_event SET created_at = " + second + ", is_checked = " +
-                    std::to_string(1 + time % 1000) + " WHERE id & 0xFFFFFFFFFF = " + number
+                    "UPDATE streamld_event SET created_at = " + second + ", millisecond = " +
+                    std::to_string(time % 1000) + " WHERE id & 0xFFFFFFFFFF = " + number
                 );
         }
     }

@@ -92,32 +92,11 @@ BOOST_AUTO_TEST_CASE(nothing_is_published_behind_an_end_whatever_the_clause) {
     BOOST_TEST(client.value("SELECT count(*) FROM streamld_event") == "1");
 }
 
-// Each statement is as commit 3e99097 has it.
-BOOST_AUTO_TEST_CASE(gateway_that_knows_no_ends_reads_a_closed_stream_and_opens_it_again) {
-    store.publish("a", "1");
-    const std::string made = client.value("SELECT created_at FROM streamld_stream");
-    store.close_stream("a");
-
-    client.run("UPDATE streamld_stream SET horizon = 1 WHERE id = 1");
-    BOOST_TEST(client.value("SELECT CAST(created_at AS INTEGER) FROM streamld_stream") == made);
-    BOOST_TEST(store.info("a")->bounds.horizon == 1);
-    BOOST_TEST(store.info("a")->bounds.is_closed);
-
-    client.run("BEGIN IMMEDIATE; INSERT INTO streamld_event (id, created_at, payload) "
-               "VALUES ((1 << 40) + 2, 7, '2'); "
-               "UPDATE streamld_stream SET head = 2, horizon = 1, changed = 99, "
-               "last_event_at = 7 WHERE id = 1; COMMIT");
-    BOOST_TEST(client.value("SELECT created_at FROM streamld_stream") == made);
-    BOOST_TEST(!store.info("a")->bounds.is_closed);
-    BOOST_TEST(store.publish("a", "3") == 3);
-}
-
 // As sqlite3's .dump without its views and triggers, or an ORM's copy, leaves the file.
 BOOST_AUTO_TEST_CASE(end_is_in_the_rows_so_that_a_copy_of_the_tables_has_it) {
     store.append(streamld::tests::last_event("a", "1"));
     store.close();
-    client.run("DROP VIEW streamld_close; DROP TRIGGER streamld_publish_closed; "
-               "DROP TRIGGER streamld_stream_reopen");
+    client.run("DROP VIEW streamld_close; DROP TRIGGER streamld_publish_insert");
 
     store.open();
 

@@ -137,7 +137,7 @@ BOOST_AUTO_TEST_CASE(file_of_ours_is_marked) {
     plain_sqlite after(path);
     BOOST_TEST(after.value("PRAGMA application_id") != "0");
     BOOST_TEST(after.value("PRAGMA journal_mode") == "wal");
-    BOOST_TEST(after.value("SELECT value FROM streamld_meta WHERE key = 'schema_version'") == "1");
+    BOOST_TEST(after.value("SELECT value FROM streamld_meta WHERE key = 'schema_version'") == "2");
 }
 
 // ---------------------------------------------------------------- still the same

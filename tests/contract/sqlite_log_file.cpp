@@ -133,7 +133,7 @@ BOOST_AUTO_TEST_CASE(log_is_cut_after_a_read_that_was_in_the_way) {
     first_reader.run("COMMIT");
     // It begins with a commit of its own, and has the lock until it gives up.
     const bool is_tried = grown.observer.wait(std::chrono::seconds(30), [&] {
-        return client.value("SELECT count(*) FROM streamld_meta WHERE key = 'probe'") == "1";
+        return client.value("SELECT count(*) FROM streamld_meta WHERE key = 'write_probe'") == "1";
     });
     BOOST_TEST(is_tried);
     client.run("PRAGMA busy_timeout = 20000; BEGIN IMMEDIATE; ROLLBACK");

@@ -1,7 +1,6 @@
-// What a SQLite file holds of ours when it is opened: stores of earlier releases, copies that lack
-// parts, databases that belong to somebody else.
+// What a SQLite file holds of ours when it is opened: copies that lack parts, and databases that
+// belong to somebody else.
 
-#include "store/sqlite/migrations.hpp"
 #include "support/plain_sqlite.hpp"
 #include "support/store_fixture.hpp"
 #include "support/temp_dir.hpp"
@@ -18,19 +17,10 @@ namespace {
 
 constexpr const char* insert = "INSERT INTO streamld_publish (stream, payload) VALUES ('a', '1')";
 constexpr const char* version = "SELECT value FROM streamld_meta WHERE key = 'schema_version'";
-constexpr const char* newest_addition = "SELECT value FROM streamld_meta WHERE key = 'additions'";
 
 struct schema_file {
     temp_dir directory;
     std::string path = directory.file("store.db");
-
-    /// What the first release made.
-    void make_first_release() const {
-        plain_sqlite client(path);
-        client.run("PRAGMA journal_mode = WAL");
-        client.run(std::string(streamld::store::sqlite::migrations().front().sql));
-        client.run("INSERT INTO streamld_meta (key, value) VALUES ('schema_version', 1)");
-    }
 
     /// Why the file is refused; empty if it opens.
     [[nodiscard]] std::string refusal() const {
@@ -48,56 +38,21 @@ struct schema_file {
 
 BOOST_FIXTURE_TEST_SUITE(contract_sqlite_schema, schema_file)
 
-// ---------------------------------------------------------------- earlier and later releases
+// ---------------------------------------------------------------- copies
 
-BOOST_AUTO_TEST_CASE(store_of_the_first_release_gets_the_additions_and_keeps_its_version) {
-    make_first_release();
+BOOST_AUTO_TEST_CASE(locked_store_with_a_missing_view_opens_with_a_warning) {
+    BOOST_TEST(refusal().empty());
     plain_sqlite client(path);
-    client.run(insert);
-
-    BOOST_TEST(store_fixture("sqlite:" + path).publish("a", "2") == 2);
-
-    BOOST_TEST(client.value(version) == "1");
-    BOOST_TEST(
-        client.value(newest_addition) ==
-        std::to_string(streamld::store::sqlite::additions().back().version)
-    );
-    client.run("INSERT INTO streamld_publish_once (stream, idempotency_key, payload) "
-               "VALUES ('a', 'k', '3')");
-    BOOST_TEST(client.value("SELECT count(*) FROM streamld_event") == "3");
-}
-
-BOOST_AUTO_TEST_CASE(store_without_additions_opens_behind_a_held_lock_and_says_so) {
-    make_first_release();
-    plain_sqlite client(path);
-    client.run("BEGIN IMMEDIATE");
+    client.run("DROP VIEW streamld_latest; BEGIN IMMEDIATE");
     open_options options;
     options.busy_timeout = std::chrono::milliseconds(50);
 
     store_fixture store("sqlite:" + path, options);
 
     BOOST_TEST(store.observer.troubles().size() == 1U);
-    BOOST_TEST(client.value(newest_addition).empty());
     client.run("COMMIT");
     BOOST_TEST(store.publish("a", "1") == 1);
 }
-
-BOOST_AUTO_TEST_CASE(additions_of_a_later_release_are_left_as_they_are) {
-    store_fixture("sqlite:" + path).publish("a", "1");
-    plain_sqlite client(path);
-    client.run("UPDATE streamld_meta SET value = 99 WHERE key = 'additions'");
-    client.run("DROP VIEW streamld_publish_once");
-
-    BOOST_TEST(store_fixture("sqlite:" + path).publish("a", "2") == 2);
-
-    BOOST_TEST(client.value(newest_addition) == "99");
-    BOOST_TEST(
-        client.value("SELECT count(*) FROM sqlite_schema WHERE name = 'streamld_publish_once'") ==
-        "0"
-    );
-}
-
-// ---------------------------------------------------------------- copies
 
 BOOST_AUTO_TEST_CASE(missing_view_trigger_and_index_come_back) {
     store_fixture("sqlite:" + path).publish("a", "1");
@@ -117,14 +72,14 @@ BOOST_AUTO_TEST_CASE(missing_view_trigger_and_index_come_back) {
 }
 
 BOOST_AUTO_TEST_CASE(copy_of_the_tables_without_the_version_is_a_store) {
-    make_first_release();
+    BOOST_TEST(refusal().empty());
     plain_sqlite client(path);
     client.run(insert);
     client.run("DELETE FROM streamld_meta");
 
     BOOST_TEST(store_fixture("sqlite:" + path).publish("a", "2") == 2);
 
-    BOOST_TEST(client.value(version) == "1");
+    BOOST_TEST(client.value(version) == "2");
 }
 
 BOOST_AUTO_TEST_CASE(empty_tables_as_another_tool_writes_them_are_made_anew) {

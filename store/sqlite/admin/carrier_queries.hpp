@@ -12,33 +12,19 @@ ORDER BY name
 LIMIT ?3)";
 
 inline constexpr const char* carried_idempotency = R"(
+WITH RECURSIVE chain (slot) AS (
+    SELECT last_staged FROM streamld_stream WHERE id = ?1
+    UNION ALL
+    SELECT previous_slot FROM chain CROSS JOIN streamld_staged_event USING (slot))
+SELECT token, fingerprint, first, id - (?1 << 40), created_at
+FROM streamld_staged_event
+WHERE slot IN chain AND token > ?2
+UNION ALL
 SELECT token, fingerprint, first, last, created_at
 FROM streamld_idempotency
 WHERE stream = ?1 AND token > ?2
 ORDER BY token
 LIMIT ?3)";
-
-// The trigger and the writer give the next number of `changed` in the same way.
-inline constexpr const char* raise_stream = R"(
-UPDATE streamld_stream
-SET epoch = ?2,
-    head = ?3,
-    horizon = max(horizon, ?4),
-    last_event_at = coalesce(max(last_event_at, ?5), last_event_at, ?5),
-    changed = 1 + (SELECT max(changed) FROM streamld_stream)
-WHERE id = ?1)";
-
-// See end_mark.hpp.
-inline constexpr const char* close_stream = R"(
-UPDATE streamld_stream
-SET created_at = created_at + 0.5,
-    changed = 1 + (SELECT max(changed) FROM streamld_stream)
-WHERE id = ?1 AND typeof(created_at) = 'integer')";
-
-// What is_checked holds is said in check_mark.hpp.
-inline constexpr const char* carry_event = R"(
-INSERT INTO streamld_event (id, created_at, is_snapshot, is_checked, content_type, key, payload)
-VALUES (?1, ?2, ?3, CASE ?4 WHEN 0 THEN char(1024 + ?8) ELSE 1 + ?8 END, ?5, ?6, ?7))";
 
 inline constexpr const char* carry_consumer = R"(
 INSERT INTO streamld_consumer (stream, name, saved)
@@ -50,12 +36,6 @@ inline constexpr const char* carry_idempotency = R"(
 INSERT OR IGNORE INTO streamld_idempotency (stream, token, fingerprint, first, last, created_at)
 VALUES (?1, ?2, ?3, ?4, ?5, ?6))";
 
-inline constexpr const char* carry_stream = R"(
-INSERT INTO streamld_stream (id, name, epoch, created_at)
-SELECT id, ?1, ?2, ?3
-FROM streamld_next_id
-WHERE id <= ?4)";
-
 inline constexpr const char* carried_attributes = R"(
 SELECT name, value
 FROM streamld_attribute
@@ -64,10 +44,10 @@ ORDER BY name
 LIMIT ?3)";
 
 inline constexpr const char* carried_deletions = R"(
-SELECT stream, head
-FROM streamld_delete
-WHERE stream >= ?1
-ORDER BY stream
+SELECT name, head
+FROM streamld_deleted AS d
+WHERE name >= ?1 AND NOT EXISTS (SELECT 1 FROM streamld_stream AS s WHERE s.name = d.name)
+ORDER BY name
 LIMIT ?2)";
 
 } // namespace streamld::store::sqlite::queries

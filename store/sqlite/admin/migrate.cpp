@@ -2,20 +2,24 @@
 
 #include "store/sqlite/admin/outside.hpp"
 #include "store/sqlite/file/database_file.hpp"
+#include "store/sqlite/format_1.hpp"
 
 namespace streamld::store::sqlite {
 
 schema_state schema_state_of(const std::string& path) {
     const auto db = open_store_to_read(path);
-    const auto number = [&db](const char* key) {
-        statement query(*db, "SELECT value FROM streamld_meta WHERE key = ?1");
-        query.bind_text(1, key);
-        return query.step() ? static_cast<int>(query.integer(0)) : 0;
-    };
-    return {.version = number("schema_version"), .additions = number("additions")};
+    const auto additions =
+        db->integer_of("SELECT value FROM streamld_meta WHERE key = 'additions'");
+    return {.version = stored_format(*db), .additions = static_cast<int>(additions)};
 }
 
-void migrate_store(const std::string& path, const job_watch&) {
+void migrate_store(const std::string& path, const job_watch& watch) {
+    require_openable(path);
+    try {
+        migrate_file(path, false, watch);
+    } catch (const storage_fault& fault) {
+        throw fault_at(path, fault);
+    }
     static_cast<void>(prepare_database(path, open_options()));
 }
 

@@ -2,7 +2,7 @@
 
 #include "store/sqlite/file/database_file.hpp"
 #include "store/sqlite/file/file_rights.hpp"
-#include "store/sqlite/schema.hpp"
+#include "store/sqlite/format_1.hpp"
 #include "store/sqlite/statistics.hpp"
 
 #include <sqlite3.h>
@@ -45,7 +45,6 @@ std::unique_ptr<connection> open_writable_to_read(const std::string& path) {
     auto db = std::make_unique<connection>(path, patience{}, false);
     if (has_log) sqlite3_db_config(db->raw(), SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1, nullptr);
     ignore_statistics(*db);
-    db->execute("PRAGMA query_only = 1");
     return db;
 }
 
@@ -93,6 +92,8 @@ std::unique_ptr<connection> open_store_to_read(const std::string& path) {
         db->execute("PRAGMA temp_store = MEMORY; PRAGMA cache_size = -16000");
         if (count_store_tables(*db) == 0)
             throw error(errc::foreign, path + " is a database without the tables of streamld");
+        if (stored_format(*db) == 1) view_as_current_format(*db);
+        db->execute("PRAGMA query_only = 1");
         return db;
     } catch (const storage_fault& fault) {
         throw fault_at(path, fault);
@@ -106,7 +107,7 @@ void require_openable(const std::string& path) {
     try {
         const auto db = open_writable_to_read(path);
         require_fit_database(*db, path);
-        require_known_version(*db, path);
+        supported_format(*db, path);
     } catch (const storage_fault& fault) {
         throw fault_at(path, fault);
     }

@@ -5,8 +5,8 @@
 #include "store/sqlite/epochs.hpp"
 #include "store/sqlite/file/database_file.hpp"
 #include "store/sqlite/file/file_rights.hpp"
-#include "store/sqlite/queries.hpp"
-#include "store/sqlite/schema.hpp"
+#include "store/sqlite/format_1.hpp"
+#include "store/sqlite/stream_table.hpp"
 
 #include <cerrno>
 #include <cstdio>
@@ -58,10 +58,11 @@ public:
 
     [[nodiscard]] const std::string& name() const noexcept { return name_; }
 
-    std::int64_t renew(std::int64_t newest_known) const {
+    /// Gateways may be serving the store, so the copy must not be in an older format than it.
+    std::int64_t renew(std::int64_t newest_known, int store_format) const {
+        if (store_format == current_format) migrate_file(name_, false, {});
         connection db(name_, patience{}, file_access::exclusive);
-        // Running gateways go on with it at once, so it must not lack what they add at their start.
-        static_cast<void>(prepare_schema(db, name_));
+        if (stored_format(db) != 1) static_cast<void>(prepare_schema(db, name_));
         return renew_in_transaction(db, newest_known);
     }
 
@@ -75,7 +76,7 @@ std::optional<std::int64_t> newest_change_in(const std::string& store) {
     if (std::filesystem::is_regular_file(store) && file_size(store) == 0) return std::nullopt;
     try {
         const auto db = open_store_to_read(store);
-        return db->integer_of(queries::newest_change);
+        return newest_change(*db);
     } catch (const error& fault) {
         if (fault.which() == errc::corrupt) return std::nullopt;
         throw;
@@ -133,7 +134,8 @@ void replace_content(
 std::int64_t renew_epochs_of(const std::string& store) {
     static_cast<void>(open_store_to_read(store)); // Refuses what is no store: none is made here.
     try {
-        const auto db = open_connection(prepare_database(store, open_options()), false);
+        require_openable(store);
+        const auto db = open_connection({.path = store}, false);
         return renew_in_transaction(*db, 0);
     } catch (const storage_fault& fault) {
         throw fault_at(store, fault);
@@ -149,11 +151,12 @@ std::int64_t restore_store(
     std::error_code ignored;
     if (std::filesystem::equivalent(store, backup, ignored))
         throw error(errc::foreign, backup + " is the store itself");
-    const auto newest_change = newest_change_in(store);
+    const auto newest = newest_change_in(store);
+    const int format = newest ? stored_format(*open_store_to_read(store)) : 0;
     const prepared_copy prepared(store, backup, watch);
     try {
-        const std::int64_t streams = prepared.renew(newest_change.value_or(0));
-        if (newest_change) {
+        const std::int64_t streams = prepared.renew(newest.value_or(0), format);
+        if (newest) {
             replace_content(store, prepared.name(), kept, watch);
         } else {
             move_away(store, kept);

@@ -1,10 +1,9 @@
 #include "store/sqlite/admin/verify.hpp"
 
 #include "store/sqlite/admin/outside.hpp"
-#include "store/sqlite/admin/verify_queries.hpp"
-#include "store/sqlite/migrations.hpp"
-#include "store/sqlite/queries.hpp"
-#include "store/sqlite/schema.hpp"
+#include "store/sqlite/format_1.hpp"
+#include "store/sqlite/staging.hpp"
+#include "store/sqlite/stream_table.hpp"
 
 #include <sqlite3.h>
 
@@ -14,42 +13,6 @@
 namespace streamld::store::sqlite {
 
 namespace {
-
-using schema_parts = std::map<std::string, std::string>; // "view streamld_publish" and its SQL.
-
-schema_parts parts_of(connection& db) {
-    schema_parts parts;
-    statement query(
-        db,
-        "SELECT type || ' ' || name, sql FROM sqlite_schema WHERE name LIKE 'streamld\\_%' "
-        "ESCAPE '\\' AND sql IS NOT NULL"
-    );
-    while (query.step())
-        parts.emplace(query.bytes(0), query.bytes(1));
-    return parts;
-}
-
-/// What the schema's files make of an empty database, with the additions up to this number.
-schema_parts expected_parts(std::int64_t newest_addition) {
-    connection fresh(":memory:", patience{}, true);
-    for (const auto& step : migrations())
-        fresh.execute(std::string(step.sql).c_str());
-    for (const auto& step : additions())
-        if (step.version <= newest_addition) fresh.execute(std::string(step.sql).c_str());
-    return parts_of(fresh);
-}
-
-struct stream_row {
-    explicit stream_row(const statement& from) : id(from.integer(0)) {
-        info.stream = from.bytes(1);
-        info.bounds.epoch = from.bytes(2);
-        info.bounds.head = from.integer(3);
-        info.bounds.horizon = from.integer(4);
-    }
-
-    std::int64_t id;
-    stream_info info;
-};
 
 class verification {
 public:
@@ -66,12 +29,13 @@ public:
     ~verification() { sqlite3_progress_handler(db_.raw(), 0, nullptr, nullptr); }
 
     verify_report run() {
+        report_.schema_version = supported_format(db_, "the store");
         look("the tables", [this] { check_schema(); });
         look("the file", [this] { check_file(); });
         look("the list of streams", [this] { check_streams(); });
         look("the consumers", [this] { check_consumers(); });
         look("the idempotency keys", [this] { check_idempotency_keys(); });
-        look("the journal and the deleted streams", [this] { check_added_tables(); });
+        look("the journal and the deleted streams", [this] { check_history(); });
         return std::move(report_);
     }
 
@@ -95,36 +59,26 @@ private:
     }
 
     void check_schema() {
-        report_.schema_version =
-            db_.integer_of("SELECT value FROM streamld_meta WHERE key = 'schema_version'");
-        const int newest = migrations().back().version;
-        if (report_.schema_version > newest) {
-            throw error(
-                errc::foreign,
-                "the store has schema version " + std::to_string(report_.schema_version) +
-                    ", but this version of streamld supports at most " + std::to_string(newest) +
-                    "; use a newer streamld"
-            );
-        }
-        const std::int64_t newest_addition = db_.integer_of(
-            "SELECT max(CAST(value AS INTEGER)) FROM streamld_meta WHERE key = 'additions'"
-        );
-        // A newer program may have done away with a part that this one knows.
-        if (!additions().empty() && newest_addition > additions().back().version) return;
-        const schema_parts found = parts_of(db_);
-        for (const auto& [part, sql] : expected_parts(newest_addition)) {
-            const auto here = found.find(part);
-            // Tables and indexes may be written in other words; what others run by them may not.
-            const bool is_run = part.starts_with("trigger") || part.starts_with("view");
-            if (here == found.end() && part.starts_with("table")) {
-                report_.add_fault("the " + part + " is missing");
-            } else if (here == found.end()) {
-                report_.add_fault("the " + part + " is missing; opening the store adds it");
-            } else if (is_run && here->second != sql) {
-                report_.add_fault("the " + part + " differs from streamld's definition");
-            }
+        const auto found = schema_objects(db_);
+        const reference_schema reference;
+        for (const schema_object& object : reference.objects) {
+            // The migration replaces everything in format 1 except the data.
+            if (is_format_1() && !expects_table_in_format_1(db_, object.name)) continue;
+            const schema_object* const here = find_object(found, object.name);
+            const std::string part = "the " + object.type + " " + object.name;
+            // A tool can spell tables and indexes differently without changing their meaning.
+            const bool is_code = object.type == "trigger" || object.type == "view";
+            if (here == nullptr)
+                report_.add_fault(
+                    part +
+                    (object.is_table() ? " is missing" : " is missing; opening the store adds it")
+                );
+            else if (is_code && here->sql != object.sql)
+                report_.add_fault(part + " differs from streamld's definition");
         }
     }
+
+    [[nodiscard]] bool is_format_1() const { return report_.schema_version == 1; }
 
     void check_file() {
         const std::string limit = std::to_string(options_.faults_max);
@@ -141,12 +95,12 @@ private:
         progress_.total = static_cast<std::uint64_t>(
             db_.integer_of("SELECT coalesce(sum(head - horizon), 0) FROM streamld_stream")
         );
-        statement streams(
-            db_, "SELECT id, name, epoch, head, horizon FROM streamld_stream ORDER BY id"
-        );
+        statement streams(db_, "SELECT name FROM streamld_stream ORDER BY id");
         std::int64_t last_id = std::numeric_limits<std::int64_t>::min(); // Of the streams so far.
         while (streams.step()) {
-            const stream_row stream(streams);
+            const auto found = find_stream(db_, std::string(streams.bytes(0)));
+            if (!found) throw storage_fault(errc::corrupt, "the index of stream names is damaged");
+            const stream_row& stream = *found;
             refuse_strays(last_id, packed_id(stream.id, 0));
             last_id = packed_id(stream.id, stream_offset_max);
             look("stream '" + stream.info.stream + "'", [&] { check_stream(stream); });
@@ -156,12 +110,16 @@ private:
 
     void check_stream(const stream_row& stream) {
         const stream_bounds& bounds = stream.info.bounds;
-        const std::int64_t found = count_events(stream);
+        const std::int64_t found =
+            count_events(stream) + std::ssize(staged_events(db_, stream, 0).events);
         const std::int64_t expected = bounds.head - bounds.horizon;
         if (report_.check_stream(stream.info, found))
             report_.add_missing(stream.info.stream, expected - found, first_missing(stream));
-        if (has_events(packed_id(stream.id, bounds.head), packed_id(stream.id, stream_offset_max)))
+        if (has_events(
+                packed_id(stream.id, stream.merged_head()), packed_id(stream.id, stream_offset_max)
+            ))
             report_.add_behind_head(stream.info.stream);
+        report_.idempotency_keys += staged_key_hashes(db_, stream).size();
         progress_.done += static_cast<std::uint64_t>(expected);
         store::report(options_.watch, progress_);
     }
@@ -193,8 +151,7 @@ private:
     }
 
     /// A condition for SQL: this is not the id of a deleted stream whose rows are still to go.
-    std::string is_not_deleted(const std::string& id) {
-        if (!has_added_tables(db_)) return "TRUE";
+    static std::string is_not_deleted(const std::string& id) {
         return id + " NOT IN (SELECT id FROM streamld_spare_id WHERE is_swept = 0)";
     }
 
@@ -209,24 +166,38 @@ private:
             report_.add_fault("there are events that belong to no stream");
     }
 
-    void check_added_tables() {
-        if (!has_added_tables(db_)) return;
-        check_journal();
-        blame(
-            queries::streams_below_deletion, "it reuses sequence numbers from before it was deleted"
-        );
-        blame(queries::streams_with_spare_id, "it has the ID of a deleted stream");
+    void check_history() {
+        constexpr const char* reused_numbers =
+            "SELECT name FROM streamld_stream JOIN streamld_deleted AS d USING (name) WHERE "
+            "horizon < d.head";
+        constexpr const char* reused_ids =
+            "SELECT name FROM streamld_spare_id JOIN streamld_stream USING (id)";
+        if (db_.has_table("streamld_journal")) check_journal();
+        blame(reused_numbers, "it reuses sequence numbers from before it was deleted");
+        blame(reused_ids, "it has the ID of a deleted stream");
     }
 
     void check_journal() {
+        // GROUP BY would sort the whole journal in memory. Entries from before a deletion can be
+        // above the horizon if a mirror has rewound the stream.
+        constexpr const char* untrimmed_entries = R"(
+            SELECT s.id, max(j.previous, s.horizon), j.head, s.horizon, j.position, j.previous_position
+            FROM streamld_journal AS j
+            CROSS JOIN streamld_stream AS s ON s.name = j.stream
+            WHERE j.kind = 0 AND j.head > s.horizon
+                AND j.position > coalesce((SELECT position FROM streamld_deleted WHERE name = j.stream), 0)
+            ORDER BY j.position)";
+        std::map<std::int64_t, std::int64_t> last_positions;
         // By the stream's id; -1 behind a hole or a repeat.
         std::map<std::int64_t, offset_t> reached;
-        statement rows(db_, queries::journal_of_kept_events);
+        statement rows(db_, untrimmed_entries);
         while (rows.step()) {
             offset_t& last = reached.try_emplace(rows.integer(0), rows.integer(3)).first->second;
-            last = last == rows.integer(1) ? rows.integer(2) : -1;
+            const auto previous = std::exchange(last_positions[rows.integer(0)], rows.integer(4));
+            const bool is_linked = is_format_1() || previous == 0 || previous == rows.integer(5);
+            last = is_linked && last == rows.integer(1) ? rows.integer(2) : -1;
         }
-        statement streams(db_, queries::streams_with_events);
+        statement streams(db_, "SELECT name, id, head FROM streamld_stream WHERE head > horizon");
         while (streams.step()) {
             if (reached[streams.integer(1)] == streams.integer(2)) continue;
             report_.add_fault(
@@ -259,7 +230,7 @@ private:
     }
 
     void check_idempotency_keys() {
-        report_.idempotency_keys = count_rows("streamld_idempotency");
+        report_.idempotency_keys += count_rows("streamld_idempotency");
         const std::int64_t wrong = db_.integer_of(
             "SELECT count(*) FROM streamld_idempotency AS t "
             "LEFT JOIN streamld_stream AS s ON s.id = t.stream "

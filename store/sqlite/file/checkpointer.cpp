@@ -1,13 +1,12 @@
 #include "store/sqlite/file/checkpointer.hpp"
 
 #include "store/sqlite/file/log_pages.hpp"
-#include "store/sqlite/queries.hpp"
 #include "store/sqlite/statistics.hpp"
+#include "store/sqlite/stream_table.hpp"
 
 #include <sqlite3.h>
 
 #include <algorithm>
-#include <ctime>
 
 namespace streamld::store::sqlite {
 
@@ -190,8 +189,7 @@ bool checkpointer::has_news_for(checkpoint_kind kind) {
     }
     files_.sync_checkpoint(false);
     try {
-        statement touch(*db_, queries::touch_probe);
-        touch.bind(1, std::int64_t{std::time(nullptr)}).run();
+        write_probe(*db_);
     } catch (const storage_fault& fault) {
         if (fault.which() != errc::busy) throw; // Whoever holds the lock is about to commit.
     }

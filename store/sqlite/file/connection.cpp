@@ -1,5 +1,9 @@
 #include "store/sqlite/file/connection.hpp"
 
+#include "store/sqlite/file/wal_vfs.hpp"
+
+#include <boost/assert.hpp>
+
 #include <sqlite3.h>
 
 #include <algorithm>
@@ -97,11 +101,6 @@ statement& statement::bind(int index, std::int64_t value) {
     return *this;
 }
 
-statement& statement::bind(int index, double value) {
-    check(sqlite3_bind_double(raw_, index, value));
-    return *this;
-}
-
 statement& statement::bind_text(int index, std::string_view value) {
     check(sqlite3_bind_text64(raw_, index, value.data(), value.size(), SQLITE_STATIC, SQLITE_UTF8));
     return *this;
@@ -115,10 +114,6 @@ statement& statement::bind_blob(int index, std::string_view value) {
 statement& statement::bind_null(int index) {
     check(sqlite3_bind_null(raw_, index));
     return *this;
-}
-
-statement& statement::bind_or_null(int index, std::optional<std::int64_t> value) {
-    return value ? bind(index, *value) : bind_null(index);
 }
 
 bool statement::step() {
@@ -143,8 +138,8 @@ bool statement::is_null(int column) const noexcept {
     return sqlite3_column_type(raw_, column) == SQLITE_NULL;
 }
 
-bool statement::is_real(int column) const noexcept {
-    return sqlite3_column_type(raw_, column) == SQLITE_FLOAT;
+bool statement::is_text(int column) const noexcept {
+    return sqlite3_column_type(raw_, column) == SQLITE_TEXT;
 }
 
 std::int64_t statement::integer(int column) const noexcept {
@@ -156,10 +151,6 @@ std::optional<std::int64_t> statement::integer_or_null(int column) const noexcep
     return integer(column);
 }
 
-double statement::real(int column) const noexcept {
-    return sqlite3_column_double(raw_, column);
-}
-
 std::string_view statement::bytes(int column) const noexcept {
     // The order matters: the blob call settles the type, the size call then measures it.
     const auto* data = static_cast<const char*>(sqlite3_column_blob(raw_, column));
@@ -169,7 +160,7 @@ std::string_view statement::bytes(int column) const noexcept {
 
 connection::connection(const std::string& path, patience how_long, bool may_create)
     : patience_(std::move(how_long)) {
-    open(path, SQLITE_OPEN_READWRITE | (may_create ? SQLITE_OPEN_CREATE : 0), nullptr);
+    open(path, SQLITE_OPEN_READWRITE | (may_create ? SQLITE_OPEN_CREATE : 0), wal_vfs());
 }
 
 connection::connection(const std::string& path, patience how_long, file_access access)
@@ -205,7 +196,18 @@ void connection::open(const std::string& path, int flags, const char* vfs) {
 }
 
 connection::~connection() {
+    statements_.clear();
     sqlite3_close_v2(raw_);
+}
+
+statement& connection::prepared(const char* sql) {
+    statement& cached = statements_.try_emplace(sql, *this, sql).first->second;
+    BOOST_ASSERT(sqlite3_stmt_busy(cached.raw()) == 0);
+    return cached;
+}
+
+std::int64_t connection::changes() const noexcept {
+    return sqlite3_changes64(raw_);
 }
 
 // SQLite's own waiting sleeps up to 100 ms at a time; a checkpoint or another gateway is done in

@@ -13,6 +13,8 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <type_traits>
+#include <unordered_map>
 #include <utility>
 
 struct sqlite3;
@@ -31,6 +33,11 @@ public:
 
 class connection;
 
+/// Marks bytes that are to be bound as a BLOB.
+struct blob {
+    std::string_view bytes;
+};
+
 /// A prepared statement. Texts and blobs are bound without a copy, so they must outlive the run.
 class statement {
 public:
@@ -44,11 +51,16 @@ public:
     ~statement();
 
     statement& bind(int index, std::int64_t value);
-    statement& bind(int index, double value);
     statement& bind_text(int index, std::string_view value);
     statement& bind_blob(int index, std::string_view value);
     statement& bind_null(int index);
-    statement& bind_or_null(int index, std::optional<std::int64_t> value);
+
+    /// Binds integers, texts, blobs and optionals of these to consecutive parameters.
+    template <class... Values>
+    statement& bind_from([[maybe_unused]] int index, const Values&... values) {
+        (bind_value(index++, values), ...);
+        return *this;
+    }
 
     /// True while there is a row.
     bool step();
@@ -60,10 +72,9 @@ public:
     void reset() noexcept;
 
     [[nodiscard]] bool is_null(int column) const noexcept;
-    [[nodiscard]] bool is_real(int column) const noexcept;
+    [[nodiscard]] bool is_text(int column) const noexcept;
     [[nodiscard]] std::int64_t integer(int column) const noexcept;
     [[nodiscard]] std::optional<std::int64_t> integer_or_null(int column) const noexcept;
-    [[nodiscard]] double real(int column) const noexcept;
 
     /// The bytes of a text or blob; valid until the next step.
     [[nodiscard]] std::string_view bytes(int column) const noexcept;
@@ -71,26 +82,22 @@ public:
     [[nodiscard]] sqlite3_stmt* raw() const noexcept { return raw_; }
 
 private:
+    void bind_value(int index, std::int64_t value) { bind(index, value); }
+
+    void bind_value(int index, std::string_view value) { bind_text(index, value); }
+
+    void bind_value(int index, blob value) { bind_blob(index, value.bytes); }
+
+    template <class Value>
+    void bind_value(int index, const std::optional<Value>& value) {
+        if (value) return bind_value(index, *value);
+        bind_null(index);
+    }
+
     void check(int result) const;
 
     sqlite3_stmt* raw_ = nullptr;
     connection* owner_ = nullptr;
-};
-
-/// Prepared at its first use: it names a table that a store may get only after it was opened.
-class late_statement {
-public:
-    late_statement(connection& owner, const char* sql) noexcept : owner_(owner), sql_(sql) {}
-
-    statement& get() {
-        if (prepared_.raw() == nullptr) prepared_ = statement(owner_, sql_);
-        return prepared_;
-    }
-
-private:
-    connection& owner_;
-    const char* sql_;
-    statement prepared_;
 };
 
 /// Resets a statement at the end of a scope, so that no row stays open and no lock with it.
@@ -102,6 +109,10 @@ public:
     row_scope& operator=(const row_scope&) = delete;
 
     ~row_scope() { of_->reset(); }
+
+    statement* operator->() const noexcept { return of_; }
+
+    statement& operator*() const noexcept { return *of_; }
 
 private:
     statement* of_;
@@ -129,6 +140,39 @@ public:
     connection& operator=(const connection&) = delete;
     ~connection();
 
+    /// Prepares a statement on first use, and caches it by the address of `sql`, which must be
+    /// static.
+    statement& prepared(const char* sql);
+
+    /// Starts a cached statement. The strings among `values` must outlive the result.
+    template <class... Values>
+    [[nodiscard]] row_scope query(const char* sql, Values&&... values) {
+        static_assert((!std::is_same_v<Values, std::string> && ...), "a temporary would dangle");
+        return row_scope(prepared(sql).bind_from(1, values...));
+    }
+
+    /// Runs a cached statement, and returns the number of rows that it changed.
+    template <class... Values>
+    std::int64_t run(const char* sql, const Values&... values) {
+        prepared(sql).bind_from(1, values...).run();
+        return changes();
+    }
+
+    /// These return the first value of a cached statement, or nothing for NULL or no row.
+    template <class... Values>
+    std::optional<std::int64_t> integer(const char* sql, const Values&... values) {
+        const auto row = query(sql, values...);
+        return row->step() ? row->integer_or_null(0) : std::nullopt;
+    }
+
+    template <class... Values>
+    std::optional<std::string> text(const char* sql, const Values&... values) {
+        const auto row = query(sql, values...);
+        if (!row->step() || row->is_null(0)) return std::nullopt;
+        return std::string(row->bytes(0));
+    }
+
+    /// These do not cache their statements.
     void execute(const char* sql);
     [[nodiscard]] std::int64_t integer_of(std::string_view sql);
     [[nodiscard]] std::string text_of(std::string_view sql);
@@ -152,9 +196,11 @@ public:
 
 private:
     void open(const std::string& path, int flags, const char* vfs);
+    [[nodiscard]] std::int64_t changes() const noexcept;
     static int on_busy(void* self, int tries);
 
     sqlite3* raw_ = nullptr;
+    std::unordered_map<const char*, statement> statements_;
     patience patience_;
     std::chrono::steady_clock::time_point busy_since_;
 };

@@ -1,7 +1,7 @@
 #include "store/sqlite/file/database_file.hpp"
 
 #include "store/sqlite/file/file_rights.hpp"
-#include "store/sqlite/schema.hpp"
+#include "store/sqlite/format_1.hpp"
 
 #include <sqlite3.h>
 
@@ -116,6 +116,13 @@ std::string for_operator(const error& fault, const std::string& path) {
     return path + ": " + fault.detail();
 }
 
+/// Also creates the file, and refuses one that this program cannot use.
+bool is_in_format_1(const std::string& path, const patience& how_long) {
+    connection db(path, how_long, true);
+    require_fit_database(db, path);
+    return supported_format(db, path) == 1;
+}
+
 } // namespace
 
 std::uint64_t file_size(const std::string& path) noexcept {
@@ -160,14 +167,18 @@ open_connection(const database_settings& settings, bool is_reader, patience how_
 database_settings prepare_database(const std::string& path, const open_options& options) {
     refuse_network(path);
     database_settings settings;
+    settings.may_migrate = options.may_migrate;
     settings.busy_timeout = options.busy_timeout;
     settings.wal_bytes_kept = static_cast<std::int64_t>(options.wal_bytes_max / 4);
     patience how_long;
     how_long.busy_timeout = options.busy_timeout;
     make_shareable_file(path);
     try {
+        if (is_in_format_1(path, how_long)) {
+            if (!options.may_migrate) throw migration_required(path);
+            migrate_file(path, true, options.migration_watch);
+        }
         connection db(path, std::move(how_long), true);
-        require_fit_database(db, path);
         use_write_ahead_log(db, path, options.busy_timeout);
         db.execute("PRAGMA synchronous = FULL; PRAGMA wal_autocheckpoint = 0");
         settings.schema_note = prepare_schema(db, path);

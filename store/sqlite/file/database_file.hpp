@@ -20,6 +20,7 @@ struct database_settings {
     std::int64_t wal_bytes_kept = 16 << 20; // The -wal shrinks to this when it starts over.
     std::string schema_note;                // For the log; empty: the schema is complete.
     std::string secret;                     // See engine::secret().
+    bool may_migrate = true;
 };
 
 [[nodiscard]] std::uint64_t file_size(const std::string& path) noexcept;

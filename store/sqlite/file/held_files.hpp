@@ -35,7 +35,7 @@ public:
     /// find, or it is in the database by now. Throws where neither is so.
     void confirm_commit();
 
-    /// Commits of ours are on the disk, and all before them (see streamld_stream.changed).
+    /// Commits of ours are on the disk, and all before them (see streamld_stream.change_number).
     void note_durable(std::int64_t change) noexcept;
 
     /// Others may commit with `synchronous = NORMAL`, which a loss of power can undo. Before

@@ -1,15 +1,17 @@
 #pragma once
-// A commit with few system calls: SQLite makes two for each page that it writes to its log, and
-// here those that follow each other in the file are one. On the connection's thread.
+// A SQLite VFS that reduces the system calls of a commit. SQLite makes two writes for each page
+// that it appends to the write-ahead log, and this VFS combines adjacent ones. It passes everything
+// else to the default VFS, and does not become the default itself.
 
 #include "store/sqlite/file/connection.hpp"
 
-#include <string>
-
 namespace streamld::store::sqlite {
 
-/// Runs `commit`, a COMMIT. `db` must have `synchronous = FULL`, so that others learn of a commit
-/// only behind its sync. `room` is memory that serves the next call, too. Throws storage_fault.
-void commit_joined(connection& db, statement& commit, std::string& room);
+/// Registers the VFS on the first call, and returns its name. Any thread.
+[[nodiscard]] const char* wal_vfs();
+
+/// Commits with combined writes. The connection must have `synchronous = FULL`, so that the buffer
+/// is written before other connections can see the commit.
+void commit_buffered(connection& db);
 
 } // namespace streamld::store::sqlite

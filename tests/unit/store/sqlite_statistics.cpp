@@ -1,9 +1,8 @@
 // Planner statistics with the system's SQLite. The integration test of the same name checks the
 // plans of all statements.
 
-#include "store/sqlite/admin/migrate.hpp"
 #include "store/sqlite/admin/outside.hpp"
-#include "store/sqlite/queries.hpp"
+#include "store/sqlite/file/database_file.hpp"
 #include "store/sqlite/statistics.hpp"
 #include "support/temp_dir.hpp"
 
@@ -18,13 +17,15 @@ using streamld::store::sqlite::connection;
 bool scans_events(connection& db) {
     namespace sqlite = streamld::store::sqlite;
     db.execute("SELECT count(*) FROM sqlite_schema"); // EXPLAIN does not notice a new schema.
-    sqlite::statement plan(db, std::string("EXPLAIN QUERY PLAN ") + sqlite::queries::read_events);
+    sqlite::statement plan(
+        db, "EXPLAIN QUERY PLAN SELECT * FROM streamld_event WHERE id > ?1 AND id <= ?2 ORDER BY id"
+    );
     return plan.step() && plan.bytes(3).starts_with("SCAN");
 }
 
 struct analyzed_store {
     analyzed_store() {
-        streamld::store::sqlite::migrate_store(path, {});
+        static_cast<void>(streamld::store::sqlite::prepare_database(path, {}));
         application.execute("INSERT INTO streamld_publish (stream, key, payload, is_snapshot) "
                             "VALUES ('s', 'k', '1', 1); ANALYZE");
         BOOST_REQUIRE(scans_events(application));

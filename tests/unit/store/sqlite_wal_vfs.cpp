@@ -9,7 +9,6 @@
 
 using streamld::store::sqlite::connection;
 using streamld::store::sqlite::patience;
-using streamld::store::sqlite::statement;
 using streamld::store::sqlite::storage_fault;
 
 namespace {
@@ -25,10 +24,7 @@ struct joined_database {
                    "< 500) INSERT INTO t SELECT randomblob(1000) FROM n");
     }
 
-    void commit() {
-        statement ending(db, "COMMIT");
-        commit_joined(db, ending, room);
-    }
+    void commit() { commit_buffered(db); }
 
     /// As after a crash: a copy has no index of the log, so every checksum is looked at.
     std::int64_t recovered_bytes() {
@@ -43,7 +39,6 @@ struct joined_database {
     streamld::tests::temp_dir directory;
     std::string path = directory.file("any.db");
     connection db{path, patience{}, true};
-    std::string room;
 };
 
 struct small_disk {
@@ -64,7 +59,7 @@ struct small_disk {
 
 } // namespace
 
-BOOST_FIXTURE_TEST_SUITE(store_sqlite_joined_commit, joined_database)
+BOOST_FIXTURE_TEST_SUITE(store_sqlite_wal_vfs, joined_database)
 
 BOOST_AUTO_TEST_CASE(commits_are_whole_in_the_log_also_where_it_starts_over) {
     begin_with_rows();

@@ -1,0 +1,41 @@
+#pragma once
+// The staging table. Appending to streamld_event dirties several pages per stream, so a commit to
+// many streams appends to streamld_staged_event instead. A stream's staged events are linked from
+// newest to oldest, and a later merge moves them all at once. A merge only unlinks the staged rows,
+// because deleting them would dirty one page each; they are deleted from the front of the table.
+// The functions run in the caller's transaction, on the connection's thread.
+
+#include "store/sqlite/stream_table.hpp"
+
+namespace streamld::store::sqlite {
+
+/// The limits of staging; docs/development/storage.md gives the reasons.
+inline constexpr std::size_t staged_group_streams_min = 4;
+inline constexpr std::int64_t staged_commit_events_max = 16; // Of one stream.
+inline constexpr std::int64_t staged_stream_events_max = 128;
+inline constexpr std::size_t staged_payload_bytes_max = 2048;
+inline constexpr std::int64_t staged_rows_target = 32768;
+inline constexpr std::int64_t staged_seconds_max = 10;
+
+/// The stream's staged events in the given range, in ascending order.
+[[nodiscard]] event_page staged_events(
+    connection& db, const stream_row& stream, offset_t after, offset_t through = offset_max
+);
+
+/// The std::hash values of the idempotency keys of the stream's staged events.
+[[nodiscard]] std::vector<std::size_t> staged_key_hashes(connection& db, const stream_row& stream);
+
+/// Moves the stream's staged events and their idempotency keys to their tables.
+void merge_staged(connection& db, stream_row& stream);
+
+/// Deletes rows from the front of the table while it is too long or they are too old, until about
+/// `events` events have been merged. `merge` must call merge_staged() for the named stream. Returns
+/// the creation time of the oldest remaining row. Times are in seconds since 1970.
+std::optional<std::int64_t> drain_staging(
+    connection& db,
+    std::int64_t events,
+    std::int64_t now,
+    const std::function<void(const std::string&)>& merge
+);
+
+} // namespace streamld::store::sqlite

@@ -1,0 +1,145 @@
+#include "store/sqlite/stream_cache.hpp"
+
+#include "store/sqlite/staging.hpp"
+
+#include <algorithm>
+
+namespace streamld::store::sqlite {
+
+void stream_cache::begin(std::int64_t now_ms) noexcept {
+    retired_.clear();
+    changes_ = 0;
+    now_ms_ = now_ms;
+    has_staged_ = false;
+}
+
+void stream_cache::clear() noexcept {
+    inserter_.clear();
+    dirty_.clear();
+    if (!streams_.empty()) retired_.push_back(std::exchange(streams_, {}));
+    last_published_ = nullptr;
+    last_change_.reset();
+}
+
+cached_stream* stream_cache::find(const std::string& name) {
+    if (const auto cached = streams_.find(name); cached != streams_.end()) return &cached->second;
+    auto row = find_stream(db_, name);
+    return row ? &streams_.emplace(name, cached_stream{std::move(*row)}).first->second : nullptr;
+}
+
+cached_stream& stream_cache::create(const std::string& name) {
+    cached_stream stream{.row = create_stream(db_, name, now_ms_ / 1000), .may_be_copy = false};
+    return streams_.emplace(name, std::move(stream)).first->second;
+}
+
+void stream_cache::delete_stream(const std::string& name) {
+    flush();
+    take_change(); // The trigger takes the same number.
+    sqlite::delete_stream(db_, name);
+    if (last_published_ != nullptr && last_published_->info.stream == name)
+        last_published_ = nullptr;
+    retired_.emplace_back().insert(streams_.extract(name));
+}
+
+void stream_cache::take_change() {
+    last_change_ = 1 + (last_change_ ? *last_change_ : newest_change(db_));
+    ++changes_;
+}
+
+void stream_cache::add(cached_stream& stream, const checked_append& publish) {
+    if (stream.pending.empty()) dirty_.push_back(&stream);
+    stream.pending.push_back(&publish);
+    stream.pending_events += std::ssize(publish.request.events);
+    stream.has_pending_close |= publish.request.closes;
+    const std::string& key = publish.request.idempotency_key;
+    if (!key.empty()) recent_keys(stream).push_back(std::hash<std::string>()(key));
+}
+
+std::vector<std::size_t>& stream_cache::recent_keys(cached_stream& stream) {
+    if (!stream.recent_keys) stream.recent_keys = staged_key_hashes(db_, stream.row);
+    return *stream.recent_keys;
+}
+
+void stream_cache::merge_key(cached_stream& stream, const std::string& idempotency_key) {
+    const auto& hashes = recent_keys(stream);
+    const std::size_t hash = std::hash<std::string>()(idempotency_key);
+    if (std::find(hashes.begin(), hashes.end(), hash) != hashes.end()) merge(stream);
+}
+
+void stream_cache::merge(cached_stream& stream) {
+    if (!stream.pending.empty()) flush();
+    merge_staged(db_, stream.row);
+    stream.recent_keys.reset();
+}
+
+void stream_cache::flush() {
+    if (dirty_.empty()) return;
+    take_change();
+    for (cached_stream* stream : dirty_) {
+        stream_row& row = stream->row;
+        if (stream->pending_events > 0) write_events(*stream);
+        if (std::exchange(stream->has_pending_close, false)) {
+            row.info.bounds.is_closed = true;
+            inserter_.add_entry(row, journal_kind::end, row.info.bounds.head);
+        }
+        row.change_number = *last_change_;
+        stream->pending.clear();
+    }
+    inserter_.flush();
+    for (const cached_stream* stream : dirty_)
+        save_head(db_, stream->row);
+    dirty_.clear();
+}
+
+// A staged event is written twice. That pays off only if it is small, and if more events of its
+// stream are likely to follow before the merge.
+bool stream_cache::should_stage(const cached_stream& stream) const {
+    const stream_row& row = stream.row;
+    const bool is_active = row.info.last_event_at > now_ms_ / 1000 - staged_seconds_max;
+    if (row.staged_count == 0 && (dirty_.size() < staged_group_streams_min || !is_active))
+        return false;
+    // The limit varies, so that streams that grow at the same rate are not all merged in one
+    // commit.
+    const auto limit = staged_stream_events_max - row.id % (staged_stream_events_max / 2);
+    if (stream.pending_events > std::min(staged_commit_events_max, limit - row.staged_count))
+        return false;
+    for (const checked_append* publish : stream.pending)
+        for (const new_event& event : publish->request.events)
+            if (event.payload.size() > staged_payload_bytes_max) return false;
+    return true;
+}
+
+void stream_cache::write_events(cached_stream& stream) {
+    stream_row& row = stream.row;
+    const bool stages = should_stage(stream);
+    has_staged_ |= stages;
+    if (!stages) {
+        merge_staged(db_, row);
+        stream.recent_keys.reset();
+    }
+    event_view view{.offset = row.info.bounds.head, .created_at = now_ms_ / 1000};
+    view.millisecond = static_cast<std::int16_t>(now_ms_ % 1000);
+    for (const checked_append* publish : stream.pending) {
+        const append_request& request = publish->request;
+        const publish_key key{request.idempotency_key, publish->fingerprint, view.offset + 1};
+        view.content_type = request.content_type;
+        for (const new_event& event : request.events) {
+            ++view.offset;
+            view.payload = event.payload;
+            view.key = event.key ? std::string_view(*event.key) : std::string_view();
+            view.is_snapshot = event.is_snapshot;
+            const publish_key own_key = &event == &request.events.back() ? key : publish_key{};
+            if (stages)
+                inserter_.stage(row, view, own_key);
+            else
+                inserter_.add(row, view, own_key);
+        }
+    }
+    const offset_t previous_head = std::exchange(row.info.bounds.head, view.offset);
+    row.info.last_event_at = view.created_at;
+    inserter_.add_entry(row, journal_kind::events, previous_head);
+    stream.pending_events = 0;
+    last_published_ = &row;
+}
+
+} // namespace streamld::store::sqlite

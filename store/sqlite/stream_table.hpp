@@ -1,0 +1,92 @@
+#pragma once
+// Streams, with their consumers, attributes and deletions, and the store's metadata. The functions
+// run in the caller's transaction, on the connection's thread.
+
+#include "store/engine.hpp"
+#include "store/sqlite/file/connection.hpp"
+
+namespace streamld::store::sqlite {
+
+/// An event's id is its stream's id, followed by this many bits for the sequence number.
+inline constexpr int offset_bits = 40;
+inline constexpr std::int64_t stream_offset_max = (std::int64_t{1} << offset_bits) - 1;
+inline constexpr std::int64_t stream_id_max = (std::int64_t{1} << 23) - 1;
+
+[[nodiscard]] constexpr std::int64_t packed_id(std::int64_t stream_id, offset_t offset) noexcept {
+    return (stream_id << offset_bits) + offset;
+}
+
+[[nodiscard]] constexpr offset_t offset_of(std::int64_t event_id) noexcept {
+    return event_id & stream_offset_max;
+}
+
+/// A row of streamld_stream. sql/schema.sql explains the columns.
+struct stream_row {
+    std::int64_t id = 0;
+    stream_info info;
+    std::int64_t change_number = 0;
+    std::int64_t last_position = 0;
+    std::int64_t staged_count = 0;
+    std::int64_t last_staged = 0;
+
+    [[nodiscard]] std::int64_t event_id(offset_t offset) const noexcept {
+        return packed_id(id, offset);
+    }
+
+    /// The newest event that is not staged.
+    [[nodiscard]] offset_t merged_head() const noexcept { return info.bounds.head - staged_count; }
+};
+
+[[nodiscard]] std::optional<stream_row> find_stream(connection& db, const std::string& name);
+
+/// Describes the newest deletion of a name as a stream that does not exist, even if the stream has
+/// been recreated. The head and the change number are 0 if the name was never deleted.
+[[nodiscard]] stream_row find_deletion(connection& db, const std::string& name);
+
+/// As engine::streams().
+[[nodiscard]] std::vector<stream_row> list_streams(
+    connection& db, const std::string& prefix, const std::string& after, std::size_t limit
+);
+
+/// The streams with a change number greater than `after`, in the order of those numbers.
+[[nodiscard]] std::vector<stream_row>
+changed_streams(connection& db, std::int64_t after, std::size_t limit);
+
+/// The highest change number in the store.
+[[nodiscard]] std::int64_t newest_change(connection& db);
+
+/// The stream must not exist. It gets a random epoch if `epoch` is empty.
+stream_row create_stream(
+    connection& db, const std::string& name, std::int64_t created_at, const std::string& epoch = {}
+);
+
+/// Writes the members that a publish or a close changes.
+void save_head(connection& db, const stream_row& stream);
+
+/// Writes the members that a trim changes. The horizon must not pass a staged event.
+void save_horizon(connection& db, const stream_row& stream);
+
+/// Takes the next change number. Does nothing if the stream does not exist.
+void delete_stream(connection& db, const std::string& name);
+
+[[nodiscard]] std::optional<offset_t>
+find_consumer(connection& db, std::int64_t stream_id, const std::string& name);
+[[nodiscard]] std::vector<consumer_offset> list_consumers(connection& db, std::int64_t stream_id);
+
+/// Never lowers a saved offset.
+void save_consumer(
+    connection& db, std::int64_t stream_id, const std::string& name, offset_t offset
+);
+
+[[nodiscard]] std::optional<std::string>
+find_attribute(connection& db, std::int64_t stream_id, std::string_view name);
+void save_attributes(connection& db, std::int64_t stream_id, const stream_attributes& attributes);
+
+/// Returns an empty string if streamld_meta does not have the key.
+[[nodiscard]] std::string find_meta(connection& db, std::string_view key);
+void save_meta(connection& db, std::string_view key, std::string_view value);
+
+/// Makes a small write, to test that writing works or to add a commit to the log.
+void write_probe(connection& db);
+
+} // namespace streamld::store::sqlite
