@@ -42,9 +42,11 @@ std::string read_ndjson(const std::string& stream, std::uint64_t after) {
 // More than one line is a batch.
 void append_post(std::string& out, const publisher_place& place, std::string_view payload) {
     const auto is_batch = payload.find('\n') != std::string_view::npos;
-    out += http_post(
-        events_of(place.stream), is_batch ? "application/x-ndjson" : "application/json", payload
-    );
+    const auto start = out.size();
+    const auto path = events_of(place.stream) + (place.key.empty() ? "" : "?key=" + place.key);
+    out += http_post(path, is_batch ? "application/x-ndjson" : "application/json", payload);
+    if (place.key.empty()) return;
+    out.insert(out.find("\r\n", start), "\r\nIdempotency-Key: " + place.idempotency_key);
 }
 
 // ---------------------------------------------------------------- Redis

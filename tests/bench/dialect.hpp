@@ -14,6 +14,8 @@ namespace streamld::bench {
 struct publisher_place {
     std::string stream;
     std::size_t connection = 0;
+    std::string key; // This and the idempotency key are sent only over HTTP, and only together.
+    std::string idempotency_key;
 };
 
 struct dialect {

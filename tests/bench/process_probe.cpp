@@ -37,6 +37,17 @@ std::int64_t cpu_ns(const std::vector<int>& pids) {
     return sum;
 }
 
+std::int64_t written_bytes(const std::vector<int>& pids) {
+    std::int64_t sum = 0;
+    for (const int pid : pids) {
+        std::ifstream file(folder_of(pid) + "/io");
+        std::string name;
+        for (std::int64_t value = 0; file >> name >> value;)
+            if (name == "write_bytes:") sum += value;
+    }
+    return sum;
+}
+
 memory_use memory_of(const std::vector<int>& pids) {
     memory_use sum;
     for (const int pid : pids) {

@@ -9,6 +9,9 @@ namespace streamld::bench {
 // Processor time of all threads of these processes so far, in nanoseconds.
 std::int64_t cpu_ns(const std::vector<int>& pids);
 
+// The bytes that these processes have caused to be written to disk so far.
+std::int64_t written_bytes(const std::vector<int>& pids);
+
 struct memory_use {
     std::int64_t pss_bytes = 0;
     std::int64_t rss_bytes = 0;

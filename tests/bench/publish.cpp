@@ -10,7 +10,9 @@
 #include "bench/workloads.hpp"
 
 #include <algorithm>
+#include <functional>
 #include <limits>
+#include <random>
 #include <stdexcept>
 #include <unistd.h>
 
@@ -53,6 +55,16 @@ public:
         }
     }
 
+    // From now on, each publish gets a random stream, key and idempotency key.
+    void scatter(const std::string& prefix, std::size_t streams, std::size_t keys) {
+        choose_place_ = [=, random = std::mt19937_64(now_ns())](publisher_place& place) mutable {
+            place.stream = prefix + std::to_string(random() % streams);
+            place.key = "key" + std::to_string(random() % keys);
+            place.idempotency_key = std::to_string(random()) + std::to_string(random());
+            place.idempotency_key.resize(36, '0'); // The length of a UUID.
+        };
+    }
+
     void forget() {
         latency_.clear();
         forgotten_ = answered_;
@@ -66,6 +78,7 @@ private:
     static constexpr std::int64_t patience_ns = 30'000'000'000;
 
     void publish(std::size_t at) {
+        if (choose_place_) choose_place_(publishers_[at].place());
         sent_ns_[at] = now_ns();
         for (std::size_t more = 0; more < depth_; ++more)
             publishers_[at].publish(next_body());
@@ -98,6 +111,7 @@ private:
     poller poller_;
     std::vector<publisher> publishers_;
     std::vector<std::int64_t> sent_ns_;
+    std::function<void(publisher_place&)> choose_place_;
     std::string body_;
     std::uint64_t sent_ = 0;
     std::uint64_t answered_ = 0;
@@ -112,14 +126,17 @@ void run_publish(options& given) {
     const auto connections = static_cast<std::size_t>(given.number("connections", 64));
     const auto streams = static_cast<std::size_t>(given.number("streams", 1));
     const auto batch = static_cast<std::size_t>(given.number("batch", 1));
+    const auto keys = static_cast<std::size_t>(given.number("keys", 0));
     const auto warmup = given.seconds("warmup", 1);
     given.check_all_known();
 
     publish_work work(told, connections, streams, batch, 1);
+    if (keys > 0) work.scatter(told.stream, streams, keys);
     work.run(warmup, no_limit);
     work.forget();
     const auto own_cpu = cpu_ns({getpid()});
     const auto server_cpu = cpu_ns(told.pids);
+    const auto written = written_bytes(told.pids);
     const auto began = now_ns();
     work.run(told.seconds, no_limit);
     const auto elapsed = seconds_since(began);
@@ -133,6 +150,7 @@ void run_publish(options& given) {
         .number("events", events)
         .number("events_per_second", events / elapsed)
         .number("server_us_per_event", server_ns / 1e3 / events)
+        .number("bytes_per_event", static_cast<double>(written_bytes(told.pids) - written) / events)
         .number("server_cores", server_ns / 1e9 / elapsed)
         .number("load_cores", static_cast<double>(cpu_ns({getpid()}) - own_cpu) / 1e9 / elapsed)
         .durations("latency", work.latency())

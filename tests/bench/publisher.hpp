@@ -25,6 +25,8 @@ public:
 
     std::size_t unanswered() const { return unanswered_; }
 
+    publisher_place& place() { return place_; }
+
 private:
     void send_all(std::string_view bytes) const;
     void await_hello_answer();

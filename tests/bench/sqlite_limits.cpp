@@ -85,7 +85,7 @@ void run_sqlite_scan(options& given) {
     sqlite3* opened = nullptr;
     sqlite3_stmt* made = nullptr;
     const auto sql =
-        "SELECT e.id, e.created_at, e.is_snapshot, e.is_checked, e.content_type, e.key, e.payload "
+        "SELECT e.* "
         "FROM streamld_event AS e WHERE e.id > (SELECT s.id << 40 FROM streamld_stream AS s WHERE "
         "s.name = '" +
         name + "') ORDER BY e.id";
@@ -98,8 +98,8 @@ void run_sqlite_scan(options& given) {
     const auto began = now_ns();
     while (sqlite3_step(made) == SQLITE_ROW) {
         ++rows;
-        if (sqlite3_column_text(made, 6) == nullptr) throw std::runtime_error("no payload");
-        bytes += sqlite3_column_bytes(made, 6);
+        if (sqlite3_column_text(made, 8) == nullptr) throw std::runtime_error("no payload");
+        bytes += sqlite3_column_bytes(made, 8);
     }
     const auto elapsed = seconds_since(began);
     sqlite3_finalize(made);

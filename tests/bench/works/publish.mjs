@@ -55,12 +55,34 @@ const postgres = {
   contenders: (gateways) => [...gateways.map((gateway) => onPostgres(gateway, publishing({ connections: 64, warmup: 0.4 }))), pipeline],
 };
 
+// The warm-up fills the staging table, so that the measurement includes the merges.
+const scattered = publishing({ connections: 64, streams: 1000, keys: 100, warmup: 4 });
+const withDiskBytes = (entry) => ({ ...entry, note: `${Math.round(entry.report.bytes_per_event)} bytes written per event` });
+
+const keyed = {
+  name: "publish-keyed",
+  title: "durable publish with keys and idempotency keys, 64 connections over 1000 streams",
+  unit: "events/s",
+  goals: [noWorse],
+  contenders: (gateways) => gateways.map((gateway) => on(streamld(gateway), async (...run) => (await scattered(...run)).map(withDiskBytes))),
+};
+
+const postgresStreams = {
+  name: "publish-postgres-streams",
+  title: "publish on Postgres, 64 connections over 64 streams",
+  unit: "events/s",
+  goals: [noWorse],
+  contenders: (gateways) => gateways.map((gateway) => onPostgres(gateway, publishing({ connections: 64, streams: 64, warmup: 1 }))),
+};
+
 const nearTheLimit = { atLeast: 0.7, of: bareAppend.name };
 
 export const publishWorks = [
   publish({ connections: 64 }, [nearTheLimit, { atLeast: 1.5, of: redisAlways.name }, noWorse]),
   publish({ connections: 1 }, [{ atLeast: 1.2, of: redisAlways.name }, noWorse]),
   publish({ connections: 1000, streams: 100 }, [nearTheLimit]),
+  keyed,
   batch,
   postgres,
+  postgresStreams,
 ];
