@@ -236,7 +236,6 @@ target_link_libraries(
 )
 
 # engine: Postgres
-streamld_schema(streamld_store postgres)
 target_link_libraries(streamld_store PRIVATE PkgConfig::libpq)
 
 target_include_directories(streamld_store PUBLIC "$<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}>")

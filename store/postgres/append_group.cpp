@@ -1,6 +1,7 @@
 #include "store/postgres/append_group.hpp"
 
 #include "store/common/refusals.hpp"
+#include "store/postgres/event_columns.hpp"
 #include "store/postgres/queries.hpp"
 
 #include <map>
@@ -59,14 +60,14 @@ struct publish_columns {
     array_builder expected{type_oid::int8};
     array_builder idempotency_keys{type_oid::text};
     array_builder fingerprints{type_oid::bytes};
+    array_builder closes{type_oid::boolean};
 
     void add(const checked_append& publish, std::int32_t place, std::int32_t events) {
         const append_request& request = publish.request;
         places.add(place);
         counts.add(events);
-        if (request.closes) { // See additions/0005_closing.sql.
-            expected.add(std::int64_t{-2 - request.expected_head.value_or(-1)});
-        } else if (request.expected_head) {
+        closes.add(request.closes);
+        if (request.expected_head) {
             expected.add(std::int64_t{*request.expected_head});
         } else {
             expected.add_null();
@@ -86,8 +87,7 @@ struct event_columns {
     array_builder numbers{type_oid::int4};
     array_builder keys{type_oid::text};
     array_builder snapshots{type_oid::boolean};
-    array_builder content_types{type_oid::text};
-    array_builder payloads{type_oid::bytes};
+    content_columns contents;
 
     std::int32_t publish = 0;
     std::int32_t number = 0;
@@ -107,12 +107,7 @@ struct event_columns {
                 keys.add_null();
             }
             snapshots.add(event.is_snapshot);
-            if (request.content_type == default_content_type) {
-                content_types.add_null();
-            } else {
-                content_types.add(request.content_type);
-            }
-            payloads.add(event.payload);
+            contents.add(request.content_type, event.payload);
         }
     }
 };
@@ -136,13 +131,13 @@ void add_group(query& call, const std::vector<const checked_append*>& group) {
         .array(std::move(publishes.counts))
         .array(std::move(publishes.expected))
         .array(std::move(publishes.idempotency_keys))
-        .array(std::move(publishes.fingerprints));
+        .array(std::move(publishes.fingerprints))
+        .array(std::move(publishes.closes));
     call.array(std::move(events.publishes))
         .array(std::move(events.numbers))
         .array(std::move(events.keys))
-        .array(std::move(events.snapshots))
-        .array(std::move(events.content_types))
-        .array(std::move(events.payloads));
+        .array(std::move(events.snapshots));
+    events.contents.move_to(call);
 }
 
 append_answer answer_in(const result& rows, int row) {
@@ -150,15 +145,11 @@ append_answer answer_in(const result& rows, int row) {
     answer.verdict = static_cast<append_verdict>(rows.integer(row, 0));
     answer.outcome.first = rows.integer(row, 1);
     answer.outcome.last = rows.integer(row, 2);
-    answer.outcome.created_at = rows.integer(row, 3);
-    if (answer.outcome.first < 0) answer.verdict = append_verdict::closed;
+    answer.outcome.created_at = rows.integer(row, 3) / 1000;
+    answer.millisecond = static_cast<std::int16_t>(rows.integer(row, 3) % 1000);
     answer.outcome.replayed = answer.verdict == append_verdict::replayed;
     answer.head = rows.integer(row, 4);
     answer.epoch = rows.text(row, 5);
-    if (answer.head < 0) { // Of what was stored: see additions/0004_millisecond.sql.
-        answer.millisecond = static_cast<std::int16_t>(-1 - answer.head);
-        answer.head = answer.outcome.last;
-    }
     return answer;
 }
 
@@ -221,14 +212,6 @@ std::exception_ptr refusal_of(const append_answer& answer) {
         break;
     }
     return nullptr;
-}
-
-error cannot_close() {
-    return error(
-        errc::foreign,
-        "the database schema lacks the addition for closing streams; its owner must apply the "
-        "output of `streamld sql --engine postgres --additions`"
-    );
 }
 
 void stored_publishes::add(const checked_append& publish, const append_answer& answer) {

@@ -1,5 +1,5 @@
 #pragma once
-// A group of publishes as one call of streamld.gateway_append, and its answer. One call, since
+// A group of publishes as one call of streamld.append_events, and its answer. One call, since
 // beginning a statement costs the server more than one event does, and since the rules would hold
 // the streams' locks for another round trip if they were here. Payloads are bytea whatever their
 // type: nothing is converted, and NUL bytes may be in them. Pure; any thread.
@@ -15,7 +15,7 @@
 
 namespace streamld::store::postgres {
 
-/// What became of a publish. The numbers are those that gateway_append gives in the schema, where
+/// What became of a publish. The numbers are those that append_events gives in the schema, where
 /// they never change.
 enum class append_verdict {
     stored = 0,
@@ -24,7 +24,7 @@ enum class append_verdict {
     precondition = 3, // The head is not the expected one.
     held = 4,         // Another transaction has the stream.
     full = 5,         // The stream has no numbers left.
-    closed = 6,       // The stream has ended: a 3 with `first` below 0.
+    closed = 6,       // The stream has ended.
 };
 
 struct append_answer {
@@ -51,9 +51,6 @@ answers_for(const std::vector<const checked_append*>& group, const result& rows)
 
 /// Why a publish was refused; null for those that have an outcome and for held ones.
 [[nodiscard]] std::exception_ptr refusal_of(const append_answer& answer);
-
-/// Without the addition that lets streams end the schema is good for everything else.
-[[nodiscard]] error cannot_close();
 
 using ended_streams = std::vector<store_observer::grown_stream>;
 

@@ -67,7 +67,7 @@ public:
     /// Back to where they were taken from, in their order.
     void push_front(append_list earlier);
 
-    /// What one call of gateway_append may take: within the limits (one always fits), a publish
+    /// What one call of append_events may take: within the limits (one always fits), a publish
     /// with an expected head only as its stream's first, one that closes only as its last, an
     /// idempotency key once. What must wait
     /// keeps its stream's later publishes waiting too, so a stream's order holds.

@@ -20,9 +20,10 @@ using boost::asio::awaitable;
 // A row for each attribute, and at least one.
 constexpr const char* describe_statement = R"(
 SELECT
-    s.epoch, s.head, s.horizon, s.is_closed, s.created_at, s.last_event_at,
+    )" STREAMLD_BOUNDS R"(, s.created_at, s.last_event_at,
     a.name, a.value,
-    r.is_prefix, r.name, r.count, r.age, r.bytes, r.expire_after, r.expire_at, r.guard_consumers
+    r.is_prefix, r.name, r.count, r.age, r.bytes, r.expire_after, r.expire_at, r.guard_consumers,
+    r.keep_latest, r.keep_from_snapshot, r.tombstone_age
 FROM (SELECT) AS always
 LEFT JOIN )" STREAMLD_STREAMS R"( AS s ON s.name = $1
 LEFT JOIN LATERAL (
@@ -42,7 +43,7 @@ ON CONFLICT (stream_id, name) DO UPDATE
 SET value = excluded.value)";
 
 // Each is true where the stream is ours afterwards.
-constexpr const char* claim_new = "SELECT is_new FROM streamld.gateway_create($1)";
+constexpr const char* claim_new = "SELECT is_new FROM streamld.create_stream($1)";
 constexpr const char* claim_known = "SELECT id IS NOT NULL FROM streamld.lock_stream($1)";
 
 awaitable<void> take_back(connection& db, std::exception_ptr refusal, deadline_t deadline) {
@@ -95,20 +96,10 @@ query set_attributes_query(const std::string& stream, const stream_attributes& a
 }
 
 awaitable<described_stream> describe_stream(
-    connection& db,
-    known_additions& additions,
-    std::string stream,
-    std::vector<std::string> names,
-    deadline_t deadline
+    connection& db, std::string stream, std::vector<std::string> names, deadline_t deadline
 ) {
     described_stream found;
     found.info.stream = stream;
-    const bool has_additions = co_await additions.are_there(db, deadline);
-    if (!has_additions) {
-        const auto info = co_await read_info(db, stream, deadline);
-        if (info) found.info = *info;
-        co_return found;
-    }
     array_builder wanted(type_oid::text);
     for (const std::string& name : names)
         if (is_utf8(name) && name.find('\0') == std::string::npos) wanted.add(name);
@@ -116,13 +107,16 @@ awaitable<described_stream> describe_stream(
     what.text(stream).array(std::move(wanted));
     const result rows = co_await ask(db, std::move(what), deadline);
     if (rows.is_null(0, 0)) {
-        found.info.bounds = co_await bounds_of_missing(db, additions, stream, deadline);
+        found.info.bounds = co_await bounds_of_missing(db, stream, deadline);
     } else {
         fill_info(found.info, rows, 0, 0);
     }
     for (int row = 0; row < rows.rows(); ++row)
-        if (!rows.is_null(row, 6)) found.attributes.emplace(rows.text(row, 6), rows.text(row, 7));
-    if (!rows.is_null(0, 8)) found.rule = rule_in(rows, 0, 8);
+        if (!rows.is_null(row, info_columns))
+            found.attributes.emplace(
+                rows.text(row, info_columns), rows.text(row, info_columns + 1)
+            );
+    if (!rows.is_null(0, info_columns + 2)) found.rule = rule_in(rows, 0, info_columns + 2);
     co_return found;
 }
 

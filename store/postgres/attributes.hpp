@@ -3,7 +3,6 @@
 // publish. The engine's loop; throws store::error.
 
 #include "store/postgres/group_commit.hpp"
-#include "store/postgres/known_additions.hpp"
 
 #include <string>
 #include <vector>
@@ -15,14 +14,10 @@ namespace streamld::store::postgres {
 set_attributes_query(const std::string& stream, const stream_attributes& attributes);
 
 boost::asio::awaitable<described_stream> describe_stream(
-    connection& db,
-    known_additions& additions,
-    std::string stream,
-    std::vector<std::string> names,
-    deadline_t deadline
+    connection& db, std::string stream, std::vector<std::string> names, deadline_t deadline
 );
 
-/// Needs the additions. `tell` hears of what was published.
+/// `tell` hears of what was published.
 boost::asio::awaitable<stream_info> amend_stream(
     connection& db, group_commit::actions tell, amend_request request, deadline_t deadline
 );

@@ -1,8 +1,8 @@
 #pragma once
-// Deleting a stream, and what is read of one that was deleted. See additions/0007_deletion.sql. The
-// engine's loop; throws store::error.
+// Deleting a stream, and what is read of one that was deleted. The engine's loop; throws
+// store::error.
 
-#include "store/postgres/known_additions.hpp"
+#include "store/postgres/libpq/connection.hpp"
 
 #include <cstdint>
 #include <string>
@@ -14,14 +14,13 @@ struct deleted_life {
     stream_info info;
 };
 
-/// Needs the additions. Nobody is told.
+/// Nobody is told.
 boost::asio::awaitable<deleted_life>
 delete_stream(connection& db, delete_request request, deadline_t deadline);
 
 /// The bounds of a stream that was just found missing. They need not be of the same snapshot: a
 /// deletion stays on record when the stream is made again.
-boost::asio::awaitable<stream_bounds> bounds_of_missing(
-    connection& db, known_additions& additions, std::string stream, deadline_t deadline
-);
+boost::asio::awaitable<stream_bounds>
+bounds_of_missing(connection& db, std::string stream, deadline_t deadline);
 
 } // namespace streamld::store::postgres

@@ -14,13 +14,21 @@ namespace {
 using boost::asio::awaitable;
 
 constexpr std::int64_t placed_rows_max = 4096; // In one transaction.
-constexpr std::size_t journal_rows_max = 4096; // Looked at for one page.
+constexpr std::size_t journal_rows_max = 4096; // In one page.
 
-constexpr const char* place_statement = "SELECT streamld.gateway_place($1, $2)";
+constexpr const char* place_statement = "SELECT streamld.assign_positions($1, $2)";
 
+// The last row has the journal's head, epoch and origins. A renewal of the stream epochs changes
+// the journal's epoch by itself, because it may find no stream or precede the triggers of a dump.
 constexpr const char* journal_statement = R"(
-SELECT place, kind, stream, epoch, after, through
-FROM streamld.gateway_journal($1, $2, $3, $4))";
+SELECT place, kind, stream, epoch, after, through,
+    CASE WHEN kind IS NULL THEN (SELECT head FROM streamld.journal_head ORDER BY head DESC LIMIT 1) END,
+    CASE WHEN kind IS NULL THEN (
+        SELECT left(encode(sha256(convert_to(concat(min(value COLLATE "C"), ' ', max(value COLLATE "C")), 'UTF8')), 'hex'), 16)
+        FROM streamld.meta
+        WHERE key IN ('journal_epoch', 'epochs_renewed')) END,
+    CASE WHEN kind IS NULL THEN (SELECT value FROM streamld.meta WHERE key = 'journal_origins') END
+FROM streamld.read_journal($1, $2, $3))";
 
 journal_entry journal_entry_in(const result& rows, int row) {
     journal_entry entry;
@@ -39,17 +47,16 @@ awaitable<journal_page> read_placed(connection& db, journal_request request, dea
     if (!is_plain_utf8(request.prefix)) request.prefix.assign(1, '\n');
     query what(journal_statement);
     what.integer(request.after).text(request.prefix);
-    what.integer(static_cast<std::int64_t>(entries_max)).integer(journal_rows_max);
+    what.integer(static_cast<std::int64_t>(entries_max));
     const result rows = co_await ask(db, std::move(what), deadline);
     const int last = rows.rows() - 1;
     journal_page page;
-    page.epoch = rows.text(last, 3);
-    page.head = rows.integer(last, 5);
+    page.epoch = rows.text(last, 7);
+    page.origins = rows.text(last, 8);
+    page.head = rows.integer(last, 6);
     for (int row = 0; row < last; ++row)
         page.entries.push_back(journal_entry_in(rows, row));
-    page.scanned = page.entries.empty() ? request.after : page.entries.back().position;
-    if (page.entries.size() < entries_max)
-        page.scanned = std::max(page.scanned, rows.integer(last, 0));
+    page.scanned = rows.integer(last, 0);
     co_return page;
 }
 
@@ -89,9 +96,7 @@ awaitable<void> journal_reader::take_step(deadline_t deadline) {
     auto outcome = placing::unfinished;
     std::exception_ptr fault;
     try {
-        auto work = [&](connection& db) {
-            return additions_.require_for(place_entries(db, true, deadline), db, deadline);
-        };
+        auto work = [&](connection& db) { return place_entries(db, true, deadline); };
         outcome = co_await lane_.run_on<placing>(callers_, work, deadline, caller_lane::read_tries);
     } catch (...) {
         fault = std::current_exception();

@@ -1,9 +1,8 @@
 #pragma once
 // The journal (store/journal.hpp): publishers only queue their entries, so a reader first has
-// positions given to those that have committed. See additions/0009_journal.sql. The engine's loop.
+// positions given to those that have committed. See sql/schema.sql. The engine's loop.
 
 #include "store/postgres/caller_lane.hpp"
-#include "store/postgres/known_additions.hpp"
 #include "store/postgres/restore_detector.hpp"
 
 #include <cstdint>
@@ -23,15 +22,8 @@ boost::asio::awaitable<placing> place_entries(connection& db, bool waits, deadli
 /// step, and hold no connection while they wait.
 class journal_reader {
 public:
-    journal_reader(
-        engine_loop& loop,
-        caller_lane& lane,
-        pool& callers,
-        known_additions& additions,
-        restore_detector& restores
-    )
-        : lane_(lane), callers_(callers), additions_(additions), restores_(restores),
-          step_ended_(loop.executor()) {}
+    journal_reader(engine_loop& loop, caller_lane& lane, pool& callers, restore_detector& restores)
+        : lane_(lane), callers_(callers), restores_(restores), step_ended_(loop.executor()) {}
 
     boost::asio::awaitable<journal_page> read(journal_request request, deadline_t deadline);
 
@@ -40,7 +32,6 @@ private:
 
     caller_lane& lane_;
     pool& callers_;
-    known_additions& additions_;
     restore_detector& restores_;
     std::uint64_t steps_begun_ = 0;
     std::uint64_t step_done_ = 0; // The newest one that left nothing.

@@ -11,6 +11,7 @@
 
 #include <algorithm>
 #include <functional>
+#include <poll.h>
 #include <thread>
 #include <utility>
 
@@ -94,7 +95,9 @@ operator_session::operator_session(
     }
     waiting.clear();
     PQsetNoticeProcessor(
-        raw_.get(), [](void*, const char*) {}, nullptr
+        raw_.get(),
+        [](void* notice, const char* text) { *static_cast<std::string*>(notice) = text; },
+        notice_.get()
     );
     user_ = value("SELECT current_user");
 }
@@ -116,6 +119,10 @@ error operator_session::refusal_of(const pg_result* failed) const {
             errc::foreign,
             "a schema named streamld exists, but streamld did not create it (" + fault.words() + ")"
         );
+    // The detail names the user's objects that prevent a migration.
+    const char* const detail = PQresultErrorField(failed, PG_DIAG_MESSAGE_DETAIL);
+    if (state == "2BP01" && detail != nullptr)
+        return refusal(errc::foreign, fault.words() + ": " + detail);
     if (is_permission) return refusal(errc::foreign, fault.words() + " to the role " + user_);
     if (fault.which() == errc::foreign)
         return refusal(
@@ -133,6 +140,28 @@ operator_session::answer operator_session::checked(pg_result* raw) const {
 
 void operator_session::run(const std::string& sql) const {
     checked(PQexec(raw_.get(), sql.c_str()));
+}
+
+void operator_session::run_watched(
+    const std::string& sql, const std::function<void(const std::string&)>& tick
+) const {
+    constexpr int tick_ms = 200;
+    if (PQsendQuery(raw_.get(), sql.c_str()) == 0) throw refusal_of(nullptr);
+    for (;;) {
+        while (PQisBusy(raw_.get()) != 0) {
+            tick(*notice_);
+            pollfd socket{PQsocket(raw_.get()), POLLIN, 0};
+            ::poll(&socket, 1, tick_ms);
+            if (PQconsumeInput(raw_.get()) == 0) throw refusal_of(nullptr);
+        }
+        pg_result* const next = PQgetResult(raw_.get());
+        if (next == nullptr) return tick(*notice_);
+        checked(next);
+    }
+}
+
+bool operator_session::is_pooled() const {
+    return value("SELECT pg_backend_pid()") != std::to_string(PQbackendPID(raw_.get()));
 }
 
 std::string

@@ -7,6 +7,7 @@
 #include "store/postgres/libpq/dsn.hpp"
 
 #include <chrono>
+#include <functional>
 #include <memory>
 #include <string>
 #include <vector>
@@ -25,6 +26,14 @@ public:
 
     /// Any number of statements.
     void run(const std::string& sql) const;
+
+    /// As run(), but calls `tick` with the server's latest notice at least five times a second. If
+    /// `tick` throws, the session must be closed.
+    void
+    run_watched(const std::string& sql, const std::function<void(const std::string&)>& tick) const;
+
+    /// True if a connection pooler stands between this session and the server.
+    [[nodiscard]] bool is_pooled() const;
 
     /// The first column of the first row, as text; empty if there is none. The parameters $1, $2,
     /// ... are texts.
@@ -52,6 +61,7 @@ private:
 
     std::string place_;
     std::string user_;
+    std::unique_ptr<std::string> notice_ = std::make_unique<std::string>(); // Written by libpq.
     raw_connection raw_;
 };
 

@@ -1,9 +1,11 @@
 #include "store/postgres/pages.hpp"
 
+#include "store/attributed.hpp"
 #include "store/postgres/queries.hpp"
 #include "store/postgres/reader.hpp"
 
 #include <algorithm>
+#include <charconv>
 #include <cstring>
 #include <utility>
 
@@ -19,41 +21,36 @@ constexpr std::size_t page_events_max = 65536; // What one statement may gather.
 // finished one (`found`); the sum keeps the answer within a number of bytes without reading the
 // payloads that are left out. A stream without events in the range gives one row. $6: one key only;
 // empty: all. Unnamed statements are planned with their values, so either way the index is its own.
-// `millisecond` is that of `otherwise` where the schema lacks its addition.
 constexpr const char* page_begin = R"(
-SELECT
-    s.epoch, s.head, s.horizon, s.is_closed,
-    e.sequence, e.created_at, e.millisecond, e.is_snapshot, e.is_checked, e.content_type, e.key, e.payload,
+SELECT )" STREAMLD_BOUNDS R"(,
+    e.sequence, e.created_at, e.millisecond, e.is_snapshot, e.is_validated, e.content_type, e.key, e.payload, e.attributes,
     e.found
-FROM (SELECT NULL::smallint AS millisecond) AS otherwise
-CROSS JOIN )" STREAMLD_STREAMS R"( AS s
+FROM )" STREAMLD_STREAMS R"( AS s
 LEFT JOIN LATERAL (
-    SELECT
-        p.sequence, p.created_at, p.millisecond, p.is_snapshot, p.is_checked, p.content_type, p.key, p.payload,
-        count(*) OVER () AS found,
-        row_number() OVER before AS place,
-        sum(octet_length(p.payload)) OVER before - octet_length(p.payload) AS bytes_before
-    FROM ()";
+    SELECT p.*, count(*) OVER () AS found, row_number() OVER before AS place, sum(size) OVER before - size AS bytes_before
+    FROM (
+        SELECT e.*, octet_length(payload) + coalesce(octet_length(attributes), 0) AS size)";
 
 constexpr const char* events_in_range = R"(
-        SELECT sequence, created_at, millisecond, is_snapshot, is_checked, content_type, key, payload
-        FROM streamld.event
-        WHERE stream_id = s.id AND ($6 = '' OR key = $6)
-            AND sequence > greatest($2, s.horizon) AND sequence <= least($3, s.head)
-        ORDER BY sequence)";
+        FROM streamld.event AS e
+        WHERE stream_id = s.id AND ($6 = '' OR key = $6))";
 
-// In its place: only the events $6, each looked up by itself.
+// The alternative to events_in_range: looks up each of the offsets $6.
 constexpr const char* events_by_offset = R"(
-        SELECT one.*
-        FROM unnest($6) WITH ORDINALITY AS wanted (sequence, place)
-        CROSS JOIN LATERAL (
-            SELECT sequence, created_at, millisecond, is_snapshot, is_checked, content_type, key, payload
-            FROM streamld.event
-            WHERE stream_id = s.id AND sequence = wanted.sequence
-            LIMIT 1
-        ) AS one
-        WHERE wanted.sequence > greatest($2, s.horizon) AND wanted.sequence <= least($3, s.head)
-        ORDER BY wanted.place)";
+        FROM unnest($6) WITH ORDINALITY AS wanted (number, place)
+        CROSS JOIN LATERAL (SELECT * FROM streamld.event WHERE stream_id = s.id AND sequence = wanted.number LIMIT 1) AS e
+        WHERE true)";
+
+constexpr const char* and_untrimmed = R"(
+            AND sequence > greatest($2, s.horizon) AND sequence <= least($3, s.head))";
+
+constexpr const char* and_untrimmed_or_kept = R"(
+            AND sequence > greatest($2, s.floor) AND sequence <= least($3, s.head) AND CASE
+                WHEN sequence > s.horizon THEN true
+                WHEN key IS NULL THEN false
+                WHEN sequence <= s.purged_through AND content_type = 'application/vnd.streamld.tombstone+json' THEN false
+                ELSE NOT streamld.is_superseded(s.id, key, sequence, s.horizon)
+            END)";
 
 constexpr const char* page_end = R"(
         LIMIT $4 + 1
@@ -63,28 +60,28 @@ constexpr const char* page_end = R"(
 WHERE s.name = $1
 ORDER BY e.sequence)";
 
-constexpr const char* pages_statement = R"(
-SELECT
-    epoch, head, horizon, is_closed,
-    sequence, created_at, millisecond, is_snapshot, is_checked, content_type, key, payload,
-    scanned
-FROM streamld.gateway_read($1, $2, $3, $4, $5, $6, $7))";
+constexpr const char* pages_statement =
+    "SELECT * FROM streamld.read_pages($1, $2, $3, $4, $5, $6, $7)";
 
-// A row for each offset, and at least one.
+// Returns the offsets as one comma-separated text, which is much cheaper than a row for each.
 constexpr const char* latest_statement = R"(
-SELECT s.epoch, s.head, s.horizon, s.is_closed, l.sequence
+SELECT )" STREAMLD_BOUNDS R"(, array_to_string(ARRAY(
+    SELECT sequence
+    FROM streamld.newest_per_key(s.id, greatest($2, s.floor), least($3, s.head), s.purged_through, NULL)
+    ORDER BY sequence
+    LIMIT $4), ',')
 FROM )" STREAMLD_STREAMS R"( AS s
-LEFT JOIN streamld.gateway_latest(s.id, greatest($2, s.horizon), least($3, s.head)) AS l (sequence) ON $4 > 0
-WHERE s.name = $1
-ORDER BY l.sequence
-LIMIT greatest($4, 1))";
+WHERE s.name = $1)";
 
-// The length of a compressed payload, or of one that is kept elsewhere, stands in its row.
+// octet_length() does not fetch or decompress a payload. An event with attributes counts with its
+// wrapper, whose own text has 28 bytes for JSON and 21 bytes otherwise.
 constexpr const char* sizes_statement = R"(
 SELECT e.size
 FROM streamld.stream AS s
 CROSS JOIN LATERAL (
-    SELECT sequence, octet_length(payload) AS size
+    SELECT sequence, octet_length(payload) + coalesce(
+        octet_length(attributes) + octet_length(coalesce(content_type, 'application/json'))
+            + CASE WHEN content_type NOT LIKE '%+json' THEN 21 ELSE 28 END, 0) AS size
     FROM streamld.event
     WHERE stream_id = s.id AND sequence > greatest($2, s.horizon) AND sequence <= least($3, s.head)
     ORDER BY sequence
@@ -96,10 +93,7 @@ ORDER BY e.sequence)";
 // Columns of a page's rows behind those of the bounds.
 enum page_column {
     epoch_column,
-    head_column,
-    horizon_column,
-    is_closed_column,
-    sequence_column,
+    sequence_column = bounds_columns,
     created_at_column,
     millisecond_column,
     is_snapshot_column,
@@ -107,6 +101,7 @@ enum page_column {
     content_type_column,
     key_column,
     payload_column,
+    attributes_column,
     found_column,
     scanned_column = found_column, // Of pages_statement.
 };
@@ -134,6 +129,15 @@ private:
     char* next_;
 };
 
+void wrap_event(event_page& page, event_view& event, std::string_view attributes) {
+    const wrapped_content wrapped = wrap({event.content_type, event.payload, attributes});
+    const std::size_t size = wrapped.payload.size();
+    const auto& copy = page.more_bytes.emplace_back(std::make_unique_for_overwrite<char[]>(size));
+    std::memcpy(copy.get(), wrapped.payload.data(), size);
+    event.content_type = wrapped.content_type;
+    event.payload = {copy.get(), size};
+}
+
 void fill_events(event_page& page, const result& rows, int first, int end) {
     page_arena arena(page, rows, first, end);
     page.events.reserve(static_cast<std::size_t>(end - first));
@@ -149,6 +153,8 @@ void fill_events(event_page& page, const result& rows, int first, int end) {
                                  : arena.keep(rows.bytes(row, content_type_column));
         event.key = arena.keep(rows.bytes(row, key_column));
         event.payload = arena.keep(rows.bytes(row, payload_column));
+        if (!rows.is_null(row, attributes_column))
+            wrap_event(page, event, rows.bytes(row, attributes_column));
     }
 }
 
@@ -179,7 +185,9 @@ query pages_query(const std::vector<read_request>& requests, std::size_t bytes_m
 query page_query(const read_request& request) {
     const bool is_range = request.offsets.empty();
     query page(
-        std::string(page_begin) + (is_range ? events_in_range : events_by_offset) + page_end
+        std::string(page_begin) + (is_range ? events_in_range : events_by_offset) +
+        (request.includes_kept ? and_untrimmed_or_kept : and_untrimmed) +
+        (is_range ? " ORDER BY sequence" : " ORDER BY place") + page_end
     );
     page.text(request.stream).integer(request.after).integer(request.through);
     page.integer(as_limit(std::min(request.events_max, page_events_max)))
@@ -244,9 +252,12 @@ awaitable<latest_offsets> find_latest(connection& db, latest_request request, de
     what.integer(as_limit(request.offsets_max));
     const result rows = co_await ask(db, std::move(what), deadline);
     latest_offsets found;
-    if (rows.rows() > 0) fill_bounds(found.bounds, rows, 0, epoch_column);
-    for (int row = 0; row < rows.rows() && !rows.is_null(row, sequence_column); ++row)
-        found.offsets.push_back(rows.integer(row, sequence_column));
+    if (rows.rows() == 0) co_return found;
+    fill_bounds(found.bounds, rows, 0, epoch_column);
+    const std::string_view list = rows.bytes(0, bounds_columns);
+    const char* const end = list.data() + list.size();
+    for (const char* next = list.data(); next < end; ++next)
+        next = std::from_chars(next, end, found.offsets.emplace_back()).ptr;
     co_return found;
 }
 

@@ -18,12 +18,11 @@ read_page(connection& db, read_request request, deadline_t deadline);
 [[nodiscard]] query page_query(const read_request& request);
 [[nodiscard]] event_page page_of(const result& rows, const read_request& request);
 
-/// As engine::read_many(), for requests without `offsets`. Needs the additions.
+/// As engine::read_many(), for requests without `offsets` or `includes_kept`.
 boost::asio::awaitable<std::vector<event_page>> read_pages(
     connection& db, std::vector<read_request> requests, std::size_t bytes_max, deadline_t deadline
 );
 
-/// Needs the additions.
 boost::asio::awaitable<latest_offsets>
 find_latest(connection& db, latest_request request, deadline_t deadline);
 

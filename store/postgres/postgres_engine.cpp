@@ -3,7 +3,6 @@
 #include "store/common/closer.hpp"
 #include "store/common/json_text.hpp"
 #include "store/common/silent_observer.hpp"
-#include "store/common/validation.hpp"
 #include "store/postgres/appender.hpp"
 #include "store/postgres/attributes.hpp"
 #include "store/postgres/caller_lane.hpp"
@@ -18,7 +17,6 @@
 #include "store/postgres/stream_reader.hpp"
 #include "store/postgres/sweeper.hpp"
 #include "store/postgres/transaction.hpp"
-#include "store/postgres/upkeep.hpp"
 #include "store/postgres/watcher.hpp"
 #include "store/postgres/writes.hpp"
 
@@ -67,14 +65,11 @@ public:
               health_,
               actions(true)
           ),
-          transactions_(loop_, callers_, actions(false)), sweeper_(loop_, background_),
-          notifier_(loop_, background_),
-          watcher_(loop_, listen_at_, background_, additions_, observer_, options_),
-          upkeep_(loop_, background_, additions_, watcher_.restores()),
-          lane_(loop_, callers_, [this] { renew_pools(); }),
-          reader_(lane_, additions_, watcher_.restores()),
-          journal_(loop_, lane_, callers_, additions_, watcher_.restores()),
-          measuring_(loop_.executor()) {
+          transactions_(loop_, callers_, actions(false)), notifier_(loop_, background_),
+          watcher_(loop_, listen_at_, background_, observer_, options_),
+          sweeper_(loop_, background_, watcher_.restores()),
+          lane_(loop_, callers_, [this] { renew_pools(); }), reader_(lane_, watcher_.restores()),
+          journal_(loop_, lane_, callers_, watcher_.restores()), measuring_(loop_.executor()) {
         for (pool* one : {&waiters_, &callers_, &background_})
             one->join_group_of(writers_);
         for (pool* one : {&writers_, &waiters_, &callers_, &background_})
@@ -90,7 +85,6 @@ public:
 
     awaitable<append_outcome> append(append_request request, deadline_t deadline) override {
         checked_append publish = check_append(std::move(request));
-        if (publish.request.closes && !can_close_.load()) co_await require_closing(deadline);
         const append_outcome outcome = co_await appender_.append(std::move(publish), deadline);
         co_return outcome;
     }
@@ -122,8 +116,6 @@ public:
     awaitable<std::vector<std::uint32_t>> payload_sizes(
         std::string stream, offset_t after, offset_t through, deadline_t deadline
     ) override {
-        require_stream_name(stream);
-        require_offset(after);
         auto work = [stream = std::move(stream), after, through, deadline](connection& db) {
             return read_payload_sizes(db, stream, after, through, deadline);
         };
@@ -131,7 +123,6 @@ public:
     }
 
     awaitable<std::optional<stream_info>> info(std::string stream, deadline_t deadline) override {
-        require_stream_name(stream);
         auto work = [stream = std::move(stream), deadline](connection& db) {
             return read_info(db, stream, deadline);
         };
@@ -174,7 +165,6 @@ public:
     }
 
     awaitable<created> create(std::string stream, deadline_t deadline) override {
-        require_stream_name(stream);
         auto work = [stream = std::move(stream), deadline](connection& db) {
             return create_stream(db, stream, deadline);
         };
@@ -183,38 +173,34 @@ public:
     }
 
     awaitable<trim_outcome> trim(trim_request request, deadline_t deadline) override {
-        require_valid(request);
         auto work = [this, request = std::move(request), deadline](connection& db) {
-            return postgres::trim(db, sweeper_, request, deadline);
+            return trim_and_sweep(db, request, deadline);
         };
         trim_outcome outcome = co_await lane_.write<trim_outcome>(std::move(work), deadline);
         co_return outcome;
     }
 
     awaitable<stream_info> delete_stream(delete_request request, deadline_t deadline) override {
-        require_valid(request);
         auto work = [this, request = std::move(request), deadline](connection& db) {
             return delete_and_tell(db, request, deadline);
         };
-        return write_with_additions<stream_info>(std::move(work), deadline);
+        return lane_.write<stream_info>(std::move(work), deadline);
     }
 
     awaitable<std::vector<retention_rule>>
     rules(bool of_prefixes, std::string from, std::size_t limit, deadline_t deadline) override {
         const retention_scope first{std::move(from), of_prefixes};
-        auto work = [this, first, limit, deadline](connection& db) {
-            return list_rules(db, additions_, first, limit, deadline);
+        auto work = [first, limit, deadline](connection& db) {
+            return list_rules(db, first, limit, deadline);
         };
         return lane_.look_up<std::vector<retention_rule>>(std::move(work), deadline);
     }
 
     awaitable<void> set_rule(retention_rule rule, deadline_t deadline) override {
-        require_valid(rule);
         return change_rule(set_rule_query(rule), deadline);
     }
 
     awaitable<void> remove_rule(retention_scope scope, deadline_t deadline) override {
-        require_valid(scope);
         return change_rule(remove_rule_query(scope), deadline);
     }
 
@@ -228,7 +214,6 @@ public:
 
     awaitable<std::optional<schema_rules>>
     schema_of(retention_scope scope, deadline_t deadline) override {
-        require_valid(scope);
         auto work = [scope = std::move(scope), deadline](connection& db) {
             return read_schema_of(db, scope, deadline);
         };
@@ -236,39 +221,31 @@ public:
     }
 
     awaitable<void> set_schema(schema_rule rule, deadline_t deadline) override {
-        require_valid(rule);
-        return change_schema(set_schema_query(rule), deadline);
+        return change_rule(set_schema_query(rule), deadline);
     }
 
     awaitable<void> remove_schema(retention_scope scope, deadline_t deadline) override {
-        require_valid(scope);
-        return change_schema(remove_schema_query(scope), deadline);
+        return change_rule(remove_schema_query(scope), deadline);
     }
 
     awaitable<described_stream>
     describe(std::string stream, std::vector<std::string> names, deadline_t deadline) override {
-        require_stream_name(stream);
-        auto work = [this, stream, names, deadline](connection& db) {
-            return describe_stream(db, additions_, stream, names, deadline);
+        auto work = [stream, names, deadline](connection& db) {
+            return describe_stream(db, stream, names, deadline);
         };
         return lane_.look_up<described_stream>(std::move(work), deadline);
     }
 
     awaitable<stream_info> amend(amend_request request, deadline_t deadline) override {
-        require_valid(request);
-        if (request.append.expected_head) require_offset(*request.append.expected_head);
         auto work = [this, request = std::move(request), deadline](connection& db) mutable {
             return amend_stream(db, actions(false), std::move(request), deadline);
         };
-        return write_with_additions<stream_info>(std::move(work), deadline);
+        return lane_.write<stream_info>(std::move(work), deadline);
     }
 
     awaitable<save_outcome> save_offset(
         std::string stream, std::string consumer, offset_t offset, deadline_t deadline
     ) override {
-        require_stream_name(stream);
-        require_consumer_name(consumer);
-        require_offset(offset);
         auto work = [stream = std::move(stream), consumer = std::move(consumer), offset, deadline](
                         connection& db
                     ) { return postgres::save_offset(db, stream, consumer, offset, deadline); };
@@ -278,8 +255,6 @@ public:
 
     awaitable<offset_t>
     get_offset(std::string stream, std::string consumer, deadline_t deadline) override {
-        require_stream_name(stream);
-        require_consumer_name(consumer);
         auto work = [stream = std::move(stream), consumer = std::move(consumer), deadline](
                         connection& db
                     ) { return read_saved_offset(db, stream, consumer, deadline); };
@@ -289,7 +264,6 @@ public:
 
     awaitable<std::vector<consumer_offset>>
     consumers(std::string stream, deadline_t deadline) override {
-        require_stream_name(stream);
         auto work = [stream = std::move(stream), deadline](connection& db) {
             return list_consumers(db, stream, deadline);
         };
@@ -310,8 +284,6 @@ public:
 
     awaitable<void>
     forget_consumer(std::string stream, std::string consumer, deadline_t deadline) override {
-        require_stream_name(stream);
-        require_consumer_name(consumer);
         auto work = [stream = std::move(stream), consumer = std::move(consumer), deadline](
                         connection& db
                     ) { return postgres::forget_consumer(db, stream, consumer, deadline); };
@@ -364,40 +336,11 @@ private:
         return what;
     }
 
-    /// Once it was found the schema keeps it; until then its owner may bring it at any time.
-    awaitable<void> require_closing(deadline_t deadline) {
-        auto work = [deadline](connection& db) { return can_close(db, deadline); };
-        const bool is_there = co_await lane_.look_up<bool>(std::move(work), deadline);
-        if (!is_there) throw cannot_close();
-        can_close_.store(true);
-    }
-
-    template <class T, class Work>
-    awaitable<T> write_with_additions(Work work, deadline_t deadline) {
-        auto checked = [this, work = std::move(work), deadline](connection& db) mutable {
-            return additions_.require_for(work(db), db, deadline);
-        };
-        return lane_.write<T>(std::move(checked), deadline);
-    }
-
-    static awaitable<result> write_schema(connection& db, query change, deadline_t deadline) {
-        co_await require_schema_table(db, deadline);
-        auto written = co_await write_patiently(db, std::move(change), deadline);
-        co_return written;
-    }
-
-    awaitable<void> change_schema(query change, deadline_t deadline) {
-        auto work = [change, deadline](connection& db) {
-            return write_schema(db, change, deadline);
-        };
-        co_await lane_.write<result>(std::move(work), deadline);
-    }
-
     awaitable<void> change_rule(query change, deadline_t deadline) {
         auto work = [change, deadline](connection& db) {
             return write_patiently(db, change, deadline);
         };
-        co_await write_with_additions<result>(std::move(work), deadline);
+        co_await lane_.write<result>(std::move(work), deadline);
     }
 
     awaitable<stream_info>
@@ -409,12 +352,18 @@ private:
         co_return gone.info;
     }
 
+    awaitable<trim_outcome>
+    trim_and_sweep(connection& db, trim_request request, deadline_t deadline) {
+        trim_outcome outcome = co_await postgres::trim(db, request, deadline);
+        if (!request.dry_run && outcome.removed > 0) sweeper_.note_trim(outcome.removed);
+        co_return outcome;
+    }
+
     void start() {
         appender_.start();
-        sweeper_.start();
         notifier_.start();
         watcher_.start();
-        upkeep_.start();
+        sweeper_.start();
         loop_.spawn(measure());
         for (pool* one : {&writers_, &callers_})
             loop_.spawn(open_first(*one));
@@ -446,10 +395,9 @@ private:
         measuring_.notify();
         transactions_.close();
         appender_.close();
-        sweeper_.close();
         notifier_.close();
         watcher_.close();
-        upkeep_.close();
+        sweeper_.close();
     }
 
     awaitable<nothing> probe_on_loop(deadline_t deadline) {
@@ -494,20 +442,17 @@ private:
     pool waiters_;
     pool callers_; // Everything callers await but publishes.
     pool background_;
-    known_additions additions_;
     write_health health_;
     appender appender_;
     transactions transactions_;
-    sweeper sweeper_;
     notifier notifier_;
     watcher watcher_;
-    upkeep upkeep_;
+    sweeper sweeper_;
     caller_lane lane_;
     stream_reader reader_;
     journal_reader journal_;
     signal measuring_;
     bool is_closing_ = false;
-    std::atomic<bool> can_close_{false};
     std::atomic<std::uint64_t> store_bytes_{0};
     std::mutex stopping_;
     closer closer_; // Last: it may still be stopping the others.
@@ -533,9 +478,7 @@ std::unique_ptr<engine> open_postgres_engine(
 ) {
     const dsn where = dsn::parse(url);
     silent_observer nobody;
-    std::string secret = prepare_database(
-        where, options.postgres.start_patience, observer != nullptr ? *observer : nobody
-    );
+    std::string secret = prepare_database(where, options, observer != nullptr ? *observer : nobody);
     return std::make_unique<postgres_engine>(where, options, observer, std::move(secret));
 }
 

@@ -1,6 +1,5 @@
 #pragma once
-// The Postgres engine: checks requests on the caller's thread, then works on a loop and thread of
-// its own, where libpq never blocks.
+// The Postgres engine: works on a loop and thread of its own, where libpq never blocks.
 
 #include "store/engine.hpp"
 #include "store/options.hpp"

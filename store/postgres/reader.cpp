@@ -28,12 +28,17 @@ void fill_bounds(stream_bounds& bounds, const result& rows, int row, int first) 
     bounds.head = rows.integer(row, first + 1);
     bounds.horizon = rows.integer(row, first + 2);
     bounds.is_closed = rows.boolean(row, first + 3);
+    const offset_t floor = rows.integer(row, first + 4);
+    bounds.kept_after = floor < bounds.horizon ? floor : offset_max;
+    bounds.purged_through = rows.integer(row, first + 5);
+    bounds.has_trimmed_snapshot = rows.boolean(row, first + 6);
 }
 
 void fill_info(stream_info& info, const result& rows, int row, int first) {
     fill_bounds(info.bounds, rows, row, first);
-    info.created_at = rows.integer(row, first + 4);
-    if (!rows.is_null(row, first + 5)) info.last_event_at = rows.integer(row, first + 5);
+    info.created_at = rows.integer(row, first + bounds_columns);
+    if (!rows.is_null(row, first + bounds_columns + 1))
+        info.last_event_at = rows.integer(row, first + bounds_columns + 1);
 }
 
 awaitable<found_moments> find_moments(
@@ -50,7 +55,7 @@ awaitable<found_moments> find_moments(
     fill_bounds(found.bounds, rows, 0, 0);
     if (moments.empty()) co_return found;
     for (int row = 0; row < rows.rows(); ++row)
-        found.offsets.push_back(rows.integer(row, 4));
+        found.offsets.push_back(rows.integer(row, bounds_columns));
     co_return found;
 }
 
@@ -71,7 +76,7 @@ read_info(connection& db, std::string stream, deadline_t deadline) {
 
 namespace {
 
-/// The statement that finds a start; its seventh column, where there is one, is what was looked
+/// The statement that finds a start; its extra column, where there is one, is what was looked
 /// for.
 query start_query(const std::string& stream, const start_point& start, const std::string& key) {
     const bool is_counted = start.kind == start_kind::last && start.value > 0 && !key.empty();
@@ -150,7 +155,9 @@ awaitable<position> locate_start(
         co_return found;
     }
     fill_info(found.info, rows, 0, 0);
-    if (rows.columns() > 6 && !rows.is_null(0, 6)) looked_for = rows.integer(0, 6);
+    if (rows.columns() > info_columns && !rows.is_null(0, info_columns))
+        looked_for = rows.integer(0, info_columns);
+    found.is_before_snapshot = start.kind == start_kind::snapshot && looked_for.has_value();
     const stream_bounds& bounds = found.info.bounds;
     found.after = start.kind == start_kind::last
                       ? start_of_last(bounds, start.value, key, looked_for)
@@ -164,7 +171,7 @@ namespace {
 
 /// Names are in byte order, so those with the prefix stand together.
 std::vector<stream_info> streams_in(const result& rows, std::string_view prefix) {
-    constexpr int name_column = 6;
+    constexpr int name_column = info_columns;
     std::vector<stream_info> found;
     for (int row = 0; row < rows.rows(); ++row) {
         if (!rows.bytes(row, name_column).starts_with(prefix)) break;
@@ -197,12 +204,6 @@ read_named_streams(connection& db, std::vector<std::string> names, deadline_t de
     co_return streams_in(rows, {});
 }
 
-awaitable<bool> can_close(connection& db, deadline_t deadline) {
-    query what(queries::can_close);
-    const result rows = co_await ask(db, std::move(what), deadline);
-    co_return rows.integer(0, 0) > 0;
-}
-
 awaitable<offset_t>
 read_saved_offset(connection& db, std::string stream, std::string consumer, deadline_t deadline) {
     query what(queries::find_consumer);
@@ -213,7 +214,7 @@ read_saved_offset(connection& db, std::string stream, std::string consumer, dead
 
 offset_t saved_offset_of(const result& rows) {
     if (rows.rows() == 0) throw unknown_stream();
-    return rows.is_null(0, 6) ? 0 : rows.integer(0, 6);
+    return rows.is_null(0, info_columns) ? 0 : rows.integer(0, info_columns);
 }
 
 awaitable<std::vector<consumer_offset>>

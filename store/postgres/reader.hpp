@@ -43,13 +43,13 @@ list_consumers(connection& db, std::string stream, deadline_t deadline);
 boost::asio::awaitable<std::vector<consumer_progress>>
 list_consumers_by_lag(connection& db, std::size_t limit, deadline_t deadline);
 
-/// Does the schema have the addition that lets streams end?
-boost::asio::awaitable<bool> can_close(connection& db, deadline_t deadline);
+inline constexpr int bounds_columns = 7;
+inline constexpr int info_columns = bounds_columns + 2;
 
-/// Columns epoch, head, horizon, is_closed from `first` on.
+/// Reads the columns of STREAMLD_BOUNDS, starting at `first`.
 void fill_bounds(stream_bounds& bounds, const result& rows, int row, int first);
 
-/// Columns epoch, head, horizon, is_closed, created_at, last_event_at from `first` on.
+/// Reads the same columns, followed by created_at and last_event_at.
 void fill_info(stream_info& info, const result& rows, int row, int first);
 
 } // namespace streamld::store::postgres

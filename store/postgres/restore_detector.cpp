@@ -1,8 +1,9 @@
 #include "store/postgres/restore_detector.hpp"
 
 #include "store/postgres/epochs.hpp"
+#include "store/postgres/schema.hpp"
 #include "store/postgres/sequence_repair.hpp"
-#include "store/postgres/sweeper.hpp"
+#include "store/postgres/writes.hpp"
 
 #include <algorithm>
 #include <limits>
@@ -33,12 +34,8 @@ SELECT
     (SELECT min(id) FROM streamld.stream_identity) IS NOT NULL,
     NOT current_setting('transaction_read_only')::boolean AND has_table_privilege('streamld.meta', 'UPDATE'),
     current_setting('synchronous_standby_names') <> '' AND current_setting('synchronous_commit') NOT IN ('off', 'local'),
-    (extract(epoch FROM clock_timestamp()) * 1000)::bigint)";
-
-constexpr const char* select_journal_head =
-    ", coalesce((SELECT head FROM streamld.journal_head ORDER BY head DESC LIMIT 1), -1)";
-
-constexpr const char* from_meta = R"(
+    (extract(epoch FROM clock_timestamp()) * 1000)::bigint,
+    coalesce((SELECT head FROM streamld.journal_head ORDER BY head DESC LIMIT 1), -1)
 FROM streamld.meta
 WHERE key IN ('epochs_renewed', 'journal_epoch', 'timeline', 'schema_version'))";
 
@@ -69,16 +66,6 @@ WHERE NOT EXISTS (SELECT 1 FROM streamld.deleted_stream AS d WHERE d.name = k.na
         OR (SELECT e.created_at * 1000 + coalesce(e.millisecond, 0)
             FROM streamld.event AS e
             WHERE e.stream_id = s.id AND e.sequence = k.head) > $4)
-LIMIT 1)";
-
-// The same for a schema without the additions, which has no deletions and may lack ends and
-// milliseconds.
-constexpr const char* find_missing_event_without_additions = R"(
-SELECT 1
-FROM unnest($1, $2, $3) AS k (name, head, has_ended)
-LEFT JOIN streamld.stream AS s ON s.name = k.name
-WHERE coalesce(s.head, 0) < k.head
-    OR (SELECT e.created_at * 1000 FROM streamld.event AS e WHERE e.stream_id = s.id AND e.sequence = k.head) > $4
 LIMIT 1)";
 
 /// Timelines of different clusters, as before and after pg_upgrade, cannot be compared.
@@ -142,7 +129,7 @@ awaitable<std::optional<restore_cause>> restore_detector::check(connection& db, 
         co_await renew(db, now, until);
     }
     if (!now.is_standby && now.is_complete) {
-        if (!is_verified() && now.journal_head) co_await repair_sequences(db, until);
+        if (!is_verified()) co_await repair_sequences(db, until);
         const std::string timeline = now.is_synchronous ? "" : now.timeline;
         if (now.is_writable && !now.timeline.empty() && timeline != now.recorded_timeline)
             co_await record_timeline(db, timeline, until);
@@ -155,8 +142,17 @@ awaitable<std::optional<restore_cause>> restore_detector::check(connection& db, 
 
 awaitable<restore_detector::database_state>
 restore_detector::read_state(connection& db, deadline_t until) {
-    const bool has_journal = co_await additions_.are_there(db, until);
-    query select(std::string(select_state) + (has_journal ? select_journal_head : "") + from_meta);
+    // A separate statement, because select_state fails on some stores in format 1.
+    query select_version("SELECT value FROM streamld.meta WHERE key = 'schema_version'");
+    const result version = co_await ask(db, std::move(select_version), until);
+    if (version.rows() > 0 && version.text(0, 0) != std::to_string(current_format))
+        throw error(
+            errc::foreign,
+            "the store now has format " + version.text(0, 0) +
+                "; if you have restored an older dump, run `streamld migrate`"
+        );
+
+    query select(select_state);
     database_state state;
     state.requested_at = std::chrono::steady_clock::now();
     const result row = co_await ask(db, std::move(select), until);
@@ -171,7 +167,7 @@ restore_detector::read_state(connection& db, deadline_t until) {
     state.is_writable = row.boolean(0, 8);
     state.is_synchronous = row.boolean(0, 9);
     state.server_time_ms = row.integer(0, 10);
-    if (has_journal) state.journal_head = row.integer(0, 11);
+    state.journal_head = row.integer(0, 11);
     if (known_) state.timeline = known_->timeline;
     co_return state;
 }
@@ -206,9 +202,8 @@ restore_detector::find_rollback(const database_state& now, std::int64_t journal_
     // Another process renewed the epochs, or a renewal was lost. renew() does nothing in the first
     // case.
     if (now.renewal != known_->renewal) return restore_cause::epochs_changed;
-    const bool has_journal = now.journal_head && known_->journal_head;
-    if (has_journal && *now.journal_head < journal_head) return restore_cause::journal_shortened;
-    const bool is_same_journal = has_journal && now.journal_epoch == known_->journal_epoch;
+    if (now.journal_head < journal_head) return restore_cause::journal_shortened;
+    const bool is_same_journal = now.journal_epoch == known_->journal_epoch;
     if (now.table_id != known_->table_id && !is_same_journal)
         return restore_cause::tables_recreated;
     return std::nullopt;
@@ -239,7 +234,7 @@ awaitable<bool> restore_detector::lacks_observed_events(
         written_by_ms = known_->server_time_ms + clock_tolerance_ms +
                         std::chrono::ceil<std::chrono::milliseconds>(elapsed).count();
     }
-    query find(now.journal_head ? find_missing_event : find_missing_event_without_additions);
+    query find(find_missing_event);
     find.array(std::move(streams)).array(std::move(heads)).array(std::move(ends));
     find.integer(written_by_ms);
     const result missing = co_await ask(db, std::move(find), until);
@@ -259,8 +254,7 @@ awaitable<void> restore_detector::renew(connection& db, database_state& now, dea
 bool restore_detector::accept(database_state now) {
     const bool had_journal = known_ && !known_->journal_epoch.empty();
     const bool has_new_epochs = had_journal && now.journal_epoch != known_->journal_epoch;
-    const bool has_journal_advanced =
-        !known_ || !now.journal_head || now.journal_head != known_->journal_head;
+    const bool has_journal_advanced = !known_ || now.journal_head != known_->journal_head;
     if (has_new_epochs || pending_loss_ || (known_ && now.renewal != known_->renewal)) {
         recent_heads_.clear();
         older_heads_.clear();
@@ -269,7 +263,7 @@ bool restore_detector::accept(database_state now) {
         // The journal advanced after the older heads were observed, so it now vouches for them.
         older_heads_ = std::exchange(recent_heads_, {});
     }
-    journal_head_ = std::max(journal_head_, now.journal_head.value_or(0));
+    journal_head_ = std::max(journal_head_, now.journal_head);
     pending_loss_.reset();
     is_standby_behind_ = false;
     known_ = std::move(now);

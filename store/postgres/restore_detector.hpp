@@ -17,7 +17,6 @@
 // records no timeline, because its failover loses nothing.
 
 #include "store/common/restore_cause.hpp"
-#include "store/postgres/known_additions.hpp"
 #include "store/postgres/libpq/connection.hpp"
 
 #include <boost/asio/awaitable.hpp>
@@ -33,8 +32,7 @@ namespace streamld::store::postgres {
 
 class restore_detector {
 public:
-    restore_detector(known_additions& additions, store_observer& observer)
-        : additions_(additions), observer_(observer) {}
+    explicit restore_detector(store_observer& observer) : observer_(observer) {}
 
     /// Returns the cause if epochs have changed since the last check, whether this call or another
     /// process changed them. Throws store::error; the next call then repeats the check.
@@ -66,7 +64,7 @@ private:
         std::string table_id; // Changes when the tables are created again, as by a dump.
         std::string renewal;  // The transaction that last renewed all epochs.
         std::string journal_epoch;
-        std::optional<std::int64_t> journal_head; // Empty if the schema has no journal.
+        std::int64_t journal_head = 0;
         std::string recorded_timeline;
         std::string timeline; // "system identifier/timeline"; empty if unknown.
         bool is_standby = false;
@@ -87,7 +85,6 @@ private:
     boost::asio::awaitable<void> renew(connection& db, database_state& now, deadline_t until);
     bool accept(database_state now);
 
-    known_additions& additions_;
     store_observer& observer_;
     std::optional<database_state> known_; // As of the last check that reached a result.
 

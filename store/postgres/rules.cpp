@@ -9,7 +9,8 @@ namespace streamld::store::postgres {
 namespace {
 
 constexpr const char* rules_statement = R"(
-SELECT is_prefix, name, count, age, bytes, expire_after, expire_at, guard_consumers
+SELECT is_prefix, name, count, age, bytes, expire_after, expire_at, guard_consumers,
+    keep_latest, keep_from_snapshot, tombstone_age
 FROM streamld.retention_rule
 WHERE is_prefix = $1 AND name >= $2
 ORDER BY name
@@ -42,13 +43,8 @@ schema_rules schemas_in(const result& rows) {
     return found;
 }
 
-boost::asio::awaitable<bool> has_schema_table(connection& db, deadline_t deadline) {
-    query what("SELECT to_regclass('streamld.schema_rule') IS NOT NULL");
-    const result rows = co_await ask(db, std::move(what), deadline);
-    co_return rows.boolean(0, 0);
-}
-
-/// Its first parameters are the stream and the prefix.
+/// The first parameters are the stream and the prefix. The statement must call its function in
+/// FROM, or reject_format_1() in the schema takes it for that of an old gateway.
 query query_about(const retention_scope& scope, const char* statement) {
     query call(statement);
     if (scope.is_prefix) {
@@ -62,16 +58,19 @@ query query_about(const retention_scope& scope, const char* statement) {
 } // namespace
 
 query set_rule_query(const retention_rule& rule) {
-    query call =
-        query_about(rule.scope, "SELECT streamld.set_retention($1, $2, $3, $4, $5, $6, $7, $8)");
+    query call = query_about(
+        rule.scope,
+        "SELECT FROM streamld.set_retention($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11)"
+    );
     for (const auto& limit : {rule.count, rule.age, rule.bytes, rule.expire_after, rule.expire_at})
         call.integer_or_null(limit);
-    call.boolean(rule.guard_consumers);
+    call.boolean(rule.guard_consumers).boolean(rule.keep_latest).boolean(rule.keep_from_snapshot);
+    call.integer_or_null(rule.tombstone_age);
     return call;
 }
 
 query remove_rule_query(const retention_scope& scope) {
-    return query_about(scope, "SELECT streamld.remove_retention($1, $2)");
+    return query_about(scope, "SELECT FROM streamld.remove_retention($1, $2)");
 }
 
 retention_rule rule_in(const result& rows, int row, int first) {
@@ -84,20 +83,16 @@ retention_rule rule_in(const result& rows, int row, int first) {
         ++column;
     }
     rule.guard_consumers = rows.boolean(row, column);
+    rule.keep_latest = rows.boolean(row, column + 1);
+    rule.keep_from_snapshot = rows.boolean(row, column + 2);
+    if (!rows.is_null(row, column + 3)) rule.tombstone_age = rows.integer(row, column + 3);
     return rule;
 }
 
-boost::asio::awaitable<std::vector<retention_rule>> list_rules(
-    connection& db,
-    known_additions& additions,
-    retention_scope from,
-    std::size_t limit,
-    deadline_t deadline
-) {
+boost::asio::awaitable<std::vector<retention_rule>>
+list_rules(connection& db, retention_scope from, std::size_t limit, deadline_t deadline) {
     if (!is_utf8(from.name)) throw error(errc::invalid_name, "the name is not valid UTF-8");
     std::vector<retention_rule> found;
-    const bool keeps_rules = co_await additions.are_there(db, deadline);
-    if (!keeps_rules) co_return found;
     query what(rules_statement);
     what.boolean(from.is_prefix).text(as_lower_bound(from.name)).integer(as_limit(limit));
     const result rows = co_await ask(db, std::move(what), deadline);
@@ -107,40 +102,30 @@ boost::asio::awaitable<std::vector<retention_rule>> list_rules(
 }
 
 query set_schema_query(const schema_rule& rule) {
-    query call = query_about(rule.scope, "SELECT streamld.set_schema($1, $2, $3, $4)");
+    query call = query_about(rule.scope, "SELECT FROM streamld.set_schema($1, $2, $3, $4)");
     call.text(rule.schema).text(rule.is_enforced ? "enforce" : "count");
     return call;
 }
 
 query remove_schema_query(const retention_scope& scope) {
-    return query_about(scope, "SELECT streamld.remove_schema($1, $2)");
-}
-
-boost::asio::awaitable<void> require_schema_table(connection& db, deadline_t deadline) {
-    const bool has_table = co_await has_schema_table(db, deadline);
-    if (!has_table) throw additions_missing();
+    return query_about(scope, "SELECT FROM streamld.remove_schema($1, $2)");
 }
 
 boost::asio::awaitable<std::optional<schema_rules>>
 read_schemas(connection& db, std::optional<std::int64_t> known_version, deadline_t deadline) {
-    schema_rules found;
-    const bool has_table = co_await has_schema_table(db, deadline);
-    if (has_table) {
-        query sum(schemas_version_statement);
-        const result version = co_await ask(db, std::move(sum), deadline);
-        if (known_version == version.integer(0, 0)) co_return std::nullopt;
-        query all(schemas_statement);
-        const result rows = co_await ask(db, std::move(all), deadline);
-        found = schemas_in(rows);
-    }
+
+    query sum(schemas_version_statement);
+    const result version = co_await ask(db, std::move(sum), deadline);
+    if (known_version == version.integer(0, 0)) co_return std::nullopt;
+    query all(schemas_statement);
+    const result rows = co_await ask(db, std::move(all), deadline);
+    schema_rules found = schemas_in(rows);
     if (known_version == found.version) co_return std::nullopt;
     co_return found;
 }
 
 boost::asio::awaitable<std::optional<schema_rules>>
 read_schema_of(connection& db, retention_scope scope, deadline_t deadline) {
-    const bool has_table = co_await has_schema_table(db, deadline);
-    if (!has_table) co_return schema_rules();
     query one(schema_of_scope_statement);
     one.boolean(scope.is_prefix).text(scope.name);
     const result rows = co_await ask(db, std::move(one), deadline);

@@ -1,33 +1,40 @@
 #pragma once
-// The one way in: prepare_database() checks that a database is fit and brings its schema up to
-// date. Blocking, on connections of its own; runs once before any loop. And the same as a script
-// for those who let nobody else change their schemas.
+// Checks that a database is suitable, and creates or migrates its schema. Blocking, on a connection
+// of its own. The same steps are available as scripts for psql.
 
-#include "store/engine.hpp"
-#include "store/postgres/libpq/dsn.hpp"
+#include "store/options.hpp"
+#include "store/postgres/operator_session.hpp"
 
 #include <chrono>
 #include <string>
 
 namespace streamld::store::postgres {
 
-/// Connects (again and again until `patience` is over while nobody answers or the server is
-/// starting), checks version and encoding, migrates where the schema is absent or older, and makes
-/// its additions where it may; the observer is told of waiting and of additions that are missing. A
-/// schema that is up to date is not written to. Returns the store's secret, which the first one who
-/// comes makes; empty where it cannot be written. Throws store::error with a detail for the
-/// operator.
-std::string
-prepare_database(const dsn& where, std::chrono::milliseconds patience, store_observer& observer);
+inline constexpr int current_format = 2;
 
-/// Would prepare_database() succeed? Changes nothing; what is in the way is thrown.
+/// Begins a transaction that holds the lock for schema changes, without the role's time limits.
+extern const char* const begin_schema_change;
+
+/// Connects with an application name that other processes do not take for a running gateway.
+[[nodiscard]] operator_session
+open_setup_session(const dsn& where, std::chrono::milliseconds timeout, store_observer& observer);
+
+/// Returns 0 if there is no schema. Throws if the format is unknown.
+[[nodiscard]] int read_format(const operator_session& db);
+
+/// Waits for the server, creates a missing schema, and migrates an older one if `options` allow it.
+/// Returns the store's secret, or nothing if there is none and it cannot be saved. Throws
+/// store::error with a detail for the operator.
+std::string
+prepare_database(const dsn& where, const open_options& options, store_observer& observer);
+
+/// Throws unless the database has a store, in any format, or this role can create one.
 void require_openable(const dsn& where, std::chrono::milliseconds patience);
 
-/// What prepare_database() does to an empty database, and the roles where they are wanted: for
-/// psql, in one transaction.
+/// The script that creates the schema in one transaction.
 [[nodiscard]] std::string schema_script(bool with_roles);
 
-/// Only the additions, for a database that has the schema; may be run again.
+/// The script that migrates an existing schema in one transaction. It is safe to run it again.
 [[nodiscard]] std::string additions_script();
 
 } // namespace streamld::store::postgres

@@ -44,8 +44,8 @@ WHERE c.oid = 'streamld.journal_queue'::regclass
         JOIN streamld.journal_queue AS q ON q.serial <= h.serial AND pg_visible_in_snapshot(q.written, h.snapshot))))";
 }
 
-// The advisory lock is that of gateway_place(). Rows that were queued on the new server move after
-// the replicated ones, which keeps each stream's entries in order.
+// The advisory lock is that of assign_positions(). Rows that were queued on the new server move
+// after the replicated ones, which keeps each stream's entries in order.
 std::string repair_statement() {
     return std::string(R"(
 DO $$
@@ -59,7 +59,7 @@ BEGIN
            sequence_values + R"() AS sequences;
     IF v.drawn_serial < v.stored_serial THEN
         UPDATE streamld.journal_queue SET serial = serial + v.stored_serial WHERE serial <= v.drawn_serial;
-        UPDATE streamld.leftover SET serial = serial + v.stored_serial WHERE serial <= v.drawn_serial;
+        UPDATE streamld.leftover SET serial = serial + v.stored_serial WHERE serial BETWEEN 1 AND v.drawn_serial;
         PERFORM setval('streamld.journal_serial', v.stored_serial + v.drawn_serial);
     END IF;
     IF v.drawn_id < v.stored_id THEN
@@ -95,10 +95,10 @@ boost::asio::awaitable<void> repair_sequences(connection& db, deadline_t until) 
 }
 
 void repair_sequences(const operator_session& db) {
-    const std::string is_primary_with_journal =
+    const std::string can_diagnose =
         db.value("SELECT NOT pg_is_in_recovery() AND "
-                 "has_table_privilege(to_regclass('streamld.journal_head'), 'SELECT')");
-    if (is_primary_with_journal != "t" || !needs_repair(db.value(diagnosis_query()))) return;
+                 "has_table_privilege('streamld.journal_head', 'SELECT')");
+    if (can_diagnose != "t" || !needs_repair(db.value(diagnosis_query()))) return;
     db.run(queries::begin);
     db.run(repair_statement());
     db.run(queries::commit);

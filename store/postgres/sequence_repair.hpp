@@ -10,11 +10,11 @@
 
 namespace streamld::store::postgres {
 
-/// Requires a primary server and a schema with the additions. Writes nothing if the sequences are
+/// Requires a primary server. Writes nothing if the sequences are
 /// correct. Throws store::error if they are not and the role does not own the schema.
 boost::asio::awaitable<void> repair_sequences(connection& db, deadline_t until);
 
-/// The same, blocking, for a start or a command. It skips a standby and a schema without a journal.
+/// The same, blocking, for a start or a command. It skips a standby.
 void repair_sequences(const operator_session& db);
 
 } // namespace streamld::store::postgres

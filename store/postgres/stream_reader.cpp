@@ -1,6 +1,5 @@
 #include "store/postgres/stream_reader.hpp"
 
-#include "store/common/validation.hpp"
 #include "store/postgres/deletion.hpp"
 #include "store/postgres/pages.hpp"
 #include "store/postgres/reader.hpp"
@@ -9,17 +8,7 @@
 
 namespace streamld::store::postgres {
 
-namespace {
-
 using boost::asio::awaitable;
-
-void require_readable(const read_request& request) {
-    require_stream_name(request.stream);
-    require_offset(request.after);
-    if (!request.key.empty()) require_key(request.key);
-}
-
-} // namespace
 
 awaitable<event_page>
 stream_reader::read_one(connection& db, read_request request, deadline_t deadline) {
@@ -32,16 +21,13 @@ stream_reader::read_one(connection& db, read_request request, deadline_t deadlin
 awaitable<std::vector<event_page>> stream_reader::read_several(
     connection& db, std::vector<read_request> requests, std::size_t bytes_max, deadline_t deadline
 ) {
-    std::vector<event_page> pages;
-    const bool is_able = co_await additions_.are_there(db, deadline);
-    if (is_able) pages = co_await read_pages(db, requests, bytes_max, deadline);
+    auto pages = co_await read_pages(db, requests, bytes_max, deadline);
     for (std::size_t i = 0; i < pages.size(); ++i)
         restores_.observe(requests[i].stream, pages[i].bounds.head, pages[i].bounds.is_closed);
     co_return pages;
 }
 
 awaitable<event_page> stream_reader::read(read_request request, deadline_t deadline) {
-    require_readable(request);
     const std::string stream = request.stream;
     auto work = [this, request = std::move(request), deadline](connection& db) {
         return read_one(db, request, deadline);
@@ -55,10 +41,8 @@ awaitable<std::vector<event_page>> stream_reader::read_together(
     std::vector<read_request> requests, std::size_t bytes_max, deadline_t deadline
 ) {
     std::vector<event_page> pages;
-    for (const read_request& request : requests) {
-        require_readable(request);
-        if (!request.offsets.empty()) co_return pages;
-    }
+    for (const read_request& request : requests)
+        if (!request.offsets.empty() || request.includes_kept) co_return pages;
     if (requests.empty()) co_return pages;
     auto work = [this, requests = std::move(requests), bytes_max, deadline](connection& db) {
         return read_several(db, requests, bytes_max, deadline);
@@ -69,11 +53,6 @@ awaitable<std::vector<event_page>> stream_reader::read_together(
 
 awaitable<position>
 stream_reader::locate(std::string stream, start_point start, std::string key, deadline_t deadline) {
-    require_stream_name(stream);
-    if (!key.empty()) require_key(key);
-    if (start.kind == start_kind::consumer) require_consumer_name(start.consumer);
-    if (start.kind == start_kind::after || start.kind == start_kind::last)
-        require_offset(start.value);
     auto work = [stream, start, key, deadline](connection& db) {
         return locate_start(db, stream, start, key, deadline);
     };
@@ -87,7 +66,6 @@ stream_reader::locate(std::string stream, start_point start, std::string key, de
 awaitable<found_moments> stream_reader::find_moments(
     std::string stream, std::vector<std::int64_t> moments, deadline_t deadline
 ) {
-    require_stream_name(stream);
     auto work = [stream, moments = std::move(moments), deadline](connection& db) {
         return postgres::find_moments(db, stream, moments, deadline);
     };
@@ -97,10 +75,8 @@ awaitable<found_moments> stream_reader::find_moments(
 }
 
 awaitable<latest_offsets> stream_reader::find_latest(latest_request request, deadline_t deadline) {
-    require_stream_name(request.stream);
-    require_offset(request.after);
-    auto work = [this, request, deadline](connection& db) {
-        return additions_.require_for(postgres::find_latest(db, request, deadline), db, deadline);
+    auto work = [request, deadline](connection& db) {
+        return postgres::find_latest(db, request, deadline);
     };
     auto found = co_await lane_.look_up<latest_offsets>(std::move(work), deadline);
     if (!found.bounds.exists) found.bounds = co_await missing(request.stream, deadline);
@@ -108,8 +84,8 @@ awaitable<latest_offsets> stream_reader::find_latest(latest_request request, dea
 }
 
 awaitable<stream_bounds> stream_reader::missing(std::string stream, deadline_t deadline) {
-    auto work = [this, stream = std::move(stream), deadline](connection& db) {
-        return bounds_of_missing(db, additions_, stream, deadline);
+    auto work = [stream = std::move(stream), deadline](connection& db) {
+        return bounds_of_missing(db, stream, deadline);
     };
     return lane_.look_up<stream_bounds>(std::move(work), deadline);
 }

@@ -1,9 +1,8 @@
 #pragma once
-// The engine's reads that answer with a stream's bounds: it checks each request, and where the
+// The engine's reads that answer with a stream's bounds: where the
 // stream is missing it looks whether it was deleted. The engine owns it; any thread.
 
 #include "store/postgres/caller_lane.hpp"
-#include "store/postgres/known_additions.hpp"
 #include "store/postgres/restore_detector.hpp"
 
 #include <string>
@@ -13,13 +12,12 @@ namespace streamld::store::postgres {
 
 class stream_reader {
 public:
-    stream_reader(caller_lane& lane, known_additions& additions, restore_detector& restores)
-        : lane_(lane), additions_(additions), restores_(restores) {}
+    stream_reader(caller_lane& lane, restore_detector& restores)
+        : lane_(lane), restores_(restores) {}
 
     boost::asio::awaitable<event_page> read(read_request request, deadline_t deadline);
 
-    /// As engine::read_many(), in one statement. No pages where the requests or the schema do not
-    /// allow that.
+    /// As engine::read_many(), in one statement. No pages where the requests do not allow that.
     boost::asio::awaitable<std::vector<event_page>>
     read_together(std::vector<read_request> requests, std::size_t bytes_max, deadline_t deadline);
 
@@ -45,7 +43,6 @@ private:
     boost::asio::awaitable<stream_bounds> missing(std::string stream, deadline_t deadline);
 
     caller_lane& lane_;
-    known_additions& additions_;
     restore_detector& restores_;
 };
 

@@ -1,10 +1,10 @@
 #include "store/postgres/sweeper.hpp"
 
-#include "store/postgres/queries.hpp"
+#include "store/postgres/journal.hpp"
+#include "store/postgres/writes.hpp"
 
 #include <algorithm>
 #include <utility>
-#include <vector>
 
 namespace streamld::store::postgres {
 
@@ -12,123 +12,73 @@ namespace {
 
 using clock = std::chrono::steady_clock;
 
-// What is deleted in one transaction. Publishers' commits wait until the server's log of it is on
-// the disk, too; so pieces are small, and most of the time belongs to others.
-constexpr std::int64_t piece_rows = 2000;
-constexpr std::int64_t piece_bytes = 1024 * 1024;
-// Times as long as the piece took, unless trims come faster.
-constexpr int rest_share = 3;
-constexpr std::chrono::milliseconds rest_most{100}; // A piece may have waited for a slow disk.
-constexpr std::size_t finished_max = 10'000;        // Beyond that all are forgotten.
-constexpr std::chrono::seconds sweep_patience{30};
-constexpr std::chrono::seconds pause_after_fault{5};
+// 2,000 rows or 1 MB per transaction. Publishers' commits wait until its WAL is on disk too.
+constexpr std::int64_t step_budget = 2000;
+// A pause lasts this many times as long as the step before it, which may have waited for the disk.
+constexpr int pause_factor = 2;
+constexpr std::chrono::milliseconds sweep_pause_max{100};
+constexpr std::chrono::seconds sweep_interval{1};
+constexpr std::chrono::seconds sweep_timeout{30};
 
 } // namespace
 
-boost::asio::awaitable<result> write_locally(connection& db, query rows, deadline_t until) {
-    std::vector<query> pipeline;
-    pipeline.emplace_back(queries::begin);
-    pipeline.emplace_back(queries::commit_locally);
-    pipeline.push_back(std::move(rows));
-    pipeline.emplace_back(queries::commit);
-    std::vector<result> results = co_await db.exchange(std::move(pipeline), until);
-    co_return std::move(results.at(2));
-}
-
-sweeper::sweeper(engine_loop& loop, pool& background)
-    : loop_(loop), background_(background), changed_(loop.executor()) {}
-
 void sweeper::start() {
-    loop_.spawn(serve());
+    loop_.spawn(run());
 }
 
-void sweeper::add(std::int64_t stream_id, offset_t before, offset_t horizon) {
-    const auto same = [stream_id](const trimmed& one) { return one.stream_id == stream_id; };
-    if (const auto found = std::ranges::find_if(left_, same); found != left_.end()) {
-        // Twice what was added, so that it keeps up with many small trims, and rests in a great
-        // one.
-        const offset_t added = std::max<offset_t>(horizon - found->horizon, 0);
-        found->hurries_to = std::max(found->hurries_to, found->events_done) + 2 * added;
-        found->horizon += added;
-        return;
-    }
-    trimmed& added = left_.emplace_back();
-    // Rows below a horizon that somebody else has moved may be left.
-    if (const auto done = finished_.find(stream_id);
-        done != finished_.end() && done->second.horizon == before)
-        added = done->second;
-    added.stream_id = stream_id;
-    added.horizon = horizon;
-    added.hurries_to = 0;
-    changed_.notify();
+void sweeper::note_trim(std::int64_t events) noexcept {
+    // A single large trim is swept slowly, but the sweeper must keep up with a series of trims. An
+    // event can also have a journal entry and an idempotency key.
+    if (!is_idle_) backlog_ += 4 * events;
+    needs_round_ = true;
+    wakeup_.notify();
 }
 
 void sweeper::close() noexcept {
     is_closing_ = true;
-    changed_.notify();
+    wakeup_.notify();
 }
 
-boost::asio::awaitable<void> sweeper::serve() {
+boost::asio::awaitable<void> sweeper::run() {
+    clock::duration pause = sweep_interval;
     while (!is_closing_) {
-        auto next = deadline_t::max();
+        co_await wakeup_.wait(clock::now() + pause);
+        if (is_closing_) break;
+        const auto started = clock::now();
+        bool has_more = false;
         try {
-            if (!has_looked_) co_await find_unfinished();
-            if (!left_.empty()) {
-                const auto begun = clock::now();
-                // add() leaves the first where it is.
-                const bool is_done = co_await delete_piece(left_.front());
-                const auto ended = clock::now();
-                next = ended;
-                if (left_.front().events_done >= left_.front().hurries_to)
-                    next += std::min<clock::duration>(rest_share * (ended - begun), rest_most);
-                if (is_done) finish_first();
-            }
+            has_more = co_await take_step();
         } catch (const error&) {
-            // Whether writes work is for others to tell; the rows can wait.
-            next = clock::now() + pause_after_fault;
+            // The watcher and the appender report outages. The work is retried after the interval.
         }
-        if (!is_closing_) co_await changed_.wait(next);
+        is_idle_ = !has_more;
+        backlog_ = is_idle_ ? 0 : std::max<std::int64_t>(backlog_ - step_budget, 0);
+        pause = std::min<clock::duration>(pause_factor * (clock::now() - started), sweep_pause_max);
+        if (backlog_ > 0) pause = {};
+        if (is_idle_) pause = sweep_interval;
     }
 }
 
-boost::asio::awaitable<void> sweeper::find_unfinished() {
-    const auto until = clock::now() + sweep_patience;
-    lease db = co_await background_.acquire(until);
-    query what(queries::unfinished_trims);
-    const result rows = co_await ask(*db, std::move(what), until);
-    for (int row = 0; row < rows.rows(); ++row)
-        add(rows.integer(row, 0), 0, rows.integer(row, 1));
-    has_looked_ = true;
-}
+/// Returns true if there is more to do.
+boost::asio::awaitable<bool> sweeper::take_step() {
+    const auto until = clock::now() + sweep_timeout;
+    const lease db = co_await background_.acquire(until);
+    // Advancing the journal before the check would hide that it has moved back.
+    if (!restores_.is_verified()) co_return false;
 
-void sweeper::finish_first() {
-    trimmed& done = left_.front();
-    done.events_done = done.horizon;
-    if (finished_.size() >= finished_max) finished_.clear();
-    finished_.insert_or_assign(done.stream_id, done);
-    left_.pop_front();
-}
+    auto placed = placing::done;
+    if (clock::now() >= next_placing_) {
+        placed = co_await place_entries(*db, false, until);
+        if (placed != placing::unfinished) next_placing_ = clock::now() + sweep_interval;
+    }
 
-/// True when nothing is left.
-boost::asio::awaitable<bool> sweeper::delete_piece(trimmed& what) {
-    const auto until = clock::now() + sweep_patience;
-    const offset_t horizon = what.horizon; // Another trim may move it meanwhile.
-    lease db = co_await background_.acquire(until);
-    query events(queries::delete_events);
-    events.integer(what.stream_id)
-        .integer(horizon)
-        .integer(what.events_done)
-        .integer(piece_rows)
-        .integer(piece_bytes);
-    const result gone = co_await write_locally(*db, std::move(events), until);
-    what.events_done = std::max(what.events_done, offset_t{gone.integer(0, 1)});
-    if (gone.integer(0, 0) > 0) co_return false;
-    query keys(queries::delete_idempotency);
-    keys.integer(what.stream_id).integer(horizon).integer(what.keys_done).integer(piece_rows);
-    const result forgotten = co_await write_locally(*db, std::move(keys), until);
-    what.keys_done = std::max(what.keys_done, offset_t{forgotten.integer(0, 1)});
-    const bool is_done = what.horizon == horizon && forgotten.integer(0, 0) < piece_rows;
-    co_return is_done;
+    if (!next_task_) needs_round_ = false;
+    query sweep("SELECT next_serial, is_unfinished FROM streamld.sweep($1, $2)");
+    sweep.integer_or_null(next_task_).integer(step_budget);
+    const result swept = co_await write_locally(*db, std::move(sweep), until);
+    next_task_ = swept.is_null(0, 0) ? std::nullopt : std::optional(swept.integer(0, 0));
+    needs_round_ = needs_round_ || swept.boolean(0, 1);
+    co_return placed == placing::unfinished || next_task_.has_value() || needs_round_;
 }
 
 } // namespace streamld::store::postgres

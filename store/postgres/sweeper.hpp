@@ -1,52 +1,43 @@
 #pragma once
-// Deletes the rows of trimmed events, which the horizon hides already, in short transactions; at
-// the start also those that an earlier run has left. No row is looked at again once it was deleted:
-// while a snapshot is open anywhere, it still stands in the index. The engine's loop.
+// Background work in short transactions: assigns journal positions, and runs streamld.sweep(),
+// which deletes the rows of trimmed events and deleted streams. The tasks are stored in the
+// database, so they survive a crash and any gateway can do them. Runs on the engine's loop.
 
 #include "store/postgres/engine_loop.hpp"
 #include "store/postgres/libpq/pool.hpp"
+#include "store/postgres/restore_detector.hpp"
 
-#include <deque>
-#include <unordered_map>
+#include <cstdint>
+#include <optional>
 
 namespace streamld::store::postgres {
 
-/// Runs a write that can safely be repeated, in a transaction that does not wait for a standby.
-boost::asio::awaitable<result> write_locally(connection& db, query rows, deadline_t until);
-
 class sweeper {
 public:
-    sweeper(engine_loop& loop, pool& background);
+    sweeper(engine_loop& loop, pool& background, const restore_detector& restores)
+        : loop_(loop), background_(background), restores_(restores), wakeup_(loop.executor()) {}
 
     void start();
-    /// `before`: the horizon that this trim has moved.
-    void add(std::int64_t stream_id, offset_t before, offset_t horizon);
+
+    /// Reports that this engine has trimmed so many events.
+    void note_trim(std::int64_t events) noexcept;
+
     void close() noexcept;
 
 private:
-    struct trimmed {
-        std::int64_t stream_id = 0;
-        offset_t horizon = 0;
-        // How far events and idempotency keys are deleted.
-        offset_t events_done = 0;
-        offset_t keys_done = 0;
-        // Up to here without rests: another trim has come before these rows were gone.
-        offset_t hurries_to = 0;
-    };
-
-    boost::asio::awaitable<void> serve();
-    boost::asio::awaitable<void> find_unfinished();
-    void finish_first();
-    boost::asio::awaitable<bool> delete_piece(trimmed& what);
+    boost::asio::awaitable<void> run();
+    boost::asio::awaitable<bool> take_step();
 
     engine_loop& loop_;
     pool& background_;
-    std::deque<trimmed> left_; // One for each stream.
-    // By stream: where the next trim goes on.
-    std::unordered_map<std::int64_t, trimmed> finished_;
-    signal changed_;
-    bool has_looked_ = false;
+    const restore_detector& restores_;
+    deadline_t next_placing_{};
+    std::optional<std::int64_t> next_task_; // Empty between two rounds through the tasks.
+    std::int64_t backlog_ = 0;              // The budget to spend without pauses.
+    bool needs_round_ = false;              // Another round must follow the current one.
+    bool is_idle_ = true;
     bool is_closing_ = false;
+    signal wakeup_;
 };
 
 } // namespace streamld::store::postgres

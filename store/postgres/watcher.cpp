@@ -38,15 +38,13 @@ watcher::watcher(
     engine_loop& loop,
     const dsn& listen_at,
     pool& background,
-    known_additions& additions,
     store_observer& observer,
     const open_options& options
 )
-    : loop_(loop), listen_at_(listen_at), background_(background), additions_(additions),
-      observer_(observer), options_(options), poll_trouble_(observer, reminder),
-      listen_trouble_(observer), restores_(additions, observer),
-      name_(std::to_string(std::random_device{}())), poll_now_(loop.executor()),
-      closing_(loop.executor()), looked_(loop.executor()) {}
+    : loop_(loop), listen_at_(listen_at), background_(background), observer_(observer),
+      options_(options), poll_trouble_(observer, reminder), listen_trouble_(observer),
+      restores_(observer), name_(std::to_string(std::random_device{}())),
+      poll_now_(loop.executor()), closing_(loop.executor()), looked_(loop.executor()) {}
 
 void watcher::start() {
     loop_.spawn(poll());
@@ -120,7 +118,6 @@ boost::asio::awaitable<void> watcher::poll() {
             poll_trouble_.raise(fault->what, "cannot poll for new events: " + fault->words);
             // Another server may answer next time, with other transaction numbers.
             snapshot_.clear();
-            additions_.forget();
             must_look_ = looks_wanted_ > looks_begun_;
             restores_.note_outage();
         } else {
@@ -164,12 +161,6 @@ boost::asio::awaitable<void> watcher::look() {
     const auto until = clock::now() + watch_patience;
     lease db = co_await background_.acquire(until);
     const bool is_first = snapshot_.empty();
-    std::string snapshot;
-    if (is_first) {
-        query now(queries::current_snapshot);
-        const result row = co_await ask(*db, std::move(now), until);
-        snapshot = row.text(0, 0);
-    }
     const auto restore = co_await restores_.check(*db, until);
     if (restore) {
         tell_restored(*restore);
@@ -178,16 +169,18 @@ boost::asio::awaitable<void> watcher::look() {
     // What is told from here on may be newer than the answer, and then must not be told again.
     heads_.age();
     if (is_first) {
-        snapshot_ = std::move(snapshot);
+        query now(queries::current_snapshot);
+        const result row = co_await ask(*db, std::move(now), until);
+        snapshot_ = row.text(0, 0);
+        journal_head_ = row.integer(0, 1);
         observer_.look_at_all();
         co_return;
     }
-    const bool has_additions = co_await additions_.are_there(*db, until);
-    const char* const deletions = has_additions ? queries::and_deleted_streams : "";
-    query changes(std::string(queries::changed_streams) + deletions + " LIMIT $2");
-    changes.text(snapshot_).integer(changed_max + 1);
+    query changes(queries::changed_streams);
+    changes.text(snapshot_).integer(journal_head_).integer(changed_max + 1);
     const result rows = co_await ask(*db, std::move(changes), until);
     snapshot_ = rows.text(0, 0);
+    journal_head_ = rows.integer(0, 1);
     if (rows.rows() > changed_max) {
         observer_.look_at_all();
         co_return;
@@ -200,15 +193,15 @@ void watcher::tell_changes(const result& rows) {
     std::vector<store_observer::grown_stream> deleted;
     std::vector<store_observer::grown_stream> grown;
     for (int row = 0; row < rows.rows(); ++row) {
-        if (rows.is_null(row, 1)) continue;
+        if (rows.is_null(row, 2)) continue;
         store_observer::grown_stream change;
-        change.stream = rows.text(row, 1);
-        change.head = rows.integer(row, 2);
-        change.is_closed = rows.boolean(row, 3);
-        change.is_deleted = !rows.is_null(row, 4);
+        change.stream = rows.text(row, 2);
+        change.head = rows.integer(row, 3);
+        change.is_closed = rows.boolean(row, 4);
+        change.is_deleted = !rows.is_null(row, 5);
         if (!change.is_deleted) {
             grown.push_back(std::move(change));
-        } else if (heads_.add_deletion(change.stream, change.head, rows.integer(row, 4))) {
+        } else if (heads_.add_deletion(change.stream, change.head, rows.integer(row, 5))) {
             restores_.observe(change.stream, change.head, true);
             deleted.push_back(std::move(change));
         }
@@ -219,7 +212,6 @@ void watcher::tell_changes(const result& rows) {
 
 void watcher::tell_restored(restore_cause cause) {
     heads_.clear();
-    additions_.forget();
     snapshot_.clear(); // The next look, at once, begins anew.
     poke();
     observer_.restored();

@@ -28,7 +28,6 @@ public:
         engine_loop& loop,
         const dsn& listen_at,
         pool& background,
-        known_additions& additions,
         store_observer& observer,
         const open_options& options
     );
@@ -83,14 +82,14 @@ private:
     engine_loop& loop_;
     const dsn& listen_at_;
     pool& background_;
-    known_additions& additions_;
     store_observer& observer_;
     const open_options& options_;
     trouble_report poll_trouble_;
     trouble_report listen_trouble_;
 
-    std::string snapshot_; // Of the last poll; empty: look at everything.
-    known_heads heads_;    // Told lately.
+    std::string snapshot_;          // Of the last poll; empty: look at everything.
+    std::int64_t journal_head_ = 0; // In that snapshot.
+    known_heads heads_;             // Told lately.
     restore_detector restores_;
     std::unique_ptr<connection> ear_;
     std::string name_; // Tells its questions from those of other gateways.

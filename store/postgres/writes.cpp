@@ -31,16 +31,11 @@ std::vector<query> patiently(query what, deadline_t deadline) {
     return pipeline;
 }
 
-query trim_query(const trim_request& request, deadline_t deadline) {
-    // A dry run locks nothing; the head that it was judged by comes with its answer.
-    const bool is_conditional = request.expected_head && !request.dry_run;
-    query call(is_conditional ? queries::trim_at_head : queries::trim);
-    call.text(request.stream)
-        .integer(request.through)
-        .boolean(request.dry_run)
-        .boolean(request.guard_consumers)
-        .small(static_cast<std::int32_t>(lock_patience(deadline).count()));
-    if (is_conditional) call.integer(*request.expected_head);
+query trim_query(const trim_request& request) {
+    query call(queries::trim);
+    call.text(request.stream).integer(request.through).boolean(request.dry_run);
+    call.boolean(request.guard_consumers).integer_or_null(request.expected_head);
+    call.boolean(request.keep_latest).integer(request.tombstone_age);
     return call;
 }
 
@@ -57,6 +52,16 @@ std::vector<query> begin_patiently(deadline_t deadline) {
 awaitable<result> write_patiently(connection& db, query what, deadline_t deadline) {
     auto pipeline = patiently(std::move(what), deadline);
     std::vector<result> results = co_await db.exchange(std::move(pipeline), deadline);
+    co_return std::move(results.at(2));
+}
+
+awaitable<result> write_locally(connection& db, query rows, deadline_t until) {
+    std::vector<query> pipeline;
+    pipeline.emplace_back(queries::begin);
+    pipeline.emplace_back(queries::commit_locally);
+    pipeline.push_back(std::move(rows));
+    pipeline.emplace_back(queries::commit);
+    std::vector<result> results = co_await db.exchange(std::move(pipeline), until);
     co_return std::move(results.at(2));
 }
 
@@ -112,11 +117,10 @@ forget_consumer(connection& db, std::string stream, std::string consumer, deadli
     co_return nothing{};
 }
 
-awaitable<trim_outcome>
-trim(connection& db, sweeper& rows, trim_request request, deadline_t deadline) {
+awaitable<trim_outcome> trim(connection& db, trim_request request, deadline_t deadline) {
     query behind(queries::consumers_below);
     behind.text(request.stream).integer(request.through);
-    auto pipeline = patiently(trim_query(request, deadline), deadline);
+    auto pipeline = patiently(trim_query(request), deadline);
     pipeline.insert(std::prev(pipeline.end()), std::move(behind));
     const std::vector<result> results = co_await db.exchange(std::move(pipeline), deadline);
     const result& moved = results.at(2);
@@ -124,9 +128,9 @@ trim(connection& db, sweeper& rows, trim_request request, deadline_t deadline) {
     trim_outcome outcome;
     outcome.removed = moved.integer(0, 1);
     outcome.info.stream = std::move(request.stream);
-    fill_info(outcome.info, moved, 0, 3);
+    fill_info(outcome.info, moved, 0, 2);
     const offset_t head = outcome.info.bounds.head;
-    if (request.expected_head && *request.expected_head != head) throw another_head(head);
+    if (moved.integer(0, 0) == 3) throw another_head(head);
     if (moved.integer(0, 0) == 2) throw consumers_behind(head);
     const result& consumers = results.at(3);
     for (int row = 0; row < consumers.rows(); ++row) {
@@ -134,9 +138,6 @@ trim(connection& db, sweeper& rows, trim_request request, deadline_t deadline) {
         added.consumer = consumers.text(row, 0);
         added.offset = consumers.integer(row, 1);
     }
-    const offset_t horizon = outcome.info.bounds.horizon;
-    if (outcome.removed > 0 && !request.dry_run)
-        rows.add(moved.integer(0, 2), horizon - outcome.removed, horizon);
     co_return outcome;
 }
 

@@ -2,9 +2,9 @@
 // Writes beside publishing, one statement each: their calls and what the answers mean. The engine's
 // loop; throws store::error.
 
+#include "store/common/worker.hpp"
 #include "store/engine.hpp"
 #include "store/postgres/libpq/connection.hpp"
-#include "store/postgres/sweeper.hpp"
 
 #include <boost/asio/awaitable.hpp>
 
@@ -18,6 +18,9 @@ namespace streamld::store::postgres {
 
 /// One statement as such a transaction.
 boost::asio::awaitable<result> write_patiently(connection& db, query what, deadline_t deadline);
+
+/// Runs a write that can safely be repeated, in a transaction that does not wait for a standby.
+boost::asio::awaitable<result> write_locally(connection& db, query rows, deadline_t until);
 
 [[nodiscard]] query
 save_offset_query(const std::string& stream, const std::string& consumer, offset_t offset);
@@ -35,7 +38,7 @@ forget_consumer(connection& db, std::string stream, std::string consumer, deadli
 
 /// Moves the horizon; the rows behind it are the sweeper's.
 boost::asio::awaitable<trim_outcome>
-trim(connection& db, sweeper& rows, trim_request request, deadline_t deadline);
+trim(connection& db, trim_request request, deadline_t deadline);
 
 /// Throws unless a write succeeds.
 boost::asio::awaitable<nothing> touch_probe(connection& db, deadline_t deadline);

@@ -2,7 +2,6 @@
 
 #include "store/common/refusals.hpp"
 #include "store/postgres/attributes.hpp"
-#include "store/postgres/known_additions.hpp"
 
 #include <utility>
 
@@ -18,8 +17,7 @@ SET epoch = $3
 WHERE name = $1 AND epoch = $2
 RETURNING id)";
 
-constexpr const char* can_rewind = "SELECT to_regproc('streamld.gateway_rewind') IS NOT NULL";
-constexpr const char* rewind_copy = "SELECT streamld.gateway_rewind($1, $2, $3, $4)";
+constexpr const char* rewind_copy = "SELECT streamld.rewind_copy($1, $2, $3, $4)";
 
 constexpr const char* find_note = R"(
 SELECT value
@@ -48,7 +46,6 @@ bool try_adopt(blocking_connection& db, const stream_info& stream, const stream_
 }
 
 bool try_rewind(blocking_connection& db, const stream_info& stream, const stream_bounds& before) {
-    if (!db.ask(query(can_rewind)).boolean(0, 0)) throw additions_missing();
     query call(rewind_copy);
     call.text(stream.stream).text(before.epoch).integer(before.head);
     call.integer(stream.bounds.exists ? 0 : stream.bounds.head);

@@ -45,7 +45,7 @@ list_attributes(blocking_connection& db, const std::string& stream, const std::s
 }
 
 query carry_deletion_query(const deleted_stream& gone) {
-    query call("SELECT streamld.gateway_carry_deletion($1, $2)");
+    query call("SELECT streamld.import_deletion($1, $2)");
     call.text(gone.stream).integer(gone.head);
     return call;
 }

@@ -5,10 +5,10 @@
 #include "store/options.hpp"
 #include "store/postgres/admin/carried_copies.hpp"
 #include "store/postgres/admin/carried_lives.hpp"
-#include "store/postgres/append_group.hpp"
 #include "store/postgres/attributes.hpp"
 #include "store/postgres/blocking_connection.hpp"
 #include "store/postgres/deletion.hpp"
+#include "store/postgres/event_columns.hpp"
 #include "store/postgres/pages.hpp"
 #include "store/postgres/queries.hpp"
 #include "store/postgres/reader.hpp"
@@ -51,30 +51,24 @@ constexpr const char* lock_stream = "SELECT id, head FROM streamld.lock_stream($
 
 constexpr const char* carry_events = R"(
 INSERT INTO streamld.event
-    (stream_id, sequence, created_at, is_snapshot, is_checked, content_type, key, payload, millisecond)
+    (stream_id, sequence, created_at, is_snapshot, is_validated, key, millisecond, content_type, payload, attributes)
 SELECT $1, u.*
-FROM unnest($2::bigint[], $3::bigint[], $4::boolean[], $5::boolean[], $6::text[], $7::text[], $8::bytea[], $9::int[]) AS u)";
-
-// The same where the schema lacks the addition with the milliseconds; $9 is not looked at.
-constexpr const char* carry_whole_seconds = R"(
-INSERT INTO streamld.event (stream_id, sequence, created_at, is_snapshot, is_checked, content_type, key, payload)
-SELECT $1, u.*
-FROM unnest($2::bigint[], $3::bigint[], $4::boolean[], $5::boolean[], $6::text[], $7::text[], $8::bytea[]) AS u)";
-
-constexpr const char* has_milliseconds = R"(
-SELECT count(*)
-FROM pg_attribute
-WHERE attrelid = 'streamld.event'::regclass AND attname = 'millisecond')";
+FROM unnest($2, $3, $4, $5, $6, $7, $8, $9, $10) AS u)";
 
 constexpr const char* raise_stream = R"(
+WITH queued AS (
+    INSERT INTO streamld.journal_queue (stream_ids, afters, throughs, kind)
+    SELECT ARRAY[id], ARRAY[head], ARRAY[$2], 0
+    FROM streamld.stream
+    WHERE id = $1 AND head < $2
+)
 UPDATE streamld.stream_head
-SET head = greatest(head, $2),
-    horizon = greatest(horizon, $3),
-    last_event_at = greatest(last_event_at, $4),
-    changed = pg_current_xact_id()
+SET head = greatest(head, $2), generation = greatest(head, $2) / 32, horizon = greatest(horizon, $3),
+    floor = greatest(floor, $3), last_event_at = greatest(last_event_at, $4)
 WHERE stream_id = $1)";
 
-constexpr const char* close_stream = "SELECT streamld.close($1)";
+constexpr const char* close_stream =
+    "SELECT streamld.end_stream($1), streamld.notify_gateways('*')";
 
 // As streamld.notify_gateways(), which the role of a gateway may not call.
 constexpr std::size_t named_hints_max = 64;
@@ -95,39 +89,28 @@ SELECT $1, u.*
 FROM unnest($2::text[], $3::bytea[], $4::bigint[], $5::bigint[], $6::bigint[]) AS u
 ON CONFLICT (stream_id, token) DO NOTHING)";
 
-query events_query(
-    const char* statement, std::int64_t id, const std::vector<carried_event>& events
-) {
+query events_query(std::int64_t id, const std::vector<carried_event>& events) {
     array_builder offsets(type_oid::int8);
     array_builder times(type_oid::int8);
     array_builder snapshots(type_oid::boolean);
     array_builder checks(type_oid::boolean);
-    array_builder types(type_oid::text);
+    content_columns contents;
     array_builder keys(type_oid::text);
-    array_builder payloads(type_oid::bytes);
     array_builder milliseconds(type_oid::int4);
     for (const carried_event& event : events) {
         offsets.add(event.offset);
         times.add(event.created_at);
         snapshots.add(event.is_snapshot);
         checks.add(event.is_checked);
-        if (event.content_type == default_content_type) {
-            types.add_null();
-        } else {
-            types.add(std::string_view(event.content_type));
-        }
-        if (event.key.empty()) {
-            keys.add_null();
-        } else {
-            keys.add(std::string_view(event.key));
-        }
-        payloads.add(std::string_view(event.payload));
+        keys.add_unless(event.key, {});
+        contents.add(event.content_type, event.payload);
         milliseconds.add(std::int32_t{event.millisecond});
     }
-    query insert(statement);
+    query insert(carry_events);
     insert.integer(id).array(std::move(offsets)).array(std::move(times));
-    insert.array(std::move(snapshots)).array(std::move(checks)).array(std::move(types));
-    insert.array(std::move(keys)).array(std::move(payloads)).array(std::move(milliseconds));
+    insert.array(std::move(snapshots)).array(std::move(checks));
+    insert.array(std::move(keys)).array(std::move(milliseconds));
+    contents.move_to(insert);
     return insert;
 }
 
@@ -172,8 +155,6 @@ public:
     postgres_carrier(const std::string& url, carrier_use use) : db_(url, silence_max_for(use)) {
         if (use == carrier_use::reading) {
             db_.begin("ISOLATION LEVEL REPEATABLE READ READ ONLY");
-        } else if (db_.ask(query(has_milliseconds)).integer(0, 0) == 0) {
-            carry_events_ = carry_whole_seconds;
         }
     }
 
@@ -240,21 +221,20 @@ public:
     }
 
     std::vector<deleted_stream> deleted_streams(const std::string& from) override {
-        return has_additions() ? list_deleted_streams(db_, from) : std::vector<deleted_stream>();
+        return list_deleted_streams(db_, from);
     }
 
     std::vector<retention_rule> rules(bool of_prefixes, const std::string& from) override {
         const retention_scope first{from, of_prefixes};
-        return db_.wait_for(list_rules(db_.raw(), additions_, first, rows_a_list, db_.deadline()));
+        return db_.wait_for(list_rules(db_.raw(), first, rows_a_list, db_.deadline()));
     }
 
     stream_attributes attributes(const std::string& stream, const std::string& from) override {
-        return has_additions() ? list_attributes(db_, stream, from) : stream_attributes();
+        return list_attributes(db_, stream, from);
     }
 
     offset_t deleted_head(const std::string& stream) override {
-        const auto gone =
-            db_.wait_for(bounds_of_missing(db_.raw(), additions_, stream, db_.deadline()));
+        const auto gone = db_.wait_for(bounds_of_missing(db_.raw(), stream, db_.deadline()));
         return gone.head == 0 || find(stream) ? 0 : gone.head;
     }
 
@@ -281,12 +261,9 @@ public:
     }
 
 private:
-    bool has_additions() { return db_.wait_for(additions_.are_there(db_.raw(), db_.deadline())); }
-
     template <class Item>
     void write_each(std::span<const Item> items, query (*query_of)(const Item&)) {
         if (items.empty()) return;
-        if (!has_additions()) throw additions_missing();
         std::vector<query> changes;
         for (const Item& item : items)
             changes.push_back(query_of(item));
@@ -326,7 +303,7 @@ private:
         const bool is_growing = stream.bounds.head > piece.expected_head;
         if (is_growing && head != piece.expected_head) throw somebody_else_publishes(stream.stream);
         if (is_growing && there.bounds.is_closed) throw stream_closed(head);
-        if (!piece.events.empty()) changes.push_back(events_query(carry_events_, id, piece.events));
+        if (!piece.events.empty()) changes.push_back(events_query(id, piece.events));
         if (is_growing || stream.bounds.horizon > horizon) {
             query raise(raise_stream);
             raise.integer(id).integer(stream.bounds.head).integer(stream.bounds.horizon);
@@ -342,22 +319,18 @@ private:
                 );
         }
         if (stream.bounds.is_closed && !there.bounds.is_closed) {
-            if (db_.ask(query(queries::can_close)).integer(0, 0) == 0) throw cannot_close();
             changes.emplace_back(close_stream).text(stream.stream);
         }
         if (!piece.consumers.empty()) changes.push_back(consumers_query(id, piece.consumers));
         if (!piece.idempotency_keys.empty())
             changes.push_back(idempotency_query(id, piece.idempotency_keys));
         if (!piece.attributes.empty()) {
-            if (!has_additions()) throw additions_missing();
             changes.push_back(set_attributes_query(stream.stream, piece.attributes));
         }
         if (!changes.empty()) db_.ask(std::move(changes));
     }
 
     blocking_connection db_;
-    known_additions additions_;
-    const char* carry_events_ = carry_events;
 };
 
 } // namespace
@@ -365,7 +338,9 @@ private:
 std::unique_ptr<carrier> open_carrier(const std::string& url, carrier_use use) {
     if (use == carrier_use::writing) {
         silent_observer nobody;
-        prepare_database(dsn::parse(url), postgres_options().start_patience, nobody);
+        open_options options;
+        options.may_migrate = false;
+        prepare_database(dsn::parse(url), options, nobody);
     }
     return std::make_unique<postgres_carrier>(url, use);
 }

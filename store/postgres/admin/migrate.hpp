@@ -1,16 +1,26 @@
 #pragma once
-// Brings a store's tables up to date without serving it.
+// Migrates a store from format 1 in one transaction, and decides whether a starting gateway may do
+// so. Blocking. Throws store::error with a detail for the operator.
 
-#include "store/job.hpp"
+#include "store/options.hpp"
 #include "store/schema_state.hpp"
 
 #include <string>
 
 namespace streamld::store::postgres {
 
-/// Changes nothing. Throws store::error for what is no store.
+class operator_session;
+
+/// Changes nothing. Throws if the database has no store.
 [[nodiscard]] schema_state schema_state_of(const std::string& url);
 
+/// Migrates even if other gateways are using the store.
 void migrate_store(const std::string& url, const job_watch& watch);
+
+/// Throws errc::foreign instead if `options` forbid it or another gateway might be using the store.
+void migrate_if_unused(const operator_session& db, const open_options& options);
+
+/// The migration as one statement, which must follow begin_schema_change.
+[[nodiscard]] std::string migration_sql();
 
 } // namespace streamld::store::postgres

@@ -1,9 +1,9 @@
 #include "store/postgres/admin/verify.hpp"
 
+#include "store/common/embedded_sql.hpp"
 #include "store/postgres/admin/verify_journal.hpp"
 #include "store/postgres/blocking_connection.hpp"
-#include "store/postgres/migrations.hpp"
-#include "store/postgres/reader.hpp"
+#include "store/postgres/schema.hpp"
 
 #include <charconv>
 #include <set>
@@ -12,8 +12,6 @@
 namespace streamld::store::postgres {
 
 namespace {
-
-constexpr std::size_t streams_a_list = 1000;
 
 constexpr const char* schema_parts = R"(
 SELECT CASE c.relkind WHEN 'r' THEN 'table ' WHEN 'v' THEN 'view ' ELSE 'index ' END || c.relname
@@ -24,7 +22,33 @@ UNION ALL
 SELECT 'function ' || p.proname
 FROM pg_proc AS p
 JOIN pg_namespace AS n ON n.oid = p.pronamespace
-WHERE n.nspname = 'streamld')";
+WHERE n.nspname = 'streamld'
+UNION ALL
+SELECT 'trigger ' || t.tgname
+FROM pg_trigger AS t
+JOIN pg_class AS c ON c.oid = t.tgrelid
+WHERE c.relnamespace = to_regnamespace('streamld') AND t.tgenabled <> 'D')";
+
+// The view is the same in both formats.
+constexpr const char* next_streams = R"(
+SELECT name, epoch, head, horizon
+FROM streamld.stream
+WHERE name > $1
+ORDER BY name
+LIMIT 1000)";
+
+// The sweeper never revisits the range that it has compacted. An event that it missed there would
+// become visible again when its key's tombstone is purged.
+constexpr const char* wrongly_compacted = R"(
+SELECT i.name
+FROM streamld.stream_identity AS i
+JOIN streamld.stream_head AS h ON h.stream_id = i.id
+JOIN streamld.sweep_progress AS p ON p.stream_id = i.id
+WHERE p.deleted_through > h.floor OR greatest(p.compacted_through, h.purged_through) > h.horizon OR (
+    SELECT count(*) > count(DISTINCT key)
+    FROM streamld.event
+    WHERE stream_id = i.id AND sequence > h.floor AND sequence <= p.compacted_through)
+ORDER BY i.name)";
 
 constexpr const char* broken_indexes = R"(
 SELECT c.relname::text
@@ -75,7 +99,7 @@ WHERE NOT EXISTS (SELECT 1 FROM streamld.stream_identity AS i WHERE i.id = t.str
 // Behind a statement over `t`: the rows of a deleted stream are no fault while they wait to be
 // swept.
 constexpr const char* and_not_leftover = R"(
-    AND NOT EXISTS (SELECT 1 FROM streamld.leftover AS l WHERE l.stream_id = t.stream_id AND l.part = $1))";
+    AND NOT EXISTS (SELECT 1 FROM streamld.leftover AS l WHERE l.stream_id = t.stream_id))";
 
 constexpr const char* wrong_offsets = R"(
 SELECT s.name, c.name, c.saved
@@ -92,7 +116,7 @@ WHERE (s.id IS NULL OR t.first < 1 OR t.last < t.first OR t.last > s.head OR oct
 /// "view stream" and so on, for each line of the schema that creates a part of it.
 std::set<std::string> created_parts(std::string_view sql) {
     std::set<std::string> parts;
-    for (const std::string_view kind : {"TABLE", "VIEW", "INDEX", "FUNCTION"}) {
+    for (const std::string_view kind : {"TABLE", "VIEW", "INDEX", "FUNCTION", "TRIGGER"}) {
         const std::string begin = "\nCREATE " + std::string(kind) + " ";
         for (auto at = sql.find(begin); at != std::string_view::npos;
              at = sql.find(begin, at + 1)) {
@@ -108,6 +132,22 @@ std::set<std::string> created_parts(std::string_view sql) {
     return parts;
 }
 
+/// The parts of format 1 that hold its data. The migration replaces its functions.
+std::set<std::string> parts_of_format_1(bool has_journal) {
+    std::set<std::string> parts{
+        "view stream", "view events", "index event_key", "index event_snapshot"};
+    for (const std::string table :
+         {"stream_identity", "stream_head", "event", "consumer", "idempotency"})
+        parts.insert("table " + table);
+    if (!has_journal) return parts;
+    for (const std::string table : {"retention_rule", "deleted_stream", "attribute", "leftover"})
+        parts.insert("table " + table);
+    parts.insert(
+        {"table journal", "table journal_queue", "table journal_head", "trigger queue_entries"}
+    );
+    return parts;
+}
+
 class verification {
 public:
     verification(const std::string& url, const verify_options& options)
@@ -120,6 +160,7 @@ public:
         check_heads();
         check_streams();
         check_belongings();
+        if (report_.schema_version == current_format) check_compaction();
         if (has_journal_) verify_journal(db_, report_);
         return std::move(report_);
     }
@@ -136,16 +177,19 @@ private:
                 errc::foreign,
                 "the database is not a streamld store: the table streamld.meta does not exist"
             );
+        if (!check_version()) return false;
+        const bool is_current = report_.schema_version == current_format;
+        has_journal_ =
+            is_current ||
+            db_.ask(query("SELECT 1 FROM streamld.meta WHERE key = 'journal_epoch'")).rows() > 0;
+        const auto expected = is_current ? created_parts(embedded_sql("postgres/sql/schema.sql"))
+                                         : parts_of_format_1(has_journal_);
         bool has_tables = true;
-        for (const auto& step : migrations()) {
-            for (const std::string& part : created_parts(step.sql)) {
-                if (found.contains(part)) continue;
-                report_.add_fault("the " + part + " is missing in the schema streamld");
-                if (part.starts_with("table") || part.starts_with("view")) has_tables = false;
-            }
+        for (const std::string& part : expected) {
+            if (found.contains(part)) continue;
+            report_.add_fault("the " + part + " is missing in the schema streamld");
+            if (part.starts_with("table") || part.starts_with("view")) has_tables = false;
         }
-        check_version();
-        if (has_tables) has_journal_ = verify_additions(db_, report_);
         const result broken = db_.ask(query(broken_indexes));
         for (int row = 0; row < broken.rows(); ++row)
             report_.add_fault(
@@ -155,16 +199,25 @@ private:
         return has_tables;
     }
 
-    void check_version() {
+    bool check_version() {
         const result rows =
             db_.ask(query("SELECT value FROM streamld.meta WHERE key = 'schema_version'"));
         const std::string text = rows.rows() == 0 ? "0" : rows.text(0, 0);
         std::from_chars(text.data(), text.data() + text.size(), report_.schema_version);
-        const int newest = migrations().back().version;
-        if (report_.schema_version < 1 || report_.schema_version > newest)
+        if (report_.schema_version >= 1 && report_.schema_version <= current_format) return true;
+        report_.add_fault(
+            "the schema has version " + text + ", but this version of streamld supports 1 to " +
+            std::to_string(current_format)
+        );
+        return false;
+    }
+
+    void check_compaction() {
+        const result names = db_.ask(query(wrongly_compacted));
+        for (int row = 0; row < names.rows(); ++row)
             report_.add_fault(
-                "the schema has version " + text + ", but this version of streamld supports 1 to " +
-                std::to_string(newest)
+                "the compacted range of stream \"" + names.text(row, 0) +
+                "\" does not match its recorded bounds"
             );
     }
 
@@ -172,20 +225,23 @@ private:
         const std::int64_t wrong = db_.ask(query(wrong_heads)).integer(0, 0);
         if (wrong > 0)
             report_.add_fault(std::to_string(wrong) + " streams have no head, or more than one");
-        if (count_wrong(stray_events, "event") > 0)
+        if (count_wrong(stray_events) > 0)
             report_.add_fault("there are events that belong to no stream");
     }
 
     void check_streams() {
         progress_.total = static_cast<std::uint64_t>(db_.ask(query(stream_count)).integer(0, 1));
-        std::string after;
+        stream_info stream;
         for (;;) {
-            const auto streams =
-                db_.wait_for(list_streams(db_.raw(), {}, after, streams_a_list, db_.deadline()));
-            if (streams.empty()) return;
-            for (const stream_info& stream : streams)
+            const result rows = ask_about(next_streams, stream.stream);
+            if (rows.rows() == 0) return;
+            for (int row = 0; row < rows.rows(); ++row) {
+                stream.stream = rows.text(row, 0);
+                stream.bounds.epoch = rows.text(row, 1);
+                stream.bounds.head = rows.integer(row, 2);
+                stream.bounds.horizon = rows.integer(row, 3);
                 check_stream(stream);
-            after = streams.back().stream;
+            }
         }
     }
 
@@ -214,7 +270,7 @@ private:
             consumer.offset = rows.integer(row, 2);
             report_.add_wrong_offset(rows.text(row, 0), consumer);
         }
-        const std::int64_t wrong = count_wrong(wrong_idempotency, "idempotency");
+        const std::int64_t wrong = count_wrong(wrong_idempotency);
         if (wrong > 0) report_.add_wrong_idempotency_keys(wrong);
     }
 
@@ -224,9 +280,8 @@ private:
         return db_.ask(std::move(what));
     }
 
-    std::int64_t count_wrong(const char* sql, const char* table) {
+    std::int64_t count_wrong(const char* sql) {
         query what(std::string(sql) + (has_journal_ ? and_not_leftover : ""));
-        if (has_journal_) what.text(table);
         return db_.ask(std::move(what)).integer(0, 0);
     }
 

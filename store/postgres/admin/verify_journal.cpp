@@ -4,33 +4,24 @@ namespace streamld::store::postgres {
 
 namespace {
 
-constexpr const char* find_journal_epoch = R"(
-SELECT 1
-FROM streamld.meta
-WHERE key = 'journal_epoch')";
+constexpr const char* queue_of_format_1 = R"(
+WITH queued AS (SELECT serial, kind, stream_id, after, through FROM streamld.journal_queue))";
 
-constexpr const char* missing_additions = R"(
-SELECT 'table ' || name
-FROM unnest(ARRAY[
-    'retention_rule', 'deleted_stream', 'attribute', 'journal_queue', 'journal', 'journal_head', 'leftover'
-]) AS name
-WHERE to_regclass('streamld.' || name) IS NULL
-UNION ALL
-SELECT 'trigger ' || name
-FROM unnest(ARRAY['continue_numbers', 'queue_change', 'queue_entries']) AS name
-WHERE NOT EXISTS (
-    SELECT 1 FROM pg_trigger WHERE tgrelid = 'streamld.stream_head'::regclass AND tgname = name AND tgenabled <> 'D'))";
+constexpr const char* queue_of_format_2 = R"(
+WITH queued AS (
+    SELECT serial, kind, unnest(stream_ids) AS stream_id, unnest(afters) AS after, unnest(throughs) AS through
+    FROM streamld.journal_queue
+))";
 
 // Each entry begins where the one before has ended, from the horizon to the head.
-constexpr const char* streams_wrong_in_journal = R"(
-WITH entry AS (
+constexpr const char* streams_wrong_in_journal = R"(, entry AS (
     SELECT stream_id, after, through, position, NULL::bigint AS serial FROM streamld.journal WHERE kind = 0
     UNION ALL
-    SELECT stream_id, after, through, NULL, serial FROM streamld.journal_queue WHERE kind = 0
+    SELECT stream_id, after, through, NULL, serial FROM queued WHERE kind = 0
 ), link AS (
     SELECT s.name, s.head, e.through,
         greatest(e.after, s.horizon) = lag(e.through, 1, s.horizon) OVER (
-            PARTITION BY s.id ORDER BY e.position, e.serial) AS is_joined
+            PARTITION BY s.id ORDER BY e.position, e.serial, e.through) AS is_joined
     FROM streamld.stream AS s
     LEFT JOIN entry AS e ON e.stream_id = s.id AND e.through > s.horizon
     WHERE s.head > s.horizon
@@ -61,17 +52,11 @@ void add_faults(
 
 } // namespace
 
-bool verify_additions(blocking_connection& db, verify_report& report) {
-    if (db.ask(query(find_journal_epoch)).rows() == 0) return false;
-    const result missing = db.ask(query(missing_additions));
-    add_faults(report, "the ", missing, " is missing in the schema streamld");
-    return missing.rows() == 0;
-}
-
 void verify_journal(blocking_connection& db, verify_report& report) {
     if (!db.ask(query(is_journal_head_right)).boolean(0, 0))
         report.add_fault("the journal has no head, more than one head, or entries after its head");
-    const result unnamed = db.ask(query(streams_wrong_in_journal));
+    const std::string queue = report.schema_version == 1 ? queue_of_format_1 : queue_of_format_2;
+    const result unnamed = db.ask(query(queue + streams_wrong_in_journal));
     add_faults(
         report, "the journal does not list each event of stream \"", unnamed, "\" exactly once"
     );

@@ -7,10 +7,7 @@
 
 namespace streamld::store::postgres {
 
-/// True if the schema has their tables and triggers. To lack them is a fault only where the schema
-/// says that they were made.
-[[nodiscard]] bool verify_additions(blocking_connection& db, verify_report& report);
-
+/// The store must have a journal. Its format is report.schema_version.
 void verify_journal(blocking_connection& db, verify_report& report);
 
 } // namespace streamld::store::postgres

@@ -11,6 +11,7 @@ namespace streamld::store::postgres {
 namespace {
 
 constexpr const char* unreachable = "the database cannot be reached";
+constexpr const char* wrong_schema = "the streamld schema is missing or has a different version";
 
 // As the server has it: a warning, since the commit itself went well.
 constexpr const char* unconfirmed_state = "01000";
@@ -43,9 +44,10 @@ constexpr std::array meanings{
     meaning{"40P01", errc::busy, "the transaction conflicted with another transaction"},
     meaning{"XX001", errc::corrupt, "the database is damaged"},
     meaning{"XX002", errc::corrupt, "the database is damaged"},
-    meaning{"42P01", errc::foreign, "the streamld schema is missing or has a different version"},
-    meaning{"3F000", errc::foreign, "the streamld schema is missing or has a different version"},
-    meaning{"42883", errc::foreign, "the streamld schema is missing or has a different version"},
+    meaning{"42P01", errc::foreign, wrong_schema},
+    meaning{"3F000", errc::foreign, wrong_schema},
+    meaning{"42703", errc::foreign, wrong_schema},
+    meaning{"42883", errc::foreign, wrong_schema},
     meaning{
         "2200H",
         errc::full,

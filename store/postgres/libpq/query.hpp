@@ -35,6 +35,11 @@ public:
     void add(std::int32_t number);    // int4
     void add(bool flag);              // boolean
 
+    /// Adds NULL instead if the text equals `null_text`.
+    void add_unless(std::string_view text, std::string_view null_text) {
+        text == null_text ? add_null() : add(text);
+    }
+
     [[nodiscard]] std::size_t size() const noexcept { return count_; }
 
     [[nodiscard]] type_oid element() const noexcept { return element_; }
