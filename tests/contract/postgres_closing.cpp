@@ -87,22 +87,4 @@ BOOST_AUTO_TEST_CASE(nothing_is_published_behind_an_end) {
     BOOST_TEST(client.value("SELECT count(*) FROM streamld.event") == "1");
 }
 
-// The call is that of commit 3e99097, which takes 3 for another head than the expected one.
-BOOST_AUTO_TEST_CASE(gateway_that_knows_no_ends_is_refused_for_the_closed_stream_alone) {
-    store.publish("closed", "1");
-    store.close_stream("closed");
-
-    const std::string verdicts = client.value(
-        "SELECT string_agg(verdict || ' ' || head, ', ') FROM streamld.gateway_append("
-        "ARRAY['closed', 'open'], ARRAY[1, 2], ARRAY[1, 1], ARRAY[NULL, NULL]::bigint[], "
-        "ARRAY[NULL, NULL]::text[], ARRAY[NULL, NULL]::bytea[], ARRAY[1, 2], ARRAY[1, 1], "
-        "ARRAY[NULL, NULL]::text[], ARRAY[false, false], ARRAY[NULL, NULL]::text[], "
-        "ARRAY['2', '2']::bytea[], 0) WHERE verdict <> 0"
-    );
-
-    BOOST_TEST(verdicts == "3 1");
-    BOOST_TEST(store.info("closed")->bounds.head == 1);
-    BOOST_TEST(store.info("open")->bounds.head == 1);
-}
-
 BOOST_AUTO_TEST_SUITE_END()

@@ -189,12 +189,12 @@ BOOST_AUTO_TEST_CASE(what_sql_has_deleted_is_no_fault_and_is_swept_by_the_next_g
     client.run("SELECT streamld.publish('a', '1'), streamld.delete_stream('a');"
                "SELECT streamld.publish_once('a', n::text, '1') FROM generate_series(1, 30) AS n;"
                "SELECT streamld.delete_stream('a'), streamld.publish('a', '1')");
-    client.run("SELECT streamld.gateway_sweep(0, 7) FROM generate_series(1, 4)");
+    client.run("SELECT streamld.sweep(NULL, 7) FROM generate_series(1, 4)");
     BOOST_TEST(streamld::store::verify(url, {}).faults().empty());
 
     served.open();
 
-    BOOST_TEST(comes_true("count(*) = 0 FROM streamld.leftover WHERE part <> 'consumer'"));
+    BOOST_TEST(comes_true("count(*) = 0 FROM streamld.leftover WHERE NOT is_waiting"));
     BOOST_TEST(client.value("SELECT string_agg(sequence::text, ' ') FROM streamld.event") == "32");
     BOOST_TEST(client.value("SELECT count(*) FROM streamld.idempotency") == "0");
     BOOST_TEST(client.value("SELECT count(*) FROM streamld.journal") == "2");

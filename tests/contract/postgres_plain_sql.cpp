@@ -40,16 +40,17 @@ bool is_ours(const sql_failure& fault) {
 
 // Events of 1 byte each, one for every name, as the gateway publishes them when it does not wait.
 std::string gateway_append(const std::string& names) {
-    return "SELECT string_agg(g.verdict::text, ',') FROM (SELECT " + names +
+    return "SELECT string_agg(g.status::text, ',') FROM (SELECT " + names +
            "::text[] AS names) AS s CROSS JOIN LATERAL (SELECT array_agg(DISTINCT n.x COLLATE "
            "\"C\") AS names FROM unnest(s.names) AS n (x)) AS d CROSS JOIN LATERAL (SELECT "
            "array_agg(array_position(d.names, n.x)) AS places, array_agg(1) AS ones, "
            "array_agg(n.i::int) AS numbers, array_agg(NULL::text) AS texts, array_agg(false) AS "
            "flags, array_agg('1'::bytea) AS bytes FROM unnest(s.names) WITH ORDINALITY AS n (x, "
-           "i)) AS a CROSS JOIN LATERAL streamld.gateway_append(d.names, a.places, a.ones, "
+           "i)) AS a CROSS JOIN LATERAL streamld.append_events(d.names, a.places, a.ones, "
            "array_fill(NULL::bigint, ARRAY[cardinality(a.ones)]), a.texts, "
-           "array_fill(NULL::bytea, ARRAY[cardinality(a.ones)]), a.numbers, a.ones, a.texts, "
-           "a.flags, a.texts, a.bytes, 0) AS g";
+           "array_fill(NULL::bytea, ARRAY[cardinality(a.ones)]), a.flags, a.numbers, a.ones, "
+           "a.texts, "
+           "a.flags, a.texts, a.bytes, a.texts, 0) AS g";
 }
 
 /// The next notification that is not a gateway's question to itself.

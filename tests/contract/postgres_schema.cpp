@@ -103,7 +103,7 @@ BOOST_AUTO_TEST_CASE(gateways_that_start_at_once_bring_the_schema_once) {
 
     for (const auto& fault : faults)
         BOOST_TEST(fault.empty(), fault);
-    BOOST_TEST(owner.value("SELECT value FROM streamld.meta WHERE key = 'schema_version'") == "1");
+    BOOST_TEST(owner.value("SELECT value FROM streamld.meta WHERE key = 'schema_version'") == "2");
 }
 
 BOOST_AUTO_TEST_CASE(script_leaves_what_the_gateway_leaves) {
@@ -134,7 +134,7 @@ BOOST_AUTO_TEST_CASE(newer_schema_and_a_strangers_are_refused) {
 
     owner.run("DROP SCHEMA streamld CASCADE");
     make_roles();
-    owner.run("UPDATE streamld.meta SET value = '2' WHERE key = 'schema_version'");
+    owner.run("UPDATE streamld.meta SET value = '3' WHERE key = 'schema_version'");
     BOOST_TEST(opens_with(errc::foreign, database.url(), "newer streamld"));
 }
 
@@ -200,7 +200,7 @@ BOOST_AUTO_TEST_CASE(publisher_publishes_and_reads_nothing) {
           "SELECT name FROM streamld.stream",
           "SELECT streamld.save_offset('a', 'c', 1)",
           "SELECT streamld.publish_event('a', '1', '1', true, NULL, NULL, false)",
-          "SELECT streamld.gateway_create('b')",
+          "SELECT streamld.create_stream('b')",
           "INSERT INTO streamld.stream_identity (name) VALUES ('b')",
           "DELETE FROM streamld.event"})
         BOOST_CHECK_EXCEPTION(publisher.run(refused), sql_failure, [](const sql_failure& fault) {

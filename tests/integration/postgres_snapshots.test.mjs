@@ -110,7 +110,7 @@ test("what a gateway that was killed has left of a trim goes at the next start",
   await gateway.kill9();
   const owner = await SqlSession.open(gateway.store);
   t.after(() => owner.close());
-  await owner.run("UPDATE streamld.stream_head SET horizon = 3");
+  await owner.run("UPDATE streamld.stream_head SET horizon = 3, floor = 3");
 
   await gateway.start();
 

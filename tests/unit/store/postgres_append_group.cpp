@@ -1,4 +1,4 @@
-// A group of publishes as parameters of gateway_append, and its answer. No server is asked.
+// A group of publishes as parameters of append_events, and its answer. No server is asked.
 
 #include "store/postgres/append_group.hpp"
 
@@ -70,8 +70,8 @@ std::string int8_on_the_wire(std::int64_t value) {
     return bytes;
 }
 
-/// One row of gateway_append for each verdict, with first 1, last 2, created_at 3 and head 4.
-result rows_with(const std::vector<std::int64_t>& verdicts, std::int64_t head = 4) {
+/// One row of append_events for each verdict, with first 1, last 2, 3250 ms and head 4.
+result rows_with(const std::vector<std::int64_t>& verdicts) {
     PGresult* const raw = PQmakeEmptyPGresult(nullptr, PGRES_TUPLES_OK);
     std::string name = "column";
     std::array<PGresAttDesc, 6> columns{};
@@ -85,7 +85,7 @@ result rows_with(const std::vector<std::int64_t>& verdicts, std::int64_t head = 
             const auto verdict = verdicts[static_cast<std::size_t>(row)];
             std::string value = int8_on_the_wire(
                 column == 0   ? verdict
-                : column == 4 ? head
+                : column == 3 ? 3250
                               : column
             );
             PQsetvalue(raw, row, column, value.data(), static_cast<int>(value.size()));
@@ -120,10 +120,10 @@ BOOST_AUTO_TEST_CASE(each_stream_is_named_once_in_byte_order) {
 
     const auto sent = parameters_of({&first, &second, &third});
 
-    BOOST_TEST_REQUIRE(sent.size() == 13U);
+    BOOST_TEST_REQUIRE(sent.size() == 15U);
     BOOST_TEST(sent[0].bytes == texts({"a", "b"}));
     BOOST_TEST(sent[1].bytes == numbers({2, 1}));
-    BOOST_TEST(sent[12].bytes == std::string("\0\0\0\xFA", 4));
+    BOOST_TEST(sent[14].bytes == std::string("\0\0\0\xFA", 4));
 }
 
 BOOST_AUTO_TEST_CASE(events_say_which_publish_they_are_of) {
@@ -134,10 +134,10 @@ BOOST_AUTO_TEST_CASE(events_say_which_publish_they_are_of) {
     const auto sent = parameters_of({&batch, &single});
 
     BOOST_TEST(sent[2].bytes == numbers({2, 1}));
-    BOOST_TEST(sent[6].bytes == numbers({1, 1, 2}));
-    BOOST_TEST(sent[7].bytes == numbers({1, 2, 1}));
-    BOOST_TEST(sent[8].bytes == texts({std::nullopt, "key", std::nullopt}));
-    BOOST_TEST(sent[11].bytes == array_of<std::string_view>(type_oid::bytes, {"1", "2", "3"}));
+    BOOST_TEST(sent[7].bytes == numbers({1, 1, 2}));
+    BOOST_TEST(sent[8].bytes == numbers({1, 2, 1}));
+    BOOST_TEST(sent[9].bytes == texts({std::nullopt, "key", std::nullopt}));
+    BOOST_TEST(sent[12].bytes == array_of<std::string_view>(type_oid::bytes, {"1", "2", "3"}));
 }
 
 BOOST_AUTO_TEST_CASE(what_a_publish_leaves_out_is_null) {
@@ -155,10 +155,10 @@ BOOST_AUTO_TEST_CASE(what_a_publish_leaves_out_is_null) {
     BOOST_TEST(
         sent[5].bytes == array_of<std::string_view>(type_oid::bytes, {std::nullopt, "print"})
     );
-    BOOST_TEST(sent[10].bytes == texts({std::nullopt, "text/plain"}));
+    BOOST_TEST(sent[11].bytes == texts({std::nullopt, "text/plain"}));
 }
 
-BOOST_AUTO_TEST_CASE(what_closes_is_told_by_a_negative_expected_head) {
+BOOST_AUTO_TEST_CASE(closing_is_independent_of_the_expected_head) {
     auto plain = publish("a", "1");
     plain.request.closes = true;
     auto conditional = publish("b", "2");
@@ -167,14 +167,8 @@ BOOST_AUTO_TEST_CASE(what_closes_is_told_by_a_negative_expected_head) {
 
     const auto sent = parameters_of({&plain, &conditional});
 
-    BOOST_TEST(sent[3].bytes == array_of<std::int64_t>(type_oid::int8, {-1, -9}));
-}
-
-BOOST_AUTO_TEST_CASE(what_was_stored_has_its_millisecond_in_place_of_the_head) {
-    const auto answers = answers_of(rows_with({0}, -1 - 250));
-
-    BOOST_TEST(answers.front().millisecond == 250);
-    BOOST_TEST(answers.front().head == 2);
+    BOOST_TEST(sent[3].bytes == array_of<std::int64_t>(type_oid::int8, {std::nullopt, 7}));
+    BOOST_TEST(sent[6].bytes == array_of<bool>(type_oid::boolean, {true, true}));
 }
 
 BOOST_AUTO_TEST_CASE(answers_keep_the_numbers_of_the_schema) {
@@ -192,6 +186,7 @@ BOOST_AUTO_TEST_CASE(answers_keep_the_numbers_of_the_schema) {
     BOOST_TEST(answers[5].outcome.first == 1);
     BOOST_TEST(answers[5].outcome.last == 2);
     BOOST_TEST(answers[5].outcome.created_at == 3);
+    BOOST_TEST(answers[5].millisecond == 250);
     BOOST_TEST(answers[5].head == 4);
     BOOST_TEST(answers[5].epoch == "0123456789abcdef");
 }
@@ -249,8 +244,8 @@ BOOST_AUTO_TEST_CASE(publishes_are_joined_but_not_across_a_condition) {
 
     BOOST_TEST(sent[1].bytes == numbers({1, 2, 1, 1}));
     BOOST_TEST(sent[2].bytes == numbers({2, 1, 1, 1}));
-    BOOST_TEST(sent[6].bytes == numbers({1, 1, 2, 3, 4}));
-    BOOST_TEST(sent[7].bytes == numbers({1, 2, 1, 1, 1}));
+    BOOST_TEST(sent[7].bytes == numbers({1, 1, 2, 3, 4}));
+    BOOST_TEST(sent[8].bytes == numbers({1, 2, 1, 1, 1}));
 }
 
 BOOST_AUTO_TEST_CASE(joined_publishes_get_their_own_numbers_and_the_same_verdict) {
