@@ -47,6 +47,7 @@ public:
         loop().spawn(keep_deadline(shared_from_this()));
         std::vector<query> opening;
         opening.emplace_back(queries::begin);
+        opening.emplace_back("SET LOCAL streamld.format = 2"); // See reject_format_1().
         co_await step(std::move(opening), "ROLLBACK");
         co_return nothing{};
     }

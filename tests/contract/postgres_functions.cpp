@@ -1,6 +1,7 @@
 // The SQL functions for rules, keys and idempotent publishing, used together with an engine.
 
 #include "contract/life_verbs.hpp"
+#include "store/attributed.hpp"
 #include "support/plain_postgres.hpp"
 #include "support/postgres_server.hpp"
 #include "support/store_fixture.hpp"
@@ -73,6 +74,59 @@ BOOST_AUTO_TEST_CASE(sql_reads_the_newest_event_of_each_key) {
             "FROM streamld.latest('s')"
         ) == "4 b 1 f, 6 a null t"
     );
+}
+
+BOOST_AUTO_TEST_CASE(library_transaction_may_use_the_statement_of_an_old_gateway) {
+    client.run("SELECT streamld.set_retention('s', count => 1)");
+    auto work = [](streamld::store::tx_handle& tx) -> boost::asio::awaitable<void> {
+        std::vector<streamld::store::tx_handle::sql_value> scope{std::string("s"), nullptr};
+        co_await tx.execute("SELECT streamld.remove_retention($1, $2)", std::move(scope));
+    };
+
+    store.transact(work);
+
+    BOOST_TEST(life::rules(store, false).empty());
+}
+
+BOOST_AUTO_TEST_CASE(sql_and_the_engine_split_the_same_wrappers_and_read_them_back_unchanged) {
+    const auto nested = [](std::size_t depth) {
+        return std::string(depth, '[') + R"("\"[")" + std::string(depth, ']');
+    };
+    const std::string binary(streamld::store::attributed_type);
+    const std::string header = R"({"streamldtype":"a/b+json","id":"1")";
+    const std::vector<std::pair<std::string, std::string>> wrappers{
+        {binary + "+json", header + R"(,"data":)" + nested(63) + "}"},
+        {binary, header + "}\n" + nested(64)},
+        {binary, header + "}\nnot JSON"},
+        // wrap() produces none of the following.
+        {binary, header + "}\n" + nested(63)},
+        {binary + "+json", header + R"(,"data":1,"more":2})"},
+        {binary + "+json", header + R"(,"data":1} )"},
+        {binary, header + "}\n"},
+        {binary, "x"},
+    };
+
+    for (const auto& [type, payload] : wrappers) {
+        auto request = streamld::tests::one_event("engine", payload);
+        request.content_type = type;
+        store.append(request);
+        client.run("SELECT streamld.publish('sql', '" + payload + "', NULL, '" + type + "')");
+    }
+
+    BOOST_TEST(
+        client.value("SELECT array_agg(sequence ORDER BY sequence) FROM streamld.event WHERE "
+                     "attributes IS NOT NULL") == "{1,1,2,2,3,3}"
+    );
+    for (const char* stream : {"engine", "sql"}) {
+        streamld::store::read_request request;
+        request.stream = stream;
+        const auto page =
+            store.loop.await(store.engine().read(request, streamld::tests::in_time()));
+        for (std::size_t i = 0; i < wrappers.size(); ++i) {
+            BOOST_TEST(page.events.at(i).content_type == wrappers[i].first);
+            BOOST_TEST(page.events.at(i).payload == wrappers[i].second);
+        }
+    }
 }
 
 BOOST_AUTO_TEST_CASE(every_table_can_be_replicated) {
