@@ -1,12 +1,18 @@
 #include "hub/journal_slice.hpp"
 
 #include <algorithm>
+#include <map>
 #include <set>
 #include <utility>
 
 namespace streamld {
 
 namespace {
+
+// A read by key uses an index and omits most events, so one slice covers this many pages.
+constexpr std::size_t keyed_slice_pages = 8;
+// For a stream with this many entries in a slice, an extra read to find the key is worthwhile.
+constexpr std::size_t key_search_entries_min = 8;
 
 bool names_events(const store::journal_entry& entry) {
     return entry.kind == store::journal_kind::events;
@@ -23,17 +29,63 @@ void keep_wanted(std::vector<store::journal_entry>& entries, const slice_request
     });
 }
 
-/// For the first entries that name events, as many as fill a page.
+/// For each stream with many entries, a read of the first event that has the key.
 std::vector<store::read_request>
-reads_for(const std::vector<store::journal_entry>& entries, const hub_limits& limits) {
+key_searches_for(const std::vector<store::journal_entry>& entries, const std::string& key) {
+    std::map<std::string_view, std::vector<const store::journal_entry*>> by_stream;
+    for (const store::journal_entry& entry : entries)
+        if (names_events(entry)) by_stream[entry.stream].push_back(&entry);
+    std::vector<store::read_request> searches;
+    for (const auto& [stream, own] : by_stream) {
+        if (own.size() < key_search_entries_min) continue;
+        store::read_request& search = searches.emplace_back();
+        search.stream = stream;
+        search.key = key;
+        search.after = own.front()->after;
+        search.through = own.back()->through;
+        search.events_max = 1;
+    }
+    return searches;
+}
+
+/// Removes the entries before a stream's first event with the key, unless they need a gap signal.
+boost::asio::awaitable<void> skip_to_key(
+    store::engine& log,
+    std::vector<store::journal_entry>& entries,
+    const std::string& key,
+    std::size_t bytes_max,
+    store::deadline_t deadline
+) {
+    const auto searches = key_searches_for(entries, key);
+    if (searches.empty()) co_return;
+    const auto pages = co_await log.read_many(searches, bytes_max, deadline);
+    for (std::size_t i = 0; i < pages.size(); ++i) {
+        const store::event_page& page = pages[i];
+        const auto skipped = page.events.empty() ? page.scanned : page.events.front().offset - 1;
+        std::erase_if(entries, [&](const store::journal_entry& entry) {
+            return names_events(entry) && entry.stream == searches[i].stream &&
+                   entry.epoch == page.bounds.epoch && entry.after >= page.bounds.horizon &&
+                   entry.through <= skipped;
+        });
+    }
+}
+
+/// For the first entries that name events, as many as fill a page.
+std::vector<store::read_request> reads_for(
+    const std::vector<store::journal_entry>& entries,
+    const std::string& key,
+    const hub_limits& limits
+) {
     std::vector<store::read_request> reads;
-    auto room = static_cast<store::offset_t>(limits.page_events_max);
+    const std::size_t pages = key.empty() ? 1 : keyed_slice_pages;
+    auto room = static_cast<store::offset_t>(pages * limits.page_events_max);
     for (const store::journal_entry& entry : entries) {
         if (room == 0) break;
         if (!names_events(entry)) continue;
         const auto events = std::clamp<store::offset_t>(entry.through - entry.after, 1, room);
         store::read_request& read = reads.emplace_back();
         read.stream = entry.stream;
+        read.key = key;
         read.after = entry.after;
         read.through = entry.through;
         read.events_max = static_cast<std::size_t>(events);
@@ -100,7 +152,9 @@ read_slice(store::engine& log, const hub_limits& limits, slice_request wanted) {
         co_return slice;
 
     keep_wanted(journal.entries, wanted);
-    std::vector<store::read_request> reads = reads_for(journal.entries, limits);
+    if (!wanted.key.empty())
+        co_await skip_to_key(log, journal.entries, wanted.key, limits.page_bytes_max, deadline);
+    std::vector<store::read_request> reads = reads_for(journal.entries, wanted.key, limits);
     std::vector<store::event_page> pages;
     if (!reads.empty())
         pages = co_await log.read_many(std::move(reads), limits.page_bytes_max, deadline);

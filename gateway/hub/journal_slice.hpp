@@ -30,6 +30,7 @@ struct journal_slice {
 struct slice_request {
     journal_position from;
     std::string prefix; // Of all wanted streams.
+    std::string key;    // If not empty, only events with this key are read.
     std::function<bool(std::string_view stream)> is_wanted;
 };
 

@@ -186,32 +186,37 @@ void pattern_feeds::keep(pattern_feed& feed, feed_block_ptr block) {
 
 /// Nobody joins a reading that has begun. The caller may have passed entries that were trimmed
 /// since, and only a page from after the trim has the signal for them.
-boost::asio::awaitable<feed_page> pattern_feeds::catch_up(feed_ptr feed, journal_position from) {
-    const auto [at, is_new] = feed->readings.try_emplace(position_text(from));
+boost::asio::awaitable<feed_page>
+pattern_feeds::catch_up(feed_ptr feed, journal_position from, std::string key) {
+    const auto [at, is_new] = feed->readings.try_emplace({position_text(from), key});
     if (!at->second) at->second = std::make_shared<shared_reading<feed_page>>();
     const auto mine = at->second;
-    if (is_new) jobs_.spawn("catch up in the journal", serve_page(feed, std::move(from)));
+    if (is_new)
+        jobs_.spawn("catch up in the journal", serve_page(feed, std::move(from), std::move(key)));
     feed_page page = co_await mine->result(hub_.shard_turn());
     co_return page;
 }
 
 /// Reads again for as long as callers have joined the next reading.
-boost::asio::awaitable<void> pattern_feeds::serve_page(feed_ptr feed, journal_position from) {
-    const auto at = feed->readings.find(position_text(from));
+boost::asio::awaitable<void>
+pattern_feeds::serve_page(feed_ptr feed, journal_position from, std::string key) {
+    const auto at = feed->readings.find({position_text(from), key});
     // Readers that were woken together ask in this turn, and stay together.
     co_await boost::asio::post(hub_.shard_turn().loop(), boost::asio::use_awaitable);
     while (at->second) {
         const auto begun = std::exchange(at->second, nullptr);
-        auto reading = read_page(feed, from);
+        auto reading = read_page(feed, from, key);
         co_await begun->serve(std::move(reading));
     }
     feed->readings.erase(at);
 }
 
-boost::asio::awaitable<feed_page> pattern_feeds::read_page(feed_ptr feed, journal_position from) {
+boost::asio::awaitable<feed_page>
+pattern_feeds::read_page(feed_ptr feed, journal_position from, std::string key) {
     const shared_reads::slot mine = co_await reads_.take_slot();
     slice_request wanted;
     wanted.from = from;
+    wanted.key = std::move(key);
     wanted.prefix = feed->key.pattern.prefix;
     wanted.is_wanted = [&feed](std::string_view stream) { return feed->key.pattern.has(stream); };
     const journal_slice slice = co_await read_slice(engine_, hub_.limits(), std::move(wanted));

@@ -15,6 +15,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 
 namespace streamld {
 
@@ -36,8 +37,10 @@ struct pattern_feed : std::enable_shared_from_this<pattern_feed> {
     // The blocks have all items behind this, up to the follower's position. Empty: not yet.
     std::optional<journal_place> begin;
     std::list<wakeup*> waiters;
-    std::deque<feed_block_ptr> blocks;                                          // None is empty.
-    std::map<std::string, std::shared_ptr<shared_reading<feed_page>>> readings; // By position.
+    std::deque<feed_block_ptr> blocks; // None is empty.
+    // By position and key filter.
+    std::map<std::pair<std::string, std::string>, std::shared_ptr<shared_reading<feed_page>>>
+        readings;
 
     void notify_all() noexcept;
 };
@@ -64,7 +67,8 @@ public:
     open(feed_key key, std::optional<journal_position> after);
 
     /// Readers that ask for the same at the same time share it. Throws store::error.
-    boost::asio::awaitable<feed_page> catch_up(feed_ptr feed, journal_position from);
+    boost::asio::awaitable<feed_page>
+    catch_up(feed_ptr feed, journal_position from, std::string key);
 
     /// How far the follower has come.
     [[nodiscard]] const journal_position& position() const noexcept { return position_; }
@@ -94,8 +98,9 @@ private:
     void visit_feeds_of(std::string_view stream, Visit call) const;
     void share_out(const journal_slice& slice);
     void keep(pattern_feed& feed, feed_block_ptr block);
-    boost::asio::awaitable<void> serve_page(feed_ptr feed, journal_position from);
-    boost::asio::awaitable<feed_page> read_page(feed_ptr feed, journal_position from);
+    boost::asio::awaitable<void> serve_page(feed_ptr feed, journal_position from, std::string key);
+    boost::asio::awaitable<feed_page>
+    read_page(feed_ptr feed, journal_position from, std::string key);
 
     hub& hub_;
     store::engine& engine_;

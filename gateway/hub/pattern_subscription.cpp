@@ -163,7 +163,7 @@ boost::asio::awaitable<void> pattern_subscription::take_page() {
     feed_page page;
     std::optional<store::errc> fault;
     try {
-        auto reading = hub_.feeds().catch_up(feed_, position_);
+        auto reading = hub_.feeds().catch_up(feed_, position_, options_.key);
         page = co_await std::move(reading);
     } catch (const store::error& caught) {
         fault = caught.which();
