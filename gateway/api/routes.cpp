@@ -32,7 +32,7 @@ constexpr names prefix_rule_names[] = {"prefix", "dry-run", "after"};
 constexpr names prefix_names[] = {"prefix"};
 constexpr names schema_names[] = {"mode"};
 constexpr names prefix_schema_names[] = {"prefix", "mode"};
-constexpr names trim_names[] = {"through", "dry-run", "guard"};
+constexpr names trim_names[] = {"through", "dry-run", "guard", "keep-latest"};
 constexpr names event_names[] = {
     "after",
     "latestThrough",

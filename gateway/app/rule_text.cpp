@@ -13,6 +13,9 @@ namespace streamld::app {
 
 namespace {
 
+using retention::has_limit;
+using retention::rule_flag;
+using retention::rule_flags;
 using retention::rule_limit;
 using retention::rule_limits;
 
@@ -67,15 +70,10 @@ std::string limit_text(const rule_limit& limit, std::int64_t value) {
     return std::to_string(value);
 }
 
-bool has_limit(const store::retention_rule& rule) {
-    return std::ranges::any_of(rule_limits, [&rule](const rule_limit& limit) {
-        return (rule.*limit.value).has_value();
-    });
-}
-
 void take_rule_word(std::string_view text, store::retention_rule& to) {
-    if (text == "guard-consumers") {
-        to.guard_consumers = true;
+    const auto* const flag = std::ranges::find(rule_flags, text, &rule_flag::word);
+    if (flag != rule_flags.end()) {
+        to.*flag->value = true;
         return;
     }
     const auto equals = text.find('=');
@@ -84,8 +82,8 @@ void take_rule_word(std::string_view text, store::retention_rule& to) {
     if (limit == rule_limits.end() || equals == std::string_view::npos)
         throw std::invalid_argument(
             "'" + std::string(text) +
-            "' is not a limit; use count=, age=, bytes=, expire-after=, expire-at= or "
-            "guard-consumers"
+            "' is not a limit; use count=, age=, bytes=, expire-after=, expire-at=, "
+            "guard-consumers, keep-latest, tombstone-age= or keep-from-snapshot"
         );
     if (to.*limit->value)
         throw std::invalid_argument(std::string(limit->word) + " is specified twice");
@@ -107,6 +105,8 @@ store::retention_rule parse_rule(std::string_view text) {
     }
     if (!has_limit(rule))
         throw std::invalid_argument("the rule needs a limit or keep-all after the ?");
+    if (rule.tombstone_age && !rule.keep_latest)
+        throw std::invalid_argument("tombstone-age requires keep-latest");
     return rule;
 }
 
@@ -153,7 +153,8 @@ std::string limits_text(const store::retention_rule& rule, char separator) {
     for (const auto& limit : rule_limits)
         if (const auto value = rule.*limit.value)
             text += std::string(limit.word) + '=' + limit_text(limit, *value) + separator;
-    if (rule.guard_consumers) return text + "guard-consumers";
+    for (const auto& flag : rule_flags)
+        if (rule.*flag.value) text += std::string(flag.word) + separator;
     text.pop_back();
     return text;
 }

@@ -90,6 +90,7 @@ void sse_response::begin(const net::response& head) {
     connection_.begin_stream(head, false);
     std::string block = retry_line(1500, 2500);
     append_position(block, options_.tells_heads);
+    options_.is_snapshot_trimmed = false;
     push(block);
 }
 
@@ -149,6 +150,7 @@ void sse_response::append_position_data(std::string& out, bool has_heads) const 
         if (one.cursor < one.latest_through) data.number("latestThrough", one.latest_through);
         if (has_heads) data.number("head", one.head);
     }
+    if (options_.is_snapshot_trimmed) data.boolean("snapshotTrimmed", true);
     data.close();
     out += '\n';
 }
@@ -183,6 +185,13 @@ void sse_response::moved(std::size_t index, offset_t scanned) {
     has_moved_ = true;
 }
 
+/// A client considers its table complete at the head that it was told, so it needs the new one.
+void sse_response::overtaken(std::size_t index, offset_t horizon) {
+    if (horizon <= places_[index].head) return;
+    places_[index].head = horizon;
+    if (options_.tells_heads) push_position(true);
+}
+
 void sse_response::passed_latest() {
     if (has_moved_) push_position();
 }
@@ -207,10 +216,10 @@ bool sse_response::tell_position() {
     return true;
 }
 
-void sse_response::push_position() {
+void sse_response::push_position(bool has_heads) {
     has_moved_ = false;
     std::string block;
-    append_position(block, false);
+    append_position(block, has_heads);
     push(block);
 }
 

@@ -34,6 +34,7 @@ struct sse_options {
     bool has_heartbeat_event = false;  // Silence is broken by an event, not by a comment.
     bool has_disconnect_event = false; // The last event says why the gateway ends the response.
     bool tells_heads = false;          // With the first position.
+    bool is_snapshot_trimmed = false;  // In any of the streams. The first position reports it.
     bool is_cloud_event = false;       // A frame may be several messages.
     std::chrono::milliseconds heartbeat{15'000};
 };
@@ -56,6 +57,7 @@ public:
 
     void frames(std::size_t index, const frame_slice& slice);
     void moved(std::size_t index, offset_t scanned);
+    void overtaken(std::size_t index, offset_t horizon);
     void passed_latest();
     void caught_up();
     void gap(const gap_signal& signal);
@@ -75,7 +77,7 @@ private:
         std::string epoch;
         offset_t cursor = 0;
         offset_t latest_through = 0;
-        offset_t head = 0; // When the response began.
+        offset_t head = 0; // When the response began, or a horizon that has passed it.
     };
 
     void look(watchdog::clock::time_point now);
@@ -84,7 +86,7 @@ private:
     void append_position_data(std::string& out, bool has_heads) const;
     [[nodiscard]] std::string by_stream(offset_t place::*number) const;
     bool tell_position();
-    void push_position();
+    void push_position(bool has_heads = false);
     void push(std::string_view text);
 
     net::http_connection& connection_;
@@ -115,6 +117,8 @@ public:
     void frames(const frame_slice& slice) override { response_.frames(index_, slice); }
 
     void moved(offset_t scanned) override { response_.moved(index_, scanned); }
+
+    void overtaken(offset_t horizon) override { response_.overtaken(index_, horizon); }
 
     void passed_latest() override { response_.passed_latest(); }
 

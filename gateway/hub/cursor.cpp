@@ -6,7 +6,8 @@ namespace streamld {
 
 step cursor::next(const tail_view& tail) const noexcept {
     if (position_ >= through_) return step::finish;
-    if (!tail.is_placed || is_among_latest())
+    const bool is_tail_behind = position_ >= tail.last && position_ < complete_at_;
+    if (!tail.is_placed || is_among_latest() || is_tail_behind)
         return tail.is_closing ? step::finish : step::read_page;
     if (position_ >= tail.last) {
         if (tail.is_ended) return step::end;
@@ -20,12 +21,32 @@ step cursor::next(const tail_view& tail) const noexcept {
 
 store::verdict
 cursor::judge(const std::string& epoch, const store::stream_bounds& bounds) const noexcept {
-    if (!is_among_latest()) return store::judge(position_, epoch, bounds);
-    // A key whose newest event is trimmed meanwhile is gone, as it is for a reader that comes
-    // later.
-    const store::verdict at_end = store::judge(latest_through_, epoch, bounds);
-    if (at_end != store::verdict::resolvable) return at_end;
-    return store::judge(latest_through_ - 1, epoch, bounds);
+    using store::verdict;
+    const offset_t known = std::max(position_, latest_through());
+    const verdict plain = store::judge(known, epoch, bounds);
+    if (!reads_table() || plain == verdict::foreign || plain == verdict::ahead) return plain;
+    // The reader needs no tombstone up to latest_through, because it got no older event of that
+    // key.
+    if (bounds.purged_through > known) return verdict::trimmed;
+    // Rows that a plain trim removes from the first phase are missing for later readers too, so
+    // there is a gap only if the whole phase is gone.
+    const offset_t floor_max = is_among_latest() ? known - 1 : known;
+    return bounds.floor() > floor_max ? verdict::trimmed : verdict::resolvable;
+}
+
+bool cursor::has_compaction_gap(const store::stream_bounds& bounds) const noexcept {
+    return reads_table() && bounds.floor() < bounds.horizon &&
+           judge({}, bounds) == store::verdict::trimmed;
+}
+
+void cursor::extend_to_horizon(const store::stream_bounds& bounds) noexcept {
+    if (!reads_table() || bounds.floor() == bounds.horizon) return;
+    expect_rows_through(bounds.horizon);
+    through_ = std::max(through_, bounds.horizon);
+}
+
+void cursor::expect_rows_through(offset_t position) noexcept {
+    if (reads_table()) complete_at_ = std::max(complete_at_, position);
 }
 
 void cursor::advance(offset_t to) noexcept {

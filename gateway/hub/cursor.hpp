@@ -4,6 +4,7 @@
 #include "store/cursor_verdict.hpp"
 #include "store/event.hpp"
 
+#include <optional>
 #include <string>
 
 namespace streamld {
@@ -28,9 +29,14 @@ enum class step {
     finish, // Everything asked for was given, or the gateway drains and nothing known is left.
 };
 
+/// A cursor with `latest_through` belongs to a table reader (from=latest). Up to that number, the
+/// reader gets only the newest event of each key. After it, the reader gets every event that is
+/// still stored, so it continues through a compacted range, where other readers get a gap.
 class cursor {
 public:
-    cursor(offset_t position, offset_t through, offset_t latest_through = 0) noexcept
+    cursor(
+        offset_t position, offset_t through, std::optional<offset_t> latest_through = {}
+    ) noexcept
         : position_(position), through_(through), latest_through_(latest_through) {}
 
     [[nodiscard]] step next(const tail_view& tail) const noexcept;
@@ -39,14 +45,27 @@ public:
     [[nodiscard]] store::verdict
     judge(const std::string& epoch, const store::stream_bounds& bounds) const noexcept;
 
+    /// Whether a table reader has a gap in a compacted stream. Pages and ranges report this gap,
+    /// although they skip other trimmed events, because their readers cannot detect it.
+    [[nodiscard]] bool has_compaction_gap(const store::stream_bounds& bounds) const noexcept;
+
+    /// A read omits the rows that compaction has replaced, so a table is not complete before the
+    /// horizon of that read. This makes a table reader continue at least to the horizon.
+    void extend_to_horizon(const store::stream_bounds& bounds) noexcept;
+
+    /// Keeps a table reader from catching up before `position`, even if its tail is not there yet.
+    void expect_rows_through(offset_t position) noexcept;
+
+    [[nodiscard]] bool reads_table() const noexcept { return latest_through_.has_value(); }
+
     [[nodiscard]] offset_t position() const noexcept { return position_; }
 
     [[nodiscard]] offset_t through() const noexcept { return through_; }
 
     /// Up to here only the newest event of each key is asked for.
-    [[nodiscard]] offset_t latest_through() const noexcept { return latest_through_; }
+    [[nodiscard]] offset_t latest_through() const noexcept { return latest_through_.value_or(0); }
 
-    [[nodiscard]] bool is_among_latest() const noexcept { return position_ < latest_through_; }
+    [[nodiscard]] bool is_among_latest() const noexcept { return position_ < latest_through(); }
 
     /// Only forward.
     void advance(offset_t to) noexcept;
@@ -54,7 +73,8 @@ public:
 private:
     offset_t position_;
     offset_t through_; // Nothing beyond is asked for; offset_max: never finishes.
-    offset_t latest_through_;
+    std::optional<offset_t> latest_through_;
+    offset_t complete_at_ = 0; // A table reader may lack rows before this position.
 };
 
 /// How far a reader has come in one of its streams.

@@ -164,10 +164,13 @@ boost::asio::awaitable<opening> hub::open(
         found.bounds = co_await reads_.bounds(std::move(stream));
         if (start.kind == start_kind::live) found.after = found.bounds.head;
     } else {
+        const bool wants_snapshot = start.kind == start_kind::snapshot;
         store::position place =
             co_await reads_.locate(std::move(stream), std::move(start), std::move(key));
         found.bounds = std::move(place.info.bounds);
         found.after = place.after;
+        found.is_snapshot_trimmed =
+            wants_snapshot && !place.is_before_snapshot && found.bounds.has_trimmed_snapshot;
     }
     if (found.after > found.bounds.head)
         found.bounds = co_await wait_for_copy(tail.stream(), found.bounds, found.after, epoch);
@@ -175,18 +178,32 @@ boost::asio::awaitable<opening> hub::open(
     co_return found;
 }
 
-boost::asio::awaitable<opening> hub::open_latest(
+boost::asio::awaitable<opening>
+hub::open_table(std::string stream, std::string epoch, std::string key, wire_format format) {
+    refuse_diverged(stream);
+    opening found;
+    found.tail = attach(stream, format);
+    table_start start = co_await reads_.start_of_table(std::move(stream), std::move(key));
+    found.bounds = std::move(start.bounds);
+    found.after = start.after;
+    found.latest_through = start.latest_through;
+    judge(found, epoch);
+    co_return found;
+}
+
+boost::asio::awaitable<opening> hub::resume_table(
     std::string stream, offset_t after, offset_t through, std::string epoch, wire_format format
 ) {
     refuse_diverged(stream);
     opening found;
     found.tail = attach(stream, format);
+    found.after = after;
+    found.latest_through = through;
+    // Bounds from memory will not do: the reader may have skipped rows under a newer horizon.
     found.bounds = co_await reads_.bounds(std::move(stream));
-    const bool is_new = through == store::offset_max;
-    found.after = is_new ? found.bounds.horizon : after;
-    found.latest_through = is_new ? found.bounds.head : through;
-    if (found.latest_through > found.bounds.head)
-        found.bounds = co_await wait_for_copy(found.tail->stream(), found.bounds, through, epoch);
+    const offset_t known = std::max(after, through);
+    if (known > found.bounds.head)
+        found.bounds = co_await wait_for_copy(found.tail->stream(), found.bounds, known, epoch);
     judge(found, epoch);
     co_return found;
 }
@@ -448,6 +465,7 @@ boost::asio::awaitable<page_ptr> hub::catch_up(stream_tail& tail, cursor reader,
     wanted.format = tail.format();
     wanted.after = reader.position();
     wanted.is_latest = reader.is_among_latest();
+    wanted.includes_kept = reader.reads_table();
     wanted.through = wanted.is_latest ? reader.latest_through() : reader.through();
     wanted.key = std::move(key);
     const bool is_whole = wanted.key.empty() && !wanted.is_latest;
@@ -456,7 +474,8 @@ boost::asio::awaitable<page_ptr> hub::catch_up(stream_tail& tail, cursor reader,
     if (is_whole && tail.has_blocks() && wanted.after < first - 1)
         wanted.through = std::min(wanted.through, first - 1);
     const page_ptr page = co_await reads_.page(std::move(wanted));
-    if (learn(tail, page->bounds) && is_whole && page->block) keep_page(tail, *page);
+    const bool is_dense = is_whole && page->block && page->block->first() > page->bounds.horizon;
+    if (learn(tail, page->bounds) && is_dense) keep_page(tail, *page);
     co_return page;
 }
 

@@ -54,7 +54,8 @@ private:
 struct opening {
     tail_lease tail;
     offset_t after = 0;
-    offset_t latest_through = 0; // Up to here only the newest event of each key is given.
+    std::optional<offset_t> latest_through; // Set for a table reader; see cursor.
+    bool is_snapshot_trimmed = false;       // from=snapshot found no snapshot, and one was trimmed.
     store::stream_bounds bounds;
     std::optional<gap_signal> gap; // To be told; it is counted already.
 };
@@ -79,9 +80,12 @@ public:
         wire_format format
     );
 
-    /// The same for a reader that wants only the newest event of each key up to `through`;
-    /// offset_max: up to the head.
-    boost::asio::awaitable<opening> open_latest(
+    /// The same for a new table reader (from=latest).
+    boost::asio::awaitable<opening>
+    open_table(std::string stream, std::string epoch, std::string key, wire_format format);
+
+    /// The same for a table reader that resumes. `through` is the end of its first phase.
+    boost::asio::awaitable<opening> resume_table(
         std::string stream, offset_t after, offset_t through, std::string epoch, wire_format format
     );
 

@@ -15,6 +15,8 @@ constexpr std::size_t kept_findings_max = 256;
 
 boost::asio::awaitable<store::event_page>
 latest_reads::read(store::read_request request, store::deadline_t deadline) {
+    request.includes_kept = true;
+    if (!request.key.empty()) co_return co_await engine_.read(std::move(request), deadline);
     for (;;) {
         finding_ptr found = recall(request);
         if (!found) found = co_await find(request, deadline);

@@ -21,8 +21,9 @@ public:
     explicit latest_reads(store::engine& log, std::size_t offsets_max = 131'072) noexcept
         : engine_(log), offsets_max_(offsets_max) {}
 
-    /// As engine::read, of the events that are their key's newest up to `request.through`. Throws
-    /// store::error.
+    /// As engine::read, of the events that are their key's newest up to `request.through`. It omits
+    /// those that compaction has replaced. With a key, it returns all events of that key, because
+    /// locate_table() starts such a read before the newest one. Throws store::error.
     boost::asio::awaitable<store::event_page>
     read(store::read_request request, store::deadline_t deadline);
 

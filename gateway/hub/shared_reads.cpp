@@ -26,6 +26,16 @@ shared_reads::locate(std::string stream, store::start_point start, std::string k
     co_return place;
 }
 
+boost::asio::awaitable<table_start>
+shared_reads::start_of_table(std::string stream, std::string key) {
+    if (key.empty()) {
+        const store::stream_bounds found = co_await bounds(std::move(stream));
+        co_return table_start{found, found.floor(), found.head};
+    }
+    const slot mine = co_await take_slot();
+    co_return co_await locate_table(engine_, std::move(stream), std::move(key), deadline());
+}
+
 boost::asio::awaitable<store::stream_bounds> shared_reads::bounds(std::string stream) {
     bounds_queue& queue = bounds_queues_[stream];
     if (!queue.next) queue.next = std::make_shared<bounds_reading>();
@@ -85,6 +95,7 @@ boost::asio::awaitable<page_ptr> shared_reads::fresh_page(page_request wanted) {
     request.after = wanted.after;
     request.through = wanted.through;
     request.key = std::move(wanted.key);
+    request.includes_kept = wanted.includes_kept;
     request.events_max = limits_.page_events_max;
     request.bytes_max = limits_.page_bytes_max;
     auto reading = wanted.is_latest ? latest_.read(std::move(request), deadline())

@@ -7,6 +7,7 @@
 #include "hub/frame.hpp"
 #include "hub/hub_limits.hpp"
 #include "hub/latest_reads.hpp"
+#include "hub/table_start.hpp"
 #include "metrics/probes.hpp"
 #include "store/engine.hpp"
 
@@ -28,6 +29,7 @@ struct page_request {
     offset_t through = store::offset_max;
     std::string key;        // Empty: every event.
     bool is_latest = false; // Only the newest event of each key, as of `through`.
+    bool includes_kept = false;
 
     friend auto operator<=>(const page_request&, const page_request&) = default;
 };
@@ -57,6 +59,9 @@ public:
     /// The position that a start point names. Never shared.
     boost::asio::awaitable<store::position>
     locate(std::string stream, store::start_point start, std::string key);
+
+    /// See locate_table(). Without a key, the read is shared.
+    boost::asio::awaitable<table_start> start_of_table(std::string stream, std::string key);
 
     /// What the log holds. The reading begins after the call: an older one could make the caller's
     /// cursor look as if it were ahead of the log.

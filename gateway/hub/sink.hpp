@@ -40,7 +40,10 @@ public:
     /// The cursor moved to `scanned`; also past events that the key filter left out.
     virtual void moved(offset_t scanned) = 0;
 
-    /// The newest event of each key was given; from here on none is left out. At most once.
+    /// Compaction has overtaken a table reader, whose table is complete only at `horizon`.
+    virtual void overtaken(offset_t /*horizon*/) {}
+
+    /// A table reader has reached the end of its first phase, or of a compacted range.
     virtual void passed_latest() {}
 
     /// First frame boundary at which the cursor is the head. At most once.

@@ -9,6 +9,7 @@ subscription::subscription(hub& owner, opening found, sink& to, subscription_opt
     : hub_(owner), tail_(std::move(found.tail)), sink_(to), options_(std::move(options)),
       cursor_(found.after, options_.through, found.latest_through), began_at_(found.after),
       wakeup_(owner.shard_turn()) {
+    cursor_.expect_rows_through(found.bounds.head);
     if (options_.epoch.empty()) options_.epoch = std::move(found.bounds.epoch);
     // A live event costs its readers a plain call each; the coroutine is resumed for the rest.
     wakeup_.handle_first(
@@ -189,12 +190,21 @@ boost::asio::awaitable<std::optional<ending>> subscription::take_page() {
     if (const auto lost = lost_in(*page)) co_return tell_gap(*lost, page->bounds);
     if (successor) move_to(std::move(successor));
     if (options_.epoch.empty()) options_.epoch = page->bounds.epoch;
-    const bool was_among_latest = cursor_.is_among_latest();
-    if (page->block) give(page->block, 0);
-    cursor_.advance(page->scanned);
-    sink_.moved(cursor_.position());
-    if (was_among_latest && !cursor_.is_among_latest()) sink_.passed_latest();
+    give_page(*page);
     co_return std::nullopt;
+}
+
+void subscription::give_page(const frame_page& page) {
+    // Up to here, a table reader skips events.
+    const offset_t sparse_through =
+        cursor_.reads_table() ? std::max(cursor_.latest_through(), page.bounds.horizon) : 0;
+    const bool was_sparse = cursor_.position() < sparse_through;
+    if (was_sparse && sparse_through > cursor_.latest_through()) sink_.overtaken(sparse_through);
+    cursor_.extend_to_horizon(page.bounds);
+    if (page.block) give(page.block, 0);
+    cursor_.advance(page.scanned);
+    sink_.moved(cursor_.position());
+    if (was_sparse && cursor_.position() >= sparse_through) sink_.passed_latest();
 }
 
 /// A subscription keeps its place while the store is away for a while; then, and a read at once, it
@@ -208,6 +218,7 @@ boost::asio::awaitable<std::optional<ending>> subscription::wait_out(store::errc
 
 std::optional<store::verdict> subscription::lost_in(const frame_page& page) const {
     const store::verdict now = cursor_.judge(options_.epoch, page.bounds);
+    if (cursor_.has_compaction_gap(page.bounds)) return now;
     const bool may_skip = options_.is_read && cursor_.position() == began_at_;
     const bool goes_on =
         now == store::verdict::resolvable || (may_skip && now != store::verdict::foreign);

@@ -72,6 +72,7 @@ private:
     boost::asio::awaitable<std::optional<ending>> wait_out(store::errc fault);
     void move_to(tail_lease successor);
     void send_from_tail();
+    void give_page(const frame_page& page);
     void give(const block_ptr& block, std::size_t from);
     [[nodiscard]] std::optional<store::verdict> lost_in(const frame_page& page) const;
     ending tell_gap(store::verdict why, const store::stream_bounds& bounds);

@@ -8,6 +8,7 @@ namespace {
 
 // Limits are below 2^53, so that they fit as milliseconds, too.
 constexpr std::int64_t second_ms = 1000;
+constexpr std::int64_t purge_interval_ms_max = 3600 * second_ms;
 
 /// The store tells the second alone, so its end counts: nothing may go early.
 std::int64_t silent_since(const store::stream_info& stream) noexcept {
@@ -30,6 +31,18 @@ std::int64_t next_too_old_at(
 ) noexcept {
     if (!rule.age || std::max(gone, known.old_through) >= stream.bounds.head) return never;
     return std::max(known.next_from, stream.created_at * second_ms) + *rule.age * second_ms + 1;
+}
+
+/// The store does not report the age of kept tombstones. A compacted stream is therefore purged at
+/// intervals, until a purge has run after even its newest event was old enough.
+std::int64_t next_purge_at(
+    const store::retention_rule& rule, const store::stream_info& stream, std::int64_t purged_at
+) noexcept {
+    const auto age = rule.tombstone_age.value_or(store::default_tombstone_age) * second_ms;
+    const auto interval = std::clamp(age / 10, second_ms, purge_interval_ms_max);
+    // The extra interval allows for a difference between the clocks of the gateway and the store.
+    if (purged_at >= silent_since(stream) + age + interval) return never;
+    return std::max(purged_at + interval, stream.created_at * second_ms + age);
 }
 
 } // namespace
@@ -63,11 +76,19 @@ decision decide(
     if (rule.age) through = std::max(through, found.ages.old_through);
     if (rule.bytes) through = std::max(through, found.excess_through);
     through = std::min(through, bounds.head);
+    if (rule.keep_from_snapshot)
+        through = std::clamp(found.before_snapshot, bounds.horizon, through);
     const auto allowed = std::clamp(handled, bounds.horizon, through);
     if (allowed > bounds.horizon) wanted.trim_through = allowed;
     wanted.waits_for_consumers = is_expired || allowed < through;
     wanted.next_at =
         std::min(is_expired ? never : expiry, next_too_old_at(rule, stream, found.ages, through));
+    if (rule.keep_latest && std::max(bounds.floor(), bounds.purged_through) < allowed) {
+        wanted.purges_tombstones =
+            wanted.trim_through || now >= next_purge_at(rule, stream, found.purged_at);
+        const auto purged_at = wanted.purges_tombstones ? now : found.purged_at;
+        wanted.next_at = std::min(wanted.next_at, next_purge_at(rule, stream, purged_at));
+    }
     return wanted;
 }
 

@@ -22,11 +22,14 @@ struct findings {
     known_ages ages;
     store::offset_t excess_through = 0;                  // By `bytes`.
     store::offset_t handled_through = store::offset_max; // The lowest saved offset.
+    store::offset_t before_snapshot = store::offset_max; // The event before the newest snapshot.
+    std::int64_t purged_at = 0; // When the rule last purged tombstones, or 0.
 };
 
 struct decision {
     bool deletes = false;
     std::optional<store::offset_t> trim_through;
+    bool purges_tombstones = false;   // A trim is due even if the horizon does not move.
     bool waits_for_consumers = false; // More would go, were it not for them.
     std::int64_t next_at = never;     // When time alone makes more go.
 

@@ -29,7 +29,7 @@ boost::asio::awaitable<void> keeper::visit_all(std::vector<store::stream_info> s
     std::vector<visit> visits = begin_visits(std::move(streams));
     co_await for_each(visits, &keeper::judge);
     const auto others = std::stable_partition(visits.begin(), visits.end(), [](const visit& one) {
-        return one.wanted.removes();
+        return one.wanted.removes() || one.wanted.purges_tombstones;
     });
     const std::span<visit> removing(visits.begin(), others);
     if (!removing.empty() && !is_stopped_) {
@@ -123,9 +123,14 @@ boost::asio::awaitable<void> keeper::carry_out(visit& one) {
 boost::asio::awaitable<void> keeper::trim(visit& one) {
     store::trim_request wanted;
     wanted.stream = one.stream.stream;
-    wanted.through = *one.wanted.trim_through;
-    wanted.guard_consumers = one.by.rule.guard_consumers;
+    const store::retention_rule& rule = one.by.rule;
+    wanted.through = one.wanted.trim_through.value_or(one.stream.bounds.horizon);
+    // Consumers cannot read kept events, so they do not hold back a purge.
+    wanted.guard_consumers = rule.guard_consumers && one.wanted.trim_through;
+    wanted.keep_latest = rule.keep_latest;
+    wanted.tombstone_age = rule.tombstone_age.value_or(store::default_tombstone_age);
     const auto outcome = co_await engine_.trim(std::move(wanted), call_deadline());
+    if (rule.keep_latest) one.notes.known.record_purge(now_, outcome.info.bounds.horizon);
     readers_.trimmed(one.stream.stream, outcome.info.bounds.horizon);
     book_.count(one.by, {outcome.removed, 0});
 }

@@ -3,7 +3,9 @@
 #include "base/moment.hpp"
 #include "retention/rule_page.hpp"
 #include "retention/survey.hpp"
+#include "store/errors.hpp"
 
+#include <algorithm>
 #include <chrono>
 #include <utility>
 
@@ -16,6 +18,9 @@ constexpr std::size_t preview_streams_max = 256;
 constexpr std::chrono::seconds preview_page_time{2};
 // A `bytes` limit reads the size of every event that it keeps, so one stream can take long.
 constexpr std::chrono::seconds preview_timeout{50};
+// The search for keyed events starts no further stream after this time.
+constexpr std::chrono::milliseconds warning_search_time{500};
+constexpr store::offset_t key_sample_events = 16;
 
 boost::asio::awaitable<std::vector<store::stream_info>>
 read_single_stream(store::engine& engine, std::string name, store::deadline_t deadline) {
@@ -24,6 +29,16 @@ read_single_stream(store::engine& engine, std::string name, store::deadline_t de
     auto found = co_await engine.named_streams(std::move(names), deadline);
     std::erase_if(found, [](const store::stream_info& each) { return !each.bounds.exists; });
     co_return found;
+}
+
+boost::asio::awaitable<std::vector<store::stream_info>> read_scope(
+    store::engine& engine,
+    const store::retention_scope& scope,
+    std::string after,
+    store::deadline_t deadline
+) {
+    if (!scope.is_prefix) return read_single_stream(engine, scope.name, deadline);
+    return engine.streams(scope.name, std::move(after), preview_streams_max, deadline);
 }
 
 /// The rules of `streams`, which are sorted and not empty, as they would be after the change.
@@ -91,6 +106,7 @@ boost::asio::awaitable<std::optional<stream_preview>> preview_stream(
     result.deleted_events = horizon - stream.bounds.horizon;
     result.kept_events = stream.bounds.head - horizon;
     result.held_events = unguarded_horizon - horizon;
+    result.keeps_latest = rule.keep_latest && !wanted.deletes;
     result.expires = wanted.deletes;
     result.is_expiry_held = by_limits.deletes && !wanted.deletes;
     const auto consumers = co_await engine.consumers(stream.stream, deadline);
@@ -99,18 +115,65 @@ boost::asio::awaitable<std::optional<stream_preview>> preview_stream(
     co_return result;
 }
 
+bool can_delete_rows(const store::retention_rule& rule) noexcept {
+    return trims_events(rule) && !rule.keep_latest;
+}
+
+/// find_latest() visits every key, so a sample comes first. It usually finds one if there are many.
+boost::asio::awaitable<bool> has_keyed_events(
+    store::engine& engine, const store::stream_info& stream, store::deadline_t deadline
+) {
+    const store::stream_bounds& bounds = stream.bounds;
+    store::read_request sample;
+    sample.stream = stream.stream;
+    sample.includes_kept = bounds.floor() < bounds.horizon;
+    if (!sample.includes_kept)
+        sample.after = std::max(bounds.horizon, bounds.head - key_sample_events);
+    sample.events_max = key_sample_events;
+    const auto page = co_await engine.read(std::move(sample), deadline);
+    for (const store::event_view& event : page.events)
+        if (!event.key.empty()) co_return true;
+    store::latest_request any_key;
+    any_key.stream = stream.stream;
+    any_key.offsets_max = 1;
+    const auto found = co_await engine.find_latest(std::move(any_key), deadline);
+    co_return !found.offsets.empty();
+}
+
 } // namespace
+
+boost::asio::awaitable<std::optional<std::string>>
+find_unprotected_table(store::engine& engine, const rule_book& book, proposed_change change) {
+    if (change.rule && !can_delete_rows(*change.rule)) co_return std::nullopt;
+    const auto start = std::chrono::steady_clock::now();
+    const store::deadline_t deadline = start + preview_page_time;
+    try {
+        const std::string from_first;
+        const auto streams = co_await read_scope(engine, change.scope, from_first, deadline);
+        if (streams.empty()) co_return std::nullopt;
+        const rule_table rules =
+            co_await read_changed_rules(engine, book, change, streams, deadline);
+        for (const store::stream_info& stream : streams) {
+            if (std::chrono::steady_clock::now() > start + warning_search_time) break;
+            const auto applied = rules.rule_for(stream.stream);
+            if (!applied || !can_delete_rows(applied->rule) ||
+                is_more_specific(applied->rule.scope, change.scope))
+                continue;
+            const bool is_keyed = co_await has_keyed_events(engine, stream, deadline);
+            if (is_keyed) co_return stream.stream;
+        }
+    } catch (const store::error&) {
+        // The request must not fail because of a warning.
+    }
+    co_return std::nullopt;
+}
 
 boost::asio::awaitable<preview_page> preview_change(
     store::engine& engine, const rule_book& book, proposed_change change, std::string after
 ) {
     const auto start = std::chrono::steady_clock::now();
     const store::deadline_t deadline = start + preview_timeout;
-    std::vector<store::stream_info> streams;
-    if (change.scope.is_prefix)
-        streams = co_await engine.streams(change.scope.name, after, preview_streams_max, deadline);
-    else
-        streams = co_await read_single_stream(engine, change.scope.name, deadline);
+    const auto streams = co_await read_scope(engine, change.scope, std::move(after), deadline);
     preview_page page;
     if (streams.empty()) co_return page;
 

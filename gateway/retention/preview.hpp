@@ -24,6 +24,7 @@ struct stream_preview {
     std::int64_t deleted_events = 0;
     std::int64_t kept_events = 0;
     std::int64_t held_events = 0; // The part of kept_events that only guard_consumers keeps.
+    bool keeps_latest = false;    // Compaction keeps some of deleted_events for from=latest.
     bool expires = false;
     bool is_expiry_held = false; // The stream would expire without guard_consumers.
     // Those that have not processed all deleted and held events.
@@ -41,5 +42,11 @@ struct preview_page {
 boost::asio::awaitable<preview_page> preview_change(
     store::engine& engine, const rule_book& book, proposed_change change, std::string after
 );
+
+/// Returns a stream with keyed events that a rule without keep_latest would trim after the change.
+/// This is only for a warning: it checks the first page of the scope's streams, for a limited time,
+/// and returns nothing if the store fails.
+boost::asio::awaitable<std::optional<std::string>>
+find_unprotected_table(store::engine& engine, const rule_book& book, proposed_change change);
 
 } // namespace streamld::retention

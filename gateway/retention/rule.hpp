@@ -32,12 +32,34 @@ struct rule_limit {
     std::optional<std::int64_t> store::retention_rule::*value;
 };
 
-inline constexpr std::array<rule_limit, 5> rule_limits{{
+/// The numeric fields of a rule. tombstoneAge only modifies keepLatest; see has_limit().
+inline constexpr std::array<rule_limit, 6> rule_limits{{
     {"count", "count", unit::events, &store::retention_rule::count},
     {"age", "age", unit::seconds, &store::retention_rule::age},
     {"bytes", "bytes", unit::bytes, &store::retention_rule::bytes},
     {"expireAfter", "expire-after", unit::seconds, &store::retention_rule::expire_after},
     {"expireAt", "expire-at", unit::moment, &store::retention_rule::expire_at},
+    {"tombstoneAge", "tombstone-age", unit::seconds, &store::retention_rule::tombstone_age},
 }};
+
+struct rule_flag {
+    std::string_view member; // In JSON.
+    std::string_view word;   // In settings and options.
+    bool store::retention_rule::*value;
+};
+
+inline constexpr std::array<rule_flag, 3> rule_flags{{
+    {"guardConsumers", "guard-consumers", &store::retention_rule::guard_consumers},
+    {"keepLatest", "keep-latest", &store::retention_rule::keep_latest},
+    {"keepFromSnapshot", "keep-from-snapshot", &store::retention_rule::keep_from_snapshot},
+}};
+
+[[nodiscard]] inline bool trims_events(const store::retention_rule& rule) noexcept {
+    return rule.count || rule.age || rule.bytes;
+}
+
+[[nodiscard]] inline bool has_limit(const store::retention_rule& rule) noexcept {
+    return trims_events(rule) || rule.expire_after || rule.expire_at;
+}
 
 } // namespace streamld::retention

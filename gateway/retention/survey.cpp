@@ -23,6 +23,10 @@ boost::asio::awaitable<decision> survey::decide_on(
     const bool is_new_log = epoch_ != stream.bounds.epoch;
     if (is_new_log || age_ != rule.age) ages_ = {};
     if (is_new_log || bytes_ != rule.bytes) meter_ = byte_meter(rule.bytes.value_or(0));
+    if (is_new_log || tombstone_age_ != rule.tombstone_age ||
+        purged_horizon_ != stream.bounds.horizon)
+        purged_at_ = 0;
+    tombstone_age_ = rule.tombstone_age;
     epoch_ = stream.bounds.epoch;
     age_ = rule.age;
     bytes_ = rule.bytes;
@@ -34,6 +38,13 @@ boost::asio::awaitable<decision> survey::decide_on(
     is_measuring_ = measure_on_at != never;
 
     findings found{ages_, meter_.excess_through()};
+    found.purged_at = purged_at_;
+    if (rule.keep_from_snapshot && decide(rule, stream, found, now).removes()) {
+        const store::start_point snapshot{store::start_kind::snapshot, 0, {}};
+        const std::string any_key;
+        const auto start = co_await engine.locate(stream.stream, snapshot, any_key, deadline);
+        if (start.is_before_snapshot) found.before_snapshot = start.after;
+    }
     if (rule.guard_consumers && decide(rule, stream, found, now).removes()) {
         const auto consumers = co_await engine.consumers(stream.stream, deadline);
         for (const auto& each : consumers)

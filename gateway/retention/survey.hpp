@@ -26,9 +26,15 @@ public:
         store::deadline_t deadline
     );
 
+    /// Records a successful trim with keep_latest, which left the stream at `horizon`.
+    void record_purge(std::int64_t now, store::offset_t horizon) noexcept {
+        purged_at_ = now;
+        purged_horizon_ = horizon;
+    }
+
     /// False: a new one would do as well.
     [[nodiscard]] bool knows_something() const noexcept {
-        return ages_.next_from > 0 || meter_.marks() > 0;
+        return ages_.next_from > 0 || meter_.marks() > 0 || purged_at_ > 0;
     }
 
     /// Whether the last decision is provisional, because payload sizes remain to be read.
@@ -49,7 +55,10 @@ private:
     std::string epoch_;
     std::optional<std::int64_t> age_;
     std::optional<std::int64_t> bytes_;
+    std::optional<std::int64_t> tombstone_age_;
+    store::offset_t purged_horizon_ = 0;
 
+    std::int64_t purged_at_ = 0;
     known_ages ages_;
     byte_meter meter_;
     bool is_measuring_ = false;

@@ -166,7 +166,6 @@ describe("from=latest", () => {
       post("tombstone=true&key=a&snapshot=true"),
       get("table", "latestThrough=7"),
       get("table", "from=latest&after=1"),
-      get("table", "after=1&latestThrough=7&key=a"),
     ])
       assertProblem(await answer, 400, "invalid-parameter");
   });

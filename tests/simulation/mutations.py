@@ -24,6 +24,10 @@ class Mutation(NamedTuple):
 MUTATIONS = [
     Mutation("cursor-ends-early", "cursor.cpp",
              "if (position_ >= tail.last) {", "if (position_ >= tail.last || tail.is_ended) {"),
+    Mutation("purge-without-gap", "cursor.cpp",
+             "if (bounds.purged_through > known) return verdict::trimmed;", ""),
+    Mutation("table-range-ends-early", "cursor.cpp",
+             "through_ = std::max(through_, bounds.horizon);", ""),
     Mutation("tail-takes-hole", "stream_tail.cpp",
              "if (block->first() != last_ + 1) return", "if (block->first() <= last_) return"),
     Mutation("drain-wakes-nobody", "stream_tail.cpp",

@@ -42,6 +42,10 @@ export const terms = {
       "`snapshot` starts at the newest snapshot, or at the oldest event if there is none. `latest` sends the newest event of each key, and then all later events.",
   },
   latestThrough: value("LatestThrough"),
+  snapshotTrimmed: {
+    const: true,
+    description: "Present if `from=snapshot` found no snapshot because it was trimmed.",
+  },
   consumer: value("Name"),
   oldestAvailable: value(
     "Sequence",

@@ -65,7 +65,7 @@ export const values = {
     type: "integer",
     minimum: 0,
     description:
-      "Up to this sequence number, only the newest event of each key is sent. To resume from a lower cursor, pass it together with `after`.",
+      "Up to this sequence number, only the newest event of each key is sent. To resume a `from=latest` read, pass it together with `after`.",
   },
   Payload: {
     description:

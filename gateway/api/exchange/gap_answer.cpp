@@ -23,6 +23,16 @@ net::response gap_answer(const pattern_request& asked, store::verdict why, bool 
     return gap_response(pattern_gap_json(asked.names.text, why, {}, is_jsonld), is_jsonld);
 }
 
+net::response refuse_trimmed(
+    const exchange& request,
+    const std::string& stream,
+    const store::stream_bounds& bounds,
+    bool is_jsonld
+) {
+    request.here.shard_probes.gap_told(gap_reason::trimmed);
+    return gap_answer(gap_signal{stream, store::verdict::trimmed, bounds}, is_jsonld);
+}
+
 std::optional<net::response> refuse_foreign_epoch(
     const exchange& request,
     const subscribe_request& asked,

@@ -14,8 +14,15 @@ namespace streamld::api {
 [[nodiscard]] net::response
 gap_answer(const pattern_request& asked, store::verdict why, bool is_jsonld);
 
-/// What alone can keep a read from its start (it leaves out what was trimmed): it names an epoch
-/// that is not the stream's. Counts the gap; empty if the read may begin.
+/// Counts the gap of a page or range whose next events were trimmed, and returns its response.
+[[nodiscard]] net::response refuse_trimmed(
+    const exchange& request,
+    const std::string& stream,
+    const store::stream_bounds& bounds,
+    bool is_jsonld
+);
+
+/// The same if the read names an epoch that is not the stream's. Otherwise returns nothing.
 [[nodiscard]] std::optional<net::response> refuse_foreign_epoch(
     const exchange& request,
     const subscribe_request& asked,

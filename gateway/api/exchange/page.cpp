@@ -19,8 +19,7 @@ constexpr store::offset_t wait_seconds_max = 60;
 std::string next_link(const exchange& request, const page_facts& facts, store::offset_t next) {
     std::string link =
         "</streams/" + percent_encode(facts.stream) + "/events?after=" + std::to_string(next);
-    if (next < facts.latest_through)
-        link += "&latestThrough=" + std::to_string(facts.latest_through);
+    if (facts.latest_through) link += "&latestThrough=" + std::to_string(*facts.latest_through);
     const bool has_limit =
         request.query.find("limit") != nullptr || request.query.find("last") != nullptr;
     if (has_limit) link += "&limit=" + std::to_string(facts.limit);
@@ -87,7 +86,9 @@ net::response page_response(exchange& request, const page_facts& facts, std::str
         .number("after", facts.after)
         .number("next", next)
         .number("head", facts.bounds.head);
-    if (next < facts.latest_through) body.number("latestThrough", facts.latest_through);
+    if (facts.latest_through && next < std::max(*facts.latest_through, facts.bounds.horizon))
+        body.number("latestThrough", *facts.latest_through);
+    if (facts.is_snapshot_trimmed) body.boolean("snapshotTrimmed", true);
     if (const auto oldest = facts.bounds.oldest_available())
         body.number("oldestAvailable", *oldest);
     if (facts.bounds.is_closed && next >= facts.bounds.head) body.boolean("closed", true);

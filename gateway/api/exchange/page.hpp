@@ -7,6 +7,7 @@
 
 #include <chrono>
 #include <cstddef>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -24,8 +25,9 @@ struct page_facts {
     store::offset_t last = 0;  // The last event's number; meaningful if count > 0.
     std::size_t count = 0;
     std::size_t limit = 100;
-    store::offset_t scanned = 0;        // max(after, head) if the page is not full.
-    store::offset_t latest_through = 0; // Up to here it has only the newest event of each key.
+    store::offset_t scanned = 0;                   // max(after, head) if the page is not full.
+    std::optional<store::offset_t> latest_through; // Set for a table reader; see cursor.
+    bool is_snapshot_trimmed = false;
     wire_format format;
 
     /// The page is of the moment when `head` was the newest event.

@@ -78,22 +78,15 @@ void read_latest(const parameters& query, subscribe_request& wanted) {
             throw problem(
                 kind::invalid_cursor, "`latestThrough` must be the value that the gateway returned"
             );
-        if (wanted.start.kind != store::start_kind::after || !wanted.key.empty())
+        if (wanted.start.kind != store::start_kind::after)
             throw problem(
                 kind::invalid_parameter,
-                "`latestThrough` resumes a from=latest read; it requires `after` and cannot be "
-                "combined with `key`"
+                "`latestThrough` resumes a from=latest read; it requires `after`"
             );
         wanted.latest_through = *through;
     }
     const auto* from = query.find("from");
-    if (from == nullptr || *from != "latest") return;
-    if (wanted.key.empty()) {
-        wanted.latest_through = store::offset_max;
-    } else {
-        wanted.start.kind = store::start_kind::last;
-        wanted.start.value = 1;
-    }
+    if (from != nullptr && *from == "latest") wanted.latest_through = store::offset_max;
 }
 
 /// What stands behind `http://`, `https://`, `ws://` or `wss://`.
@@ -152,10 +145,12 @@ subscribe_request read_pattern_subscription(const parameters& query) {
 
 boost::asio::awaitable<opening>
 open_subscription(hub& shard_hub, const subscribe_request& asked, wire_format format) {
-    if (asked.latest_through == 0)
+    if (!asked.latest_through)
         return shard_hub.open(asked.stream, asked.start, asked.epoch, asked.key, format);
-    return shard_hub.open_latest(
-        asked.stream, asked.start.value, asked.latest_through, asked.epoch, format
+    if (asked.is_from_latest())
+        return shard_hub.open_table(asked.stream, asked.epoch, asked.key, format);
+    return shard_hub.resume_table(
+        asked.stream, asked.start.value, *asked.latest_through, asked.epoch, format
     );
 }
 

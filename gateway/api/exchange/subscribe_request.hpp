@@ -22,9 +22,13 @@ struct subscribe_request {
     store::start_point start;
     std::string epoch; // Empty: none named.
     std::string key;   // Empty: all.
-    // Up to here only the newest event of each key; offset_max: up to the head. Never with a key.
-    store::offset_t latest_through = 0;
+    // Set for a table reader; see cursor. offset_max stands for from=latest.
+    std::optional<store::offset_t> latest_through;
     std::optional<pattern_request> pattern; // In place of all the above, but for the key.
+
+    [[nodiscard]] bool is_from_latest() const noexcept {
+        return latest_through == store::offset_max;
+    }
 };
 
 /// 16 lower-case hexadecimal digits.

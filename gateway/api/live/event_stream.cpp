@@ -66,6 +66,7 @@ answer_event_stream(exchange& request, std::vector<std::string> streams, bool is
     request.rights.take_seat();
 
     sse_options options = start.options(is_multiple);
+    options.is_snapshot_trimmed = std::ranges::any_of(openings, &opening::is_snapshot_trimmed);
     options.heartbeat = request.here.limits.heartbeat;
     live_client who = live_client_of(request, transport::sse);
     net::response head = head_of(request);

@@ -84,7 +84,9 @@ void event_stream_session::begin(
     std::vector<opening> found
 ) {
     for (std::size_t i = 0; i < found.size(); ++i)
-        response_.add(asked[i].stream, found[i].bounds, found[i].after, found[i].latest_through);
+        response_.add(
+            asked[i].stream, found[i].bounds, found[i].after, found[i].latest_through.value_or(0)
+        );
     open_streams_ = found.size();
     response_.begin(head);
     for (std::size_t i = 0; i < found.size(); ++i) {

@@ -46,7 +46,9 @@ void read_forms(const parameters& query, event_stream_start& start) {
 void start_at(subscribe_request& request, const event_id& id) {
     request.start.kind = store::start_kind::after;
     request.start.value = id.after;
-    request.latest_through = request.key.empty() ? id.latest_through : 0;
+    // After the first phase, only the URL shows that the client reads a table.
+    if (id.latest_through || request.latest_through)
+        request.latest_through = id.latest_through.value_or(id.after);
     if (!id.epoch.empty()) request.epoch = id.epoch;
 }
 

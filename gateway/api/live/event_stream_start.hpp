@@ -18,7 +18,7 @@ namespace streamld::api {
 struct event_id {
     store::offset_t after = 0;
     std::string epoch; // Empty where the id names none.
-    store::offset_t latest_through = 0;
+    std::optional<store::offset_t> latest_through;
 
     event_id(store::offset_t position, std::string log) : after(position), epoch(std::move(log)) {}
 };

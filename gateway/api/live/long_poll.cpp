@@ -25,12 +25,14 @@ constexpr std::chrono::milliseconds pause_at_end{200};
 struct beginning {
     explicit beginning(const opening& found) noexcept
         : after(found.after), head(found.bounds.head), latest_through(found.latest_through),
-          is_at_end(found.bounds.is_closed && after >= head) {}
+          is_at_end(found.bounds.is_closed && after >= head),
+          is_snapshot_trimmed(found.is_snapshot_trimmed) {}
 
     store::offset_t after;
     store::offset_t head;
-    store::offset_t latest_through;
+    std::optional<store::offset_t> latest_through;
     bool is_at_end;
+    bool is_snapshot_trimmed;
 };
 
 page_facts facts_of(
@@ -44,12 +46,14 @@ page_facts facts_of(
     facts.bounds = std::move(bounds);
     facts.after = start.after;
     facts.latest_through = start.latest_through;
+    facts.is_snapshot_trimmed = start.is_snapshot_trimmed;
     facts.last = page.last();
     facts.count = page.count();
     facts.scanned = std::max(start.after, page.scanned());
     // The last events are those up to the head of that moment, whatever was published since.
-    if (asked.start.kind == store::start_kind::last && page.is_full())
-        facts.set_head(std::max(start.head, page.last()));
+    const bool is_last = asked.start.kind == store::start_kind::last ||
+                         (asked.is_from_latest() && !asked.key.empty());
+    if (is_last && page.is_full()) facts.set_head(std::max(start.head, page.last()));
     return facts;
 }
 

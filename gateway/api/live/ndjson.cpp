@@ -4,6 +4,7 @@
 #include "api/exchange/client_log.hpp"
 #include "api/exchange/gap_answer.hpp"
 #include "api/exchange/live_readers.hpp"
+#include "api/exchange/located_start.hpp"
 #include "api/exchange/problem.hpp"
 #include "api/exchange/streaming.hpp"
 #include "api/exchange/subscribe_request.hpp"
@@ -34,26 +35,26 @@ answer_t answer_ndjson(exchange& request, std::string stream) {
         read_subscribe_request(std::move(stream), request.query, store::start_kind::oldest);
     const std::uint64_t limit = line_limit(request.query);
     // Read afresh: the range goes to the head at the time of the request, whoever published.
-    store::position place = co_await request.here.engine.locate(
-        asked.stream, asked.start, asked.key, request.deadline()
-    );
-    if (!place.info.bounds.exists)
+    located_start start = co_await locate_start(request, asked);
+    if (!start.bounds.exists)
         throw problem(
             kind::unknown_stream,
             "the stream does not exist; it was never created, or it was deleted"
         );
-    if (auto refusal = refuse_foreign_epoch(request, asked, place.info.bounds, false))
+    if (auto refusal = refuse_foreign_epoch(request, asked, start.bounds, false))
         co_return std::move(*refusal);
+    const cursor first{start.after, start.bounds.head, start.latest_through};
+    if (first.has_compaction_gap(start.bounds))
+        co_return refuse_trimmed(request, asked.stream, start.bounds, false);
     if (request.is_head) co_return ndjson_head();
     wire_format format;
     format.how = framing::line;
     const std::string* const form = request.query.find("format");
     format.is_payload_alone = form != nullptr && *form == "payload";
     format.is_cloud_event = form != nullptr && *form == "cloudevents";
-    opening found = request.here.shard_hub.open_at(
-        asked.stream, place.after, std::move(place.info.bounds), format
-    );
-    found.latest_through = std::min(asked.latest_through, found.bounds.head);
+    opening found =
+        request.here.shard_hub.open_at(asked.stream, start.after, std::move(start.bounds), format);
+    found.latest_through = start.latest_through;
     const live_client who = live_client_of(request, transport::ndjson);
     ndjson_sink lines{request.connection->out(), limit};
     subscription_options options;

@@ -18,7 +18,9 @@ subscribed_answer(std::string_view stream, const opening& found, std::string_vie
     answer.text("@type", "Subscribed").text("stream", stream);
     if (!found.bounds.epoch.empty()) answer.text("epoch", found.bounds.epoch);
     answer.number("after", found.after).number("head", found.bounds.head);
-    if (found.after < found.latest_through) answer.number("latestThrough", found.latest_through);
+    const offset_t latest_through = found.latest_through.value_or(0);
+    if (found.after < latest_through) answer.number("latestThrough", latest_through);
+    if (found.is_snapshot_trimmed) answer.boolean("snapshotTrimmed", true);
     answer.raw("ref", ref_json).close();
     return text;
 }

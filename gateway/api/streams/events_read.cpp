@@ -5,6 +5,7 @@
 #include "api/exchange/answers.hpp"
 #include "api/exchange/gap_answer.hpp"
 #include "api/exchange/handlers.hpp"
+#include "api/exchange/located_start.hpp"
 #include "api/exchange/page.hpp"
 #include "api/exchange/problem.hpp"
 #include "api/exchange/streaming.hpp"
@@ -17,6 +18,8 @@
 namespace streamld::api {
 
 namespace {
+
+constexpr int table_retries_max = 2;
 
 constexpr std::string_view only_event_streams[] = {
     "id", "gap", "position", "heartbeat", "disconnect", "lastEventId", "Last-Event-ID"};
@@ -96,29 +99,49 @@ void require(const store::stream_bounds& bounds) {
 struct read_range {
     std::optional<store::offset_t> after; // Empty: the oldest event, which the page itself knows.
     store::offset_t through = store::offset_max;
+    std::optional<store::offset_t> latest_through;
+    bool is_before_snapshot = false;
+
+    [[nodiscard]] cursor start() const noexcept {
+        return {after.value_or(0), through, latest_through};
+    }
 };
 
 /// If the log has to be asked for the beginning, the end is the head of the same moment: so the
 /// last event is the newest, whatever is published before it is read.
 boost::asio::awaitable<read_range> find_range(exchange& request, const subscribe_request& asked) {
     read_range range;
-    if (asked.start.kind == store::start_kind::oldest && asked.latest_through == 0) co_return range;
+    if (asked.start.kind == store::start_kind::oldest && !asked.is_from_latest()) co_return range;
     if (asked.start.kind == store::start_kind::after) {
         range.after = asked.start.value;
+        range.latest_through = asked.latest_through;
         co_return range;
     }
-    auto& engine = request.here.engine;
-    const auto place =
-        co_await engine.locate(asked.stream, asked.start, asked.key, request.deadline());
-    require(place.info.bounds);
-    range.after = place.after;
-    range.through = place.info.bounds.head;
-    co_return range;
+    const located_start start = co_await locate_start(request, asked);
+    require(start.bounds);
+    co_return read_range{
+        start.after, start.bounds.head, start.latest_through, start.is_before_snapshot};
 }
 
-net::response refuse_trimmed(const exchange& request, const store::stream_bounds& bounds) {
-    request.here.shard_probes.gap_told(gap_reason::trimmed);
-    return gap_answer(gap_signal{request.names[0], store::verdict::trimmed, bounds}, false);
+boost::asio::awaitable<store::event_page>
+fetch_page(exchange& request, const subscribe_request& asked, cursor reader, std::size_t limit) {
+    store::read_request wanted;
+    wanted.stream = asked.stream;
+    wanted.after = reader.position();
+    wanted.through = reader.is_among_latest() ? reader.latest_through() : reader.through();
+    wanted.events_max = limit;
+    wanted.bytes_max = page_bytes_max;
+    wanted.key = asked.key;
+    wanted.includes_kept = reader.reads_table();
+    if (reader.is_among_latest()) return request.here.shard_hub.read_latest(std::move(wanted));
+    return request.here.engine.read(std::move(wanted), request.deadline());
+}
+
+bool is_gap_reported(const cursor& reader, const store::stream_bounds& bounds, wire_format format) {
+    if (reader.has_compaction_gap(bounds)) return true;
+    // A batch has no `oldestAvailable` by which its reader could tell.
+    return format.is_cloud_event && !reader.is_among_latest() && reader.position() > 0 &&
+           reader.judge({}, bounds) == store::verdict::trimmed;
 }
 
 answer_t read_page(exchange& request, wire_format format) {
@@ -128,29 +151,28 @@ answer_t read_page(exchange& request, wire_format format) {
     facts.limit = page_limit(request.query);
     facts.format = format;
     facts.stream = asked.stream;
-    const auto range = co_await find_range(request, asked);
-    store::read_request wanted;
-    wanted.stream = asked.stream;
-    wanted.after = range.after.value_or(0);
-    wanted.through = range.through;
-    wanted.events_max = facts.limit;
-    wanted.bytes_max = page_bytes_max;
-    wanted.key = asked.key;
-    facts.latest_through = std::min(asked.latest_through, range.through);
-    const bool is_latest = wanted.after < facts.latest_through;
-    if (is_latest) wanted.through = facts.latest_through;
-    auto reading = is_latest ? request.here.shard_hub.read_latest(std::move(wanted))
-                             : request.here.engine.read(std::move(wanted), request.deadline());
-    const auto page = co_await std::move(reading);
+    read_range range;
+    store::event_page page;
+    // If a trim overtakes the first page of a table, a retry keeps a small table on one page.
+    for (int retries = 0; retries <= table_retries_max; ++retries) {
+        range = co_await find_range(request, asked);
+        page = co_await fetch_page(request, asked, range.start(), facts.limit);
+        if (!asked.is_from_latest() || page.bounds.horizon <= range.through) break;
+    }
     require(page.bounds);
     facts.after = range.after.value_or(page.bounds.horizon);
     if (auto refusal = refuse_foreign_epoch(request, asked, page.bounds, format.is_jsonld))
         co_return std::move(*refusal);
-    // A batch has no `oldestAvailable` by which its reader could tell.
-    if (format.is_cloud_event && !is_latest && facts.after > 0 && facts.after < page.bounds.horizon)
-        co_return refuse_trimmed(request, page.bounds);
+    cursor reader = range.start();
+    if (is_gap_reported(reader, page.bounds, format))
+        co_return refuse_trimmed(request, asked.stream, page.bounds, format.is_jsonld);
+    reader.extend_to_horizon(page.bounds);
     facts.bounds = page.bounds;
-    facts.set_head(range.through);
+    facts.set_head(reader.through());
+    facts.latest_through = range.latest_through;
+    const bool has_snapshot = range.is_before_snapshot && facts.after >= page.bounds.horizon;
+    facts.is_snapshot_trimmed = asked.start.kind == store::start_kind::snapshot && !has_snapshot &&
+                                page.bounds.has_trimmed_snapshot;
     facts.count = page.events.size();
     facts.last = page.events.empty() ? 0 : page.events.back().offset;
     facts.scanned = page.scanned;

@@ -6,6 +6,9 @@
 #include "api/exchange/problem.hpp"
 #include "api/streams/lagging_consumer.hpp"
 #include "base/json_string.hpp"
+#include "retention/rule_page.hpp"
+
+#include <algorithm>
 
 namespace streamld::api {
 
@@ -28,6 +31,7 @@ store::trim_request read_trim(const exchange& request) {
         );
     wanted.through = *number;
     wanted.dry_run = request.query.flag("dry-run");
+    wanted.keep_latest = request.query.flag("keep-latest");
     wanted.guard_consumers = is_guarding_consumers(request);
     return wanted;
 }
@@ -55,12 +59,30 @@ trim_or_refuse(exchange& request, const store::trim_request& wanted) {
     throw problem(kind::consumers_behind, detail);
 }
 
+/// A manual trim keeps tombstones for as long as the stream's rule does.
+boost::asio::awaitable<std::int64_t> read_tombstone_age(exchange& request) {
+    const auto applied = co_await retention::read_holding_rule(
+        request.here.engine, request.here.rules, request.names[0], request.deadline()
+    );
+    if (!applied) co_return store::default_tombstone_age;
+    co_return applied->rule.tombstone_age.value_or(store::default_tombstone_age);
+}
+
+/// Whether the trim reaches into a compacted range, whose events `removed` does not count.
+boost::asio::awaitable<bool>
+removes_kept_events(exchange& request, const store::trim_request& wanted) {
+    if (wanted.keep_latest) co_return false;
+    const auto info = co_await request.here.engine.info(wanted.stream, request.deadline());
+    co_return info && info->bounds.floor() < std::min(wanted.through, info->bounds.horizon);
+}
+
 } // namespace
 
 answer_t trim_events(exchange& request) {
     auto wanted = read_trim(request);
     auto condition = read_head_condition(request.request());
     wanted.expected_head = co_await choose_expected_head(request, std::move(condition));
+    if (wanted.keep_latest) wanted.tombstone_age = co_await read_tombstone_age(request);
     const auto outcome = co_await trim_or_refuse(request, wanted);
     std::size_t subscriptions = 0;
     if (wanted.dry_run) {
@@ -78,6 +100,8 @@ answer_t trim_events(exchange& request) {
     if (wanted.dry_run) {
         body.raw("consumers", consumers_json(outcome.consumers_behind, request));
         body.number("subscriptions", static_cast<std::int64_t>(subscriptions));
+        const bool removes_kept = co_await removes_kept_events(request, wanted);
+        if (removes_kept) body.boolean("removesKept", true);
     }
     body.close();
     co_return answer;

@@ -15,6 +15,8 @@ namespace streamld::api {
 
 namespace {
 
+using retention::rule_flag;
+using retention::rule_flags;
 using retention::rule_limit;
 using retention::rule_limits;
 using retention::unit;
@@ -32,31 +34,35 @@ std::optional<std::int64_t> read_rule_limit(const rule_limit& limit, std::string
         throw problem(
             kind::invalid_payload,
             api::quote_input(limit.member) + " must be " + meaning_of(limit.counted_in) +
-                "; omit it for no limit"
+                (limit.value == &store::retention_rule::tombstone_age ? ""
+                                                                      : "; omit it for no limit")
         );
     return number;
 }
 
 void read_rule_member(const json_member& member, store::retention_rule& to) {
     const auto* const limit = std::ranges::find(rule_limits, member.name, &rule_limit::member);
+    const auto* const flag = std::ranges::find(rule_flags, member.name, &rule_flag::member);
     if (limit != rule_limits.end()) {
         if (member.raw != "null") to.*limit->value = read_rule_limit(*limit, member.raw);
-    } else if (member.name == "guardConsumers") {
+    } else if (flag != rule_flags.end()) {
         if (member.raw != "true" && member.raw != "false")
-            throw problem(kind::invalid_payload, "`guardConsumers` must be true or false");
-        to.guard_consumers = member.raw == "true";
+            throw problem(
+                kind::invalid_payload, api::quote_input(flag->member) + " must be true or false"
+            );
+        to.*flag->value = member.raw == "true";
     } else if (member.name == "stream" || member.name == "prefix") {
         if (member.name != scope_member(to.scope) || string_value(member.raw) != to.scope.name)
             throw problem(
                 kind::invalid_payload,
                 api::quote_input(member.name) + " differs from the one in the URL; omit it"
             );
-    } else if (member.name != "source" && member.name != "removed") {
+    } else if (member.name != "source" && member.name != "removed" && member.name != "warnings") {
         throw problem(
             kind::invalid_payload,
             "unknown field " + api::quote_input(member.name) +
-                "; a retention rule accepts count, age, bytes, expireAfter, expireAt and "
-                "guardConsumers"
+                "; a retention rule accepts count, age, bytes, expireAfter, expireAt, "
+                "guardConsumers, keepLatest, tombstoneAge and keepFromSnapshot"
         );
     }
 }
@@ -79,18 +85,25 @@ store::retention_rule read_rule(store::retention_scope scope, std::string_view b
     rule.scope = std::move(scope);
     for (const auto& member : *members)
         read_rule_member(member, rule);
+    if (rule.tombstone_age && !rule.keep_latest)
+        throw problem(kind::invalid_payload, "`tombstoneAge` requires `keepLatest`");
     return rule;
 }
 
 void append_rule(
-    std::string& out, const retention::sourced_rule& which, const retention::rule_book& book
+    std::string& out,
+    const retention::sourced_rule& which,
+    const retention::rule_book& book,
+    std::string_view warnings
 ) {
     const auto& rule = which.rule;
     json_object object(out);
     object.text(scope_member(rule.scope), rule.scope.name);
     for (const auto& limit : rule_limits)
         if (const auto value = rule.*limit.value) object.number(limit.member, *value);
-    if (rule.guard_consumers) object.boolean("guardConsumers", true);
+    for (const auto& flag : rule_flags)
+        if (rule.*flag.value) object.boolean(flag.member, true);
+    if (!warnings.empty()) object.raw("warnings", warnings);
 
     const auto removed = book.removed_by(which);
     std::string sums;

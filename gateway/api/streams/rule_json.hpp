@@ -11,8 +11,12 @@ namespace streamld::api {
 /// The body of a PUT, which may be an answer about the same scope. Throws problem invalid-payload.
 [[nodiscard]] store::retention_rule read_rule(store::retention_scope scope, std::string_view body);
 
+/// `warnings` is a JSON array, or empty.
 void append_rule(
-    std::string& out, const retention::sourced_rule& which, const retention::rule_book& book
+    std::string& out,
+    const retention::sourced_rule& which,
+    const retention::rule_book& book,
+    std::string_view warnings = {}
 );
 
 } // namespace streamld::api

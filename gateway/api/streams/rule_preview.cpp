@@ -27,6 +27,7 @@ void append_stream_preview(
         .number("events", preview.deleted_events)
         .number("kept", preview.kept_events)
         .number("held", preview.held_events);
+    if (preview.keeps_latest) object.boolean("keepLatest", true);
     if (preview.expires) object.boolean("expires", true);
     if (preview.is_expiry_held) object.boolean("expiryHeld", true);
     object.raw("consumers", consumers + ']').close();
@@ -41,11 +42,29 @@ bool is_rule_preview(const exchange& request) {
     return false;
 }
 
+boost::asio::awaitable<std::string>
+rule_warnings(exchange& request, retention::proposed_change change) {
+    const auto stream = co_await retention::find_unprotected_table(
+        request.here.engine, request.here.rules, std::move(change)
+    );
+    if (!stream) co_return "";
+    std::string list = "[";
+    append_json_string(
+        list,
+        "stream " + *stream +
+            " has keyed events, and the rule can delete the newest event of a key; "
+            "to keep those events, set keepLatest (--keep-latest)"
+    );
+    co_return list + ']';
+}
+
 answer_t preview_rule_change(exchange& request, retention::proposed_change change) {
     const std::string* const given = request.query.find("after");
     std::string after = given == nullptr ? std::string{} : *given;
     if (!after.empty() && !store::is_valid_key(after))
         throw problem(kind::invalid_parameter, "`after` must be the `next` of the previous page");
+    std::string warnings;
+    if (after.empty()) warnings = co_await rule_warnings(request, change);
     const retention::preview_page page = co_await retention::preview_change(
         request.here.engine, request.here.rules, std::move(change), std::move(after)
     );
@@ -60,6 +79,7 @@ answer_t preview_rule_change(exchange& request, retention::proposed_change chang
     body.raw("streams", streams + ']').number("examined", page.examined);
     body.number("exempt", page.exempt);
     if (!page.next.empty()) body.text("next", page.next);
+    if (!warnings.empty()) body.raw("warnings", warnings);
     body.close();
     co_return answer;
 }

@@ -13,4 +13,8 @@ namespace streamld::api {
 /// Responds with one page of what the change would delete.
 answer_t preview_rule_change(exchange& request, retention::proposed_change change);
 
+/// The `warnings` about the rules after the change as a JSON array, or an empty string.
+boost::asio::awaitable<std::string>
+rule_warnings(exchange& request, retention::proposed_change change);
+
 } // namespace streamld::api

@@ -60,8 +60,7 @@ public:
         if (!words_.text("consumer").empty()) cursor_ = fetch_saved_offset(gateway_, words_);
         const boost::json::object stream = describe_stream();
         epoch_ = stream.at("epoch").as_string();
-        if (words_.has("latest") && words_.text("key").empty())
-            latest_through_ = std::to_string(stream.at("head").as_int64());
+        if (words_.has("latest")) latest_through_ = std::to_string(stream.at("head").as_int64());
         check_not_ahead(stream.at("head").as_int64());
         check_gap(trimmed_through(stream));
         while (!is_done_)
@@ -104,16 +103,25 @@ private:
         if (!cursor_) return;
         const boost::json::object now = describe_stream();
         if (now.at("epoch").as_string() != epoch_) return; // The range itself is refused then.
-        check_gap(trimmed_through(now));
+        // Only the gateway knows whether compaction has kept the rest of a table.
+        if (!words_.has("latest") || is_gap_at_cursor()) check_gap(trimmed_through(now));
+    }
+
+    bool is_gap_at_cursor() {
+        const remote::request poll = request_events(
+            words_,
+            false,
+            {{"after", std::to_string(*cursor_)},
+             {"latestThrough", latest_through_},
+             {"wait", "0"},
+             {"limit", "1"}}
+        );
+        return gateway_.send(poll).status == gap_status;
     }
 
     /// A mirror may only be lagging, so a long-poll lets the gateway decide whether this is a gap.
     void check_not_ahead(std::int64_t head) {
-        if (!cursor_ || *cursor_ <= head) return;
-        const remote::request poll = request_events(
-            words_, false, {{"after", std::to_string(*cursor_)}, {"wait", "0"}, {"limit", "1"}}
-        );
-        if (gateway_.send(poll).status == gap_status)
+        if (cursor_ && *cursor_ > head && is_gap_at_cursor())
             throw std::runtime_error(cursor_ahead_message(words_.words.front(), *cursor_, head));
     }
 

@@ -29,6 +29,7 @@ constexpr std::string_view retention_help =
     "  streamld retention\n"
     "  streamld retention orders --count 100000 --guard-consumers --dry-run\n"
     "  streamld retention orders --count 100000 --guard-consumers\n"
+    "  streamld retention prices --age 1h --keep-latest\n"
     "  streamld retention 'job.*' --bytes 10MB --expire-after 7d\n"
     "  streamld retention 'job.*' --remove\n"
     "\n"
@@ -40,6 +41,12 @@ constexpr std::string_view retention_help =
     "  --expire-after DURATION  delete a stream that has had no new event for this long\n"
     "  --expire-at TIME         delete the streams at this time, such as 2030-01-31T12:00:00Z\n"
     "  --guard-consumers        keep events that a consumer has not processed, even if they\n"
+    "                           exceed a limit\n"
+    "  --keep-latest            keep the newest event of each key for from=latest readers,\n"
+    "                           even if it exceeds a limit\n"
+    "  --tombstone-age DURATION\n"
+    "                           with --keep-latest, keep tombstones this long (default: 24h)\n"
+    "  --keep-from-snapshot     keep the newest snapshot and all later events, even if they\n"
     "                           exceed a limit\n"
     "  --keep-all               set a rule without limits, so that no broader prefix rule\n"
     "                           applies to STREAMS\n"
@@ -61,10 +68,14 @@ std::optional<new_rule> read_new_rule(const daily_words& words) {
     if (changes > 1)
         throw wrong_call("limits, --keep-all and --remove cannot be combined; use only one of them"
         );
-    if (words.has("guard-consumers")) {
-        if (limits.empty())
-            throw wrong_call("--guard-consumers requires a limit, such as --count 0");
-        limits["guardConsumers"] = true;
+    if (limits.contains("tombstoneAge") && !words.has("keep-latest"))
+        throw wrong_call("--tombstone-age requires --keep-latest");
+    const bool has_limit = limits.size() > limits.count("tombstoneAge");
+    for (const auto& flag : retention::rule_flags) {
+        const std::string option(flag.word);
+        if (!words.has(option.c_str())) continue;
+        if (!has_limit) throw wrong_call("--" + option + " requires a limit, such as --count 0");
+        limits[flag.member] = true;
     }
     if (limits.empty() && !words.has("keep-all")) return std::nullopt;
     return new_rule{boost::json::serialize(limits)};
@@ -76,7 +87,8 @@ store::retention_rule rule_in(const boost::json::object& answer) {
     for (const auto& limit : retention::rule_limits)
         if (const auto* const value = answer.if_contains(limit.member))
             rule.*limit.value = value->as_int64();
-    rule.guard_consumers = answer.contains("guardConsumers");
+    for (const auto& flag : retention::rule_flags)
+        rule.*flag.value = answer.contains(flag.member);
     return rule;
 }
 
@@ -123,7 +135,9 @@ daily_command retention_command() {
         for (const auto& limit : retention::rule_limits)
             to.add_options(
             )(std::string(limit.word).c_str(), boost::program_options::value<std::string>());
-        for (const char* const flag : {"guard-consumers", "keep-all", "remove", "dry-run", "json"})
+        for (const auto& flag : retention::rule_flags)
+            to.add_options()(std::string(flag.word).c_str(), boost::program_options::bool_switch());
+        for (const char* const flag : {"keep-all", "remove", "dry-run", "json"})
             to.add_options()(flag, boost::program_options::bool_switch());
     };
     command.run = &run_retention;

@@ -10,6 +10,7 @@
 #include <boost/json/serialize.hpp>
 
 #include <cstdint>
+#include <iostream>
 #include <string>
 
 namespace streamld::app {
@@ -18,6 +19,7 @@ namespace {
 
 struct retention_preview {
     boost::json::array streams;
+    boost::json::array warnings;
     std::int64_t examined = 0;
     std::int64_t exempt = 0;
 
@@ -47,6 +49,7 @@ retention_preview fetch_preview(remote::connection& gateway, const remote::reque
         const boost::json::object page = ask(gateway, request);
         for (const boost::json::value& each : page.at("streams").as_array())
             preview.streams.push_back(each);
+        if (page.contains("warnings")) preview.warnings = page.at("warnings").as_array();
         preview.examined += page.at("examined").as_int64();
         preview.exempt += page.at("exempt").as_int64();
         if (!page.contains("next")) return preview;
@@ -101,6 +104,8 @@ std::string preview_text(const retention_preview& preview) {
         text += ", and skipped " + std::to_string(preview.exempt) + " with a more specific rule";
     text += ".\n" + events_and_streams(preview.sum("events"), preview.count("expires")) +
             " would be deleted now.\n";
+    if (preview.count("keepLatest") > 0)
+        text += "Of these, the newest event of each key would be kept for from=latest.\n";
     if (const std::int64_t held = preview.sum("held"); held + preview.count("expiryHeld") > 0)
         text += "Consumers hold back the deletion of " +
                 events_and_streams(held, preview.count("expiryHeld")) + ".\n";
@@ -116,6 +121,8 @@ void print_retention_preview(
     output out;
     out.write(is_json ? preview_json(preview) : preview_text(preview));
     out.flush();
+    for (const boost::json::value& each : preview.warnings)
+        std::cerr << "streamld: warning: " << std::string_view(each.as_string()) << "\n";
 }
 
 } // namespace streamld::app

@@ -101,8 +101,10 @@ private:
 
     [[nodiscard]] remote::request next_request() const {
         const bool is_first = place_.empty();
+        // With from=latest, the gateway resumes through a compacted range.
+        const char* const from = !is_first && words_.has("latest") ? "latest" : "";
         remote::request next =
-            request_events(words_, is_first, {{"id", "epoch"}, {"gap", "event"}});
+            request_events(words_, is_first, {{"id", "epoch"}, {"gap", "event"}, {"from", from}});
         next.headers = {"Accept: text/event-stream"};
         if (!is_first) next.headers.push_back("Last-Event-ID: " + place_);
         next.silence_max = silence_max;

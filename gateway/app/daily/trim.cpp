@@ -31,6 +31,7 @@ constexpr std::string_view trim_help =
     "\n"
     "options:\n"
     "  --keep N          delete all events except the newest N\n"
+    "  --keep-latest     keep the newest event of each key for from=latest readers\n"
     "  --yes             delete the events\n"
     "  --even-unhandled  delete them even if a consumer has not processed them\n"
     "  --json            print the gateway's response as JSON\n";
@@ -69,7 +70,7 @@ trim_bounds read_trim_bounds(const daily_words& words) {
     return bounds;
 }
 
-void print_trim(const boost::json::object& answer, bool is_done) {
+void print_trim(const boost::json::object& answer, bool is_done, bool keeps_latest) {
     const std::int64_t removed = answer.at("removed").as_int64();
     const auto* const oldest = answer.if_contains("oldestAvailable");
     std::cout << counted(removed, "event") << (is_done ? " deleted; " : " would be deleted; ");
@@ -78,12 +79,19 @@ void print_trim(const boost::json::object& answer, bool is_done) {
     else
         std::cout << "events " << oldest->as_int64() << " to " << answer.at("head").as_int64()
                   << (is_done ? " remain\n" : " would remain\n");
+    if (keeps_latest)
+        std::cout << "the newest event of each key " << (is_done ? "is" : "would be") << " kept\n";
     if (is_done) return;
+    const bool removes_kept = answer.contains("removesKept");
+    if (removes_kept)
+        std::cout << "events that compaction has kept would also be deleted; add --keep-latest to "
+                     "keep them\n";
     for (const boost::json::value& each : answer.at("consumers").as_array())
         std::cout << "consumer " << std::string_view{each.as_object().at("consumer").as_string()}
                   << " has only processed events up to " << each.as_object().at("offset").as_int64()
                   << "\n";
-    if (removed > 0) std::cout << "nothing was deleted; add --yes to delete the events\n";
+    if (removed > 0 || removes_kept)
+        std::cout << "nothing was deleted; add --yes to delete the events\n";
 }
 
 int run_trim(const daily_words& words) {
@@ -103,6 +111,7 @@ int run_trim(const daily_words& words) {
                     {"through", std::to_string(bounds.last_to_delete(head))},
                     {"dry-run", is_done ? "" : "true"},
                     {"guard", is_guarded ? "consumers" : ""},
+                    {"keep-latest", words.has("keep-latest") ? "true" : ""},
                 });
     const remote::response answer = gateway.send(trim);
     if (answer.status == 409)
@@ -115,7 +124,7 @@ int run_trim(const daily_words& words) {
     if (words.has("json"))
         std::cout << boost::json::serialize(trimmed) << "\n";
     else
-        print_trim(trimmed, is_done);
+        print_trim(trimmed, is_done, words.has("keep-latest"));
     return exit_done;
 }
 
@@ -132,7 +141,7 @@ daily_command trim_command() {
     command.missing_word = "the stream name is missing; run streamld streams to list the streams";
     command.add_options = [](boost::program_options::options_description& to) {
         to.add_options()("keep", boost::program_options::value<std::string>());
-        for (const char* const flag : {"yes", "even-unhandled", "json"})
+        for (const char* const flag : {"keep-latest", "yes", "even-unhandled", "json"})
             to.add_options()(flag, boost::program_options::bool_switch());
     };
     command.run = &run_trim;

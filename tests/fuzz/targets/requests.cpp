@@ -51,7 +51,10 @@ void require_servable(const api::subscribe_request& asked) {
     require(asked.pattern || store::is_valid_name(asked.stream), "a stream has a valid name");
     require(asked.key.empty() || store::is_valid_key(asked.key), "a key is valid");
     require(asked.start.value >= 0, "no start is negative");
-    require(asked.latest_through == 0 || asked.key.empty(), "the latest are those of all keys");
+    const bool has_cursor = asked.start.kind == streamld::store::start_kind::after;
+    require(
+        !asked.latest_through || asked.is_from_latest() || has_cursor, "a table resumes at a cursor"
+    );
 }
 
 void require_query_round_trip(const api::parameters& query) {

@@ -54,7 +54,7 @@ fake_engine::info(std::string stream, deadline_t deadline) {
 }
 
 awaitable<store::position> fake_engine::locate(
-    std::string stream, store::start_point start, std::string, deadline_t deadline
+    std::string stream, store::start_point start, std::string key, deadline_t deadline
 ) {
     store::position place;
     const auto work = [&] {
@@ -62,6 +62,8 @@ awaitable<store::position> fake_engine::locate(
         trace_.note(sight::store_read, stream, bounds.head, "bounds");
         place.info = {stream, bounds};
         place.after = start.kind == store::start_kind::live ? bounds.head : bounds.horizon;
+        if (start.kind == store::start_kind::last)
+            place.after = before_newest(ledger_.log_of(stream), key);
     };
     co_await calls_.make(call_kind::read, deadline, work);
     co_return place;

@@ -2,6 +2,8 @@
 
 #include "simulation/trace.hpp"
 
+#include <algorithm>
+
 namespace streamld::simulation {
 
 using store::journal_kind;
@@ -11,6 +13,12 @@ bool stream_log::is_latest_of_key(offset_t number, offset_t through) const {
     for (offset_t later = number + 1; later <= through; ++later)
         if (at(later).key == key) return false;
     return !key.empty();
+}
+
+bool stream_log::is_readable(offset_t number, const store::stream_bounds& when) const {
+    if (number > when.horizon) return true;
+    const bool is_purged = number <= when.purged_through && at(number).is_tombstone();
+    return number > when.floor() && !is_purged && is_latest_of_key(number, when.horizon);
 }
 
 ledger::ledger(const std::vector<std::string>& streams) {
@@ -66,6 +74,25 @@ store::append_outcome ledger::append(const store::append_request& request) {
 }
 
 void ledger::trim(const std::string& stream, offset_t through) {
+    store::stream_bounds& bounds = eras_.back().streams.at(stream).bounds;
+    bounds.kept_after = through < bounds.horizon ? through : store::offset_max;
+    move_horizon(stream, std::max(through, bounds.horizon));
+}
+
+void ledger::compact(const std::string& stream, offset_t through, offset_t old_through) {
+    stream_log& log = eras_.back().streams.at(stream);
+    store::stream_bounds& bounds = log.bounds;
+    bounds.kept_after = bounds.floor();
+    for (offset_t number = bounds.floor() + 1; number <= through; ++number) {
+        stored_event& event = log.events.at(static_cast<std::size_t>(number - 1));
+        event.is_compacted = !log.is_latest_of_key(number, through);
+        if (!event.is_compacted && event.is_tombstone() && number <= old_through)
+            bounds.purged_through = std::max(bounds.purged_through, number);
+    }
+    move_horizon(stream, through);
+}
+
+void ledger::move_horizon(const std::string& stream, offset_t through) {
     era& present = eras_.back();
     stream_log& log = present.streams.at(stream);
     log.bounds.horizon = through;

@@ -17,7 +17,11 @@ using store::offset_t;
 struct stored_event {
     std::string payload; // No two publishes have the same.
     std::string key;
-    std::int64_t entry = 0; // The journal's, which names it.
+    std::int64_t entry = 0;    // The journal's, which names it.
+    bool is_compacted = false; // Compaction has removed it, because it is not the newest of a key.
+
+    /// The hub treats a tombstone like any other event, so the payload's number decides.
+    [[nodiscard]] bool is_tombstone() const { return !key.empty() && payload.ends_with('0'); }
 };
 
 /// One name. Its numbers run on through deletions.
@@ -32,6 +36,8 @@ struct stream_log {
     }
 
     [[nodiscard]] bool is_latest_of_key(offset_t number, offset_t through) const;
+    /// Whether the event is in the dense range of `when`, or is a kept event.
+    [[nodiscard]] bool is_readable(offset_t number, const store::stream_bounds& when) const;
 };
 
 /// A stream under one epoch.
@@ -66,6 +72,8 @@ public:
     /// The stream is not closed.
     store::append_outcome append(const store::append_request& request);
     void trim(const std::string& stream, offset_t through);
+    /// A trim with keep_latest. The tombstones up to `old_through` are old enough to be purged.
+    void compact(const std::string& stream, offset_t through, offset_t old_through);
     void remove(const std::string& stream);
     void back_up();
     void restore();
@@ -73,6 +81,7 @@ public:
 private:
     [[nodiscard]] std::string make_epoch();
     std::int64_t enter(store::journal_kind kind, const std::string& stream, offset_t after);
+    void move_horizon(const std::string& stream, offset_t through);
     void record_life(const stream_log& log);
 
     std::deque<era> eras_;

@@ -23,10 +23,11 @@ store::event_page page_of(const stream_log& log, const store::read_request& requ
     page.bounds = log.bounds;
     page.scanned = std::max(request.after, std::min(request.through, log.bounds.head));
     std::size_t bytes = 0;
-    const offset_t first = std::max(request.after, log.bounds.horizon) + 1;
+    const offset_t start = request.includes_kept ? log.bounds.floor() : log.bounds.horizon;
+    const offset_t first = std::max(request.after, start) + 1;
     for (offset_t number = first; number <= page.scanned; ++number) {
         const stored_event& event = log.at(number);
-        if (!is_asked_for(request, number, event)) continue;
+        if (!is_asked_for(request, number, event) || !log.is_readable(number, log.bounds)) continue;
         const auto kept = keep_in(page, event.key + event.payload);
         page.events.push_back(
             {.offset = number,
@@ -40,9 +41,15 @@ store::event_page page_of(const stream_log& log, const store::read_request& requ
     return page;
 }
 
+offset_t before_newest(const stream_log& log, const std::string& key) {
+    for (offset_t number = log.bounds.head; number > log.bounds.horizon; --number)
+        if (log.at(number).key == key) return number - 1;
+    return log.bounds.horizon;
+}
+
 store::latest_offsets latest_of(const stream_log& log, const store::latest_request& request) {
     store::latest_offsets found{.bounds = log.bounds};
-    const offset_t first = std::max(request.after, log.bounds.horizon) + 1;
+    const offset_t first = std::max(request.after, log.bounds.floor()) + 1;
     const offset_t through = std::min(request.through, log.bounds.head);
     for (offset_t number = first; number <= through; ++number)
         if (found.offsets.size() < request.offsets_max && log.is_latest_of_key(number, through))

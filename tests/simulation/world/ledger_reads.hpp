@@ -11,4 +11,7 @@ latest_of(const stream_log& log, const store::latest_request& request);
 [[nodiscard]] store::journal_page
 journal_of(const era& present, const store::journal_request& request);
 
+/// Where `last=1` starts with this key.
+[[nodiscard]] offset_t before_newest(const stream_log& log, const std::string& key);
+
 } // namespace streamld::simulation

@@ -2,14 +2,19 @@
 
 #include "simulation/trace.hpp"
 
+#include <algorithm>
+
 namespace streamld::simulation {
 
 void stream_account::start_at(stream_place start, bool is_range) {
     place_ = std::move(start);
+    rows_.clear();
+    deleted_through_ = 0;
     may_skip_trimmed_ = is_range;
 }
 
 void stream_account::take_epoch(const std::string& epoch) {
+    if (epoch.empty()) deleted_through_ = place_.after;
     if (place_.epoch.empty()) place_.epoch = epoch;
     require(epoch == place_.epoch, "dense: another epoch without a gap", owner_);
 }
@@ -22,6 +27,7 @@ void stream_account::take_event(offset_t number, std::string_view payload) {
     require(is_wanted(*life.log, number), "dense: an event that was not asked for", owner_);
     require(!lacks_any(life, number - 1), "dense: events left out without a gap", owner_);
     place_.after = number;
+    rows_[life.log->at(number).key] = number;
     may_skip_trimmed_ = false;
 }
 
@@ -44,7 +50,11 @@ void stream_account::take_gap(const gap_signal& signal) {
 bool stream_account::is_true(const gap_signal& signal) const {
     const store::stream_bounds& told = signal.bounds;
     if (told.exists && told.horizon > ledger_.life_of(told.epoch).bounds.horizon) return false;
-    if (signal.reason == store::verdict::trimmed) return place_.after < told.horizon;
+    if (signal.reason == store::verdict::trimmed) {
+        if (!place_.latest_through) return place_.after < told.horizon;
+        return place_.after < told.floor() ||
+               std::max(place_.after, *place_.latest_through) < told.purged_through;
+    }
     // Its subscription may know of an epoch, and of a position, that the reader has not heard of.
     if (place_.epoch.empty()) return true;
     return place_.epoch != ledger_.log_of(stream_).bounds.epoch;
@@ -66,17 +76,41 @@ void stream_account::check_is_complete() const {
     require(is_same_log && place_.after <= log.bounds.head, "live: a gap is not told", owner_);
     require(!lacks_any({&log, log.bounds}, log.bounds.head), "live: events do not come", owner_);
     require(!log.bounds.is_closed, "live: the end is not told", owner_);
+    check_table();
+}
+
+void stream_account::check_table() const {
+    if (!place_.latest_through || place_.epoch.empty()) return;
+    const stream_life& life = ledger_.life_of(place_.epoch);
+    std::map<std::string, offset_t> newest;
+    const offset_t first = std::max(life.bounds.floor(), deleted_through_) + 1;
+    for (offset_t number = first; number <= place_.after; ++number)
+        newest[life.log->at(number).key] = number;
+    for (const auto& [key, number] : newest) {
+        if (key.empty() || (!key_.empty() && key != key_)) continue;
+        const auto row = rows_.find(key);
+        const bool is_right =
+            row == rows_.end() ? life.log->at(number).is_tombstone() : row->second == number;
+        require(is_right, "table: a row is missing or stale", owner_);
+    }
 }
 
 bool stream_account::is_wanted(const stream_log& log, offset_t number) const {
-    if (number <= place_.latest_through) return log.is_latest_of_key(number, place_.latest_through);
-    return key_.empty() || log.at(number).key == key_;
+    if (!key_.empty()) return log.at(number).key == key_;
+    const offset_t latest_through = place_.latest_through.value_or(0);
+    return number > latest_through || log.is_latest_of_key(number, latest_through);
+}
+
+bool stream_account::may_skip(const stream_life& life, offset_t number) const {
+    if (!place_.latest_through) return may_skip_trimmed_ && number <= life.bounds.horizon;
+    if (life.log->is_readable(number, life.bounds)) return false;
+    return may_skip_trimmed_ || number <= *place_.latest_through ||
+           life.log->at(number).is_compacted;
 }
 
 bool stream_account::lacks_any(const stream_life& life, offset_t through) const {
     for (offset_t number = place_.after + 1; number <= through; ++number) {
-        const bool needs_no_gap = may_skip_trimmed_ || number <= place_.latest_through;
-        if (needs_no_gap && number <= life.bounds.horizon) continue;
+        if (may_skip(life, number)) continue;
         if (is_wanted(*life.log, number)) return true;
     }
     return false;

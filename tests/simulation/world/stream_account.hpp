@@ -6,12 +6,15 @@
 #include "hub/gap.hpp"
 #include "simulation/world/ledger.hpp"
 
+#include <map>
+#include <optional>
+
 namespace streamld::simulation {
 
 struct stream_place {
     offset_t after = 0;
-    std::string epoch; // Empty until the reader hears of one.
-    offset_t latest_through = 0;
+    std::string epoch;                      // Empty until the reader hears of one.
+    std::optional<offset_t> latest_through; // Set for a table reader.
 };
 
 class stream_account {
@@ -24,6 +27,9 @@ public:
 
     /// A range begins at the oldest event that is left when its first page is read.
     void start_at(stream_place start, bool is_range);
+
+    void resume() noexcept { may_skip_trimmed_ = false; }
+
     void take_epoch(const std::string& epoch);
     void take_event(offset_t number, std::string_view payload);
     void take_position(offset_t scanned);
@@ -31,9 +37,12 @@ public:
     void take_end(offset_t head);
 
     void check_is_complete() const;
+    /// A table reader has the rows that the stream had at the reader's position.
+    void check_table() const;
 
 private:
     [[nodiscard]] bool is_wanted(const stream_log& log, offset_t number) const;
+    [[nodiscard]] bool may_skip(const stream_life& life, offset_t number) const;
     [[nodiscard]] bool lacks_any(const stream_life& life, offset_t through) const;
     [[nodiscard]] bool is_true(const gap_signal& signal) const;
 
@@ -42,6 +51,10 @@ private:
     std::string stream_;
     std::string key_;
     stream_place place_;
+    std::map<std::string, offset_t> rows_; // The newest event that it has received for each key.
+    // A reader of a deleted stream has no epoch, so it cannot detect a restore of events up to
+    // here.
+    offset_t deleted_through_ = 0;
     bool may_skip_trimmed_ = false;
 };
 

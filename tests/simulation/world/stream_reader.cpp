@@ -12,9 +12,9 @@ stream_reader::stream_reader(
 
 boost::asio::awaitable<ending> stream_reader::subscribe(shard& at, choices how) {
     form asked = how.is_one_in(2) ? static_cast<form>(how.below(6)) : form::resumed;
-    if (asked == form::latest && !key_.empty()) asked = form::resumed;
     wire_format format;
     if (how.is_one_in(4)) format.how = framing::sse;
+    if (asked == form::range && how.is_one_in(2)) asked = form::latest_range;
     opening found = co_await open(at, asked, format);
     if (found.gap) {
         gap(*found.gap);
@@ -24,27 +24,39 @@ boost::asio::awaitable<ending> stream_reader::subscribe(shard& at, choices how) 
     subscription reading(at.shard_hub, std::move(found), *this, options);
     subscription_ = &reading;
     const ending why = co_await reading.run();
-    if (options.is_read && why == ending::finished)
-        require(account_.place().after == options.through, "dense: a range is not whole", name_);
+    if (options.is_read && why == ending::finished) {
+        const offset_t end = account_.place().after;
+        const bool is_extended = asked == form::latest_range && end > options.through;
+        require(end == options.through || is_extended, "dense: a range is not whole", name_);
+        account_.check_table();
+    }
     co_return why;
 }
 
 boost::asio::awaitable<opening> stream_reader::open(shard& at, form asked, wire_format format) {
     using store::start_kind;
     hub& by = at.shard_hub;
-    if (asked == form::range) return open_range(at);
-    if (asked == form::latest) return by.open_latest(stream_, 0, store::offset_max, {}, format);
+    if (asked == form::range || asked == form::latest_range)
+        return open_range(at, asked == form::latest_range);
+    if (asked == form::latest) return by.open_table(stream_, {}, key_, format);
     if (asked == form::live) return by.open(stream_, {start_kind::live}, {}, key_, format);
     if (asked == form::oldest) return by.open(stream_, {start_kind::oldest}, {}, key_, format);
     const auto& [after, epoch, latest_through] = account_.place();
-    if (after < latest_through)
-        return by.open_latest(stream_, after, latest_through, epoch, format);
+    if (latest_through) return by.resume_table(stream_, after, *latest_through, epoch, format);
     return by.open(stream_, {start_kind::after, after}, epoch, key_, format);
 }
 
-boost::asio::awaitable<opening> stream_reader::open_range(shard& at) {
+boost::asio::awaitable<opening> stream_reader::open_range(shard& at, bool is_table) {
     const store::start_point oldest{store::start_kind::oldest};
     const wire_format lines{framing::line};
+    if (is_table) {
+        const table_start start =
+            co_await locate_table(at.engine, stream_, key_, store::deadline_t::max());
+        if (!start.bounds.exists) throw store::error(store::errc::unknown_stream);
+        opening found = at.shard_hub.open_at(stream_, start.after, start.bounds, lines);
+        found.latest_through = start.latest_through;
+        co_return found;
+    }
     const store::position place =
         co_await at.engine.locate(stream_, oldest, key_, store::deadline_t::max());
     if (!place.info.bounds.exists) throw store::error(store::errc::unknown_stream);
@@ -54,12 +66,15 @@ boost::asio::awaitable<opening> stream_reader::open_range(shard& at) {
 subscription_options stream_reader::begin(const opening& found, form asked) {
     trace_.note(sight::opened, name_, found.after, found.bounds.epoch);
     subscription_options options{
-        .is_read = asked == form::range, .is_page = asked == form::page, .key = key_};
+        .is_read = asked == form::range || asked == form::latest_range,
+        .is_page = asked == form::page,
+        .key = key_};
     if (options.is_read) options.through = found.bounds.head;
-    stream_place start{found.after, {}, found.latest_through};
-    if (asked == form::resumed || asked == form::page) start = account_.place();
-    options.epoch = start.epoch;
-    account_.start_at(std::move(start), options.is_read);
+    if (asked == form::resumed || asked == form::page)
+        account_.resume();
+    else
+        account_.start_at({found.after, {}, found.latest_through}, options.is_read);
+    options.epoch = account_.place().epoch;
     account_.take_epoch(found.bounds.epoch);
     connection_.is_endless = !options.is_read && !options.is_page;
     is_answer_due_ = options.is_read;
@@ -81,7 +96,7 @@ void stream_reader::frames(const frame_slice& slice) {
     for (std::size_t i = slice.from; i < slice.to; ++i) {
         const auto frame = slice.block->bytes(i, i + 1);
         const auto number = number_in(frame, "sequence");
-        const bool is_latest = number <= account_.place().latest_through;
+        const bool is_latest = number <= account_.place().latest_through.value_or(0);
         trace_.note(
             is_latest ? sight::latest_event : sight::event, name_, number, slice.block->epoch()
         );
@@ -98,10 +113,16 @@ void stream_reader::moved(offset_t scanned) {
     end_batch();
 }
 
+void stream_reader::overtaken(offset_t horizon) {
+    trace_.note(sight::overtaken, name_, horizon);
+    check_may_be_told();
+}
+
 void stream_reader::caught_up(offset_t head) {
     check_may_be_told();
     require(!std::exchange(connection_.is_caught_up, true), "truthful: caught up twice", name_);
     account_.take_position(head);
+    account_.check_table();
 }
 
 void stream_reader::gap(const gap_signal& signal) {

@@ -19,17 +19,18 @@ public:
     );
 
 private:
-    enum class form { resumed, page, live, oldest, latest, range };
+    enum class form { resumed, page, live, oldest, latest, range, latest_range };
 
     boost::asio::awaitable<ending> subscribe(shard& at, choices how) override;
     boost::asio::awaitable<opening> open(shard& at, form asked, wire_format format);
-    boost::asio::awaitable<opening> open_range(shard& at);
+    boost::asio::awaitable<opening> open_range(shard& at, bool is_table);
     subscription_options begin(const opening& found, form asked);
     void stop(ending why) override;
     void check_is_complete() const override;
 
     void frames(const frame_slice& slice) override;
     void moved(offset_t scanned) override;
+    void overtaken(offset_t horizon) override;
     void caught_up(offset_t head) override;
     void gap(const gap_signal& signal) override;
     void ended(offset_t head) override;

@@ -78,11 +78,16 @@ bool writers::create(const std::string& stream) {
 bool writers::trim(const std::string& stream, choices how) {
     const store::stream_bounds& bounds = ledger_.log_of(stream).bounds;
     const offset_t through = bounds.head - how.below(12);
-    if (through <= bounds.horizon) return false;
-    ledger_.trim(stream, through);
-    trace_.note(sight::trimmed, stream, through);
     // Nobody hears of a trim by another process.
-    if (how.is_one_in(2)) notices_.add_trim(stream, through);
+    const bool is_announced = how.is_one_in(2);
+    const bool keeps_latest = how.below(3) > 0;
+    if (through <= (keeps_latest ? bounds.horizon : bounds.floor())) return false;
+    if (keeps_latest)
+        ledger_.compact(stream, through, how.is_one_in(2) ? through : 0);
+    else
+        ledger_.trim(stream, through);
+    trace_.note(keeps_latest ? sight::compacted : sight::trimmed, stream, through);
+    if (is_announced) notices_.add_trim(stream, bounds.horizon);
     return true;
 }
 

@@ -112,4 +112,33 @@ BOOST_AUTO_TEST_CASE(many_waiting_streams_are_spread_over_time) {
     BOOST_TEST(due.take_due(1499, 5000).size() == 500U);
 }
 
+BOOST_AUTO_TEST_CASE(keep_from_snapshot_stops_a_trim_before_the_newest_snapshot) {
+    rule.count = 5;
+    rule.keep_from_snapshot = true;
+    BOOST_TEST(at(300'000).trim_through.value() == 45);
+    found.before_snapshot = 20;
+    BOOST_TEST(at(300'000).trim_through.value() == 20);
+    found.before_snapshot = 10;
+    BOOST_TEST(!at(300'000).removes());
+    BOOST_TEST(!at(300'000).waits_for_consumers);
+}
+
+BOOST_AUTO_TEST_CASE(an_idle_compacted_stream_is_purged_until_all_its_events_are_old_enough) {
+    rule.keep_latest = true;
+    rule.tombstone_age = 1000;
+    BOOST_TEST(at(300'000).next_at == never);
+    stream.bounds.kept_after = 0;
+    BOOST_TEST(!at(300'000).purges_tombstones);
+
+    std::vector<std::int64_t> purges;
+    for (auto now = at(300'000).next_at; now != never && purges.size() < 10;
+         now = at(now).next_at) {
+        BOOST_TEST(at(now).purges_tombstones);
+        found.purged_at = purges.emplace_back(now);
+    }
+
+    const std::vector<std::int64_t> expected{1'100'000, 1'200'000, 1'300'000, 1'400'000};
+    BOOST_TEST(purges == expected, boost::test_tools::per_element());
+}
+
 BOOST_AUTO_TEST_SUITE_END()

@@ -110,6 +110,7 @@ export interface StreamPosition {
   readonly cursors?: object;
   readonly head?: number;
   readonly latestThrough?: number;
+  readonly snapshotTrimmed?: boolean;
   readonly heads?: object;
   readonly caughtUp?: boolean;
 }
@@ -138,6 +139,7 @@ export interface Subscribed {
   readonly after?: number;
   readonly head?: number;
   readonly latestThrough?: number;
+  readonly snapshotTrimmed?: boolean;
   readonly ref: string | number;
 }
 
@@ -198,6 +200,7 @@ export interface EventPage {
   readonly next: number;
   readonly head: number;
   readonly latestThrough?: number;
+  readonly snapshotTrimmed?: boolean;
   readonly oldestAvailable?: number;
   readonly closed?: boolean;
 }
