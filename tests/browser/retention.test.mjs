@@ -6,6 +6,7 @@ import { describe, it } from "node:test";
 import { connect } from "../client/support/client.mjs";
 import { sharedGateway } from "../integration/support/gateway.mjs";
 import { at, call, fill } from "../integration/support/http.mjs";
+import { latestOf, writeKeys } from "../integration/support/tables.mjs";
 import { until } from "../integration/support/wait.mjs";
 import { sharedBrowser } from "./support/browser.mjs";
 import { eventNumbers, linkTo } from "./support/dashboard.mjs";
@@ -51,6 +52,46 @@ describe("the dashboard", () => {
     await press(page, "Remove rule");
     await press(page, "Confirm");
     await says(page, "Inherited from log.*");
+  });
+
+  it("warns about a rule that can delete rows, until it keeps the newest event of each key", async (t) => {
+    const client = connect(t, gateway);
+    await writeKeys(gateway, "prices", "abb");
+    await client.setRetention("prices", { count: 100 });
+    const page = await open(t, linkTo(gateway, "prices", "/retention"));
+    const warnings = page.getByText("This stream has keyed events");
+    await warnings.waitFor();
+    await press(page, "Preview");
+    await warnings.nth(1).waitFor();
+
+    await page.getByLabel("Keep the newest event of each key").check();
+    await page.getByLabel("Keep the newest snapshot").check();
+    await page.getByLabel("Keep tombstones for").fill("2 h");
+    await press(page, "Preview");
+    await press(page, "Save rule");
+    await says(page, "Rule saved.");
+
+    await warnings.waitFor({ state: "detached" });
+    const { keepLatest, keepFromSnapshot, tombstoneAge } = await client.getRetention("prices");
+    assert.deepEqual([keepLatest, keepFromSnapshot, tombstoneAge], [true, true, 7200]);
+  });
+
+  it("compacts a stream, and warns before a trim deletes the kept events", async (t) => {
+    await writeKeys(gateway, "stock", "abb");
+    const page = await open(t, linkTo(gateway, "stock", "/range"));
+    await page.getByLabel("Delete through event").fill("3");
+    await page.getByLabel("Keep the newest event of each key").check();
+    await press(page, "Preview");
+    await press(page, "Compact 3 events");
+    await says(page, "3 events compacted.");
+    assert.deepEqual(await latestOf(gateway, "stock"), [1, 3]);
+
+    await page.getByLabel("Keep the newest event of each key").uncheck();
+    await press(page, "Preview");
+    await says(page, "Events that compaction has kept will be deleted too.");
+    await press(page, "Delete kept events");
+    await says(page, "Events deleted.");
+    assert.deepEqual(await latestOf(gateway, "stock"), []);
   });
 
   it("deletes a stream for who names it, and minds its consumers", async (t) => {

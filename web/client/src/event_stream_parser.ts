@@ -52,9 +52,9 @@ export function readId(id: string, streams: readonly string[]): Map<string, Plac
 }
 
 export function writeId(places: readonly (readonly [string, Place])[]): string {
-  const texts = places.map(([stream, { cursor, epoch, latestThrough = 0 }]) => {
+  const texts = places.map(([stream, { cursor, epoch, latestThrough }]) => {
     const name = places.length === 1 ? "" : new URLSearchParams([[stream, ""]]);
-    return `${name}${cursor}${cursor < latestThrough ? `~${latestThrough}` : ""}${epoch ? `.${epoch}` : ""}`;
+    return `${name}${cursor}${latestThrough === undefined ? "" : `~${latestThrough}`}${epoch ? `.${epoch}` : ""}`;
   });
   return texts.join("&");
 }

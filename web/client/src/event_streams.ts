@@ -18,8 +18,9 @@ export interface EventStreamsHost {
   onEnd(reason: string, retryAfter?: number): void;
 }
 
-/** What the data of a position says besides its id. Only the first one of a response has heads. */
-interface Heads {
+/** What the data of a position says besides its id. Heads come with the first one, and when compaction passes them. */
+interface PositionData {
+  readonly snapshotTrimmed?: true;
   readonly head?: number;
   /** Over several streams. */
   readonly heads?: Readonly<Record<string, number>>;
@@ -137,7 +138,7 @@ export class EventStreams {
     if (first?.asked.match !== undefined) this.#passMatched(feed, first, block);
     else if (event === "gap") this.#meetGap(feed, JSON.parse(data) as GapSignal);
     else if (event === "end") this.#end(feed, JSON.parse(data) as StreamEnded);
-    else if (event === "position") this.#move(feed, id, JSON.parse(data) as Heads);
+    else if (event === "position") this.#move(feed, id, JSON.parse(data) as PositionData);
     else if (data !== "") this.#pass(feed, data);
   }
 
@@ -167,24 +168,27 @@ export class EventStreams {
     this.#tellIfLive(followed);
   }
 
-  #move(feed: Feed, id: string, { head = 0, heads = {} }: Heads): void {
+  #move(feed: Feed, id: string, { head, heads, snapshotTrimmed }: PositionData): void {
     feed.retryAfter = undefined;
     for (const [stream, place] of readId(id, feed.names)) {
       const followed = feed.streams.get(stream);
       if (!followed) continue;
-      followed.place = place;
+      const { from, latestThrough = from === "latest" ? 0 : undefined } = followed.asked;
+      // An ID marks a table only during the first phase, but the next request must always do so.
+      followed.place = { latestThrough, ...place };
+      if (!followed.isAccepted || followed.head !== undefined)
+        followed.head = heads?.[stream] ?? head ?? followed.head ?? 0;
       if (followed.isAccepted)
         this.#host.onMessage({ "@type": "Position", stream, cursor: place.cursor }, 0);
-      else this.#accept(followed, place, heads[stream] ?? head);
+      else this.#accept(followed, place, snapshotTrimmed);
       this.#tellIfLive(followed);
     }
   }
 
-  #accept(followed: Followed, { cursor: after, ...log }: Place, head: number): void {
+  #accept(followed: Followed, { cursor: after, ...log }: Place, snapshotTrimmed?: true): void {
     const { stream = "", ref } = followed.asked;
     followed.isAccepted = true;
-    followed.head = head;
-    this.#host.onMessage({ "@type": "Subscribed", stream, after, ref, ...log }, 0);
+    this.#host.onMessage({ "@type": "Subscribed", stream, after, ref, snapshotTrimmed, ...log }, 0);
     if (this.#feeds.size > 1) this.#gatherSoon();
   }
 

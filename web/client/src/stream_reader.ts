@@ -25,6 +25,7 @@ import {
 /** A subscription to one stream. It checks each number, so that no event is missed or comes twice. */
 export class StreamReader extends Reader<number> implements Subscription {
   readonly stream: string;
+  snapshotTrimmed = false;
   readonly #options: SubscribeOptions;
   /** The stream came into being under the subscription. Until its epoch is known, nobody else can tell us that it is gone. */
   #isUnsure = false;
@@ -93,6 +94,7 @@ export class StreamReader extends Reader<number> implements Subscription {
     }
     this.#isUnsure = false;
     this.position ??= after;
+    if (this.progress.cursor === undefined) this.snapshotTrimmed = answer.snapshotTrimmed === true;
     this.move(accept(this.progress, answer));
   }
 

@@ -11,7 +11,10 @@ export interface Progress {
   /** Every event up to here was received. */
   readonly cursor: number | undefined;
   readonly epoch: string | undefined;
-  /** Up to here only the newest event of each key comes. */
+  /**
+   * Defined if the subscription reads a table (`from: "latest"`). Up to here, it receives only the newest event of each
+   * key. After that, it skips the events that compaction has removed.
+   */
   readonly latestThrough: number | undefined;
   /** The request under way; what answers another one is stale. */
   readonly ref: number | undefined;
@@ -36,7 +39,7 @@ export function begin(asked: Omit<Start, "since"> & { readonly since?: string | 
     },
     cursor: undefined,
     epoch,
-    latestThrough,
+    latestThrough: from === "latest" ? 0 : latestThrough,
     ref: undefined,
     isAccepted: false,
     refusals: 0,
@@ -49,7 +52,8 @@ export const firstPart = (cursor: number, latestThrough = 0) =>
 
 /** What to ask the gateway for. It counts an age from now, and the program did `waited` milliseconds ago. */
 export function nextStart({ start, cursor, epoch, latestThrough }: Progress, waited = 0): Start {
-  if (cursor !== undefined) return { after: cursor, epoch, ...firstPart(cursor, latestThrough) };
+  if (cursor !== undefined)
+    return { after: cursor, epoch, ...(latestThrough !== undefined && { latestThrough }) };
   const age = parseDuration(start.since?.replace(/^-/, "") ?? "");
   const late = Math.round(waited / 1000);
   if (age === undefined || late < 1) return start;
@@ -83,14 +87,14 @@ export function refuse(progress: Progress): Progress {
   return { ...progress, refusals: progress.refusals + 1 };
 }
 
-/** What an event is to this subscription. Only a filter by key and the first part leave numbers out. */
+/** What an event is to this subscription. Only a filter by key and a table leave numbers out. */
 export function judge(
-  { cursor, isAccepted, latestThrough = 0 }: Progress,
+  { cursor, isAccepted, latestThrough }: Progress,
   sequence: number,
   isFiltered: boolean,
 ): "next" | "stale" | "missing" {
   if (!isAccepted || cursor === undefined || sequence <= cursor) return "stale";
-  return isFiltered || sequence <= Math.max(cursor, latestThrough) + 1 ? "next" : "missing";
+  return isFiltered || latestThrough !== undefined || sequence === cursor + 1 ? "next" : "missing";
 }
 
 /** Nothing up to `cursor` is still to come. */
@@ -117,6 +121,8 @@ export function askAlong(progress: Progress, { ref }: Progress): Progress {
 
 /** Can this one do with what `peer`, a subscription to the same, receives from now on? */
 export function canJoin(progress: Progress, peer: Progress): boolean {
+  // In a compacted range, a table continues, but any other subscription must get a gap.
+  if ((progress.latestThrough === undefined) !== (peer.latestThrough === undefined)) return false;
   const areLive = progress.state === "live" && peer.state === "live" && peer.isAccepted;
   return areLive && progress.epoch === peer.epoch && (progress.cursor ?? 0) >= (peer.cursor ?? 0);
 }
@@ -145,5 +151,11 @@ export function goOn(
   if (decision === "oldest") start = { after: oldestAvailable - 1, epoch };
   else if (decision === "latest") start = { from: "latest" };
   else if (decision !== "recover") start = { after: decision.after, epoch };
-  return { ...progress, start, cursor: undefined, epoch, latestThrough: undefined };
+  return {
+    ...progress,
+    start,
+    cursor: undefined,
+    epoch,
+    latestThrough: decision === "latest" ? 0 : undefined,
+  };
 }

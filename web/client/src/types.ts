@@ -83,7 +83,10 @@ export interface SubscribeOptions<Payload = unknown> {
    * - `latest`: start with the newest event of each key, including tombstones, then receive all later events.
    */
   readonly from?: "snapshot" | "latest";
-  /** To resume a `from: "latest"` subscription, pass its `latestThrough` here and its `position` as `after`. */
+  /**
+   * To resume a `from: "latest"` subscription, pass its `position` as `after`, and its `latestThrough` here. If that is
+   * undefined, pass its `position` here too.
+   */
   readonly latestThrough?: number | undefined;
   /**
    * Start after the saved offset of this consumer. The client does not save offsets automatically: call `saveOffset`.
@@ -143,6 +146,11 @@ export interface Subscription<Payload = unknown> extends AsyncIterable<StreamEve
    * subscription skips all other events.
    */
   readonly latestThrough?: number | undefined;
+  /**
+   * True if the subscription asked for the newest snapshot, but starts without one because it was trimmed. Set before
+   * the first event is delivered.
+   */
+  readonly snapshotTrimmed?: boolean;
   /**
    * Resolves when the subscription ends, or rejects with the error that ended it. If you use `onEvent` and never access
    * this promise, the client logs the error with `console.error`.
@@ -301,6 +309,12 @@ export interface Retention {
   readonly expireAt?: number;
   /** Keep events that any consumer has not processed yet, even if they exceed a limit. */
   readonly guardConsumers?: boolean;
+  /** Keep the newest event of each key for `from: "latest"`, even if it exceeds a limit. */
+  readonly keepLatest?: boolean;
+  /** With `keepLatest`, keep tombstones until they are this many seconds old. The default is 86,400 (one day). */
+  readonly tombstoneAge?: number;
+  /** Keep the newest snapshot and all later events, even if they exceed a limit. */
+  readonly keepFromSnapshot?: boolean;
 }
 
 /** The name of a stream, or `{ prefix }` for all streams whose names start with the prefix. */
@@ -312,6 +326,8 @@ export interface RetentionRule extends Retention {
   readonly prefix?: string;
   /** `store` if the rule is saved in the store, `configuration` if it comes from the gateway's settings. */
   readonly source: "store" | "configuration";
+  /** Present if the rule lacks `keepLatest` and applies to keyed events. Lists of rules omit it. */
+  readonly warnings?: readonly string[];
   /** How much the responding gateway has removed under this rule since it started. */
   readonly removed: { readonly events: number; readonly streams: number };
 }

@@ -125,9 +125,18 @@ class Tab {
       onGap: (gap) => this.tell({ "@type": "GapSignal", ...gap, ref }),
       onState: (state) => {
         const { position: after = 0, epoch, latestThrough } = subscription;
+        const snapshotTrimmed = subscription.snapshotTrimmed || undefined;
         if (state === "connecting") this.tell({ "@type": "Interrupted", stream });
         if (state === "catching-up")
-          this.tell({ "@type": "Subscribed", stream, after, ref, epoch, latestThrough });
+          this.tell({
+            "@type": "Subscribed",
+            stream,
+            after,
+            ref,
+            epoch,
+            latestThrough,
+            snapshotTrimmed,
+          });
         if (state === "live") this.tell({ "@type": "CaughtUp", stream, cursor: after });
       },
     });

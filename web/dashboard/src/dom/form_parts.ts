@@ -6,6 +6,14 @@ export function field(label: string, input: HTMLElement): HTMLElement {
   return element("label", "field", {}, element("span", "field__label", {}, label), input);
 }
 
+export function checkbox(text: string): {
+  readonly input: HTMLInputElement;
+  readonly label: HTMLElement;
+} {
+  const input = element("input", "", { type: "checkbox" });
+  return { input, label: element("label", "pane__check", {}, input, text) };
+}
+
 /** What has become of what the form did. */
 export class Outcome {
   readonly element = element("p", "outcome", { role: "status" });

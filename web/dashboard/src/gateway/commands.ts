@@ -1,6 +1,6 @@
 // What the dashboard changes at the gateway.
 
-import type { Retention } from "@streamld/client";
+import type { Retention, RetentionRule } from "@streamld/client";
 import { ask, GatewayError, problemOf, streamPath } from "./rest.js";
 
 export interface PublishOptions {
@@ -37,20 +37,33 @@ export interface Trimmed {
   /** Who has not handled what goes, and how many subscriptions are open: a trial says it. */
   readonly consumers?: readonly { readonly consumer: string; readonly offset: number }[];
   readonly subscriptions?: number;
+  /** In a trial: events that compaction has kept would be deleted too. */
+  readonly removesKept?: true;
 }
 
 /** Removes the events up to a number; a trial says what that would do. */
-export const trim = (stream: string, through: number, isTrial: boolean): Promise<Trimmed> =>
+export const trim = (
+  stream: string,
+  through: number,
+  { keepLatest = false, isTrial = false },
+): Promise<Trimmed> =>
   order(
     "DELETE",
-    streamPath(stream, `/events?through=${through}${isTrial ? "&dry-run=true" : ""}`),
+    streamPath(
+      stream,
+      `/events?through=${through}${keepLatest ? "&keep-latest=true" : ""}${isTrial ? "&dry-run=true" : ""}`,
+    ),
   );
 
 export const deleteStream = (stream: string, guardsConsumers: boolean): Promise<void> =>
   order("DELETE", streamPath(stream, guardsConsumers ? "?guard=consumers" : ""));
 
-export const setRule = (stream: string, rule: Retention): Promise<unknown> =>
-  order("PUT", streamPath(stream, "/retention"), {
+export const setRule = (
+  stream: string,
+  rule: Retention,
+  { isTrial = false } = {},
+): Promise<Pick<RetentionRule, "warnings">> =>
+  order("PUT", streamPath(stream, `/retention${isTrial ? "?dry-run=true" : ""}`), {
     headers: { "Content-Type": "application/json" },
     body: JSON.stringify(rule),
   });

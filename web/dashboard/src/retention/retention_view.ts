@@ -9,7 +9,7 @@ import { complaintOf, readJson, streamPath } from "../gateway/rest.js";
 import { refreshPause, type StreamFacts } from "../gateway/stream_info.js";
 import { deleteForm } from "./delete_form.js";
 import { describeOrigin } from "./origin.js";
-import { ruleForm, ruleList } from "./rule_form.js";
+import { describeRule, ruleForm } from "./rule_form.js";
 
 /** Without a `source` there is no rule. */
 type Answer = Partial<RetentionRule>;
@@ -36,7 +36,7 @@ export function showRetention(
     if (shown === JSON.stringify(rule)) return;
     shown = JSON.stringify(rule);
     limits.hidden = !rule.source;
-    limits.replaceChildren(ruleList(rule));
+    limits.replaceChildren(...describeRule(rule, rule.warnings));
     form.show(rule, rule.source === "store" && rule.prefix === undefined);
   };
   const look = async () => {

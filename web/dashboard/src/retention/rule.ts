@@ -49,6 +49,8 @@ function parseSize(text: string): number | undefined {
 /** Milliseconds: the last year that has four digits. The store takes later times than a `Date` does. */
 export const timeMax = Date.UTC(9999, 0);
 
+export const defaultTombstoneAge = 86_400;
+
 export function sentencesOf(rule: Retention): readonly string[] {
   const said: string[] = [];
   const say = (value: number | undefined, words: (value: number) => string) => {
@@ -63,7 +65,11 @@ export function sentencesOf(rule: Retention): readonly string[] {
   );
   say(rule.expireAt, (at) => `Deletes the stream on ${dateAndTime(Math.min(at, timeMax) / 1000)}.`);
   if (said.length === 0) return ["Keeps all events."];
-  return rule.guardConsumers
-    ? [...said, "Keeps events until all consumers have processed them."]
-    : said;
+  if (rule.guardConsumers) said.push("Keeps events until all consumers have processed them.");
+  if (rule.keepLatest)
+    said.push(
+      `Keeps the newest event of each key, and tombstones for ${writeAmount(rule.tombstoneAge ?? defaultTombstoneAge, times)}.`,
+    );
+  if (rule.keepFromSnapshot) said.push("Keeps the newest snapshot and all later events.");
+  return said;
 }

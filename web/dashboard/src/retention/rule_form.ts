@@ -2,9 +2,18 @@
 
 import type { Retention } from "@streamld/client";
 import { button, element } from "../dom/element.js";
-import { confirmButton, field, Outcome, onSubmit } from "../dom/form_parts.js";
+import { checkbox, confirmButton, field, Outcome, onSubmit } from "../dom/form_parts.js";
 import { removeRule, setRule } from "../gateway/commands.js";
-import { pieces, readAmount, sentencesOf, sizes, timeMax, times, writeAmount } from "./rule.js";
+import {
+  defaultTombstoneAge,
+  pieces,
+  readAmount,
+  sentencesOf,
+  sizes,
+  timeMax,
+  times,
+  writeAmount,
+} from "./rule.js";
 
 const amounts = [
   { name: "count", label: "Maximum events", units: pieces, example: "10,000" },
@@ -17,6 +26,8 @@ const amounts = [
     example: "15 min, 12 h or 7 d",
   },
 ] as const;
+
+const keepLatestLabel = "Keep the newest event of each key";
 
 export interface RuleForm {
   readonly element: HTMLElement;
@@ -44,8 +55,13 @@ export function ruleForm(stream: string, changed: () => Promise<void>): RuleForm
   const look = async () => {
     outcome.say("");
     const rule = fields.read();
+    const { warnings } = await setRule(stream, rule, { isTrial: true });
+    if (JSON.stringify(fields.read()) !== JSON.stringify(rule)) return; // It was edited meanwhile.
     const save = () => void change(setRule(stream, rule), "Rule saved.");
-    effects.replaceChildren(ruleList(rule), button("button button--danger", "Save rule", save));
+    effects.replaceChildren(
+      ...describeRule(rule, warnings),
+      button("button button--danger", "Save rule", save),
+    );
     effects.hidden = false;
   };
   const drop = () => void change(removeRule(stream), "Rule removed.");
@@ -84,13 +100,13 @@ export function ruleForm(stream: string, changed: () => Promise<void>): RuleForm
   return { element: form, show };
 }
 
-export const ruleList = (rule: Retention): HTMLElement =>
-  element(
-    "ul",
-    "range__list",
-    {},
-    ...sentencesOf(rule).map((words) => element("li", "", {}, words)),
-  );
+export function describeRule(rule: Retention, warnings?: readonly string[]): HTMLElement[] {
+  const items = sentencesOf(rule).map((words) => element("li", "", {}, words));
+  const list = element("ul", "range__list", {}, ...items);
+  if (!warnings) return [list];
+  const warning = `This stream has keyed events, and the rule can delete the current value of a key. To prevent that, select “${keepLatestLabel}”.`;
+  return [list, element("p", "range__warning", {}, warning)];
+}
 
 function ruleFields() {
   const limits = amounts.map((amount) => ({
@@ -101,36 +117,53 @@ function ruleFields() {
     }),
   }));
   const end = element("input", "field__input", { type: "datetime-local", step: 1 });
-  const guard = element("input", "", { type: "checkbox" });
+  const flags = {
+    guardConsumers: checkbox("Keep events until all consumers have processed them"),
+    keepFromSnapshot: checkbox("Keep the newest snapshot and all later events"),
+    keepLatest: checkbox(keepLatestLabel),
+  };
+  const tombstones = {
+    name: "tombstoneAge",
+    label: "Keep tombstones for",
+    units: times,
+    example: "12 h or 7 d",
+    input: element("input", "field__input", {
+      placeholder: writeAmount(defaultTombstoneAge, times),
+      disabled: true,
+    }),
+  } as const;
+  const enableTombstones = () => {
+    tombstones.input.disabled = !flags.keepLatest.input.checked;
+  };
+  flags.keepLatest.input.addEventListener("input", enableTombstones);
 
   const read = (): Retention => {
     const rule: Record<string, number | boolean> = {};
-    for (const { name, label, units, example, input } of limits) {
-      if (input.value.trim() === "") continue;
+    const filled = [...limits, tombstones].filter(
+      ({ input }) => !input.disabled && input.value.trim() !== "",
+    );
+    for (const { name, label, units, example, input } of filled) {
       const value = readAmount(input.value, units);
       if (value === undefined) throw new Error(`${label}: enter a value such as ${example}.`);
       rule[name] = value;
     }
     if (end.value) rule.expireAt = new Date(end.value).getTime();
-    if (guard.checked) rule.guardConsumers = true;
+    for (const [name, { input }] of Object.entries(flags)) if (input.checked) rule[name] = true;
     return rule;
   };
   const write = (rule: Retention) => {
-    for (const { name, units, input } of limits)
+    for (const { name, units, input } of [...limits, tombstones])
       input.value = rule[name] === undefined ? "" : writeAmount(rule[name], units);
     end.value = rule.expireAt === undefined ? "" : localTime(Math.min(rule.expireAt, timeMax));
-    guard.checked = rule.guardConsumers === true;
+    for (const [name, { input }] of Object.entries(flags))
+      input.checked = rule[name as keyof Retention] === true;
+    enableTombstones();
   };
   const elements = [
     element("div", "range__fields", {}, ...limits.map(({ label, input }) => field(label, input))),
     field("Delete stream on", end),
-    element(
-      "label",
-      "pane__check",
-      {},
-      guard,
-      "Keep events until all consumers have processed them",
-    ),
+    ...Object.values(flags).map(({ label }) => label),
+    field(tombstones.label, tombstones.input),
   ];
   return { elements, read, write };
 }
