@@ -151,27 +151,6 @@ function(streamld_sources target optimization parent)
   target_sources(${target} PRIVATE ${sources})
 endfunction()
 
-# Compiles store/<engine>/schema/NNNN_name.sql into <target> as
-# streamld::store::<engine>::migrations(), declared in store/<engine>/migrations.hpp, and
-# additions/NNNN_name.sql as additions(); where there is a roles.sql beside them, as roles().
-function(streamld_schema target engine)
-  set(folder "${PROJECT_SOURCE_DIR}/store/${engine}")
-  file(GLOB sql_files CONFIGURE_DEPENDS "${folder}/schema/*.sql")
-  file(GLOB additions CONFIGURE_DEPENDS "${folder}/additions/*.sql")
-  file(GLOB roles CONFIGURE_DEPENDS "${folder}/roles.sql")
-  set(script "${PROJECT_SOURCE_DIR}/store/embed_sql.cmake")
-  set(output "${PROJECT_BINARY_DIR}/generated/streamld_${engine}_schema.cpp")
-  add_custom_command(
-    OUTPUT "${output}"
-    COMMAND "${CMAKE_COMMAND}" "-DENGINE=${engine}" "-DSQL_FILES=${sql_files}"
-            "-DADDITIONS=${additions}" "-DROLES=${roles}" "-DOUTPUT=${output}" -P "${script}"
-    DEPENDS ${sql_files} ${additions} ${roles} "${script}"
-    COMMENT "Embedding the ${engine} schema"
-    VERBATIM
-  )
-  target_sources(${target} PRIVATE "${output}")
-endfunction()
-
 # Compiles the files of <folder> into <target>, as streamld::api::<table>(), declared in
 # gateway/api/site/site.hpp.
 function(streamld_files target table folder)
