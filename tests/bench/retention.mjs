@@ -6,16 +6,15 @@
 
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import { stat } from "node:fs/promises";
 import net from "node:net";
 import { setTimeout as pause } from "node:timers/promises";
 import { parseArgs } from "node:util";
 import { spread } from "../integration/support/delays.mjs";
 import { Gateway } from "../integration/support/gateway.mjs";
 import { metric } from "../integration/support/metrics.mjs";
-import { psqlOk } from "../integration/support/postgres.mjs";
 import { setRule } from "../integration/support/retention.mjs";
 import { until } from "../integration/support/wait.mjs";
+import { diskBytes } from "./disk_use.mjs";
 
 const defaults = { rate: 5000, streams: 10, turns: 5, seconds: 20, "disk-seconds": 600, warmup: 8, rule: { age: 5 } };
 const { values } = parseArgs({ options: Object.fromEntries(Object.keys(defaults).map((name) => [name, { type: "string" }])) });
@@ -76,11 +75,6 @@ async function measure(gateway, seconds, title) {
   const removed = await metric(gateway, "streamld_retention_removed_events_total");
   console.log(`${title.padEnd(14)} ${shown}; ${removed} events removed, ${((await diskBytes(gateway)) / 1e6).toFixed(1)} MB on disk`);
   return p99;
-}
-
-async function diskBytes(gateway) {
-  if (gateway.engine === "postgres") return Number(await psqlOk(gateway.store, "SELECT pg_database_size(current_database());"));
-  return (await stat(gateway.path)).size + (await stat(`${gateway.path}-wal`)).size;
 }
 
 const ratios = [];
