@@ -11,10 +11,25 @@ import { sqliteOk } from "./support/process.mjs";
 import { until } from "./support/wait.mjs";
 
 const sources = new URL("../../store/sqlite/", import.meta.url);
+const schemaCode = ["callers_statement.cpp", "epochs.cpp", "format_1.cpp", "schema.cpp", "statistics.cpp"];
+
+/** The statements that are one string literal, and those that pass their WHERE clause to a function such as select_events(). */
+function statementsIn(file) {
+  const source = readFileSync(new URL(file, sources), "utf8");
+  const literals = [...source.matchAll(/R"\((.*?)\)"(\s*\)?\s+\+)?|"([^"\n]*)"(\s*\)?\s+\+)?/gs)].map(([, raw, rawPlus, plain, plus]) => ({
+    sql: (raw ?? plain).trim(),
+    isPart: Boolean(rawPlus ?? plus),
+  }));
+  const select = literals.find(({ isPart }) => isPart)?.sql;
+  return literals
+    .filter(({ sql, isPart }) => !isPart && /^(WHERE|(SELECT|INSERT|UPDATE|DELETE)\s.*streamld_)/s.test(sql))
+    .map(({ sql }) => (sql.startsWith("WHERE") ? `${select} ${sql}` : sql))
+    .map((sql) => ({ file, name: sql, sql }));
+}
+
 const engineStatements = readdirSync(sources)
-  .filter((file) => /queries\.[ch]pp$/.test(file))
-  .flatMap((file) => [...readFileSync(new URL(file, sources), "utf8").matchAll(/(\w+) =\s+R"\((.*?)\)";/gs)])
-  .flatMap(([, name, text]) => text.split(";").map((sql) => ({ name, sql })));
+  .filter((file) => file.endsWith(".cpp") && !schemaCode.includes(file))
+  .flatMap(statementsIn);
 
 /** A read of each view by its first column, and each write that its triggers accept. */
 function viewStatements(db) {
@@ -81,20 +96,22 @@ function mislead(db, sql) {
 describe("query plans", { concurrency: true }, () => {
   test("without statistics, only the listed statements scan a table", async (t) => {
     const db = openApplication(t, await startGateway(t));
-    const scans = ({ sql }) =>
+    const scans = engineStatements.flatMap(({ file, sql }) =>
       db
         .prepare(`EXPLAIN QUERY PLAN ${sql}`)
         .all()
-        .some(({ detail }) => /^SCAN (?!CONSTANT|\d|\(subquery|streamld_next_id|sqlite_schema)/.test(detail));
+        .filter(({ detail }) => /^SCAN (?!CONSTANT|\d|\(subquery|streamld_next_id)/.test(detail))
+        .map(({ detail }) => `${file}: ${detail}`),
+    );
 
-    const scanning = new Set(engineStatements.filter(scans).map(({ name }) => name));
-
-    const atStartOrRestore = ["complete_journal", "renew_epochs", "unfinished_trims"];
-    const inVerify = ["journal_of_kept_events", "streams_below_deletion", "streams_with_events", "streams_with_spare_id"];
-    const overAllSchemas = ["all_schemas", "schemas_version"];
-    const overAllConsumers = ["consumers_by_lag"];
-    const oneRowOfAnIndex = ["newest_publish"];
-    assert.deepEqual(scanning, new Set([...atStartOrRestore, ...inVerify, ...overAllSchemas, ...overAllConsumers, ...oneRowOfAnIndex]));
+    assert.deepEqual(scans.sort(), [
+      "reader.cpp: SCAN c", // All consumers.
+      "rule_tables.cpp: SCAN streamld_schema_rule", // All schemas, and their version.
+      "rule_tables.cpp: SCAN streamld_schema_rule",
+      "staging.cpp: SCAN streamld_staged_event", // Stops at the first row that is not due.
+      "sweeper.cpp: SCAN s", // The code appends an indexed condition.
+      "write_transaction.cpp: SCAN streamld_staged_event", // Only the first row.
+    ]);
   });
 
   for (const [kind, sql] of Object.entries(misleadingStatistics))
