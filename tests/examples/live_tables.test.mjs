@@ -25,7 +25,7 @@ describe("the guide to live tables", () => {
     const bothShow = (prices) => Promise.all(tabs.map((tab) => showsRows(tab, prices)));
     await bothShow({ milk: 1, tea: 3 });
 
-    await guide.run({ until: "Retention can remove rows" });
+    await guide.run({ until: "Limit the size of the stream" });
     await bothShow({ coffee: 5, milk: 1, tea: 3 });
     await first.getByRole("row", { name: "coffee" }).getByRole("button").click();
     await bothShow({ milk: 1, tea: 3 });

@@ -20,7 +20,11 @@ export function showRetention(
   facts: Observable<StreamFacts | undefined>,
   signal: AbortSignal,
 ): void {
-  const [origin, limits, tally] = [element("p", "hint"), element("div"), element("p")];
+  const [origin, limits, tally] = [
+    element("p", "hint"),
+    element("div", "range__rule"),
+    element("p"),
+  ];
   let shown = "";
   let looks = 0;
 

@@ -129,12 +129,14 @@ function ruleFields() {
     example: "12 h or 7 d",
     input: element("input", "field__input", {
       placeholder: writeAmount(defaultTombstoneAge, times),
-      disabled: true,
     }),
   } as const;
+  const tombstoneField = field(tombstones.label, tombstones.input);
   const enableTombstones = () => {
     tombstones.input.disabled = !flags.keepLatest.input.checked;
+    tombstoneField.hidden = tombstones.input.disabled;
   };
+  enableTombstones();
   flags.keepLatest.input.addEventListener("input", enableTombstones);
 
   const read = (): Retention => {
@@ -163,7 +165,7 @@ function ruleFields() {
     element("div", "range__fields", {}, ...limits.map(({ label, input }) => field(label, input))),
     field("Delete stream on", end),
     ...Object.values(flags).map(({ label }) => label),
-    field(tombstones.label, tombstones.input),
+    tombstoneField,
   ];
   return { elements, read, write };
 }
