@@ -122,15 +122,35 @@ std::unique_ptr<carrier> open_carrier(const std::string& url, carrier_use use) {
     return sqlite::open_carrier(sqlite_path(url), use);
 }
 
-move_report export_store(const std::string& url, std::ostream& to, const export_options& options) {
+move_report
+export_store(const std::string& url, std::ostream& to, const export_options& options) try {
     const auto from = open_carrier(url, carrier_use::reading);
     return export_streams(*from, to, options.prefix, options.watch);
+
+} catch (const sqlite::storage_fault& fault) {
+
+    throw sqlite::fault_at(sqlite_path(url), fault);
 }
 
-move_report import_store(std::istream& from, const std::string& url, const job_watch& watch) {
+move_report import_store(std::istream& from, const std::string& url, const job_watch& watch) try {
     export_reader reader(from); // Refuses what is no export, before a store is made for it.
     const auto to = open_carrier(url, carrier_use::writing);
     return import_streams(reader, *to, watch);
+
+} catch (const sqlite::storage_fault& fault) {
+
+    throw sqlite::fault_at(sqlite_path(url), fault);
+}
+
+bool needs_migration(const std::string& url) {
+    require_store_url(url);
+    try {
+        if (is_postgres_url(url)) return postgres::schema_state_of(url).version == 1;
+        return sqlite::schema_state_of(sqlite_path(url)).version == 1;
+    } catch (const error& failure) {
+        if (failure.which() != errc::foreign) throw;
+        return false;
+    }
 }
 
 migrate_report migrate(const std::string& url, const job_watch& watch) {

@@ -79,12 +79,16 @@ export_store(const std::string& url, std::ostream& to, const export_options& opt
 /// is there already is compared and skipped: so the same import goes on where it was cut, and that
 /// of a newer export adds what is new. errc::precondition where a stream has other events there.
 /// Running gateways deliver the events like all others. The watch hears of events.
+/// A large import needs a temporary file in TMPDIR or /var/tmp. The store is never migrated.
 move_report import_store(std::istream& from, const std::string& url, const job_watch& watch = {});
 
 enum class carrier_use;
 
 /// For exports, imports and mirrors; the header of a carrier is not installed.
 [[nodiscard]] std::unique_ptr<carrier> open_carrier(const std::string& url, carrier_use use);
+
+/// True if the store exists and has an older storage format. Changes nothing.
+[[nodiscard]] bool needs_migration(const std::string& url);
 
 struct migrate_report {
     schema_state before;

@@ -1,6 +1,6 @@
 #pragma once
-// Streams out of one store as text, and into another: what `streamld export` and `import` do once
-// the store is open. Flat memory: a page or a block of lines at a time.
+// Exports and imports on an open store. Programs use export_store() and import_store() of
+// maintenance.hpp instead. The functions block, and throw store::error.
 
 #include "store/job.hpp"
 
@@ -22,8 +22,8 @@ struct move_report {
 [[nodiscard]] move_report
 export_streams(carrier& from, std::ostream& to, const std::string& prefix, const job_watch& watch);
 
-/// What was verified before a failure stays, and the same import goes on behind it. Refuses a store
-/// that has other events under a stream's name.
+/// After a failure, the target is consistent, and the same import resumes. Throws
+/// errc::precondition if the target has different events in a stream of the same name.
 [[nodiscard]] move_report import_streams(export_reader& from, carrier& to, const job_watch& watch);
 
 } // namespace streamld::store

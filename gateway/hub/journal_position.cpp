@@ -2,6 +2,7 @@
 
 #include "base/json_string.hpp"
 
+#include <algorithm>
 #include <charconv>
 
 namespace streamld {
@@ -17,10 +18,27 @@ bool take_marked_number(std::string_view& text, char mark, std::int64_t& number)
     return true;
 }
 
+std::int64_t newest_entry(const journal_position& position) {
+    return std::max(position.place.entry, position.began);
+}
+
+bool is_imported(const journal_position& position, const store::journal_origins& origins) {
+    return !origins.empty() && newest_entry(position) <= origins.back().through;
+}
+
 } // namespace
 
+void adopt_position(journal_position& position, const journal_position& head) {
+    if (store::has_position(head.origins, position.epoch, newest_entry(position)))
+        position.epoch = head.epoch;
+    position.origins.clear();
+    if (position.epoch == head.epoch && is_imported(position, head.origins))
+        position.origins = {head.origins.back()};
+}
+
 std::string position_text(const journal_position& position) {
-    std::string text = position.epoch;
+    std::string text =
+        is_imported(position, position.origins) ? position.origins.back().epoch : position.epoch;
     append_integer(text += '-', position.place.entry);
     if (position.place.is_inside_entry()) append_integer(text += '.', position.place.sequence);
     if (position.began > position.place.entry) append_integer(text += '~', position.began);

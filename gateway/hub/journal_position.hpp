@@ -3,6 +3,7 @@
 // see it as a short text that they do not look into. Values; any thread.
 
 #include "store/event.hpp"
+#include "store/transfer/journal_origins.hpp"
 
 #include <compare>
 #include <cstdint>
@@ -28,7 +29,13 @@ struct journal_position {
     // The head when its reader began. That reader has seen nothing of streams that were deleted by
     // then, and is not told of them.
     std::int64_t began = 0;
+    // The stores that this one was imported from. The text of a position among the imported entries
+    // has the epoch of the last one, so it stays valid if the streams move again.
+    store::journal_origins origins = {};
 };
+
+/// Converts a position that one of the origins of `head` has issued to the journal of `head`.
+void adopt_position(journal_position& position, const journal_position& head);
 
 /// `<epoch>-<entry>`, with `.<sequence>` inside an entry, and with `~<began>` while that lies
 /// ahead.

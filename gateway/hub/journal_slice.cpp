@@ -147,6 +147,7 @@ read_slice(store::engine& log, const hub_limits& limits, slice_request wanted) {
     journal_slice slice;
     slice.epoch = journal.epoch;
     slice.head = journal.head;
+    slice.origins = store::origins_of(journal);
     slice.scanned = std::max(from, journal_place{journal.scanned});
     if (judge_position(wanted.from, slice.epoch, slice.head) != store::verdict::resolvable)
         co_return slice;

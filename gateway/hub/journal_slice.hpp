@@ -23,6 +23,7 @@ struct journal_slice {
 
     std::string epoch;
     std::int64_t head = 0;
+    store::journal_origins origins;
     journal_place scanned; // All that is wanted up to here is in the pieces.
     std::vector<piece> pieces;
 };

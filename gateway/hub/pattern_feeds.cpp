@@ -66,6 +66,7 @@ pattern_feeds::open(feed_key key, std::optional<journal_position> after) {
         found.from.epoch = head.epoch;
         found.from.began = head.place.entry;
     }
+    adopt_position(found.from, head);
     found.verdict = judge_position(found.from, head.epoch, head.place.entry);
     if (found.verdict != store::verdict::resolvable)
         hub_.shard_probes().gap_told(reason_of(found.verdict));
@@ -114,6 +115,7 @@ boost::asio::awaitable<journal_position> pattern_feeds::follow_once() {
     journal_position head;
     head.epoch = slice.epoch;
     head.place.entry = slice.head;
+    head.origins = slice.origins;
     if (feeds_.empty()) co_return head;
     if (judge_position(position_, slice.epoch, slice.head) == store::verdict::resolvable)
         share_out(slice);

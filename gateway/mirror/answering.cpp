@@ -17,6 +17,35 @@ constexpr std::size_t events_a_reading = 4000;
 constexpr std::size_t bytes_a_reading = std::size_t{2} << 20;
 constexpr std::size_t digest_pages_max = 200;
 
+stream_news news_of(const store::read_request& read, const store::event_page& page) {
+    stream_news news;
+    news.info.bounds = page.bounds;
+    const store::offset_t horizon = page.bounds.horizon;
+    if (read.includes_kept && page.bounds.floor() < horizon)
+        news.kept = {read.after, std::min(page.scanned, horizon), {}};
+    for (const store::event_view& event : page.events) {
+        // If a row is missing from the database, the later events must not take its number.
+        if (!news.events.empty() && event.offset != news.events.back().offset + 1) break;
+        (event.offset > horizon ? news.events : news.kept.events)
+            .push_back(store::copy_event(event));
+    }
+    return news;
+}
+
+/// Kept events depend on the bounds, so a compacted stream keeps those that its page was read with.
+void update_state(stream_news& news, store::stream_info now) {
+    const store::stream_bounds read = news.info.bounds;
+    if (now.bounds.epoch != read.epoch) {
+        news = {};
+    } else if (now.bounds.floor() < now.bounds.horizon) {
+        now.bounds.horizon = read.horizon;
+        now.bounds.kept_after = read.kept_after;
+        now.bounds.purged_through = read.purged_through;
+        now.bounds.has_trimmed_snapshot = read.has_trimmed_snapshot;
+    }
+    news.info = std::move(now);
+}
+
 class answer_builder {
 public:
     answer_builder(const source& from, const question& asked) : from_(from), asked_(asked) {}
@@ -36,6 +65,9 @@ public:
             given_.streams.try_emplace(stream);
             if (!named.contains(stream)) given_.unreadable.insert(stream);
         }
+        if (!asked_.wants_kept)
+            for (auto& [stream, news] : given_.streams)
+                news.info.bounds.kept_after = store::offset_max;
         co_return std::move(given_);
     }
 
@@ -88,19 +120,13 @@ private:
             store::read_request& read = reads.emplace_back();
             read.stream = stream;
             read.after = after;
+            read.includes_kept = asked_.wants_kept;
             read.events_max = asked_.share_of(events_a_reading / cursors.size());
             read.bytes_max = bytes_max / cursors.size();
         }
         const auto pages = co_await from_.log.read_many(reads, bytes_max, from_.deadline);
-        for (std::size_t i = 0; i < pages.size(); ++i) {
-            stream_news& news = given_.streams[reads[i].stream];
-            news.info.bounds = pages[i].bounds;
-            for (const store::event_view& event : pages[i].events) {
-                // Somebody has deleted a row. The events behind it must not move up.
-                if (!news.events.empty() && event.offset != news.events.back().offset + 1) break;
-                news.events.push_back(store::carry(event));
-            }
-        }
+        for (std::size_t i = 0; i < pages.size(); ++i)
+            given_.streams[reads[i].stream] = news_of(reads[i], pages[i]);
     }
 
     awaitable<void> add_states() {
@@ -116,8 +142,7 @@ private:
                 now = *next++;
             else
                 now = co_await state_of_missing(stream);
-            if (now.bounds.epoch != news.info.bounds.epoch) news.events.clear();
-            news.info = std::move(now);
+            update_state(news, std::move(now));
         }
     }
 
@@ -162,7 +187,7 @@ private:
         for (std::size_t pages = 0; pages < digest_pages_max; ++pages) {
             const auto page = co_await read_page(range);
             for (const store::stream_info& info : page)
-                if (is_wanted(info.stream)) digest.add(info);
+                if (is_wanted(info.stream)) digest.add(info, asked_.wants_kept);
             if (page.size() < streams_max) {
                 given_.digest = digest.finish();
                 co_return;

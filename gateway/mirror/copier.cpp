@@ -33,6 +33,7 @@ copier::copier(
       first_copy_(here, shown) {
     asked_.patterns = std::move(patterns);
     asked_.known_progress = progress::current;
+    asked_.wants_kept = true;
 }
 
 void copier::resume(bool was_cut) {
@@ -58,7 +59,10 @@ void copier::add_cursors() {
     asked_.cursors.clear();
     for (const auto& [stream, copy] : asked_copies_) {
         const bool overlaps = backlog_.is_doubted(stream) && copy.bounds.oldest_available();
-        asked_.cursors[stream] = copy.bounds.head - (overlaps ? 1 : 0);
+        store::offset_t cursor = copy.bounds.head - (overlaps ? 1 : 0);
+        if (const auto load = loads_.find(stream); load != loads_.end())
+            cursor = std::min(cursor, load->second.cursor);
+        asked_.cursors[stream] = cursor;
     }
 }
 
@@ -128,8 +132,9 @@ held_stream copier::describe(const store::stream_info& copy, const answer& given
     held_stream held;
     held.info = copy;
     held.mark = mark_for(given);
+    if (const auto load = loads_.find(copy.stream); load != loads_.end()) held.load = load->second;
     if (!copy.bounds.exists) {
-        if (theirs.exists && theirs.horizon < copy.bounds.head)
+        if (theirs.exists && theirs.floor() < copy.bounds.head)
             held.deleted_epoch = here_.note(store::deleted_copy_note + copy.stream);
         return held;
     }
@@ -170,7 +175,7 @@ std::optional<plan> copier::decide(const store::stream_info& copy, answer& given
         held.last && !has_overlap && theirs.horizon < ours.head && theirs.head >= ours.head;
     const bool skips = !news.events.empty() &&
                        news.events.front().offset > std::max(ours.head, theirs.horizon) + 1;
-    plan next = make_plan(held, {news.info, std::move(news.events)});
+    plan next = make_plan(held, {news.info, std::move(news.events), std::move(news.kept)});
     if (is_asked && skips && next.refused == refusal::none) next.refused = refusal::bad_event;
 
     const bool is_refused = next.refused != refusal::none;
@@ -199,7 +204,7 @@ void copier::mark_as_copy(const store::stream_info& copy, const answer& given, p
 }
 
 void copier::doubt(const store::stream_info& copy, const store::stream_bounds& theirs) {
-    const store::offset_t copied = std::max(copy.bounds.head, theirs.horizon);
+    const store::offset_t copied = std::max(copy.bounds.head, theirs.floor());
     backlog_.add(
         copy.stream, {theirs.head, std::max<store::offset_t>(0, theirs.head - copied), true}
     );
@@ -230,6 +235,8 @@ void copier::refuse(const store::stream_info& copy, const answer& given, refusal
 void copier::note_done(const planned_change& change, const store::stream_bounds& theirs) {
     const std::string& stream = change.before.stream;
     const plan& next = change.next;
+    loads_.erase(stream);
+    if (next.load) loads_.emplace(stream, *next.load);
     if (next.lag > 0)
         backlog_.add(stream, {theirs.head, next.lag, false});
     else

@@ -48,6 +48,7 @@ private:
     backlog backlog_;
     survey survey_;
     first_copy first_copy_;
+    std::map<std::string, kept_load> loads_;
     question asked_;
     info_map asked_copies_;    // Those with a cursor in the question, as they were then.
     bool is_resuming_ = false; // No answer was stored since the last failure.

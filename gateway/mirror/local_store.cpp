@@ -31,15 +31,8 @@ Result local_store::wait_for(boost::asio::awaitable<Result> call) {
 
 info_map local_store::find(const std::vector<std::string>& names) {
     info_map found;
-    if (names.empty()) return found;
-    for (const auto& info : wait_for(links_.engine.named_streams(names, call_deadline())))
-        found.emplace(info.stream, info);
-    for (const std::string& name : names) {
-        store::stream_info& info = found[name];
-        if (info.bounds.exists) continue;
-        info.stream = name;
-        info.bounds.head = info.bounds.horizon = carrier().deleted_head(name);
-    }
+    for (store::stream_state& state : carrier().find(names))
+        found.emplace(state.info.stream, state.info);
     return found;
 }
 
@@ -60,10 +53,7 @@ std::vector<store::stream_info> local_store::streams(name_range range, std::size
 }
 
 std::optional<std::string> local_store::source_of(const std::string& stream) {
-    const auto attributes = carrier().attributes(stream, store::mirrored_attribute);
-    const auto found = attributes.find(store::mirrored_attribute);
-    if (found == attributes.end()) return std::nullopt;
-    return found->second;
+    return carrier().attribute(stream, store::mirrored_attribute);
 }
 
 // The hint of a deletion discards what the gateway has cached of the stream.
@@ -71,11 +61,11 @@ void local_store::wake_readers(const store::stream_info& copy) {
     links_.readers.grown({{copy.stream, copy.bounds.head, false, nullptr, true}});
 }
 
-std::optional<store::carried_event> local_store::last_event(const store::stream_info& of) {
+std::optional<store::transfer_event> local_store::last_event(const store::stream_info& of) {
     if (!of.bounds.oldest_available()) return std::nullopt;
-    const auto page = carrier().events(of.stream, of.bounds.head - 1, of.bounds.head);
-    if (page.events.empty()) return std::nullopt;
-    return store::carry(page.events.front());
+    auto found = carrier().events({{of.stream, of.bounds.head - 1, of.bounds.head}})->next();
+    if (!found) return std::nullopt;
+    return std::move(found->event);
 }
 
 boost::asio::awaitable<void> local_store::remove_events(const planned_change& change) {
@@ -108,23 +98,39 @@ void local_store::remove_all(std::span<const planned_change> changes) {
     }
 }
 
+void local_store::write(const store::transfer_batch& batch) {
+    try {
+        carrier().begin();
+        carrier().append_entries(carrier().write(batch));
+        carrier().commit();
+    } catch (...) {
+        if (carrier_) carrier_->roll_back();
+        throw;
+    }
+}
+
 void local_store::apply(std::span<planned_change> changes) {
     remove_all(changes);
-    std::vector<store::deleted_stream> deleted;
-    std::vector<store::stream_piece> pieces;
+    store::transfer_batch batch;
+    cursor_map compacted;
     for (auto& [before, next] : changes) {
-        if (next.deleted_head > 0) deleted.push_back({before.stream, next.deleted_head});
-        if (next.piece) pieces.push_back(std::move(*next.piece));
+        if (next.deleted_head > 0) batch.deletions.push_back({before.stream, next.deleted_head});
+        if (!next.piece) continue;
+        const store::stream_bounds& bounds = next.piece->stream.bounds;
+        if (bounds.horizon > std::max(bounds.floor(), before.bounds.horizon))
+            compacted.emplace(before.stream, bounds.horizon);
+        batch.pieces.push_back(std::move(*next.piece));
     }
-    if (!deleted.empty()) carrier().write_deleted(deleted);
-    if (pieces.empty()) return;
-    carrier().write(pieces);
-    for (const store::stream_piece& piece : pieces)
+    if (batch.deletions.empty() && batch.pieces.empty()) return;
+    write(batch);
+    for (const store::stream_piece& piece : batch.pieces)
         if (piece.change) wake_readers(piece.stream);
+    for (const auto& [stream, horizon] : compacted)
+        links_.readers.trimmed(stream, horizon);
     // The engine notices this commit as it does another program's, which may be late.
     if (!links_.engine.figures().is_woken_by_polling) return;
     std::vector<store::store_observer::grown_stream> grown;
-    for (const store::stream_piece& piece : pieces) {
+    for (const store::stream_piece& piece : batch.pieces) {
         const store::stream_info& now = piece.stream;
         grown.push_back({now.stream, now.bounds.head, now.bounds.is_closed, nullptr});
     }

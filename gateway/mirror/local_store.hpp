@@ -37,7 +37,7 @@ public:
     [[nodiscard]] std::vector<store::stream_info> streams(name_range range, std::size_t limit);
     /// The value of store::mirrored_attribute. Nothing if the stream is not a copy.
     [[nodiscard]] std::optional<std::string> source_of(const std::string& stream);
-    [[nodiscard]] std::optional<store::carried_event> last_event(const store::stream_info& of);
+    [[nodiscard]] std::optional<store::transfer_event> last_event(const store::stream_info& of);
 
     [[nodiscard]] std::string note(const std::string& key) { return carrier().note(key); }
 
@@ -59,6 +59,7 @@ private:
     template <class Result>
     Result wait_for(boost::asio::awaitable<Result> call);
     boost::asio::awaitable<void> remove_events(const planned_change& change);
+    void write(const store::transfer_batch& batch);
     void remove_all(std::span<const planned_change> changes);
 
     const store_links links_;

@@ -58,9 +58,9 @@ struct payload_bytes {
     bool is_exhausted = false; // An event needed more than was left.
 };
 
-json::object event_json(const store::carried_event& event) {
+json::object event_json(const store::transfer_event& event) {
     json::object out;
-    out["createdAtMs"] = event.created_at * 1000 + event.millisecond;
+    out["createdAtMs"] = event.created_at_ms();
     out["bytes"] = event.payload.size();
     if (!event.key.empty()) out["key"] = event.key;
     if (event.is_snapshot) out["isSnapshot"] = true;
@@ -68,8 +68,8 @@ json::object event_json(const store::carried_event& event) {
     return out;
 }
 
-std::optional<store::carried_event> read_event(const json::value& from, payload_bytes& payloads) {
-    store::carried_event event;
+std::optional<store::transfer_event> read_event(const json::value& from, payload_bytes& payloads) {
+    store::transfer_event event;
     const auto moment = member<std::int64_t>(from, "createdAtMs");
     const auto bytes = member<std::size_t>(from, "bytes");
     require(moment >= 0);
@@ -82,9 +82,35 @@ std::optional<store::carried_event> read_event(const json::value& from, payload_
     if (auto type = member<std::string>(from, "contentType"); !type.empty())
         event.content_type = std::move(type);
     event.payload = payloads.rest.substr(0, bytes);
-    event.is_checked = store::is_as_promised(event);
+    event.is_checked = store::matches_content_type(event);
     payloads.rest.remove_prefix(bytes);
     return event;
+}
+
+json::object kept_json(const kept_page& page) {
+    json::array events;
+    for (const store::transfer_event& event : page.events)
+        events.emplace_back(event_json(event)).as_object()["sequence"] = event.offset;
+    return {{"after", page.after}, {"through", page.through}, {"events", std::move(events)}};
+}
+
+/// If the answer was cut off, the page ends with the last complete event.
+kept_page read_kept(const json::value& from, payload_bytes& payloads) {
+    kept_page page{
+        member<store::offset_t>(from, "after"), member<store::offset_t>(from, "through"), {}};
+    require(page.after >= 0 && page.after < page.through);
+    store::offset_t last = page.after;
+    for (const json::value& event : from.at("events").as_array()) {
+        auto read = read_event(event, payloads);
+        if (!read) {
+            page.through = last;
+            break;
+        }
+        read->offset = member<store::offset_t>(event, "sequence");
+        require(read->offset > last && read->offset <= page.through && !read->key.empty());
+        last = page.events.emplace_back(std::move(*read)).offset;
+    }
+    return page;
 }
 
 json::object stream_json(const stream_news& news) {
@@ -97,10 +123,14 @@ json::object stream_json(const stream_news& news) {
     out["createdAt"] = news.info.created_at;
     if (news.info.last_event_at) out["lastEventAt"] = *news.info.last_event_at;
     if (bounds.is_closed) out["closed"] = true;
+    if (bounds.floor() < bounds.horizon) out["keptAfter"] = bounds.floor();
+    if (bounds.purged_through > 0) out["purgedThrough"] = bounds.purged_through;
+    if (bounds.horizon > 0) out["snapshotTrimmed"] = bounds.has_trimmed_snapshot;
+    if (news.kept.after < news.kept.through) out["kept"] = kept_json(news.kept);
     if (news.events.empty()) return out;
     out["after"] = news.events.front().offset - 1;
     json::array& events = out["events"].emplace_array();
-    for (const store::carried_event& event : news.events)
+    for (const store::transfer_event& event : news.events)
         events.push_back(event_json(event));
     return out;
 }
@@ -117,6 +147,14 @@ store::stream_info read_info(const json::value& from) {
     bounds.head = member<store::offset_t>(from, "head");
     bounds.horizon = bounds.exists ? member<store::offset_t>(from, "horizon") : bounds.head;
     bounds.is_closed = member<bool>(from, "closed");
+    if (bounds.exists && from.as_object().contains("keptAfter"))
+        bounds.kept_after = member<store::offset_t>(from, "keptAfter");
+    bounds.purged_through = member<store::offset_t>(from, "purgedThrough");
+    // An earlier upstream does not say whether the trimmed events included a snapshot.
+    bounds.has_trimmed_snapshot = from.as_object().contains("snapshotTrimmed")
+                                      ? member<bool>(from, "snapshotTrimmed")
+                                      : bounds.horizon > 0;
+    require(bounds.kept_after >= 0 && bounds.purged_through <= bounds.horizon);
     require(store::is_valid_name(info.stream) && (!bounds.exists || store::is_epoch(bounds.epoch)));
     require(is_offset(bounds.head) && is_offset(bounds.horizon) && bounds.horizon <= bounds.head);
     return info;
@@ -124,6 +162,10 @@ store::stream_info read_info(const json::value& from) {
 
 stream_news read_stream(const json::value& from, payload_bytes& payloads) {
     stream_news news{read_info(from), {}};
+    if (const json::value* const kept = from.as_object().if_contains("kept")) {
+        news.kept = read_kept(*kept, payloads);
+        require(news.info.bounds.exists && news.kept.through <= news.info.bounds.horizon);
+    }
     if (!from.as_object().contains("events")) return news;
     require(news.info.bounds.exists);
     auto last = member<store::offset_t>(from, "after");
@@ -147,6 +189,7 @@ std::string encode(const question& asked) {
     if (asked.compare) out["compare"] = range_json(*asked.compare);
     if (asked.known_progress) out["progress"] = static_cast<unsigned>(*asked.known_progress);
     if (asked.divisor > 1) out["divisor"] = asked.divisor;
+    if (asked.wants_kept) out["kept"] = true;
     out["waitMs"] = asked.wait.count();
     return json::serialize(out);
 }
@@ -166,6 +209,7 @@ std::optional<question> parse_question(std::string_view text) try {
     asked.cursors = member<cursor_map>(from, "cursors");
     asked.wait =
         std::min(wait_max, std::chrono::milliseconds(member<std::uint32_t>(from, "waitMs")));
+    asked.wants_kept = member<bool>(from, "kept");
     asked.list = read_range(from, "list");
     asked.compare = read_range(from, "compare");
     if (from.as_object().contains("progress"))
@@ -206,8 +250,9 @@ std::string encode(const answer& given) {
         streams.emplace_back(stream_json(news)).as_object()["stream"] = stream;
     std::string out = json::serialize(head) + '\n';
     for (const auto& [stream, news] : given.streams)
-        for (const store::carried_event& event : news.events)
-            out += event.payload;
+        for (const auto* const events : {&news.kept.events, &news.events})
+            for (const store::transfer_event& event : *events)
+                out += event.payload;
     return out;
 }
 

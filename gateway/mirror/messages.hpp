@@ -4,7 +4,7 @@
 // Unknown members are passed over, so that gateways of different versions understand each other.
 // Values.
 
-#include "store/transfer/carrier.hpp"
+#include "store/transfer/records.hpp"
 
 #include <algorithm>
 #include <map>
@@ -50,15 +50,24 @@ struct question {
     std::chrono::milliseconds wait{0};      // For a change, if there is nothing else to say.
     std::optional<progress> known_progress; // Any other one ends the wait.
     std::size_t divisor = 1;                // Divides the limits on the size of the answer.
+    bool wants_kept = false; // Earlier mirrors do not set it, and treat compaction as a plain trim.
 
     [[nodiscard]] std::size_t share_of(std::size_t limit) const noexcept {
         return std::max<std::size_t>(1, limit / divisor);
     }
 };
 
+/// All kept events of a range, as of the bounds in the same stream_news.
+struct kept_page {
+    store::offset_t after = 0;
+    store::offset_t through = 0;
+    std::vector<store::transfer_event> events;
+};
+
 struct stream_news {
-    store::stream_info info;                  // Not older than the events. It need not exist.
-    std::vector<store::carried_event> events; // Without holes; they need not reach the head.
+    store::stream_info info;                   // Not older than the events. It need not exist.
+    std::vector<store::transfer_event> events; // Without holes; they need not reach the head.
+    kept_page kept = {};
 };
 
 struct answer {

@@ -70,7 +70,7 @@ void survey::prepare_comparison() {
     }
     range_digest digest(first.range);
     for (const store::stream_info& info : streams)
-        if (is_copied(info.stream)) digest.add(info);
+        if (is_copied(info.stream)) digest.add(info, true);
     local_digest_ = digest.finish();
     local_streams_ = streams.size();
 }

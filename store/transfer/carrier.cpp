@@ -1,84 +1,75 @@
 #include "store/transfer/carrier.hpp"
 
-#include "store/common/json_text.hpp"
-#include "store/common/validation.hpp"
+#include "store/common/refusals.hpp"
+
+#include <algorithm>
 
 namespace streamld::store {
 
-carried_event carry(const event_view& event) {
-    return {
-        .offset = event.offset,
-        .created_at = event.created_at,
-        .is_snapshot = event.is_snapshot,
-        .is_checked = event.is_checked,
-        .millisecond = event.millisecond,
-        .content_type = std::string(event.content_type),
-        .key = std::string(event.key),
-        .payload = std::string(event.payload),
-    };
+stream_info read_stream_row(const row_cursor& row) {
+    stream_info info{row.text(0), {}, row.integer(5), row.integer_or_null(6)};
+    stream_bounds& bounds = info.bounds;
+    bounds.epoch = row.bytes(1);
+    bounds.exists = !bounds.epoch.empty();
+    bounds.head = row.integer(2);
+    bounds.horizon = bounds.exists ? row.integer(3) : bounds.head;
+    bounds.is_closed = row.flag(4);
+    if (row.integer(7) < row.integer(3)) bounds.kept_after = row.integer(7);
+    bounds.purged_through = row.integer(8);
+    bounds.has_trimmed_snapshot = row.flag(9);
+    return info;
 }
 
-bool is_same(const carried_event& one, const carried_event& other) noexcept {
-    return one.offset == other.offset && one.payload == other.payload && one.key == other.key &&
-           one.content_type == other.content_type && one.is_snapshot == other.is_snapshot &&
-           one.created_at == other.created_at;
+std::optional<std::string> adopt_epoch(const stream_piece& piece, stream_info& current) {
+    if (!piece.change || !piece.change->keeps_events) return std::nullopt;
+    const stream_bounds& expected = piece.change->before;
+    if (current.bounds.epoch != expected.epoch || current.bounds.head != expected.head)
+        throw somebody_else_publishes(current.stream);
+    current.bounds.epoch = piece.stream.bounds.epoch;
+    return adoption_record(expected.epoch, expected.head);
 }
 
-bool can_be_stored(const carried_event& event) {
-    // Its milliseconds, too, are a number that JSON carries.
-    return event.created_at <= offset_max / 1000 && !event.payload.empty() &&
-           event.payload.size() <= payload_bytes_max &&
-           (event.key.empty() || is_valid_key(event.key)) && !event.content_type.empty() &&
-           event.content_type.size() <= 255 && is_plain_utf8(event.content_type);
+std::optional<stream_info> state_after(const stream_piece& piece, const stream_info& current) {
+    const stream_bounds& before = current.bounds;
+    const stream_bounds& wanted = piece.stream.bounds;
+    const bool grows = wanted.head > piece.expected_head;
+    // A stream that has never had an event takes the epoch of the piece.
+    const bool has_other_events = before.epoch != wanted.epoch && current.last_event_at;
+    const bool was_deleted = !current.last_event_at && before.head > wanted.horizon;
+    const bool changes_events = grows || !piece.events.empty() || piece.replaced_through > 0;
+    if (has_other_events || was_deleted || (changes_events && before.head != piece.expected_head))
+        throw somebody_else_publishes(current.stream);
+    if (grows && before.is_closed) throw stream_closed(before.head);
+
+    stream_info next = current;
+    stream_bounds& after = next.bounds;
+    after.epoch = wanted.epoch;
+    after.head = std::max(before.head, wanted.head);
+    after.horizon = std::max(before.horizon, wanted.horizon);
+    after.kept_after = std::max(before.floor(), wanted.floor());
+    after.purged_through = std::max(before.purged_through, wanted.purged_through);
+    after.is_closed |= wanted.is_closed;
+    if (after.horizon > before.horizon) after.has_trimmed_snapshot |= wanted.has_trimmed_snapshot;
+    if (after.epoch != before.epoch) next.created_at = piece.stream.created_at;
+    if (grows) next.last_event_at = std::max(current.last_event_at, piece.stream.last_event_at);
+    if (!next.last_event_at && !piece.events.empty())
+        next.last_event_at = piece.events.back().created_at;
+
+    const bool is_changed = grows || after.epoch != before.epoch ||
+                            after.is_closed != before.is_closed || after.horizon > before.horizon ||
+                            after.floor() > before.floor() ||
+                            after.purged_through > before.purged_through;
+    return is_changed ? std::optional(std::move(next)) : std::nullopt;
 }
 
-bool is_as_promised(const carried_event& event) {
-    return !is_json_type(event.content_type) || check_json(event.payload, json_depth_max);
-}
-
-bool is_epoch(std::string_view text) noexcept {
-    return text.size() == 16 &&
-           text.find_first_not_of("0123456789abcdef") == std::string_view::npos;
-}
-
-std::vector<deleted_stream> carrier::deleted_streams(const std::string&) {
-    return {};
-}
-
-std::vector<retention_rule> carrier::rules(bool, const std::string&) {
-    return {};
-}
-
-stream_attributes carrier::attributes(const std::string&, const std::string&) {
-    return {};
-}
-
-offset_t carrier::deleted_head(const std::string&) {
-    return 0;
-}
-
-void carrier::write_deleted(std::span<const deleted_stream>) {
-    throw error(errc::unavailable, "this engine cannot delete streams");
-}
-
-void carrier::write_rules(std::span<const retention_rule>) {
-    throw error(errc::unavailable, "this engine cannot keep rules");
-}
-
-void carrier::write_schemas(std::span<const schema_rule>) {
-    throw error(errc::unavailable, "this engine cannot keep schemas");
-}
-
-std::vector<schema_rule> carrier::schemas() {
-    return {};
-}
-
-std::string carrier::note(const std::string&) {
-    return {};
-}
-
-void carrier::write_note(const std::string&, const std::string&) {
-    throw error(errc::unavailable, "this engine cannot keep notes");
+void add_entries(
+    std::vector<journal_entry>& to, const stream_info& before, const stream_info& after
+) {
+    const offset_t head = after.bounds.head;
+    if (head > before.bounds.head && after.last_event_at)
+        to.push_back({0, journal_kind::events, after.stream, {}, before.bounds.head, head});
+    if (after.bounds.is_closed && !before.bounds.is_closed)
+        to.push_back({0, journal_kind::end, after.stream, {}, head, head});
 }
 
 } // namespace streamld::store

@@ -1,59 +1,89 @@
 #pragma once
-// The seam of exports and imports: whole streams with all that belongs to them, in and out of a
-// store without its engine. Blocking; one thread. Throws store::error with a detail for the
-// operator.
+// The interface through which exports, imports and mirrors read and write a store. Unlike an
+// engine, it preserves sequence numbers, epochs and timestamps. Each call handles many streams.
+// Blocking; one thread. Throws store::error with a detail for the operator.
 
 #include "store/common/copy_marks.hpp"
-#include "store/engine.hpp"
+#include "store/transfer/records.hpp"
 
 #include <memory>
-#include <optional>
 #include <span>
-#include <string>
-#include <vector>
 
 namespace streamld::store {
 
-struct idempotency_record {
-    std::string key;
-    std::string fingerprint; // 32 raw bytes; empty: plain SQL published, which cannot count them.
-    offset_t first = 0;
-    offset_t last = 0;
-    std::int64_t created_at = 0;
+/// The rows of a query. It starts before the first row, and must not outlive its carrier.
+class row_cursor {
+public:
+    virtual ~row_cursor() = default;
+
+    /// Returns false after the last row, and must not be called again then.
+    virtual bool next() = 0;
+    [[nodiscard]] virtual std::optional<std::int64_t> integer_or_null(int column) const = 0;
+    /// Empty for NULL. The view is valid until next().
+    [[nodiscard]] virtual std::string_view bytes(int column) const = 0;
+
+    [[nodiscard]] std::int64_t integer(int column) const {
+        return integer_or_null(column).value_or(0);
+    }
+
+    [[nodiscard]] bool flag(int column) const { return integer(column) != 0; }
+
+    [[nodiscard]] std::string text(int column) const { return std::string(bytes(column)); }
 };
 
-struct carried_event {
-    offset_t offset = 0;
-    std::int64_t created_at = 0;
-    bool is_snapshot = false;
-    bool is_checked = true;       // False: not the JSON that its content type promises.
-    std::int16_t millisecond = 0; // Of the second `created_at`.
-    std::string content_type{default_content_type};
-    std::string key; // Empty: none.
-    std::string payload;
+/// What an export reads. Column 0 is the name of a stream or prefix, and the comments list the
+/// other columns. Rows are in byte order of columns 0 and 1, unless a comment says otherwise.
+enum class export_table {
+    // epoch, head, horizon, is_closed, created_at, last_event_at, floor, purged_through,
+    // has_trimmed_snapshot, number of kept events
+    streams,
+    // kind, position, after, through. For each stream its end, then its events in ascending order.
+    journal,
+    consumers,        // name, offset
+    idempotency_keys, // key, fingerprint, first, last, created_at
+    attributes,       // name, value. The attributes of copy_marks.hpp are omitted.
+    deletions,        // head, position, whether the stream exists again
+    // is_prefix, count, age, bytes, expire_after, expire_at, tombstone_age, guard_consumers,
+    // keep_latest, keep_from_snapshot. The rules of streams precede those of prefixes.
+    rules,
+    schemas, // is_prefix, schema, is_enforced
 };
 
-[[nodiscard]] carried_event carry(const event_view& event);
+/// Reads a row of export_table::streams. A stream without an epoch does not exist.
+[[nodiscard]] stream_info read_stream_row(const row_cursor& row);
 
-/// But for the millisecond, which older stores do not keep.
-[[nodiscard]] bool is_same(const carried_event& one, const carried_event& other) noexcept;
+struct named_event {
+    std::string_view stream; // Valid until the cursor advances.
+    transfer_event event;
+};
 
-[[nodiscard]] bool can_be_stored(const carried_event& event);
+class event_cursor {
+public:
+    virtual ~event_cursor() = default;
 
-/// What plain SQL published may not be what its type promises. It is kept as it was, and looked at
-/// again when it is delivered.
-[[nodiscard]] bool is_as_promised(const carried_event& event);
+    /// Returns nothing after the last event.
+    virtual std::optional<named_event> next() = 0;
+};
 
-/// 16 lower-case hex digits.
-[[nodiscard]] bool is_epoch(std::string_view text) noexcept;
+struct stream_state {
+    stream_info info;        // A stream that does not exist has the head of its deletion, or 0.
+    bool is_unknown = false; // No stream has ever had the name.
+};
 
-/// What is left of a stream that was deleted and not made again.
-struct deleted_stream {
+/// False if the stream exists, or is deleted at that head or a higher one.
+[[nodiscard]] inline bool
+lacks_deletion(const stream_state& state, const deleted_stream& deletion) {
+    return state.is_unknown ||
+           (!state.info.bounds.exists && state.info.bounds.head < deletion.head);
+}
+
+struct event_range {
     std::string stream;
-    offset_t head = 0;
+    offset_t after = 0;
+    offset_t through = 0;
 };
 
-/// How a mirror's copy moves to the epoch of a piece, after upstream was restored.
+/// How a mirror's copy moves to the epoch of a piece.
 struct epoch_change {
     stream_bounds before; // errc::precondition unless the epoch and the head are still these.
     // False: the copy is deleted, and its numbers start again at 0. If the piece's stream does not
@@ -61,70 +91,88 @@ struct epoch_change {
     bool keeps_events = false;
 };
 
-/// A part of one stream, to be stored behind what is there, and named in the journal. A deleted
-/// stream is made again: `expected_head` is its last head then, and the horizon is not below that.
-/// A stream that comes without events and without last_event_at stays without that time.
+/// The next part of one stream. If the stream is deleted, the piece creates it again; then
+/// `expected_head` is the head of the deletion.
 struct stream_piece {
-    // As it shall be: bounds.head is that of the piece's last event, and is_closed ends it there.
-    stream_info stream;
-    offset_t expected_head = 0; // Nobody else may have published since.
-    std::vector<carried_event> events;
+    stream_info stream;         // The state after the piece. No bound is ever lowered.
+    offset_t expected_head = 0; // Checked if the piece changes any events.
+    std::vector<transfer_event> events;
+    // The stream's events in this range are deleted first. It must not exceed the new horizon.
+    offset_t replaced_after = 0;
+    offset_t replaced_through = 0;
     std::vector<consumer_offset> consumers;
     std::vector<idempotency_record> idempotency_keys;
-    stream_attributes attributes;       // These are set, the others stay.
+    stream_attributes attributes;       // Other attributes are kept.
     std::optional<epoch_change> change; // Applied before the rest.
+};
+
+/// If the piece gives a copy a new epoch and keeps its events, this sets the epoch in `current`,
+/// and returns the new value of previous_epoch_attribute.
+[[nodiscard]] std::optional<std::string>
+adopt_epoch(const stream_piece& piece, stream_info& current);
+
+/// The state of an existing stream after the piece, or nothing if the state does not change. Throws
+/// if another program has published to the stream or closed it.
+[[nodiscard]] std::optional<stream_info>
+state_after(const stream_piece& piece, const stream_info& current);
+
+/// Adds the journal entries for the change of a stream.
+void add_entries(
+    std::vector<journal_entry>& to, const stream_info& before, const stream_info& after
+);
+
+/// The members are applied in this order.
+struct transfer_batch {
+    std::vector<deleted_stream> deletions; // errc::precondition unless lacks_deletion().
+    std::vector<stream_piece> pieces;      // At most one for each stream.
+    std::vector<retention_rule> rules;
+    std::vector<schema_rule> schemas;
+};
+
+enum class carrier_use {
+    reading,       // Reads one snapshot of a store in any format.
+    writing,       // Creates the store if necessary, but never migrates it.
+    beside_engine, // Writes to a store that an engine of this process has open.
 };
 
 class carrier {
 public:
     virtual ~carrier() = default;
 
-    /// The lists are in byte order of names, behind `after`, a bounded number at a time; empty at
-    /// the end.
-    virtual std::vector<stream_info>
-    streams(const std::string& prefix, const std::string& after) = 0;
-    virtual std::optional<stream_info> find(const std::string& stream) = 0;
-    virtual event_page events(const std::string& stream, offset_t after, offset_t through) = 0;
-    virtual std::vector<consumer_offset>
-    consumers(const std::string& stream, const std::string& after) = 0;
-    virtual std::vector<idempotency_record>
-    idempotency_keys(const std::string& stream, const std::string& after) = 0;
+    /// Only for carrier_use::reading. Returns the rows whose name starts with `prefix`.
+    virtual std::unique_ptr<row_cursor> scan(export_table table, const std::string& prefix) = 0;
 
-    /// All pieces in one durable transaction, which running gateways notice like any other.
-    /// errc::precondition if a head or an epoch is not the expected one.
-    virtual void write(std::span<const stream_piece> pieces) = 0;
+    /// Only for carrier_use::reading. Returns the kept and untrimmed events of those streams.
+    virtual std::unique_ptr<event_cursor> scan_events(const std::string& prefix) = 0;
 
-    // The following have defaults for an engine without deletions, rules and attributes. A store
-    // that is only read may be older than their tables, and has none then.
+    /// The untrimmed events of the ranges, in that order. They must fit in memory.
+    virtual std::unique_ptr<event_cursor> events(std::vector<event_range> ranges) = 0;
 
-    /// Lists as above, but from the name `from` on (inclusive), since some names may be empty.
-    virtual std::vector<deleted_stream> deleted_streams(const std::string& from);
-    virtual std::vector<retention_rule> rules(bool of_prefixes, const std::string& from);
-    virtual stream_attributes attributes(const std::string& stream, const std::string& from);
+    /// The journal's epoch, head and origins. In a write transaction, no other entry gets a
+    /// position from this call until the commit.
+    virtual journal_page journal() = 0;
 
-    /// The head of a stream that is deleted now, otherwise 0.
-    virtual offset_t deleted_head(const std::string& stream);
+    // The remaining functions are not for carrier_use::reading.
 
-    /// In one durable transaction, each like a deletion at that head, but a rule of that name
-    /// stays. Skips a stream that exists, and one that is deleted at this head or a higher one.
-    virtual void write_deleted(std::span<const deleted_stream> streams);
+    /// One result for each name.
+    virtual std::vector<stream_state> find(std::span<const std::string> streams) = 0;
+    virtual std::optional<std::string>
+    attribute(const std::string& stream, const std::string& name) = 0;
 
-    /// In one durable transaction. Each replaces the rule of its scope.
-    virtual void write_rules(std::span<const retention_rule> rules);
-    virtual void write_schemas(std::span<const schema_rule> rules);
+    /// Notes are records about the whole store. A missing note is empty.
+    virtual std::string note(const std::string& key) = 0;
+    virtual void write_note(const std::string& key, const std::string& value) = 0;
 
-    /// All of them, in byte order of names.
-    virtual std::vector<schema_rule> schemas();
-
-    /// Notes are a mirror's records about the whole store. Empty if the key has none.
-    virtual std::string note(const std::string& key);
-    virtual void write_note(const std::string& key, const std::string& value);
-};
-
-enum class carrier_use {
-    reading,       // All that is read is of one moment.
-    writing,       // Creates and migrates the store where needed.
-    beside_engine, // Writes to a store that an engine of this process has open.
+    /// Starts a write transaction. The destructor rolls it back.
+    virtual void begin() = 0;
+    /// Returns the journal entries of the changes. The caller must append them, or equivalent ones.
+    virtual std::vector<journal_entry> write(const transfer_batch& batch) = 0;
+    /// Either all positions are 0, and the store assigns them, or they ascend from above the head
+    /// that journal() has returned in this transaction.
+    virtual void append_entries(std::span<const journal_entry> entries) = 0;
+    /// The commit is durable, and running gateways notice it like any other.
+    virtual void commit() = 0;
+    virtual void roll_back() = 0;
 };
 
 } // namespace streamld::store

@@ -42,15 +42,20 @@ constexpr std::array other_files{
     file_kind{"PGDMP", "it is a Postgres dump; use pg_restore, then: streamld restore STORE"},
 };
 
+[[noreturn]] void refuse_line(std::uint64_t number, const std::string& why) {
+    throw error(errc::foreign, "line " + std::to_string(number) + " " + why);
+}
+
 /// The members of a line, by name. A payload is cut off first.
 class members {
 public:
-    members(const export_reader& reader, std::string_view text) : reader_(reader) {
+    members(std::string_view text, std::uint64_t line_number) : line_number_(line_number) {
         boost::system::error_code fault;
-        const json::value value =
+        json::value value =
             json::parse(json::string_view(text.data(), text.size()), fault, json::storage_ptr());
-        if (fault || !value.is_object()) reader_.refuse("is not a valid line of an export");
-        object_ = value.get_object();
+        if (fault || !value.is_object())
+            refuse_line(line_number_, "is not a valid line of an export");
+        object_ = std::move(value.get_object());
     }
 
     [[nodiscard]] bool has(const char* name) const { return object_.contains(name); }
@@ -65,6 +70,17 @@ public:
         const json::value* const found = object_.if_contains(name);
         if (found == nullptr || !found->is_int64() || found->get_int64() < 0) refuse_member(name);
         return found->get_int64();
+    }
+
+    [[nodiscard]] bool is_false(const char* name) const {
+        return has(name) && object_.at(name) == false;
+    }
+
+    /// Returns 0 if it is absent. The limit leaves room for the target's own entries.
+    [[nodiscard]] std::int64_t position(const char* name) const {
+        const std::int64_t value = has(name) ? number(name) : 0;
+        if (value > offset_max / 2) refuse_member(name);
+        return value;
     }
 
     /// What createdAtMs has beyond the second createdAt.
@@ -82,15 +98,16 @@ public:
 
 private:
     [[noreturn]] void refuse_member(const char* name) const {
-        reader_.refuse("has no valid \"" + std::string(name) + "\"");
+        refuse_line(line_number_, "has no valid \"" + std::string(name) + "\"");
     }
 
-    const export_reader& reader_;
+    std::uint64_t line_number_;
     json::object object_;
 };
 
-stream_info stream_of(const members& line) {
-    stream_info stream;
+exported_stream stream_of(const members& line) {
+    exported_stream exported;
+    stream_info& stream = exported.info;
     stream.stream = line.text("stream");
     stream.bounds.exists = true;
     stream.bounds.epoch = line.text("epoch");
@@ -100,14 +117,25 @@ stream_info stream_of(const members& line) {
     stream.bounds.is_closed = line.has("closed");
     stream.created_at = line.number("createdAt");
     if (line.has("lastEventAt")) stream.last_event_at = line.number("lastEventAt");
-    return stream;
+    if (line.has("keptAfter")) stream.bounds.kept_after = line.number("keptAfter");
+    if (line.has("purgedThrough")) stream.bounds.purged_through = line.number("purgedThrough");
+    // An older export does not say whether the trimmed events included a snapshot.
+    stream.bounds.has_trimmed_snapshot =
+        stream.bounds.horizon > 0 && stream.last_event_at && !line.is_false("snapshotTrimmed");
+    if (line.has("deletedHead"))
+        exported.deletion = {
+            stream.stream, line.number("deletedHead"), line.position("deletedPosition")};
+    exported.trimmed_position = line.position("trimmedPosition");
+    exported.closed_position = line.position("closedPosition");
+    return exported;
 }
 
-carried_event event_of(const members& line) {
-    carried_event event;
+transfer_event event_of(const members& line) {
+    transfer_event event;
     event.offset = line.number("sequence");
     event.created_at = line.number("createdAt");
     if (line.has("createdAtMs")) event.millisecond = line.millisecond_of(event.created_at);
+    event.position = line.position("position");
     if (line.has("key")) event.key = line.text("key");
     event.is_snapshot = line.has("isSnapshot");
     if (line.has("contentType")) event.content_type = line.text("contentType");
@@ -140,7 +168,8 @@ retention_rule rule_of(const members& line) {
     rule.scope.name = line.text(rule.scope.is_prefix ? "ruleOfPrefix" : "ruleOfStream");
     for (const auto& [name, member] : exported_limits)
         if (line.has(name)) rule.*member = line.number(name);
-    rule.guard_consumers = line.has("guardConsumers");
+    for (const auto& [name, member] : exported_flags)
+        rule.*member = line.has(name);
     return rule;
 }
 
@@ -149,37 +178,59 @@ retention_rule rule_of(const members& line) {
 export_reader::export_reader(std::istream& from) : from_(from) {
     refuse_other_files();
     if (!read_line()) throw error(errc::foreign, "there is nothing to import: the input is empty");
-    const members first(*this, line_);
+    const members first(line_, line_number_);
     if (!first.has("format") || first.text("format") != "streamld-export")
         refuse("is not the header of a streamld export");
-    totals_.version = first.number("version");
-    if (totals_.version < 1 || totals_.version > 3)
+    header_.version = first.number("version");
+    if (header_.version < 1 || header_.version > 4)
         refuse("specifies an export format that this version does not support; use a newer streamld"
         );
-    totals_.streams = static_cast<std::uint64_t>(first.number("streams"));
-    totals_.events = static_cast<std::uint64_t>(first.number("events"));
+    header_.streams = static_cast<std::uint64_t>(first.number("streams"));
+    header_.events = static_cast<std::uint64_t>(first.number("events"));
+    if (first.has("origins")) header_.origins = parse_origins(first.text("origins"));
+    for (const journal_origin& origin : header_.origins)
+        if (!is_epoch(origin.epoch) || origin.through < 0) refuse("has no valid \"origins\"");
 }
 
-export_reader::record export_reader::next() {
+export_record export_reader::next() {
     if (!read_line())
         throw error(
             errc::foreign,
             "the input was cut off after line " + std::to_string(line_number_) +
                 "; import the complete file to resume"
         );
-    // Payloads are kept as they were written, so they are cut out before the line is parsed. No
-    // text in front can hold these bytes, since its quotes are escaped.
-    const std::size_t payload = line_.find(payload_member);
-    if (payload != std::string::npos && line_.starts_with("{\"sequence\":"))
-        return read_event(payload);
-    const members line(*this, line_);
+    export_record record = parse_export_line(line_, line_number_);
+    if (const auto* const checksum = std::get_if<export_checksum>(&record)) {
+        if (to_hex(sum_.finish()) != checksum->sha256)
+            refuse("has a checksum that does not match the preceding lines, so they were changed, "
+                   "for example by an editor, jq or a disk error; use the file exactly as streamld "
+                   "export wrote it");
+        sum_ = sha256();
+    }
+    return record;
+}
+
+export_record parse_export_line(std::string_view text, std::uint64_t number) {
+    // A payload must keep its exact bytes, so it is cut out before the line is parsed. No string
+    // before it can contain this text, because quotes in strings are escaped.
+    const std::size_t payload = text.find(payload_member);
+    if (payload != std::string::npos && text.starts_with("{\"sequence\":")) {
+        transfer_event event =
+            event_of(members(std::string(text.substr(0, payload)) + "}", number));
+        const std::size_t begin = payload + payload_member.size();
+        event.payload = text.substr(begin, text.size() - 1 - begin);
+        return event;
+    }
+    const members line(text, number);
     if (line.has("sequence")) return event_of(line);
     if (line.has("stream")) return stream_of(line);
     if (line.has("idempotencyKey")) return idempotency_of(line);
-    if (line.has("sha256")) return check_sum(line.text("sha256"), line.has("end"));
-    if (line.has("attribute")) return carried_attribute{line.text("attribute"), line.text("value")};
+    if (line.has("sha256")) return export_checksum{line.text("sha256"), line.has("end")};
+    if (line.has("attribute"))
+        return exported_attribute{line.text("attribute"), line.text("value")};
     if (line.has("deletedStream"))
-        return deleted_stream{line.text("deletedStream"), line.number("head")};
+        return deleted_stream{
+            line.text("deletedStream"), line.number("head"), line.position("position")};
     if (line.has("ruleOfStream") || line.has("ruleOfPrefix")) return rule_of(line);
     if (line.has("schemaOfStream") || line.has("schemaOfPrefix")) return schema_of(line);
     consumer_offset consumer;
@@ -188,27 +239,8 @@ export_reader::record export_reader::next() {
     return consumer;
 }
 
-carried_event export_reader::read_event(std::size_t payload) const {
-    const members line(*this, line_.substr(0, payload) + "}");
-    carried_event event = event_of(line);
-    const std::size_t begin = payload + payload_member.size();
-    event.payload = line_.substr(begin, line_.size() - 1 - begin);
-    return event;
-}
-
-verified_lines export_reader::check_sum(const std::string& expected, bool is_end) {
-    if (to_hex(sum_.finish()) != expected)
-        refuse("has a checksum that does not match the preceding lines, so they were changed, for "
-               "example by an editor, jq or a disk error; use the file exactly as streamld export "
-               "wrote it");
-    sum_ = sha256();
-    verified_lines verified;
-    verified.is_end = is_end;
-    return verified;
-}
-
 void export_reader::refuse(const std::string& why) const {
-    throw error(errc::foreign, "line " + std::to_string(line_number_) + " " + why);
+    refuse_line(line_number_, why);
 }
 
 // ---------------------------------------------------------------- lines

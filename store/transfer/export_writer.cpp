@@ -23,7 +23,7 @@ std::string quoted_json(std::string_view text) {
 }
 
 /// One line can hold it, and whoever reads the file gets JSON.
-bool can_stand_in_line(const event_view& event) {
+bool can_stand_in_line(const transfer_event& event) {
     if (!is_json_type(event.content_type)) return false;
     if (event.payload.find_first_of("\r\n") != std::string_view::npos) return false;
     return event.is_checked || check_json(event.payload, json_depth_max);
@@ -31,14 +31,22 @@ bool can_stand_in_line(const event_view& event) {
 
 } // namespace
 
-export_writer::export_writer(std::ostream& to, const export_totals& totals) : to_(to) {
-    line_ = "{\"format\":\"streamld-export\",\"version\":" + std::to_string(totals.version) +
-            ",\"streams\":" + std::to_string(totals.streams) +
-            ",\"events\":" + std::to_string(totals.events) + "}";
+export_writer::export_writer(std::ostream& to, const export_header& header) : to_(to) {
+    line_ = "{\"format\":\"streamld-export\",\"version\":" + std::to_string(header.version) +
+            ",\"streams\":" + std::to_string(header.streams) +
+            ",\"events\":" + std::to_string(header.events);
+    if (!header.origins.empty())
+        line_ += ",\"origins\":" + quoted_json(format_origins(header.origins));
+    line_ += "}";
     write_line();
 }
 
-void export_writer::add(const stream_info& stream) {
+void export_writer::add_unless_zero(std::string_view name, std::int64_t number) {
+    if (number != 0) line_.append(",\"").append(name).append("\":").append(std::to_string(number));
+}
+
+void export_writer::add(const exported_stream& exported) {
+    const stream_info& stream = exported.info;
     const stream_bounds& bounds = stream.bounds;
     line_ = "{\"stream\":" + quoted_json(stream.stream) + ",\"epoch\":\"" + bounds.epoch +
             "\",\"head\":" + std::to_string(bounds.head);
@@ -47,15 +55,28 @@ void export_writer::add(const stream_info& stream) {
     if (bounds.is_closed) line_ += ",\"closed\":true";
     line_ += ",\"createdAt\":" + std::to_string(stream.created_at);
     if (stream.last_event_at) line_ += ",\"lastEventAt\":" + std::to_string(*stream.last_event_at);
+    if (bounds.floor() < bounds.horizon)
+        line_ += ",\"keptAfter\":" + std::to_string(bounds.floor());
+    add_unless_zero("purgedThrough", bounds.purged_through);
+    if (bounds.horizon > 0)
+        line_.append(",\"snapshotTrimmed\":")
+            .append(bounds.has_trimmed_snapshot ? "true" : "false");
+    if (exported.deletion) {
+        line_ += ",\"deletedHead\":" + std::to_string(exported.deletion->head);
+        add_unless_zero("deletedPosition", exported.deletion->position);
+    }
+    add_unless_zero("trimmedPosition", exported.trimmed_position);
+    add_unless_zero("closedPosition", exported.closed_position);
     line_ += "}";
     write_line();
 }
 
-void export_writer::add(const event_view& event) {
+void export_writer::add(const transfer_event& event) {
     line_ = "{\"sequence\":" + std::to_string(event.offset) +
             ",\"createdAt\":" + std::to_string(event.created_at);
     if (event.millisecond != 0)
         line_ += ",\"createdAtMs\":" + std::to_string(event.created_at_ms());
+    add_unless_zero("position", event.position);
     if (!event.key.empty()) line_ += ",\"key\":" + quoted_json(event.key);
     if (event.is_snapshot) line_ += ",\"isSnapshot\":true";
     if (event.content_type != default_content_type)
@@ -84,7 +105,7 @@ void export_writer::add(const idempotency_record& record) {
     write_line();
 }
 
-void export_writer::add(const carried_attribute& attribute) {
+void export_writer::add(const exported_attribute& attribute) {
     line_ = "{\"attribute\":" + quoted_json(attribute.name) +
             ",\"value\":" + quoted_json(attribute.value) + "}";
     write_line();
@@ -92,7 +113,9 @@ void export_writer::add(const carried_attribute& attribute) {
 
 void export_writer::add(const deleted_stream& stream) {
     line_ = "{\"deletedStream\":" + quoted_json(stream.stream) +
-            ",\"head\":" + std::to_string(stream.head) + "}";
+            ",\"head\":" + std::to_string(stream.head);
+    add_unless_zero("position", stream.position);
+    line_ += "}";
     write_line();
 }
 
@@ -103,7 +126,8 @@ void export_writer::add(const retention_rule& rule) {
         const auto& limit = rule.*member;
         if (limit) line_ += "," + quoted_json(name) + ":" + std::to_string(*limit);
     }
-    if (rule.guard_consumers) line_ += ",\"guardConsumers\":true";
+    for (const auto& [name, member] : exported_flags)
+        if (rule.*member) line_ += "," + quoted_json(name) + ":true";
     line_ += "}";
     write_line();
 }

@@ -3,7 +3,6 @@
 #include "contract/engines.hpp"
 #include "store/common/epoch.hpp"
 #include "store/open_store.hpp"
-#include "store/transfer/carrier.hpp"
 #include "support/plain_postgres.hpp"
 #include "support/plain_sqlite.hpp"
 #include "support/store_fixture.hpp"
@@ -186,7 +185,7 @@ BOOST_DATA_TEST_CASE(a_cut_import_goes_on_where_it_ended, engines(), engine) {
     const auto report = import_text(text, target->url());
 
     BOOST_TEST(report.events == 5000U);
-    BOOST_TEST(report.events_there_already == 1998U); // A sum stands behind 2000 lines.
+    BOOST_TEST(report.events_there_already == 1000U); // The first block has one complete batch.
     BOOST_TEST(exported(target->url()) == text);
 }
 

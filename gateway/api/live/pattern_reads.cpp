@@ -108,7 +108,8 @@ answer_t answer_pattern_ndjson(exchange& request) {
         co_return gap_answer(*asked.pattern, found.verdict, false);
 
     net::response head = ndjson_head();
-    head.set("Link", link_behind(request.query, {found.from.epoch, found.head}, format));
+    const journal_position next{found.from.epoch, found.head, 0, found.from.origins};
+    head.set("Link", link_behind(request.query, next, format));
     if (request.is_head) co_return head;
     request.dress(head);
     const live_client who = live_client_of(request, transport::ndjson);

@@ -3,344 +3,379 @@
 #include "store/common/refusals.hpp"
 #include "store/common/silent_observer.hpp"
 #include "store/options.hpp"
-#include "store/postgres/admin/carried_copies.hpp"
-#include "store/postgres/admin/carried_lives.hpp"
-#include "store/postgres/attributes.hpp"
-#include "store/postgres/blocking_connection.hpp"
-#include "store/postgres/deletion.hpp"
+#include "store/postgres/admin/column_arrays.hpp"
+#include "store/postgres/admin/transfer_reader.hpp"
 #include "store/postgres/event_columns.hpp"
-#include "store/postgres/pages.hpp"
-#include "store/postgres/queries.hpp"
-#include "store/postgres/reader.hpp"
 #include "store/postgres/rules.hpp"
 #include "store/postgres/schema.hpp"
-
-#include <algorithm>
 
 namespace streamld::store::postgres {
 
 namespace {
 
-constexpr std::int64_t rows_a_list = 1000;
-constexpr std::size_t events_a_page = 2000;
+namespace transfer_sql {
 
-constexpr const char* carried_consumers = R"(
-SELECT c.name, c.saved
-FROM streamld.stream_identity AS i
-JOIN streamld.consumer AS c ON c.stream_id = i.id
-WHERE i.name = $1 AND c.name > $2
-ORDER BY c.name
-LIMIT $3)";
+// The statistics of a table that an import is filling are always out of date.
+constexpr const char* prefer_indexes = R"(
+SELECT set_config(name, 'off', true)
+FROM unnest(ARRAY['enable_seqscan', 'enable_bitmapscan', 'enable_hashjoin', 'enable_mergejoin', 'jit']) AS name)";
 
-constexpr const char* carried_idempotency = R"(
-SELECT t.token, t.fingerprint, t.first, t.last, t.created_at
-FROM streamld.stream_identity AS i
-JOIN streamld.idempotency AS t ON t.stream_id = i.id
-WHERE i.name = $1 AND t.token > $2
-ORDER BY t.token
-LIMIT $3)";
+// The columns of export_table::streams, but the last ones are the id, whether the stream has a head
+// row, and whether this transaction has inserted its name.
+std::string find_streams(const std::string& locking) {
+    return R"(
+SELECT u.name, i.epoch, coalesce(h.head, d.head), coalesce(h.horizon, d.head), h.is_closed, i.created_at,
+    h.last_event_at, coalesce(h.floor, d.head), h.purged_through, h.has_trimmed_snapshot,
+    i.id, h.head IS NOT NULL, i.xmin = pg_current_xact_id_if_assigned()::xid AND i.id > coalesce(d.stream_id, 0)
+FROM unnest($1::text[]) AS u (name)
+LEFT JOIN LATERAL (SELECT *, xmin FROM streamld.stream_identity WHERE name = u.name LIMIT 1) AS i ON true
+LEFT JOIN LATERAL (SELECT * FROM streamld.deleted_stream WHERE name = u.name LIMIT 1) AS d ON true
+LEFT JOIN LATERAL (
+    SELECT * FROM streamld.stream_head WHERE stream_id = i.id ORDER BY generation DESC LIMIT 1 )" +
+           locking + ") AS h ON true";
+}
 
-// A stream that has had no event takes the epoch that its numbers come with.
-constexpr const char* take_identity = R"(
+// The lock is that of streamld.lock_or_create().
+constexpr const char* insert_names = R"(
+INSERT INTO streamld.stream_identity (name, epoch, created_at)
+SELECT *
+FROM unnest($1::text[], $2::text[], $3::bigint[]) AS u (name)
+WHERE CASE WHEN (SELECT id FROM streamld.stream_identity WHERE name = u.name) IS NULL
+    THEN pg_advisory_xact_lock_shared(1400130628, hashtext(u.name COLLATE "C") & 1023) IS NOT NULL END
+ON CONFLICT (name) DO NOTHING)";
+
+constexpr const char* update_epochs = R"(
 UPDATE streamld.stream_identity AS i
-SET epoch = $2, created_at = least(i.created_at, $3)
-FROM streamld.stream AS s
-WHERE s.name = $1 AND i.id = s.id AND s.last_event_at IS NULL AND s.head = s.horizon AND i.epoch <> $2)";
+SET epoch = u.epoch, created_at = u.created_at
+FROM unnest($1::bigint[], $2::text[], $3::bigint[]) AS u (id, epoch, created_at)
+WHERE i.id = u.id)";
 
-constexpr const char* lock_stream = "SELECT id, head FROM streamld.lock_stream($1)";
+constexpr const char* insert_heads = R"(
+INSERT INTO streamld.stream_head (stream_id, head, last_event_at, is_closed, generation)
+SELECT *, head / 32
+FROM unnest($1::bigint[], $2::bigint[], $3::bigint[], $4::boolean[]) AS u (id, head))";
 
-constexpr const char* carry_events = R"(
+constexpr const char* update_heads = R"(
+UPDATE streamld.stream_head AS h
+SET head = u.head, generation = u.head / 32, last_event_at = u.last_event_at, is_closed = u.is_closed,
+    horizon = u.horizon, floor = u.floor, purged_through = u.purged_through, has_trimmed_snapshot = u.has_trimmed_snapshot
+FROM unnest($1::bigint[], $2::bigint[], $3::bigint[], $4::boolean[], $5::bigint[], $6::bigint[], $7::bigint[], $8::boolean[])
+    AS u (id, head, last_event_at, is_closed, horizon, floor, purged_through, has_trimmed_snapshot)
+CROSS JOIN LATERAL (SELECT ctid FROM streamld.stream_head WHERE stream_id = u.id ORDER BY generation DESC LIMIT 1) AS newest
+WHERE h.ctid = newest.ctid)";
+
+constexpr const char* delete_events = R"(
+DELETE FROM streamld.event
+USING unnest($1::bigint[], $2::bigint[], $3::bigint[]) AS u (id, after, through)
+WHERE stream_id = u.id AND sequence > u.after AND sequence <= u.through)";
+
+// unnest() is in the select list, because in FROM it would copy the payloads to a file.
+constexpr const char* insert_events = R"(
 INSERT INTO streamld.event
-    (stream_id, sequence, created_at, is_snapshot, is_validated, key, millisecond, content_type, payload, attributes)
-SELECT $1, u.*
-FROM unnest($2, $3, $4, $5, $6, $7, $8, $9, $10) AS u)";
+    (stream_id, sequence, created_at, millisecond, is_snapshot, is_validated, content_type, key, attributes, payload)
+SELECT id, sequence, ms / 1000, ms % 1000, is_snapshot, is_validated, nullif(content_type, 'application/json'),
+    nullif(key, ''), attributes, payload
+FROM (
+    SELECT unnest($1::bigint[]), unnest($2::bigint[]), unnest($3::bigint[]), unnest($4::boolean[]), unnest($5::boolean[]),
+        unnest($6::text[]), unnest($7::text[]), unnest($8::bytea[]), unnest($9::text[])
+) AS u (id, sequence, ms, is_snapshot, is_validated, key, content_type, payload, attributes))";
 
-constexpr const char* raise_stream = R"(
-WITH queued AS (
-    INSERT INTO streamld.journal_queue (stream_ids, afters, throughs, kind)
-    SELECT ARRAY[id], ARRAY[head], ARRAY[$2], 0
-    FROM streamld.stream
-    WHERE id = $1 AND head < $2
-)
-UPDATE streamld.stream_head
-SET head = greatest(head, $2), generation = greatest(head, $2) / 32, horizon = greatest(horizon, $3),
-    floor = greatest(floor, $3), last_event_at = greatest(last_event_at, $4)
-WHERE stream_id = $1)";
-
-constexpr const char* close_stream =
-    "SELECT streamld.end_stream($1), streamld.notify_gateways('*')";
-
-// As streamld.notify_gateways(), which the role of a gateway may not call.
-constexpr std::size_t named_hints_max = 64;
-constexpr const char* notify_gateways = R"(
-SELECT pg_notify('streamld', $1)
-WHERE current_setting('streamld.notify', true) IS DISTINCT FROM 'off')";
-
-constexpr const char* carry_consumers = R"(
+constexpr const char* upsert_consumers = R"(
 INSERT INTO streamld.consumer AS c (stream_id, name, saved)
-SELECT $1, u.name, u.saved
-FROM unnest($2::text[], $3::bigint[]) AS u (name, saved)
-ON CONFLICT (stream_id, name) DO UPDATE
-SET saved = greatest(c.saved, excluded.saved))";
+SELECT * FROM unnest($1::bigint[], $2::text[], $3::bigint[])
+ON CONFLICT (stream_id, name) DO UPDATE SET saved = excluded.saved WHERE c.saved < excluded.saved)";
 
-constexpr const char* carry_idempotency = R"(
+constexpr const char* insert_idempotency_keys = R"(
 INSERT INTO streamld.idempotency (stream_id, token, fingerprint, first, last, created_at)
-SELECT $1, u.*
-FROM unnest($2::text[], $3::bytea[], $4::bigint[], $5::bigint[], $6::bigint[]) AS u
+SELECT * FROM unnest($1::bigint[], $2::text[], $3::bytea[], $4::bigint[], $5::bigint[], $6::bigint[])
 ON CONFLICT (stream_id, token) DO NOTHING)";
 
-query events_query(std::int64_t id, const std::vector<carried_event>& events) {
-    array_builder offsets(type_oid::int8);
-    array_builder times(type_oid::int8);
-    array_builder snapshots(type_oid::boolean);
-    array_builder checks(type_oid::boolean);
-    content_columns contents;
-    array_builder keys(type_oid::text);
-    array_builder milliseconds(type_oid::int4);
-    for (const carried_event& event : events) {
-        offsets.add(event.offset);
-        times.add(event.created_at);
-        snapshots.add(event.is_snapshot);
-        checks.add(event.is_checked);
-        keys.add_unless(event.key, {});
-        contents.add(event.content_type, event.payload);
-        milliseconds.add(std::int32_t{event.millisecond});
-    }
-    query insert(carry_events);
-    insert.integer(id).array(std::move(offsets)).array(std::move(times));
-    insert.array(std::move(snapshots)).array(std::move(checks));
-    insert.array(std::move(keys)).array(std::move(milliseconds));
-    contents.move_to(insert);
-    return insert;
-}
+constexpr const char* upsert_attributes = R"(
+INSERT INTO streamld.attribute AS a (stream_id, name, value)
+SELECT * FROM unnest($1::bigint[], $2::text[], $3::text[])
+ON CONFLICT (stream_id, name) DO UPDATE SET value = excluded.value WHERE a.value <> excluded.value)";
 
-/// A gateway must notice a server that hangs, and the server must free what the gateway has locked.
-std::chrono::seconds silence_max_for(carrier_use use) {
-    return std::chrono::seconds(use == carrier_use::beside_engine ? 15 : 0);
-}
+constexpr const char* find_attribute = R"(
+SELECT value
+FROM streamld.attribute
+WHERE stream_id = (SELECT id FROM streamld.stream_identity WHERE name = $1) AND name = $2)";
 
-query consumers_query(std::int64_t id, const std::vector<consumer_offset>& consumers) {
-    array_builder names(type_oid::text);
-    array_builder offsets(type_oid::int8);
-    for (const consumer_offset& consumer : consumers) {
-        names.add(std::string_view(consumer.consumer));
-        offsets.add(consumer.offset);
-    }
-    query insert(carry_consumers);
-    insert.integer(id).array(std::move(names)).array(std::move(offsets));
-    return insert;
-}
+constexpr const char* upsert_note = R"(
+INSERT INTO streamld.meta (key, value)
+VALUES ($1, $2)
+ON CONFLICT (key) DO UPDATE SET value = excluded.value)";
 
-query idempotency_query(std::int64_t id, const std::vector<idempotency_record>& records) {
-    array_builder keys(type_oid::text);
-    array_builder fingerprints(type_oid::bytes);
-    array_builder firsts(type_oid::int8);
-    array_builder lasts(type_oid::int8);
-    array_builder times(type_oid::int8);
-    for (const idempotency_record& record : records) {
-        keys.add(std::string_view(record.key));
-        fingerprints.add(std::string_view(record.fingerprint));
-        firsts.add(record.first);
-        lasts.add(record.last);
-        times.add(record.created_at);
-    }
-    query insert(carry_idempotency);
-    insert.integer(id).array(std::move(keys)).array(std::move(fingerprints));
-    insert.array(std::move(firsts)).array(std::move(lasts)).array(std::move(times));
-    return insert;
-}
+// notify_gateways() turns the 65th hint of a transaction into `*`, and ignores the rest.
+constexpr const char* notify =
+    "SELECT streamld.notify_gateways(hint) FROM unnest(($1::text[])[1:65]) AS hint";
 
-class postgres_carrier final : public carrier {
+} // namespace transfer_sql
+
+/// Collects the rows of many pieces, so that each table needs only one statement.
+class piece_rows {
 public:
-    postgres_carrier(const std::string& url, carrier_use use) : db_(url, silence_max_for(use)) {
-        if (use == carrier_use::reading) {
-            db_.begin("ISOLATION LEVEL REPEATABLE READ READ ONLY");
-        }
+    /// Returns the new state of the stream, which must be locked.
+    stream_info add(const stream_piece& piece, stream_info current, std::int64_t id, bool is_new) {
+        const std::string old_epoch = current.bounds.epoch;
+        if (const auto record = adopt_epoch(piece, current))
+            attributes_.add_row(id, std::string_view(previous_epoch_attribute), *record);
+        const auto changed = state_after(piece, current);
+        stream_info next = changed.value_or(current);
+        const stream_bounds& bounds = next.bounds;
+        if (bounds.epoch != old_epoch) epochs_.add_row(id, bounds.epoch, next.created_at);
+        if (is_new) new_heads_.add_row(id, bounds.head, next.last_event_at, bounds.is_closed);
+        // A new stream gets its horizon by an update, whose trigger informs the sweeper.
+        if (is_new ? bounds.horizon > 0 : changed.has_value())
+            heads_.add_row(
+                id,
+                bounds.head,
+                next.last_event_at,
+                bounds.is_closed,
+                bounds.horizon,
+                bounds.floor(),
+                bounds.purged_through,
+                bounds.has_trimmed_snapshot
+            );
+        add_contents(piece, id);
+        return next;
     }
 
-    std::vector<stream_info> streams(const std::string& prefix, const std::string& after) override {
-        return db_.wait_for(list_streams(
-            db_.raw(), prefix, after, static_cast<std::size_t>(rows_a_list), db_.deadline()
-        ));
-    }
-
-    std::optional<stream_info> find(const std::string& stream) override {
-        return db_.wait_for(read_info(db_.raw(), stream, db_.deadline()));
-    }
-
-    event_page events(const std::string& stream, offset_t after, offset_t through) override {
-        read_request request;
-        request.stream = stream;
-        request.after = after;
-        request.through = through;
-        request.events_max = events_a_page;
-        return db_.wait_for(read_page(db_.raw(), std::move(request), db_.deadline()));
-    }
-
-    std::vector<consumer_offset>
-    consumers(const std::string& stream, const std::string& after) override {
-        query list(carried_consumers);
-        list.text(stream).text(after).integer(rows_a_list);
-        const result rows = db_.ask(std::move(list));
-        std::vector<consumer_offset> found;
-        for (int row = 0; row < rows.rows(); ++row) {
-            consumer_offset& added = found.emplace_back();
-            added.consumer = rows.text(row, 0);
-            added.offset = rows.integer(row, 1);
-        }
-        return found;
-    }
-
-    std::vector<idempotency_record>
-    idempotency_keys(const std::string& stream, const std::string& after) override {
-        query list(carried_idempotency);
-        list.text(stream).text(after).integer(rows_a_list);
-        const result rows = db_.ask(std::move(list));
-        std::vector<idempotency_record> found;
-        for (int row = 0; row < rows.rows(); ++row) {
-            idempotency_record& added = found.emplace_back();
-            added.key = rows.text(row, 0);
-            added.fingerprint = rows.text(row, 1);
-            added.first = rows.integer(row, 2);
-            added.last = rows.integer(row, 3);
-            added.created_at = rows.integer(row, 4);
-        }
-        return found;
-    }
-
-    void write(std::span<const stream_piece> pieces) override {
-        db_.begin("ISOLATION LEVEL READ COMMITTED");
-        try {
-            for (const stream_piece& piece : pieces)
-                write(piece, pieces.size() > named_hints_max);
-        } catch (...) {
-            if (!db_.raw().is_broken() && db_.raw().is_in_transaction()) db_.ask(query("ROLLBACK"));
-            throw;
-        }
-        db_.ask(query(queries::commit));
-    }
-
-    std::vector<deleted_stream> deleted_streams(const std::string& from) override {
-        return list_deleted_streams(db_, from);
-    }
-
-    std::vector<retention_rule> rules(bool of_prefixes, const std::string& from) override {
-        const retention_scope first{from, of_prefixes};
-        return db_.wait_for(list_rules(db_.raw(), first, rows_a_list, db_.deadline()));
-    }
-
-    stream_attributes attributes(const std::string& stream, const std::string& from) override {
-        return list_attributes(db_, stream, from);
-    }
-
-    offset_t deleted_head(const std::string& stream) override {
-        const auto gone = db_.wait_for(bounds_of_missing(db_.raw(), stream, db_.deadline()));
-        return gone.head == 0 || find(stream) ? 0 : gone.head;
-    }
-
-    void write_deleted(std::span<const deleted_stream> streams) override {
-        write_each(streams, carry_deletion_query);
-    }
-
-    void write_rules(std::span<const retention_rule> rules) override {
-        write_each(rules, set_rule_query);
-    }
-
-    std::vector<schema_rule> schemas() override {
-        return db_.wait_for(read_schemas(db_.raw(), std::nullopt, db_.deadline()))->rules;
-    }
-
-    void write_schemas(std::span<const schema_rule> rules) override {
-        write_each(rules, set_schema_query);
-    }
-
-    std::string note(const std::string& key) override { return read_note(db_, key); }
-
-    void write_note(const std::string& key, const std::string& value) override {
-        save_note(db_, key, value);
+    [[nodiscard]] std::vector<query> take_queries() {
+        std::vector<query> queries;
+        // The trigger renew_journal must see the new attributes and the old heads.
+        attributes_.append_query(queries, transfer_sql::upsert_attributes);
+        epochs_.append_query(queries, transfer_sql::update_epochs);
+        new_heads_.append_query(queries, transfer_sql::insert_heads);
+        heads_.append_query(queries, transfer_sql::update_heads);
+        replaced_.append_query(queries, transfer_sql::delete_events);
+        contents_.move_to(queries.emplace_back(events_.to_query(transfer_sql::insert_events)));
+        consumers_.append_query(queries, transfer_sql::upsert_consumers);
+        keys_.append_query(queries, transfer_sql::insert_idempotency_keys);
+        return queries;
     }
 
 private:
-    template <class Item>
-    void write_each(std::span<const Item> items, query (*query_of)(const Item&)) {
-        if (items.empty()) return;
-        std::vector<query> changes;
-        for (const Item& item : items)
-            changes.push_back(query_of(item));
-        db_.begin("ISOLATION LEVEL READ COMMITTED");
-        db_.ask(std::move(changes));
-        db_.ask(query(queries::commit));
+    using enum type_oid;
+
+    void add_contents(const stream_piece& piece, std::int64_t id) {
+        if (piece.replaced_through > 0)
+            replaced_.add_row(id, piece.replaced_after, piece.replaced_through);
+        for (const transfer_event& event : piece.events) {
+            events_.add_row(
+                id,
+                event.offset,
+                event.created_at_ms(),
+                event.is_snapshot,
+                event.is_checked,
+                event.key
+            );
+            contents_.add(event.content_type, event.payload);
+        }
+        for (const consumer_offset& consumer : piece.consumers)
+            consumers_.add_row(id, consumer.consumer, consumer.offset);
+        for (const idempotency_record& key : piece.idempotency_keys)
+            keys_.add_row(id, key.key, key.fingerprint, key.first, key.last, key.created_at);
+        for (const auto& [name, value] : piece.attributes)
+            attributes_.add_row(id, name, value);
     }
 
-    void write(const stream_piece& piece, bool is_among_many) {
-        const stream_info& stream = piece.stream;
-        if (piece.change) {
-            change_epoch(db_, stream, *piece.change);
-            query notify(notify_gateways);
-            notify.text("*");
-            db_.ask(std::move(notify));
-            if (!stream.bounds.exists) return;
-        }
-        std::vector<query> begin;
-        begin.emplace_back(queries::create_stream).text(stream.stream);
-        begin.emplace_back(take_identity)
-            .text(stream.stream)
-            .text(stream.bounds.epoch)
-            .integer(stream.created_at);
-        begin.emplace_back(lock_stream).text(stream.stream);
-        begin.emplace_back(queries::find_stream).text(stream.stream);
-        const std::vector<result> answers = db_.ask(std::move(begin));
-        if (answers[2].is_null(0, 0)) throw somebody_else_publishes(stream.stream); // Just deleted.
-        const std::int64_t id = answers[2].integer(0, 0);
-        const offset_t head = answers[2].integer(0, 1);
-        const offset_t horizon = answers[0].integer(0, 3);
-        stream_info there;
-        fill_info(there, answers[3], 0, 0);
-        if (there.last_event_at && there.bounds.epoch != stream.bounds.epoch)
-            throw somebody_else_publishes(stream.stream);
+    column_arrays epochs_{int8, text, int8};
+    column_arrays new_heads_{int8, int8, int8, boolean};
+    column_arrays heads_{int8, int8, int8, boolean, int8, int8, int8, boolean};
+    column_arrays replaced_{int8, int8, int8};
+    column_arrays events_{int8, int8, int8, boolean, boolean, text};
+    content_columns contents_;
+    column_arrays consumers_{int8, text, int8};
+    column_arrays keys_{int8, text, bytes, int8, int8, int8};
+    column_arrays attributes_{int8, text, text};
+};
 
-        std::vector<query> changes;
-        const bool is_growing = stream.bounds.head > piece.expected_head;
-        if (is_growing && head != piece.expected_head) throw somebody_else_publishes(stream.stream);
-        if (is_growing && there.bounds.is_closed) throw stream_closed(head);
-        if (!piece.events.empty()) changes.push_back(events_query(id, piece.events));
-        if (is_growing || stream.bounds.horizon > horizon) {
-            query raise(raise_stream);
-            raise.integer(id).integer(stream.bounds.head).integer(stream.bounds.horizon);
-            if (stream.last_event_at) {
-                raise.integer(*stream.last_event_at);
-            } else {
-                raise.null(type_oid::int8);
-            }
-            changes.push_back(std::move(raise));
-            changes.emplace_back(notify_gateways)
-                .text(
-                    is_among_many ? "*" : std::to_string(stream.bounds.head) + ' ' + stream.stream
-                );
+class postgres_carrier final : public carrier {
+public:
+    // A gateway must notice a server that hangs, and the server must release a hung gateway's
+    // locks.
+    postgres_carrier(const std::string& url, carrier_use use)
+        : db_(url, std::chrono::seconds(use == carrier_use::beside_engine ? 15 : 0)), use_(use) {
+        if (use == carrier_use::reading) reader_.begin_snapshot(url);
+    }
+
+    std::unique_ptr<row_cursor> scan(export_table table, const std::string& prefix) override {
+        return reader_.scan(table, prefix);
+    }
+
+    std::unique_ptr<event_cursor> scan_events(const std::string& prefix) override {
+        return reader_.scan_events(prefix);
+    }
+
+    std::unique_ptr<event_cursor> events(std::vector<event_range> ranges) override {
+        return reader_.events(ranges);
+    }
+
+    journal_page journal() override {
+        if (use_ != carrier_use::reading && db_.raw().is_in_transaction())
+            db_.ask(query("SELECT pg_advisory_xact_lock(1400130628, -3)"));
+        return reader_.journal();
+    }
+
+    std::vector<stream_state> find(std::span<const std::string> streams) override {
+        std::vector<stream_state> found;
+        if (streams.empty()) return found;
+        column_arrays names{type_oid::text};
+        for (const std::string& name : streams)
+            names.add_row(name);
+        auto results = db_.ask(
+            {query(transfer_sql::prefer_indexes), names.to_query(transfer_sql::find_streams(""))}
+        );
+        for (const auto rows = rows_of(std::move(results[1])); rows->next();)
+            found.push_back({read_stream_row(*rows), !rows->integer_or_null(2)});
+        return found;
+    }
+
+    std::optional<std::string>
+    attribute(const std::string& stream, const std::string& name) override {
+        query select(transfer_sql::find_attribute);
+        return first_text(select.text(stream).text(name));
+    }
+
+    std::string note(const std::string& key) override {
+        query select("SELECT value FROM streamld.meta WHERE key = $1");
+        return first_text(select.text(key)).value_or("");
+    }
+
+    void write_note(const std::string& key, const std::string& value) override {
+        query upsert(transfer_sql::upsert_note);
+        db_.ask(upsert.text(key).text(value));
+    }
+
+    void begin() override {
+        stream_ids_.clear();
+        db_.begin("ISOLATION LEVEL READ COMMITTED");
+    }
+
+    std::vector<journal_entry> write(const transfer_batch& batch) override {
+        std::vector<journal_entry> entries = write_deletions(batch.deletions);
+        const auto locked = lock_streams(batch.pieces);
+        piece_rows rows;
+        for (const stream_piece& piece : batch.pieces) {
+            if (!piece.stream.bounds.exists) continue;
+            // Without a head row, the stream is either new or has just been deleted.
+            if (!locked->next() || (!locked->flag(11) && !locked->flag(12)))
+                throw somebody_else_publishes(piece.stream.stream);
+            const stream_info current = read_stream_row(*locked);
+            stream_ids_[current.stream] = locked->integer(10);
+            add_entries(
+                entries, current, rows.add(piece, current, locked->integer(10), !locked->flag(11))
+            );
         }
-        if (stream.bounds.is_closed && !there.bounds.is_closed) {
-            changes.emplace_back(close_stream).text(stream.stream);
+        std::vector<query> queries = rows.take_queries();
+        for (const retention_rule& rule : batch.rules)
+            queries.push_back(set_rule_query(rule));
+        for (const schema_rule& rule : batch.schemas)
+            queries.push_back(set_schema_query(rule));
+        queries.push_back(notification(entries));
+        db_.ask(std::move(queries));
+        return entries;
+    }
+
+    void append_entries(std::span<const journal_entry> entries) override {
+        if (entries.empty()) return;
+        using enum type_oid;
+        column_arrays rows{int8, int8, text, int8, int8, int8};
+        for (const journal_entry& entry : entries)
+            rows.add_row(
+                entry.position,
+                static_cast<std::int64_t>(entry.kind),
+                entry.stream,
+                stream_ids_[entry.stream],
+                entry.after,
+                entry.through
+            );
+        db_.ask(rows.to_query("SELECT streamld.import_entries($1, $2, $3, $4, $5, $6)"));
+    }
+
+    void commit() override { db_.ask(query("COMMIT")); }
+
+    void roll_back() override {
+        if (!db_.raw().is_broken() && db_.raw().is_in_transaction()) db_.ask(query("ROLLBACK"));
+    }
+
+private:
+    std::optional<std::string> first_text(const query& select) {
+        const result rows = db_.ask(select);
+        return rows.rows() > 0 ? std::optional(rows.text(0, 0)) : std::nullopt;
+    }
+
+    static query notification(const std::vector<journal_entry>& entries) {
+        column_arrays hints{type_oid::text};
+        for (const journal_entry& entry : entries)
+            hints.add_row(
+                entry.kind == journal_kind::events
+                    ? std::to_string(entry.through) + ' ' + entry.stream
+                    : "*"
+            );
+        return hints.to_query(transfer_sql::notify);
+    }
+
+    std::vector<journal_entry> write_deletions(const std::vector<deleted_stream>& deletions) {
+        std::vector<journal_entry> entries;
+        if (deletions.empty()) return entries;
+        column_arrays rows{type_oid::text, type_oid::int8};
+        for (const auto& [stream, head, position] : deletions) {
+            rows.add_row(stream, head);
+            entries.push_back({0, journal_kind::deletion, stream, {}, head, head});
         }
-        if (!piece.consumers.empty()) changes.push_back(consumers_query(id, piece.consumers));
-        if (!piece.idempotency_keys.empty())
-            changes.push_back(idempotency_query(id, piece.idempotency_keys));
-        if (!piece.attributes.empty()) {
-            changes.push_back(set_attributes_query(stream.stream, piece.attributes));
+        const result recorded = db_.ask(rows.to_query("SELECT streamld.import_deletions($1, $2)"));
+        if (recorded.integer(0, 0) != std::ssize(deletions))
+            throw error(
+                errc::precondition, "another program has just created or deleted one of the streams"
+            );
+        return entries;
+    }
+
+    /// Returns a row of find_streams() for each piece whose stream is to exist.
+    std::unique_ptr<row_cursor> lock_streams(const std::vector<stream_piece>& pieces) {
+        column_arrays streams{type_oid::text, type_oid::text, type_oid::int8};
+        column_arrays names{type_oid::text};
+        for (const stream_piece& piece : pieces) {
+            const stream_info& stream = piece.stream;
+            if (piece.change) db_.ask(query("SELECT streamld.notify_gateways('*')"));
+            if (piece.change && !piece.change->keeps_events) rewind(stream, piece.change->before);
+            if (!stream.bounds.exists) continue;
+            names.add_row(stream.stream);
+            // Otherwise the stream has events, so it must exist already.
+            if (piece.expected_head <= stream.bounds.horizon)
+                streams.add_row(stream.stream, stream.bounds.epoch, stream.created_at);
         }
-        if (!changes.empty()) db_.ask(std::move(changes));
+        auto results = db_.ask({
+            query("SELECT streamld.require_schema()"),
+            query(transfer_sql::prefer_indexes),
+            streams.to_query(transfer_sql::insert_names),
+            names.to_query(transfer_sql::find_streams("FOR NO KEY UPDATE")),
+        });
+        return rows_of(std::move(results.back()));
+    }
+
+    void rewind(const stream_info& stream, const stream_bounds& before) {
+        query call("SELECT streamld.rewind_copy($1, $2, $3, $4)");
+        call.text(stream.stream).text(before.epoch).integer(before.head);
+        call.integer(stream.bounds.exists ? 0 : stream.bounds.head);
+        if (!db_.ask(std::move(call)).boolean(0, 0)) throw somebody_else_publishes(stream.stream);
     }
 
     blocking_connection db_;
+    carrier_use use_;
+    transfer_reader reader_{db_};
+    std::map<std::string, std::int64_t> stream_ids_; // Of the streams that this transaction locks.
 };
 
 } // namespace
 
 std::unique_ptr<carrier> open_carrier(const std::string& url, carrier_use use) {
     if (use == carrier_use::writing) {
-        silent_observer nobody;
+        silent_observer observer;
         open_options options;
         options.may_migrate = false;
-        prepare_database(dsn::parse(url), options, nobody);
+        prepare_database(dsn::parse(url), options, observer);
     }
     return std::make_unique<postgres_carrier>(url, use);
 }

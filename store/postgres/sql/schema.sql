@@ -1597,21 +1597,70 @@ BEGIN
 END
 $$;
 
--- For imports: records a deletion at this head, unless the stream exists or was deleted at this head or a higher one.
-CREATE FUNCTION streamld.import_deletion(p_stream text, p_head bigint)
-RETURNS void
-LANGUAGE plpgsql
-SET enable_seqscan = off
+-- For imports and mirrors: records deletions without their journal entries, and returns their number. It skips a stream
+-- that exists, or was deleted at that head or a higher one. Inserting the name draws an id and excludes other writers.
+CREATE FUNCTION streamld.import_deletions(p_streams text[], p_heads bigint[])
+RETURNS bigint
+LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp
+SET enable_seqscan = off SET jit = off
 AS $$
+DECLARE
+    ids bigint[];
+    recorded bigint;
 BEGIN
-    IF EXISTS (SELECT 1 FROM streamld.deleted_stream WHERE name = p_stream AND head >= p_head) THEN
+    PERFORM pg_advisory_xact_lock_shared(1400130628, hashtext(name COLLATE "C") & 1023) FROM unnest(p_streams) AS name;
+    WITH created AS (
+        INSERT INTO streamld.stream_identity (name) SELECT unnest(p_streams) ON CONFLICT (name) DO NOTHING RETURNING id
+    )
+    SELECT array_agg(id) INTO ids FROM created;
+
+    INSERT INTO streamld.leftover (stream_id, is_deletion)
+    SELECT stream_id, true FROM streamld.deleted_stream WHERE name = ANY (p_streams);
+
+    WITH removed AS (DELETE FROM streamld.stream_identity WHERE id = ANY (ids) RETURNING id, name)
+    INSERT INTO streamld.deleted_stream AS d (name, head, stream_id)
+    SELECT name, max(head), max(id)
+    FROM (SELECT name, NULL::bigint AS head, id FROM removed UNION ALL SELECT unnest(p_streams), unnest(p_heads), NULL) AS u
+    GROUP BY name
+    HAVING max(id) IS NOT NULL
+    ON CONFLICT (name) DO UPDATE
+    SET head = excluded.head, stream_id = excluded.stream_id, changed = excluded.changed
+    WHERE d.head < excluded.head AND d.stream_id < excluded.stream_id;
+    GET DIAGNOSTICS recorded = ROW_COUNT;
+    RETURN recorded;
+END
+$$;
+
+-- For imports and mirrors: appends journal entries in the given order. If the positions are 0, the entries are queued.
+-- Otherwise the caller holds the lock for journal positions, and has found the queue empty.
+CREATE FUNCTION streamld.import_entries(
+    p_positions bigint[], p_kinds bigint[], p_streams text[], p_ids bigint[], p_afters bigint[], p_throughs bigint[]
+)
+RETURNS void
+LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp
+SET enable_seqscan = off SET jit = off
+AS $$
+DECLARE
+    ids bigint[] := ARRAY(
+        SELECT CASE u.kind WHEN 2 THEN (SELECT stream_id FROM streamld.deleted_stream WHERE name = u.stream) ELSE u.id END
+        FROM unnest(p_kinds, p_streams, p_ids) AS u (kind, stream, id));
+    low int := 1;
+BEGIN
+    IF p_positions[1] > 0 THEN
+        INSERT INTO streamld.journal (position, stream_id, after, through, kind)
+        SELECT * FROM unnest(p_positions, ids, p_afters, p_throughs, p_kinds);
+        UPDATE streamld.journal_head SET head = p_positions[cardinality(ids)];
+        -- As in assign_positions().
+        INSERT INTO streamld.leftover (stream_id)
+        SELECT DISTINCT id FROM unnest(ids, p_afters, p_throughs) AS u (id, after, through) WHERE after / 4096 < through / 4096;
         RETURN;
-    ELSIF (streamld.create_stream(p_stream)).is_new THEN
-        UPDATE streamld.stream_head
-        SET head = greatest(head, p_head)
-        WHERE stream_id = (SELECT id FROM streamld.stream_identity WHERE name = p_stream);
-        PERFORM streamld.remove_stream(p_stream, NULL, NULL, false, true), streamld.notify_gateways('*');
     END IF;
+    FOR high IN 1..cardinality(ids) LOOP
+        CONTINUE WHEN p_kinds[high + 1] = p_kinds[low] AND high - low < 255;
+        INSERT INTO streamld.journal_queue (stream_ids, afters, throughs, kind)
+        VALUES (ids[low:high], p_afters[low:high], p_throughs[low:high], p_kinds[low]);
+        low := high + 1;
+    END LOOP;
 END
 $$;
 

@@ -5,6 +5,7 @@
 #include "mirror/messages.hpp"
 #include "store/maintenance.hpp"
 #include "store/moving.hpp"
+#include "store/transfer/carrier.hpp"
 #include "store/transfer/export_file.hpp"
 #include "support/temp_dir.hpp"
 
@@ -30,44 +31,36 @@ std::string with_sums(std::string_view input) {
 /// Writes what was read, but for what an import refuses and so no writer is given.
 struct export_copy {
     store::export_writer& to;
-    std::vector<store::carried_event>& events;
+    std::vector<store::transfer_event>& events;
     bool is_at_end = false;
 
     void operator()(const auto& record) { to.add(record); }
 
-    void operator()(const store::verified_lines& lines) { is_at_end = lines.is_end; }
+    void operator()(const store::export_checksum& checksum) { is_at_end = checksum.is_end; }
 
-    void operator()(const store::stream_info& stream) {
-        if (store::is_epoch(stream.bounds.epoch)) to.add(stream);
+    void operator()(const store::exported_stream& stream) {
+        if (store::is_epoch(stream.info.bounds.epoch)) to.add(stream);
     }
 
-    void operator()(const store::carried_event& event) {
+    void operator()(const store::transfer_event& event) {
         if (!store::can_be_stored(event)) return;
         events.push_back(event);
-        to.add(store::event_view{
-            .offset = event.offset,
-            .created_at = event.created_at,
-            .payload = event.payload,
-            .key = event.key,
-            .content_type = event.content_type,
-            .is_snapshot = event.is_snapshot,
-            .is_checked = false,
-            .millisecond = event.millisecond,
-        });
+        events.back().is_checked = false;
+        to.add(events.back());
     }
 };
 
 struct rewritten_export {
     std::string file;
-    std::vector<store::carried_event> events;
+    std::vector<store::transfer_event> events;
 };
 
 rewritten_export rewritten(const std::string& file) {
     std::istringstream from(file);
     std::ostringstream to;
     store::export_reader reader(from);
-    store::export_writer writer(to, reader.totals());
-    std::vector<store::carried_event> events;
+    store::export_writer writer(to, reader.header());
+    std::vector<store::transfer_event> events;
     for (export_copy copy{writer, events}; !copy.is_at_end;)
         std::visit(copy, reader.next());
     writer.finish();

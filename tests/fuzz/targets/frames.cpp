@@ -8,7 +8,7 @@
 #include "hub/frame.hpp"
 #include "store/attributed.hpp"
 #include "store/common/encoding.hpp"
-#include "store/transfer/carrier.hpp"
+#include "store/transfer/records.hpp"
 
 namespace streamld::fuzz {
 
@@ -77,7 +77,7 @@ bool try_frames(std::string_view input) {
     event.content_type = take_part(input);
     event.key = take_part(input);
     event.payload = input;
-    if (!store::can_be_stored(store::carry(event))) return false;
+    if (!store::can_be_stored(store::copy_event(event))) return false;
     require_envelope_of(store::as_published(event), frame_of(event, {.how = framing::line}));
     const auto text = websocket_text_of(frame_of(event, {.is_jsonld = true, .is_deflated = true}));
     require(is_json(text), "a message is JSON", text);

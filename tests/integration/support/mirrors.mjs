@@ -5,6 +5,7 @@ import { isDeepStrictEqual } from "node:util";
 import { runToEnd, startGateway } from "./gateway.mjs";
 import { call } from "./http.mjs";
 import { metric } from "./metrics.mjs";
+import { withoutPositions } from "./transfer.mjs";
 import { until } from "./wait.mjs";
 
 export const oftenSurveyed = ["--mirror-survey", "200ms"];
@@ -49,5 +50,7 @@ export async function level(mirror, upstream, prefix = "") {
 export async function exported(gateway) {
   const { code, stdout, stderr } = await runToEnd(["export", gateway.store]);
   assert.equal(code, 0, stderr);
-  return stdout.split("\n").filter((line) => /^\{"(stream|sequence|attribute)"/.test(line));
+  return withoutPositions(stdout)
+    .split("\n")
+    .filter((line) => /^\{"(stream|sequence|attribute)"/.test(line));
 }

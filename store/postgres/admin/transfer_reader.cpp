@@ -1,0 +1,388 @@
+#include "store/postgres/admin/transfer_reader.hpp"
+
+#include "store/attributed.hpp"
+#include "store/common/json_text.hpp"
+#include "store/postgres/admin/column_arrays.hpp"
+
+#include <array>
+
+namespace streamld::store::postgres {
+
+namespace {
+
+constexpr int rows_per_fetch = 500;
+constexpr int position_attempts_max = 50;
+constexpr const char* snapshot_mode = "ISOLATION LEVEL REPEATABLE READ READ ONLY";
+
+struct table_definition {
+    std::string_view name;
+    std::string_view required_column; // Empty for the fallback.
+    std::string_view select;
+};
+
+// Each table uses its first definition whose column exists. The first one is for format 2, and the
+// others are for the states of format 1.
+constexpr auto table_definitions = std::to_array<table_definition>({
+    {"heads", "stream_head.floor", "* FROM streamld.stream_head"},
+    {"heads",
+     "stream_head.is_closed",
+     "*, horizon AS floor, 0 AS purged_through, NULL::boolean AS has_trimmed_snapshot FROM "
+     "streamld.stream_head"},
+    {"heads",
+     "",
+     "*, horizon AS floor, 0 AS purged_through, NULL::boolean AS has_trimmed_snapshot, false AS "
+     "is_closed FROM streamld.stream_head"},
+    {"events", "event.attributes", "* FROM streamld.event"},
+    {"events",
+     "event.millisecond",
+     "*, is_checked AS is_validated, '' AS attributes FROM streamld.event"},
+    {"events",
+     "",
+     "*, is_checked AS is_validated, '' AS attributes, 0 AS millisecond FROM streamld.event"},
+    {"deleted", "deleted_stream.name", "* FROM streamld.deleted_stream"},
+    {"deleted", "", "'' AS name, 0 AS head, 0 AS stream_id WHERE false"},
+    {"journal_head", "journal_head.head", "max(head) AS head FROM streamld.journal_head"},
+    {"journal_head", "", "0 AS head"},
+    {"queued",
+     "journal_queue.stream_ids",
+     "serial, generate_subscripts(stream_ids, 1) AS n, unnest(stream_ids) AS stream_id, "
+     "unnest(afters) AS after, unnest(throughs) AS through, kind FROM streamld.journal_queue"},
+    {"queued", "journal_queue.stream_id", "*, 1 AS n FROM streamld.journal_queue"},
+    {"queued", "", "WHERE false"},
+    {"entries",
+     "journal.position",
+     "position, stream_id, after, through, kind FROM streamld.journal UNION ALL SELECT head + "
+     "row_number() OVER (ORDER BY serial, n), stream_id, after, through, kind FROM queued, "
+     "journal_head"},
+    {"entries",
+     "",
+     "0 AS position, 0 AS stream_id, 0 AS after, 0 AS through, 0 AS kind WHERE false"},
+    {"attributes", "attribute.name", "* FROM streamld.attribute"},
+    {"attributes", "", "0 AS stream_id, '' AS name, '' AS value WHERE false"},
+    {"rules",
+     "retention_rule.keep_latest",
+     "name, is_prefix, count, age, bytes, expire_after, expire_at, tombstone_age, guard_consumers, "
+     "keep_latest, keep_from_snapshot FROM streamld.retention_rule"},
+    {"rules",
+     "retention_rule.name",
+     "name, is_prefix, count, age, bytes, expire_after, expire_at, NULL, guard_consumers, false, "
+     "false FROM streamld.retention_rule"},
+    {"rules", "", "'' AS name, false AS is_prefix WHERE false"},
+    {"schemas",
+     "schema_rule.name",
+     "name, is_prefix, schema, is_enforced FROM streamld.schema_rule"},
+    {"schemas", "", "'' AS name, false AS is_prefix WHERE false"},
+});
+
+constexpr const char* list_store_columns = R"(
+SELECT (SELECT value FROM streamld.meta WHERE key = 'schema_version'),
+    string_agg(' ' || c.relname || '.' || a.attname || ' ', '')
+FROM pg_class AS c
+JOIN pg_attribute AS a ON a.attrelid = c.oid
+WHERE c.relnamespace = to_regnamespace('streamld') AND c.relkind = 'r')";
+
+// True if the event e, which is above the floor of its stream h, is kept or untrimmed.
+constexpr const char* is_visible_event = R"(
+(e.sequence > h.horizon OR (e.key IS NOT NULL
+    AND (e.sequence > h.purged_through OR e.content_type IS DISTINCT FROM 'application/vnd.streamld.tombstone+json')
+    AND (SELECT n.sequence <= h.horizon
+        FROM streamld.event AS n
+        WHERE n.stream_id = e.stream_id AND (n.key, n.sequence) > (e.key, e.sequence) AND n.key <= e.key
+        ORDER BY n.key, n.sequence
+        LIMIT 1) IS NOT TRUE)))";
+
+// The epoch is computed as in journal.cpp, whose query does not work on format 1.
+constexpr const char* select_journal_state = R"(
+SELECT
+    left(encode(sha256(convert_to(min(value COLLATE "C") || ' ' || max(value COLLATE "C"), 'UTF8')), 'hex'), 16),
+    (SELECT head FROM journal_head),
+    (SELECT count(*) FROM queued),
+    (SELECT value FROM streamld.meta WHERE key = 'journal_origins')
+FROM streamld.meta
+WHERE key IN ('journal_epoch', 'epochs_renewed'))";
+
+/// An empty list of columns selects format 2.
+std::string with_tables(std::string_view columns) {
+    std::string sql = "WITH ";
+    std::string_view previous;
+    for (const auto& [name, column, select] : table_definitions) {
+        const bool fits = columns.empty() || column.empty() ||
+                          columns.find(' ' + std::string(column) + ' ') != std::string_view::npos;
+        if (!fits || std::exchange(previous, name) == name) continue;
+        sql.append(name).append(" AS NOT MATERIALIZED (SELECT ").append(select).append("),");
+    }
+    sql.back() = ' ';
+    return sql;
+}
+
+std::string select_exported(export_table table) {
+    switch (table) {
+    case export_table::streams:
+        return std::string(R"(
+SELECT i.name, i.epoch, h.head, h.horizon, h.is_closed, i.created_at, h.last_event_at, h.floor, h.purged_through,
+    coalesce(h.has_trimmed_snapshot, h.horizon > coalesce((SELECT head FROM deleted WHERE name = i.name), 0)),
+    CASE WHEN h.floor < h.horizon THEN (
+        SELECT count(*)
+        FROM events AS e
+        WHERE e.stream_id = i.id AND e.sequence > h.floor AND e.sequence <= h.horizon AND)") +
+               is_visible_event + R"()
+    END
+FROM streamld.stream_identity AS i
+JOIN heads AS h ON h.stream_id = i.id
+WHERE $1 = '' OR starts_with(i.name, $1)
+ORDER BY i.name)";
+    case export_table::journal:
+        return R"(
+SELECT i.name, j.kind, j.position, j.after, j.through
+FROM streamld.stream_identity AS i
+JOIN entries AS j ON j.stream_id = i.id
+WHERE $1 = '' OR starts_with(i.name, $1)
+ORDER BY i.name, j.kind DESC, j.position)";
+    case export_table::consumers:
+        return R"(
+SELECT i.name, c.name, c.saved
+FROM streamld.stream_identity AS i
+JOIN streamld.consumer AS c ON c.stream_id = i.id
+WHERE $1 = '' OR starts_with(i.name, $1)
+ORDER BY 1, 2)";
+    case export_table::idempotency_keys:
+        return R"(
+SELECT i.name, t.token, t.fingerprint, t.first, t.last, t.created_at
+FROM streamld.stream_identity AS i
+JOIN streamld.idempotency AS t ON t.stream_id = i.id
+WHERE $1 = '' OR starts_with(i.name, $1)
+ORDER BY 1, 2)";
+    case export_table::attributes:
+        return R"(
+SELECT i.name, a.name, a.value
+FROM streamld.stream_identity AS i
+JOIN attributes AS a ON a.stream_id = i.id
+WHERE ($1 = '' OR starts_with(i.name, $1)) AND a.name NOT IN ('streamld.mirrored', 'streamld.previous_epoch')
+ORDER BY 1, 2)";
+    case export_table::deletions:
+        return R"(
+SELECT d.name, d.head, j.position, i.id IS NOT NULL
+FROM deleted AS d
+LEFT JOIN entries AS j ON j.stream_id = d.stream_id AND j.kind = 2
+LEFT JOIN streamld.stream_identity AS i ON i.name = d.name
+WHERE $1 = '' OR starts_with(d.name, $1)
+ORDER BY d.name)";
+    case export_table::rules:
+        return "SELECT * FROM rules WHERE starts_with(name, $1) ORDER BY is_prefix, name";
+    case export_table::schemas:
+        break;
+    }
+    return "SELECT * FROM schemas WHERE starts_with(name, $1) ORDER BY name, is_prefix";
+}
+
+constexpr const char* select_event_columns = R"(
+SELECT h.name, e.sequence, e.created_at * 1000 + coalesce(e.millisecond, 0), e.is_snapshot, e.is_validated,
+    e.content_type, e.key, e.attributes, )";
+
+// Here and below, the nested loops preserve the order. An outer ORDER BY would sort the payloads.
+constexpr const char* from_event_ranges = R"(
+FROM unnest($1::text[], $2::bigint[], $3::bigint[]) AS r (stream, after, through)
+CROSS JOIN LATERAL (SELECT * FROM streamld.stream WHERE name = r.stream LIMIT 1) AS h
+CROSS JOIN LATERAL (
+    SELECT *
+    FROM events
+    WHERE stream_id = h.id AND sequence > greatest(r.after, h.horizon) AND sequence <= r.through
+    ORDER BY sequence
+    OFFSET 0
+) AS e)";
+
+std::string from_events_with_prefix() {
+    return std::string(R"(
+FROM (
+    SELECT *
+    FROM streamld.stream_identity AS i
+    JOIN heads AS h ON h.stream_id = i.id
+    WHERE $1 = '' OR starts_with(i.name, $1)
+    ORDER BY i.name
+    OFFSET 0
+) AS h
+CROSS JOIN LATERAL (
+    SELECT *
+    FROM events AS e
+    WHERE e.stream_id = h.id AND e.sequence > h.floor AND e.sequence <= h.head AND)") +
+           is_visible_event + R"(
+    ORDER BY e.sequence
+    OFFSET 0
+) AS e)";
+}
+
+class result_cursor : public row_cursor {
+public:
+    bool next() override { return ++row_ < rows_.rows(); }
+
+    [[nodiscard]] std::optional<std::int64_t> integer_or_null(int column) const override {
+        if (rows_.is_null(row_, column)) return std::nullopt;
+        return rows_.integer(row_, column);
+    }
+
+    [[nodiscard]] std::string_view bytes(int column) const override {
+        return rows_.bytes(row_, column);
+    }
+
+    void reset(result rows) {
+        rows_ = std::move(rows);
+        row_ = -1;
+    }
+
+private:
+    result rows_;
+    int row_ = -1;
+};
+
+/// Reads a declared cursor, which the end of the transaction closes.
+class server_cursor final : public result_cursor {
+public:
+    server_cursor(blocking_connection& db, query fetch) : db_(db), fetch_(std::move(fetch)) {}
+
+    bool next() override {
+        if (result_cursor::next()) return true;
+        reset(db_.ask(fetch_));
+        return result_cursor::next();
+    }
+
+private:
+    blocking_connection& db_;
+    query fetch_;
+};
+
+/// If a row of `rows` has no payload, the next row of `large_payloads` has it.
+class event_rows final : public event_cursor {
+public:
+    event_rows(std::unique_ptr<row_cursor> rows, std::unique_ptr<row_cursor> large_payloads)
+        : rows_(std::move(rows)), large_payloads_(std::move(large_payloads)) {}
+
+    std::optional<named_event> next() override {
+        if (!rows_->next()) return std::nullopt;
+        transfer_event event;
+        event.offset = rows_->integer(1);
+        event.created_at = rows_->integer(2) / 1000;
+        event.millisecond = static_cast<std::int16_t>(rows_->integer(2) % 1000);
+        event.is_snapshot = rows_->flag(3);
+        event.is_checked = rows_->flag(4);
+        if (!rows_->bytes(5).empty()) event.content_type = rows_->bytes(5);
+        event.key = rows_->bytes(6);
+        const bool is_large = large_payloads_ && rows_->flag(9) && large_payloads_->next();
+        event.payload = is_large ? large_payloads_->bytes(0) : rows_->bytes(8);
+        if (!rows_->bytes(7).empty()) {
+            wrapped_content wrapped = wrap({event.content_type, event.payload, rows_->bytes(7)});
+            event.content_type = wrapped.content_type;
+            event.payload = std::move(wrapped.payload);
+        }
+        return named_event{rows_->bytes(0), std::move(event)};
+    }
+
+private:
+    std::unique_ptr<row_cursor> rows_;
+    std::unique_ptr<row_cursor> large_payloads_;
+};
+
+/// Whole tables are joined by hash, whatever the statistics say. Events are read through indexes.
+query set_planner(bool uses_indexes) {
+    query set(R"(
+SELECT set_config('enable_nestloop', $1::text, true), set_config('enable_sort', (NOT $1)::text, true),
+    set_config('cursor_tuple_fraction', '1', true), set_config('jit', 'off', true))");
+    return set.boolean(uses_indexes);
+}
+
+} // namespace
+
+std::unique_ptr<row_cursor> rows_of(result rows) {
+    auto cursor = std::make_unique<result_cursor>();
+    cursor->reset(std::move(rows));
+    return cursor;
+}
+
+transfer_reader::transfer_reader(blocking_connection& db) : db_(db), tables_(with_tables({})) {}
+
+void transfer_reader::begin_snapshot(const std::string& url) {
+    db_.begin(snapshot_mode);
+    const result format = db_.ask(query(list_store_columns));
+    tables_ = with_tables(format.bytes(0, 1));
+    if (db_.ask(query(tables_ + "SELECT 1 FROM queued LIMIT 1")).rows() == 0) return;
+    try {
+        const bool is_format_1 = format.bytes(0, 0) == "1";
+        counts_queue_ =
+            assign_queued_positions(url, is_format_1 ? "gateway_place" : "assign_positions");
+    } catch (const error&) {
+        // The role may be read-only. The export still has the order, and all issued positions.
+        counts_queue_ = false;
+    }
+}
+
+// The export numbers queued entries in the order of the queue. A second connection assigns exactly
+// these positions in the same snapshot, so that a later export continues this one.
+bool transfer_reader::assign_queued_positions(const std::string& url, const std::string& function) {
+    blocking_connection writer(url, std::chrono::seconds(60));
+    for (int attempt = 0; attempt < position_attempts_max; ++attempt) {
+        db_.ask(query("ROLLBACK"));
+        db_.begin(snapshot_mode);
+        const std::string snapshot = db_.ask(query("SELECT pg_export_snapshot()")).text(0, 0);
+        try {
+            const auto results = writer.ask({
+                query("BEGIN ISOLATION LEVEL REPEATABLE READ"),
+                query("SET TRANSACTION SNAPSHOT '" + snapshot + "'"),
+                query("SELECT streamld." + function + "(2147483647, true)"),
+                query("COMMIT"),
+            });
+            return results[2].integer(0, 0) >= 0;
+        } catch (const error& failure) {
+            if (failure.which() != errc::busy) throw;
+            writer.ask(query("ROLLBACK")); // A gateway has assigned positions since the snapshot.
+        }
+    }
+    return false;
+}
+
+std::unique_ptr<row_cursor> transfer_reader::open_cursor(
+    const std::string& select, const std::string& prefix, int fetched_rows
+) {
+    if (!is_plain_utf8(prefix)) return rows_of({}); // The server would reject it.
+    const std::string name = "export_" + std::to_string(++cursors_);
+    query declare("DECLARE " + name + " NO SCROLL CURSOR FOR " + tables_ + select);
+    db_.ask(declare.text(prefix));
+    return std::make_unique<server_cursor>(
+        db_, query("FETCH " + std::to_string(fetched_rows) + " FROM " + name)
+    );
+}
+
+std::unique_ptr<row_cursor> transfer_reader::scan(export_table table, const std::string& prefix) {
+    db_.ask(set_planner(false));
+    return open_cursor(select_exported(table), prefix, rows_per_fetch);
+}
+
+// FETCH has no limit in bytes, so a second cursor returns the large payloads one at a time.
+std::unique_ptr<event_cursor> transfer_reader::scan_events(const std::string& prefix) {
+    const std::string is_large = "octet_length(e.payload) > 32768";
+    const std::string payload = "CASE WHEN NOT " + is_large + " THEN e.payload END, " + is_large;
+    const std::string from = from_events_with_prefix();
+    db_.ask(set_planner(true));
+    return std::make_unique<event_rows>(
+        open_cursor(select_event_columns + payload + from, prefix, rows_per_fetch),
+        open_cursor("SELECT e.payload" + from + " WHERE " + is_large, prefix, 1)
+    );
+}
+
+std::unique_ptr<event_cursor> transfer_reader::events(const std::vector<event_range>& ranges) {
+    column_arrays arrays{type_oid::text, type_oid::int8, type_oid::int8};
+    for (const event_range& range : ranges)
+        arrays.add_row(range.stream, range.after, range.through);
+    const std::string select = tables_ + select_event_columns + "e.payload" + from_event_ranges;
+    auto results = db_.ask({set_planner(true), arrays.to_query(select)});
+    return std::make_unique<event_rows>(rows_of(std::move(results.back())), nullptr);
+}
+
+journal_page transfer_reader::journal() {
+    const result row = db_.ask(query(tables_ + select_journal_state));
+    journal_page page;
+    page.epoch = row.text(0, 0);
+    page.head = row.integer(0, 1) + (counts_queue_ ? row.integer(0, 2) : 0);
+    page.origins = row.text(0, 3);
+    return page;
+}
+
+} // namespace streamld::store::postgres
