@@ -112,7 +112,10 @@ int run_check(command_arguments arguments) {
             std::cerr << "streamld: cannot fetch the JWT keys from " << error << "\n";
     try {
         store::require_openable(settings.value.store_url);
-        return exit_done;
+        if (!store::needs_migration(settings.value.store_url)) return exit_done;
+        std::cerr << "streamld: the store has an older storage format. Make a backup, then run "
+                     "`streamld migrate STORE`; see docs/operations/upgrade.md\n";
+        return settings.value.store.may_migrate ? exit_done : exit_failed;
     } catch (const store::error& fault) {
         std::cerr << "streamld: the store cannot be opened: " << fault.detail() << "\n";
         return exit_failed;

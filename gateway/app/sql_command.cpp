@@ -25,8 +25,9 @@ options:
   --engine NAME  the database engine: sqlite or postgres
   --roles        also create the roles streamld_publisher, streamld_reader and streamld_gateway
                  (Postgres only)
-  --additions    print only what this version adds to an existing schema (Postgres only); a
-                 gateway whose role owns the schema applies these additions when it starts
+  --additions    print the SQL that migrates an existing schema to the format of this version
+                 (Postgres only); as with `streamld migrate`, earlier versions cannot use the
+                 store afterwards
 
 examples:
   streamld sql --engine sqlite | sqlite3 -bail streamld.db
@@ -61,14 +62,12 @@ int print_schema(command_arguments arguments) {
         );
     if (engine == "sqlite" && is_addition)
         return refuse_call(
-            "sql",
-            "--additions requires --engine postgres; on SQLite, the gateway applies additions when "
-            "it starts"
+            "sql", "--additions requires --engine postgres; on SQLite, run streamld migrate STORE"
         );
     if (has_roles && is_addition)
         return refuse_call(
             "sql",
-            "--additions cannot be combined with --roles; the additions preserve existing "
+            "--additions cannot be combined with --roles; the migration preserves existing "
             "privileges"
         );
     store::schema_part part = store::schema_part::tables;

@@ -16,8 +16,8 @@ test("a downgrade returns to the backup made before the upgrade, with a new epoc
   await fill(gateway, "orders", 2);
   const upgraded = await streamInfo(gateway, "orders");
 
-  await page.run();
   await gateway.stop();
+  await page.run();
   await gateway.start();
 
   const downgraded = await streamInfo(gateway, "orders");

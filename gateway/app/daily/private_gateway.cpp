@@ -105,8 +105,8 @@ void private_gateway::start(const std::string& store) {
     for (const char* const word : {"--listen", "127.0.0.1:0", "--shards", "1", "--drain", "0s"})
         words.emplace_back(word);
     words.insert(words.end(), {"--log-level", "error"});
-    // Who looks into a backup must not have it trimmed.
-    words.insert(words.end(), {"--apply-retention", "off"});
+    // Reading a backup must neither trim nor migrate it.
+    words.insert(words.end(), {"--apply-retention", "off", "--migrate", "off"});
     std::vector<char*> arguments;
     for (std::string& word : words)
         arguments.push_back(word.data());

@@ -1,8 +1,11 @@
 #include "app/maintenance/command.hpp"
+#include "app/maintenance/progress_line.hpp"
+#include "app/store_start.hpp"
 #include "store/maintenance.hpp"
 
 #include <cstdlib>
 #include <iostream>
+#include <unistd.h>
 
 namespace streamld::app {
 
@@ -11,11 +14,15 @@ namespace {
 constexpr std::string_view migrate_help =
     "usage: streamld migrate STORE\n"
     "\n"
-    "Updates the database schema of a store for this version of streamld.\n"
+    "Converts a store to the storage format of this version of streamld. Earlier versions\n"
+    "cannot use the store afterwards, so make a backup and stop their gateways first. A\n"
+    "gateway of an earlier version that is still running can no longer read or write events.\n"
     "\n"
-    "`streamld serve` applies backward-compatible schema changes itself. Only this command\n"
-    "applies incompatible changes, so run it after you have upgraded all gateways of the\n"
-    "store. This version has no incompatible changes.\n"
+    "The migration is one transaction. If it fails or is interrupted, the store keeps its old\n"
+    "format. On Postgres, connect as the owner of the streamld schema.\n"
+    "\n"
+    "`streamld serve` also migrates a store, but only if no other gateway can be using it.\n"
+    "See docs/operations/upgrade.md.\n"
     "\n"
     "arguments:\n"
     "  STORE  sqlite:PATH or postgres://USER@HOST/DB; can also be given as --store STORE\n"
@@ -23,11 +30,24 @@ constexpr std::string_view migrate_help =
     "examples:\n"
     "  streamld migrate sqlite:/var/lib/streamld/streamld.db\n";
 
+/// Shows a progress bar on a terminal, and writes log lines otherwise.
+store::migrate_report migrate_with_progress(const std::string& url) {
+    progress_line line("migrating", progress_unit::events);
+    const store::job_watch show = line.watch();
+    const store::job_watch log = ::isatty(STDERR_FILENO) == 1 ? nullptr : make_migration_logger();
+    return store::migrate(url, [&](const store::job_progress& now) {
+        store::report(log, now);
+        return show(now);
+    });
+}
+
 int run_migrate(const command_words& words) {
-    const store::migrate_report report = store::migrate(words.store);
-    std::cout << (report.before == report.after ? "Nothing to do" : "Done") << ": schema version "
-              << report.after.version << ", with " << counted(report.after.additions, "addition")
-              << "\n";
+    const store::migrate_report report = migrate_with_progress(words.store);
+    if (report.before == report.after)
+        std::cout << "Nothing to do: schema version " << report.after.version << "\n";
+    else
+        std::cout << "Done: schema version " << report.after.version << ", migrated from version "
+                  << report.before.version << "\n";
     return EXIT_SUCCESS;
 }
 
@@ -37,7 +57,7 @@ store_command migrate_command() {
     store_command command;
     command.name = "migrate";
     command.arguments = "STORE";
-    command.summary = "update the database schema of a store";
+    command.summary = "convert a store to the current storage format";
     command.help = migrate_help;
     command.run = &run_migrate;
     return command;

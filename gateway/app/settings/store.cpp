@@ -75,6 +75,13 @@ setting_group store_settings() {
                 [](auto& all) -> auto& { return all.store_url; },
                 &read_store_url
             )),
+            on_off_setting(
+                "migrate",
+                "Whether the gateway migrates a store in an older storage format when it starts, "
+                "provided that no other gateway can be using the store. With `off`, the gateway "
+                "exits instead. See docs/operations/upgrade.md.",
+                [](auto& all) -> auto& { return all.store.may_migrate; }
+            ),
             duration_setting(
                 "poll-interval",
                 "How often the gateway polls the store for events that other processes have "
