@@ -12,11 +12,12 @@ struct content_columns {
     array_builder content_types{type_oid::text};
     array_builder payloads{type_oid::bytes};
     array_builder attributes{type_oid::text};
+    array_builder json_wrappers{type_oid::boolean};
 
     /// Splits a wrapper (store/attributed.hpp) if a read can reproduce it exactly.
     void add(std::string_view content_type, std::string_view payload);
 
-    /// Appends the three arrays to the statement's parameters.
+    /// Appends the four arrays to the statement's parameters.
     void move_to(query& statement);
 };
 

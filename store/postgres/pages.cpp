@@ -24,7 +24,7 @@ constexpr std::size_t page_events_max = 65536; // What one statement may gather.
 constexpr const char* page_begin = R"(
 SELECT )" STREAMLD_BOUNDS R"(,
     e.sequence, e.created_at, e.millisecond, e.is_snapshot, e.is_validated, e.content_type, e.key, e.payload, e.attributes,
-    e.found
+    e.has_json_wrapper, e.found
 FROM )" STREAMLD_STREAMS R"( AS s
 LEFT JOIN LATERAL (
     SELECT p.*, count(*) OVER () AS found, row_number() OVER before AS place, sum(size) OVER before - size AS bytes_before
@@ -81,7 +81,7 @@ FROM streamld.stream AS s
 CROSS JOIN LATERAL (
     SELECT sequence, octet_length(payload) + coalesce(
         octet_length(attributes) + octet_length(coalesce(content_type, 'application/json'))
-            + CASE WHEN content_type NOT LIKE '%+json' THEN 21 ELSE 28 END, 0) AS size
+            + CASE WHEN has_json_wrapper THEN 28 ELSE 21 END, 0) AS size
     FROM streamld.event
     WHERE stream_id = s.id AND sequence > greatest($2, s.horizon) AND sequence <= least($3, s.head)
     ORDER BY sequence
@@ -102,6 +102,7 @@ enum page_column {
     key_column,
     payload_column,
     attributes_column,
+    json_wrapper_column,
     found_column,
     scanned_column = found_column, // Of pages_statement.
 };
@@ -129,8 +130,8 @@ private:
     char* next_;
 };
 
-void wrap_event(event_page& page, event_view& event, std::string_view attributes) {
-    const wrapped_content wrapped = wrap({event.content_type, event.payload, attributes});
+void wrap_event(event_page& page, event_view& event, std::string_view attributes, bool is_json) {
+    const wrapped_content wrapped = wrap({event.content_type, event.payload, attributes}, is_json);
     const std::size_t size = wrapped.payload.size();
     const auto& copy = page.more_bytes.emplace_back(std::make_unique_for_overwrite<char[]>(size));
     std::memcpy(copy.get(), wrapped.payload.data(), size);
@@ -154,7 +155,12 @@ void fill_events(event_page& page, const result& rows, int first, int end) {
         event.key = arena.keep(rows.bytes(row, key_column));
         event.payload = arena.keep(rows.bytes(row, payload_column));
         if (!rows.is_null(row, attributes_column))
-            wrap_event(page, event, rows.bytes(row, attributes_column));
+            wrap_event(
+                page,
+                event,
+                rows.bytes(row, attributes_column),
+                rows.boolean(row, json_wrapper_column)
+            );
     }
 }
 

@@ -13,12 +13,12 @@ inline constexpr const char* commit = "COMMIT";
 // A group of publishes; one row for each, in their order.
 inline constexpr const char* append = R"(
 SELECT status, first, last, created_at_ms, head, epoch
-FROM streamld.append_events($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15))";
+FROM streamld.append_events($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15, $16))";
 
 // The same, for use after await_stream.
 inline constexpr const char* append_awaited = R"(
 SELECT status, first, last, created_at_ms, head, epoch
-FROM streamld.append_events($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14,
+FROM streamld.append_events($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15,
     current_setting('streamld.append_wait')::int))";
 
 // Streams with all their bounds. The view streamld.stream cannot gain columns, because programs may

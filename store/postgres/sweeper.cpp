@@ -30,7 +30,7 @@ void sweeper::note_trim(std::int64_t events) noexcept {
     // A single large trim is swept slowly, but the sweeper must keep up with a series of trims. An
     // event can also have a journal entry and an idempotency key.
     if (!is_idle_) backlog_ += 4 * events;
-    needs_round_ = true;
+    has_new_task_ = true;
     wakeup_.notify();
 }
 
@@ -52,7 +52,7 @@ boost::asio::awaitable<void> sweeper::run() {
             // The watcher and the appender report outages. The work is retried after the interval.
         }
         is_idle_ = !has_more;
-        backlog_ = is_idle_ ? 0 : std::max<std::int64_t>(backlog_ - step_budget, 0);
+        if (is_idle_) backlog_ = 0;
         pause = std::min<clock::duration>(pause_factor * (clock::now() - started), sweep_pause_max);
         if (backlog_ > 0) pause = {};
         if (is_idle_) pause = sweep_interval;
@@ -72,13 +72,24 @@ boost::asio::awaitable<bool> sweeper::take_step() {
         if (placed != placing::unfinished) next_placing_ = clock::now() + sweep_interval;
     }
 
-    if (!next_task_) needs_round_ = false;
-    query sweep("SELECT next_serial, is_unfinished FROM streamld.sweep($1, $2)");
+    // A full round also finds the tasks that had to wait or were committed late. It runs only once
+    // per
+    // interval, because it passes all the finished tasks that an open snapshot retains.
+    if (is_round_over_ && clock::now() >= next_full_round_) {
+        next_task_.reset();
+        next_full_round_ = clock::now() + sweep_interval;
+    }
+    has_new_task_ = false;
+    query sweep("SELECT last_serial, is_unfinished, is_at_end FROM streamld.sweep($1, $2)");
     sweep.integer_or_null(next_task_).integer(step_budget);
     const result swept = co_await write_locally(*db, std::move(sweep), until);
-    next_task_ = swept.is_null(0, 0) ? std::nullopt : std::optional(swept.integer(0, 0));
-    needs_round_ = needs_round_ || swept.boolean(0, 1);
-    co_return placed == placing::unfinished || next_task_.has_value() || needs_round_;
+    if (!swept.is_null(0, 0)) next_task_ = swept.integer(0, 0) + 1;
+    if (swept.boolean(0, 1) && !unfinished_task_) unfinished_task_ = swept.integer(0, 0);
+    is_round_over_ = swept.boolean(0, 2);
+    if (!is_round_over_) backlog_ = std::max<std::int64_t>(backlog_ - step_budget, 0);
+    const bool has_tasks = !is_round_over_ || unfinished_task_.has_value() || has_new_task_;
+    if (is_round_over_ && unfinished_task_) next_task_ = std::exchange(unfinished_task_, {});
+    co_return has_tasks || placed == placing::unfinished;
 }
 
 } // namespace streamld::store::postgres

@@ -32,9 +32,12 @@ private:
     pool& background_;
     const restore_detector& restores_;
     deadline_t next_placing_{};
-    std::optional<std::int64_t> next_task_; // Empty between two rounds through the tasks.
-    std::int64_t backlog_ = 0;              // The budget to spend without pauses.
-    bool needs_round_ = false;              // Another round must follow the current one.
+    deadline_t next_full_round_{};
+    std::optional<std::int64_t> next_task_;       // Empty means the first one.
+    std::optional<std::int64_t> unfinished_task_; // The first of the current round.
+    std::int64_t backlog_ = 0;                    // The budget to spend without pauses.
+    bool is_round_over_ = true;
+    bool has_new_task_ = false;
     bool is_idle_ = true;
     bool is_closing_ = false;
     signal wakeup_;

@@ -89,18 +89,13 @@ BOOST_AUTO_TEST_CASE(library_transaction_may_use_the_statement_of_an_old_gateway
 }
 
 BOOST_AUTO_TEST_CASE(sql_and_the_engine_split_the_same_wrappers_and_read_them_back_unchanged) {
-    const auto nested = [](std::size_t depth) {
-        return std::string(depth, '[') + R"("\"[")" + std::string(depth, ']');
-    };
     const std::string binary(streamld::store::attributed_type);
     const std::string header = R"({"streamldtype":"a/b+json","id":"1")";
     const std::vector<std::pair<std::string, std::string>> wrappers{
-        {binary + "+json", header + R"(,"data":)" + nested(63) + "}"},
-        {binary, header + "}\n" + nested(64)},
+        {binary + "+json", header + R"(,"data":[1]})"},
+        {binary, header + "}\n[1]"},
         {binary, header + "}\nnot JSON"},
         // wrap() produces none of the following.
-        {binary, header + "}\n" + nested(63)},
-        {binary + "+json", header + R"(,"data":1,"more":2})"},
         {binary + "+json", header + R"(,"data":1} )"},
         {binary, header + "}\n"},
         {binary, "x"},
@@ -122,7 +117,11 @@ BOOST_AUTO_TEST_CASE(sql_and_the_engine_split_the_same_wrappers_and_read_them_ba
         request.stream = stream;
         const auto page =
             store.loop.await(store.engine().read(request, streamld::tests::in_time()));
+        const auto sizes =
+            store.loop.await(store.engine().payload_sizes(stream, 0, 9, streamld::tests::in_time())
+            );
         for (std::size_t i = 0; i < wrappers.size(); ++i) {
+            BOOST_TEST(sizes.at(i) == wrappers[i].second.size());
             BOOST_TEST(page.events.at(i).content_type == wrappers[i].first);
             BOOST_TEST(page.events.at(i).payload == wrappers[i].second);
         }

@@ -50,7 +50,7 @@ std::string gateway_append(const std::string& names) {
            "array_fill(NULL::bigint, ARRAY[cardinality(a.ones)]), a.texts, "
            "array_fill(NULL::bytea, ARRAY[cardinality(a.ones)]), a.flags, a.numbers, a.ones, "
            "a.texts, "
-           "a.flags, a.texts, a.bytes, a.texts, 0) AS g";
+           "a.flags, a.texts, a.bytes, a.texts, NULL, 0) AS g";
 }
 
 /// The next notification that is not a gateway's question to itself.

@@ -72,13 +72,14 @@ WHERE stream_id = u.id AND sequence > u.after AND sequence <= u.through)";
 // unnest() is in the select list, because in FROM it would copy the payloads to a file.
 constexpr const char* insert_events = R"(
 INSERT INTO streamld.event
-    (stream_id, sequence, created_at, millisecond, is_snapshot, is_validated, content_type, key, attributes, payload)
+    (stream_id, sequence, created_at, millisecond, is_snapshot, is_validated, content_type, key, attributes, payload,
+    has_json_wrapper)
 SELECT id, sequence, ms / 1000, ms % 1000, is_snapshot, is_validated, nullif(content_type, 'application/json'),
-    nullif(key, ''), attributes, payload
+    nullif(key, ''), attributes, payload, has_json_wrapper
 FROM (
     SELECT unnest($1::bigint[]), unnest($2::bigint[]), unnest($3::bigint[]), unnest($4::boolean[]), unnest($5::boolean[]),
-        unnest($6::text[]), unnest($7::text[]), unnest($8::bytea[]), unnest($9::text[])
-) AS u (id, sequence, ms, is_snapshot, is_validated, key, content_type, payload, attributes))";
+        unnest($6::text[]), unnest($7::text[]), unnest($8::bytea[]), unnest($9::text[]), unnest($10::boolean[])
+) AS u (id, sequence, ms, is_snapshot, is_validated, key, content_type, payload, attributes, has_json_wrapper))";
 
 constexpr const char* upsert_consumers = R"(
 INSERT INTO streamld.consumer AS c (stream_id, name, saved)

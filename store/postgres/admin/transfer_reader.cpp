@@ -35,10 +35,12 @@ constexpr auto table_definitions = std::to_array<table_definition>({
     {"events", "event.attributes", "* FROM streamld.event"},
     {"events",
      "event.millisecond",
-     "*, is_checked AS is_validated, '' AS attributes FROM streamld.event"},
+     "*, is_checked AS is_validated, '' AS attributes, false AS has_json_wrapper FROM "
+     "streamld.event"},
     {"events",
      "",
-     "*, is_checked AS is_validated, '' AS attributes, 0 AS millisecond FROM streamld.event"},
+     "*, is_checked AS is_validated, '' AS attributes, false AS has_json_wrapper, 0 AS millisecond "
+     "FROM streamld.event"},
     {"deleted", "deleted_stream.name", "* FROM streamld.deleted_stream"},
     {"deleted", "", "'' AS name, 0 AS head, 0 AS stream_id WHERE false"},
     {"journal_head", "journal_head.head", "max(head) AS head FROM streamld.journal_head"},
@@ -177,7 +179,7 @@ ORDER BY d.name)";
 
 constexpr const char* select_event_columns = R"(
 SELECT h.name, e.sequence, e.created_at * 1000 + coalesce(e.millisecond, 0), e.is_snapshot, e.is_validated,
-    e.content_type, e.key, e.attributes, )";
+    e.content_type, e.key, e.attributes, e.has_json_wrapper, )";
 
 // Here and below, the nested loops preserve the order. An outer ORDER BY would sort the payloads.
 constexpr const char* from_event_ranges = R"(
@@ -266,10 +268,11 @@ public:
         event.is_checked = rows_->flag(4);
         if (!rows_->bytes(5).empty()) event.content_type = rows_->bytes(5);
         event.key = rows_->bytes(6);
-        const bool is_large = large_payloads_ && rows_->flag(9) && large_payloads_->next();
-        event.payload = is_large ? large_payloads_->bytes(0) : rows_->bytes(8);
+        const bool is_large = large_payloads_ && rows_->flag(10) && large_payloads_->next();
+        event.payload = is_large ? large_payloads_->bytes(0) : rows_->bytes(9);
         if (!rows_->bytes(7).empty()) {
-            wrapped_content wrapped = wrap({event.content_type, event.payload, rows_->bytes(7)});
+            wrapped_content wrapped =
+                wrap({event.content_type, event.payload, rows_->bytes(7)}, rows_->flag(8));
             event.content_type = wrapped.content_type;
             event.payload = std::move(wrapped.payload);
         }

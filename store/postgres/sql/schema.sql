@@ -67,6 +67,7 @@ CREATE TABLE streamld.event (
     payload bytea NOT NULL,
     millisecond smallint,                       -- Within created_at; NULL if unknown.
     attributes text,                            -- JSON members without braces; see store/attributed.hpp.
+    has_json_wrapper boolean,                   -- Which of that header's wrappers the event has; NULL without attributes.
     PRIMARY KEY (stream_id, sequence)
 )
 WITH (
@@ -486,7 +487,7 @@ CREATE FUNCTION streamld.append_events(
     p_closes boolean[],
     -- One element per event. p_ordinals counts from 1 within each publish.
     p_publish_indexes int[], p_ordinals int[], p_keys text[], p_snapshots boolean[], p_content_types text[],
-    p_payloads bytea[], p_attributes text[],
+    p_payloads bytea[], p_attributes text[], p_json_wrappers boolean[],
     -- The lock timeout. If it is 0, streams that another transaction has locked are skipped.
     p_wait_ms int
 )
@@ -633,14 +634,14 @@ BEGIN
     IF heads <> old_heads THEN
         -- In FROM, unnest() would copy the payloads to a temporary file.
         INSERT INTO streamld.event (
-            stream_id, sequence, created_at, millisecond, is_snapshot, content_type, key, payload, attributes
+            stream_id, sequence, created_at, millisecond, is_snapshot, content_type, key, payload, attributes, has_json_wrapper
         )
         SELECT ids[p_stream_indexes[u.publish]], firsts[u.publish] + u.ordinal - 1, now_ms / 1000, now_ms % 1000,
-            u.is_snapshot, u.content_type, u.key, u.payload, u.attributes
+            u.is_snapshot, u.content_type, u.key, u.payload, u.attributes, u.has_json_wrapper
         FROM (
             SELECT unnest(p_publish_indexes), unnest(p_ordinals), unnest(p_snapshots), unnest(p_content_types),
-                unnest(p_keys), unnest(p_payloads), unnest(p_attributes)
-        ) AS u (publish, ordinal, is_snapshot, content_type, key, payload, attributes)
+                unnest(p_keys), unnest(p_payloads), unnest(p_attributes), unnest(p_json_wrappers)
+        ) AS u (publish, ordinal, is_snapshot, content_type, key, payload, attributes, has_json_wrapper)
         WHERE firsts[u.publish] > 0;
 
         WITH advanced AS (
@@ -757,7 +758,9 @@ END
 $$;
 
 -- Splits the wrapper of store/attributed.hpp. Returns the arguments unchanged unless wrap() would reproduce them.
-CREATE FUNCTION streamld.split_attributes(INOUT content_type text, INOUT payload bytea, OUT attributes text)
+CREATE FUNCTION streamld.split_attributes(
+    INOUT content_type text, INOUT payload bytea, OUT attributes text, OUT has_json_wrapper boolean
+)
 LANGUAGE plpgsql STABLE
 AS $$
 DECLARE
@@ -768,36 +771,17 @@ DECLARE
     inner_type text := split_part(substr(header, 18), '",', 1);
     members text := substr(header, 20 + length(inner_type));
     body bytea := substr(substr(payload, 1, length(payload) - is_json_wrapper::int), header_end + length(separator));
-    is_json boolean := inner_type = 'application/json' OR inner_type LIKE '%+json';
-    body_text text;
 BEGIN
     IF (
         starts_with(header, '{"streamldtype":"') AND members <> '' AND length(body) > 0
         AND octet_length(inner_type) BETWEEN 1 AND 512 AND inner_type COLLATE "C" !~ E'[\\u0001-\\u001f\\u007f-\\u009f]'
         AND (content_type = 'application/vnd.streamld.attributed'
             OR is_json_wrapper AND substr(payload, length(payload)) = '}')
-    ) IS NOT TRUE THEN
-        RETURN;
-    END IF;
-    -- wrap() chooses the JSON wrapper for valid JSON with fewer than 64 levels of nesting.
-    IF is_json THEN
-        BEGIN
-            body_text := convert_from(body, 'UTF8')::json::text;
-        EXCEPTION
-            WHEN data_exception OR statement_too_complex THEN
-                is_json := false;
-        END;
-    END IF;
-    IF is_json AND length(body) - octet_length(replace(replace(body_text, '[', ''), '{', '')) >= 64 THEN
-        is_json := 64 > ALL (
-            SELECT sum(CASE WHEN bracket IN ('[', '{') THEN 1 ELSE -1 END) OVER (ORDER BY n)
-            FROM unnest(string_to_array(regexp_replace(body_text, E'"(?:[^"\\\\]|\\\\.)*"|[^][{}"]+', '', 'g'), NULL))
-                WITH ORDINALITY AS u (bracket, n));
-    END IF;
-    IF is_json = is_json_wrapper THEN
+    ) THEN
         content_type := nullif(inner_type, 'application/json');
         payload := body;
         attributes := members;
+        has_json_wrapper := is_json_wrapper;
     END IF;
 END
 $$;
@@ -830,10 +814,12 @@ DECLARE
     locked record;
     now_ms bigint;
     members text;
+    is_json_wrapper boolean;
 BEGIN
     PERFORM streamld.check_publish(p_stream, p_bytes, p_text, p_is_json, p_key, p_content_type);
     IF starts_with(p_content_type, 'application/vnd.streamld.attributed') THEN
-        SELECT * INTO p_content_type, p_bytes, members FROM streamld.split_attributes(p_content_type, p_bytes);
+        SELECT * INTO p_content_type, p_bytes, members, is_json_wrapper
+        FROM streamld.split_attributes(p_content_type, p_bytes);
     END IF;
 
     locked := streamld.lock_or_create(p_stream);
@@ -854,11 +840,12 @@ BEGIN
     INSERT INTO streamld.journal_queue (stream_ids, afters, throughs, kind)
     VALUES (ARRAY[locked.id], ARRAY[locked.head], ARRAY[locked.head + 1], 0);
     INSERT INTO streamld.event (
-        stream_id, sequence, created_at, millisecond, is_snapshot, is_validated, content_type, key, payload, attributes
+        stream_id, sequence, created_at, millisecond, is_snapshot, is_validated, content_type, key, payload,
+        attributes, has_json_wrapper
     )
     VALUES (
         locked.id, locked.head + 1, now_ms / 1000, now_ms % 1000, coalesce(p_is_snapshot, false), false,
-        nullif(p_content_type, 'application/json'), p_key, p_bytes, members
+        nullif(p_content_type, 'application/json'), p_key, p_bytes, members, is_json_wrapper
     );
     PERFORM streamld.notify_gateways(locked.head + 1 || ' ' || p_stream);
     RETURN locked.head + 1;
@@ -1362,7 +1349,7 @@ RETURNS TABLE (
     epoch text, head bigint, horizon bigint, is_closed boolean, floor bigint, purged_through bigint,
     has_trimmed_snapshot boolean,
     sequence bigint, created_at bigint, millisecond smallint, is_snapshot boolean, is_validated boolean, content_type text,
-    key text, payload bytea, attributes text,
+    key text, payload bytea, attributes text, has_json_wrapper boolean,
     scanned bigint
 )
 LANGUAGE plpgsql STABLE
@@ -1398,14 +1385,16 @@ BEGIN
         ELSIF request.events > 0 AND request.after < request.through THEN
             IF request.key = '' THEN
                 OPEN page NO SCROLL FOR
-                SELECT sequence, created_at, millisecond, is_snapshot, is_validated, content_type, key, payload, attributes
+                SELECT sequence, created_at, millisecond, is_snapshot, is_validated, content_type, key, payload,
+                    attributes, has_json_wrapper
                 FROM streamld.event
                 WHERE stream_id = request.stream_id
                     AND sequence > greatest(request.after, request.horizon) AND sequence <= request.through
                 ORDER BY sequence;
             ELSE
                 OPEN page NO SCROLL FOR
-                SELECT sequence, created_at, millisecond, is_snapshot, is_validated, content_type, key, payload, attributes
+                SELECT sequence, created_at, millisecond, is_snapshot, is_validated, content_type, key, payload,
+                    attributes, has_json_wrapper
                 FROM streamld.event
                 WHERE stream_id = request.stream_id AND key = request.key
                     AND sequence > greatest(request.after, request.horizon) AND sequence <= request.through
@@ -1413,7 +1402,8 @@ BEGIN
             END IF;
             LOOP
                 FETCH page
-                INTO sequence, created_at, millisecond, is_snapshot, is_validated, content_type, key, payload, attributes;
+                INTO sequence, created_at, millisecond, is_snapshot, is_validated, content_type, key, payload,
+                    attributes, has_json_wrapper;
                 EXIT WHEN NOT FOUND OR request.events = 0 OR request.bytes <= 0;
                 RETURN NEXT;
                 reached := sequence;
@@ -2182,9 +2172,11 @@ BEGIN
 END
 $$;
 
--- Works on the tasks from p_from on (NULL starts a round) until the budget is spent. next_serial is where to continue, or
--- NULL after the last task. An unfinished task continues in the next round, so that a large trim does not delay others.
-CREATE FUNCTION streamld.sweep(p_from bigint, p_budget bigint, OUT next_serial bigint, OUT is_unfinished boolean)
+-- Works on the tasks from p_from on (all if NULL) until the budget is spent. last_serial is the last task that it worked
+-- on, which may be unfinished. The caller continues after it, so that a large trim does not delay the others.
+CREATE FUNCTION streamld.sweep(
+    p_from bigint, p_budget bigint, OUT last_serial bigint, OUT is_unfinished boolean, OUT is_at_end boolean
+)
 LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp
 SET plan_cache_mode = force_generic_plan SET enable_seqscan = off SET enable_bitmapscan = off
 SET enable_sort = off SET jit = off
@@ -2194,6 +2186,7 @@ DECLARE
     snapshot pg_snapshot := pg_current_snapshot();
 BEGIN
     is_unfinished := false;
+    is_at_end := true;
     IF current_setting('transaction_read_only')::boolean OR NOT pg_try_advisory_xact_lock(1400130628, -4) THEN
         RETURN;
     END IF;
@@ -2235,10 +2228,9 @@ BEGIN
             UPDATE streamld.leftover SET is_waiting = true WHERE serial = task.serial;
         END IF;
         p_budget := p_budget - 30;
-        IF p_budget <= 0 THEN
-            next_serial := task.serial + 1;
-            RETURN;
-        END IF;
+        last_serial := task.serial;
+        is_at_end := p_budget > 0;
+        EXIT WHEN NOT is_at_end;
     END LOOP;
 END
 $$;

@@ -120,10 +120,10 @@ BOOST_AUTO_TEST_CASE(each_stream_is_named_once_in_byte_order) {
 
     const auto sent = parameters_of({&first, &second, &third});
 
-    BOOST_TEST_REQUIRE(sent.size() == 15U);
+    BOOST_TEST_REQUIRE(sent.size() == 16U);
     BOOST_TEST(sent[0].bytes == texts({"a", "b"}));
     BOOST_TEST(sent[1].bytes == numbers({2, 1}));
-    BOOST_TEST(sent[14].bytes == std::string("\0\0\0\xFA", 4));
+    BOOST_TEST(sent[15].bytes == std::string("\0\0\0\xFA", 4));
 }
 
 BOOST_AUTO_TEST_CASE(events_say_which_publish_they_are_of) {

@@ -114,7 +114,10 @@ BEGIN
 
     -- The new name makes old gateways fail to read events, which they would deliver without attributes.
     ALTER TABLE streamld.event RENAME is_checked TO is_validated;
-    ALTER TABLE streamld.event ADD COLUMN IF NOT EXISTS millisecond smallint, ADD COLUMN attributes text;
+    ALTER TABLE streamld.event
+        ADD COLUMN IF NOT EXISTS millisecond smallint,
+        ADD COLUMN attributes text,
+        ADD COLUMN has_json_wrapper boolean;
 
     ALTER TABLE IF EXISTS streamld.retention_rule
         ADD COLUMN IF NOT EXISTS keep_latest boolean NOT NULL DEFAULT false,
@@ -259,7 +262,8 @@ $schema$;
     LOOP
         IF item.is_wrapped THEN
             UPDATE streamld.event AS e
-            SET (content_type, payload, attributes) = (SELECT * FROM streamld.split_attributes(e.content_type, e.payload))
+            SET (content_type, payload, attributes, has_json_wrapper) =
+                (SELECT * FROM streamld.split_attributes(e.content_type, e.payload))
             WHERE ctid = item.ctid;
         END IF;
         IF item.n % 100000 = 0 THEN
