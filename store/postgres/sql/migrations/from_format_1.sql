@@ -141,6 +141,18 @@ BEGIN
         WHERE NOT EXISTS (SELECT 1 FROM streamld.stream_identity WHERE id = stream_id);
     END IF;
 
+    -- Postgres 18 names a NOT NULL constraint after its column, but does not rename it with the column.
+    FOR statement IN
+        SELECT format('ALTER TABLE streamld.%1$s RENAME CONSTRAINT %2$I TO %1$s_%3$s_not_null', relname, conname, attname)
+        FROM pg_constraint
+        JOIN pg_class ON pg_class.oid = conrelid
+        JOIN pg_attribute ON attrelid = conrelid AND attnum = conkey[1]
+        WHERE connamespace = 'streamld'::regnamespace AND contype = 'n' AND relname IN ('event', 'journal_queue')
+            AND attname IN ('is_validated', 'stream_ids', 'afters', 'throughs')
+    LOOP
+        EXECUTE statement;
+    END LOOP;
+
     -- ------------------------------------------------------------ new objects
 
     -- The addition that started the journal also set the privileges of the objects listed here.
