@@ -14,6 +14,8 @@ using clock = std::chrono::steady_clock;
 
 // 2,000 rows or 1 MB per transaction. Publishers' commits wait until its WAL is on disk too.
 constexpr std::int64_t step_budget = 2000;
+// Steps grow with the backlog, because compaction looks up each key only once per step.
+constexpr std::int64_t step_budget_max = 32000;
 // A pause lasts this many times as long as the step before it, which may have waited for the disk.
 constexpr int pause_factor = 2;
 constexpr std::chrono::milliseconds sweep_pause_max{100};
@@ -81,12 +83,13 @@ boost::asio::awaitable<bool> sweeper::take_step() {
     }
     has_new_task_ = false;
     query sweep("SELECT last_serial, is_unfinished, is_at_end FROM streamld.sweep($1, $2)");
-    sweep.integer_or_null(next_task_).integer(step_budget);
+    const auto budget = std::clamp(backlog_ / 16, step_budget, step_budget_max);
+    sweep.integer_or_null(next_task_).integer(budget);
     const result swept = co_await write_locally(*db, std::move(sweep), until);
     if (!swept.is_null(0, 0)) next_task_ = swept.integer(0, 0) + 1;
     if (swept.boolean(0, 1) && !unfinished_task_) unfinished_task_ = swept.integer(0, 0);
     is_round_over_ = swept.boolean(0, 2);
-    if (!is_round_over_) backlog_ = std::max<std::int64_t>(backlog_ - step_budget, 0);
+    if (!is_round_over_) backlog_ = std::max<std::int64_t>(backlog_ - budget, 0);
     const bool has_tasks = !is_round_over_ || unfinished_task_.has_value() || has_new_task_;
     if (is_round_over_ && unfinished_task_) next_task_ = std::exchange(unfinished_task_, {});
     co_return has_tasks || placed == placing::unfinished;
