@@ -1,5 +1,7 @@
 #include "store/transfer/import_writer.hpp"
 
+#include "store/common/secret.hpp"
+
 #include <algorithm>
 
 namespace streamld::store {
@@ -14,7 +16,7 @@ constexpr std::size_t import_step_overhead_bytes = 512;
 import_writer::import_writer(carrier& to, journal_origins origins)
     : to_(to), origins_(std::move(origins)), journal_(to.journal()),
       committed_head_(journal_.head) {
-    // The second case is a move back to a store that has not changed since it was exported.
+    // In the second case, the target is an earlier state of the source.
     keeps_positions_ = journal_.head == 0 || has_position(origins_, journal_.epoch, journal_.head);
     for (const journal_origin& origin : origins_of(journal_))
         if (origin.through == journal_.head && has_position(origins_, origin.epoch, origin.through))
@@ -135,6 +137,13 @@ void import_writer::commit() {
 }
 
 void import_writer::update_origins() {
+    // A physical copy of the source has the same epoch, so it would accept the source's positions.
+    const bool is_copy = !origins_.empty() && origins_.back().epoch == journal_.epoch;
+    if (is_copy && !keeps_positions_ && !entries_.empty()) {
+        to_.write_note("journal_epoch", new_secret().substr(0, journal_.epoch.size()));
+        journal_.epoch = {};
+        journal_.origins = {};
+    }
     journal_origins valid = origins_of(journal_);
     if (keeps_positions_) {
         valid = origins_;

@@ -94,6 +94,23 @@ test("a write between two imports causes a gap", async (t) => {
   for (const position of [first, second]) await assertGap(target, position);
 });
 
+test("a target that is a physical copy of the source gives a gap once the two have diverged", async (t) => {
+  const source = await startGateway(t, { engine: "sqlite" });
+  await publishTo(source, "a");
+  await command(["backup", source.store, `${source.path}.copy`]);
+  const target = await startGateway(t, { store: `${source.path}.copy` });
+  const first = await publishTo(source, "cb");
+  await move(source, target);
+  assert.equal(await eventsAfter(target, first), "");
+
+  await publish(target, "z", "1");
+  const second = await publishTo(source, "d");
+  await move(source, target);
+
+  await assertGap(target, second);
+  await target.stop();
+});
+
 test("an export of a prefix keeps the order, but no positions", async (t) => {
   const [source, target] = await startPair(t);
   const position = await publishTo(source, ["s.b", "other", "s.a", "s.b"]);

@@ -214,7 +214,10 @@ public:
 
     journal_page journal() override {
         if (use_ != carrier_use::reading && db_.raw().is_in_transaction())
-            db_.ask(query("SELECT pg_advisory_xact_lock(1400130628, -3)"));
+            db_.ask(
+                {query("SELECT pg_advisory_xact_lock(1400130628, -3)"),
+                 query("SELECT streamld.assign_positions(2147483647, true)")}
+            );
         return reader_.journal();
     }
 

@@ -193,12 +193,13 @@ CROSS JOIN LATERAL (
     OFFSET 0
 ) AS e)";
 
+// The FULL JOIN makes an export of all streams use a hash join, instead of one lookup per stream.
 std::string from_events_with_prefix() {
     return std::string(R"(
 FROM (
-    SELECT *
+    SELECT i.id, i.name, h.head, h.horizon, h.floor, h.purged_through
     FROM streamld.stream_identity AS i
-    JOIN heads AS h ON h.stream_id = i.id
+    FULL JOIN heads AS h ON h.stream_id = i.id
     WHERE $1 = '' OR starts_with(i.name, $1)
     ORDER BY i.name
     OFFSET 0
@@ -288,7 +289,8 @@ private:
 query set_planner(bool uses_indexes) {
     query set(R"(
 SELECT set_config('enable_nestloop', $1::text, true), set_config('enable_sort', (NOT $1)::text, true),
-    set_config('cursor_tuple_fraction', '1', true), set_config('jit', 'off', true))");
+    set_config('cursor_tuple_fraction', '1', true), set_config('jit', 'off', true), set_config('work_mem', '32MB', true))"
+    );
     return set.boolean(uses_indexes);
 }
 
