@@ -65,6 +65,23 @@ test("positions survive a second import, later writes, and a move back through a
   }
 });
 
+test("positions survive repeated imports from a source with active publishers and subscribers", async (t) => {
+  const [source, target] = await startPair(t);
+  await withWs(source, "", async (socket) => {
+    await socket.ask({ match: "*", after: "0" });
+    let isMoving = true;
+    const publishers = [..."abcdef"].map(async (stream) => {
+      for (let n = 0; isMoving && n < 300; n += 1) await publish(source, stream, "1", { headers: { "idempotency-key": `${n}` } });
+    });
+    for (let round = 0; round < 4; round += 1) await move(source, target);
+    isMoving = false;
+    await Promise.all(publishers);
+  });
+  await move(source, target);
+  assert.deepEqual(await read(target), await read(source));
+  assert.ok((await exportOf(target.store)) === (await exportOf(source.store)));
+});
+
 test("a position from after the export gets a gap, even when the target has caught up with its number", async (t) => {
   const [source, target] = await startPair(t);
   await publishTo(source, "a");

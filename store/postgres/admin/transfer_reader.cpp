@@ -11,7 +11,6 @@ namespace streamld::store::postgres {
 namespace {
 
 constexpr int rows_per_fetch = 500;
-constexpr int position_attempts_max = 50;
 constexpr const char* snapshot_mode = "ISOLATION LEVEL REPEATABLE READ READ ONLY";
 
 struct table_definition {
@@ -323,24 +322,24 @@ void transfer_reader::begin_snapshot(const std::string& url) {
 // these positions in the same snapshot, so that a later export continues this one.
 bool transfer_reader::assign_queued_positions(const std::string& url, const std::string& function) {
     blocking_connection writer(url, std::chrono::seconds(60));
-    for (int attempt = 0; attempt < position_attempts_max; ++attempt) {
-        db_.ask(query("ROLLBACK"));
-        db_.begin(snapshot_mode);
-        const std::string snapshot = db_.ask(query("SELECT pg_export_snapshot()")).text(0, 0);
-        try {
-            const auto results = writer.ask({
-                query("BEGIN ISOLATION LEVEL REPEATABLE READ"),
-                query("SET TRANSACTION SNAPSHOT '" + snapshot + "'"),
-                query("SELECT streamld." + function + "(2147483647, true)"),
-                query("COMMIT"),
-            });
-            return results[2].integer(0, 0) >= 0;
-        } catch (const error& failure) {
-            if (failure.which() != errc::busy) throw;
-            writer.ask(query("ROLLBACK")); // A gateway has assigned positions since the snapshot.
-        }
-    }
-    return false;
+    // The lock must precede the snapshot, so it is taken for the session in an earlier transaction.
+    // Chaining the two keeps a connection pooler from giving the session to another client.
+    writer.ask({
+        query("BEGIN ISOLATION LEVEL REPEATABLE READ"),
+        query("SELECT pg_advisory_lock(1400130628, -3)"),
+        query("COMMIT AND CHAIN"),
+        query("SET LOCAL idle_in_transaction_session_timeout = '10s'"),
+    });
+    db_.ask(query("ROLLBACK"));
+    db_.begin(snapshot_mode);
+    const std::string snapshot = db_.ask(query("SELECT pg_export_snapshot()")).text(0, 0);
+    const auto results = writer.ask({
+        query("SET TRANSACTION SNAPSHOT '" + snapshot + "'"),
+        query("SELECT pg_advisory_xact_lock(1400130628, -3), pg_advisory_unlock(1400130628, -3)"),
+        query("SELECT streamld." + function + "(2147483647, true)"),
+        query("COMMIT"),
+    });
+    return results[2].integer(0, 0) >= 0;
 }
 
 std::unique_ptr<row_cursor> transfer_reader::open_cursor(
