@@ -17,6 +17,9 @@ constexpr std::chrono::seconds notify_patience{2};
 // A notification costs every gateway a wake and the server a transaction, so under load they keep
 // this distance. The first after a pause goes at once.
 constexpr std::chrono::milliseconds distance{3};
+// Each stream in a notification adds work for every gateway, and therefore lengthens the pause.
+constexpr std::chrono::microseconds distance_per_stream{100};
+constexpr std::size_t distance_streams_max = 70;
 
 /// `<head> <stream>` or `<head>! <stream>`; false if it is neither.
 bool read_line(std::string_view line, store_observer::grown_stream& grown) {
@@ -105,6 +108,7 @@ boost::asio::awaitable<void> notifier::serve() {
         }
         const auto began = std::chrono::steady_clock::now();
         const auto until = began + notify_patience;
+        const auto streams = static_cast<int>(std::min(heads_.size(), distance_streams_max));
         try {
             // The connection first: meanwhile more comes together.
             lease db = co_await background_.acquire(until);
@@ -116,7 +120,7 @@ boost::asio::awaitable<void> notifier::serve() {
             heads_.clear();
             has_deletion_ = false;
         }
-        co_await pause_.wait(began + distance);
+        co_await pause_.wait(began + distance + streams * distance_per_stream);
     }
 }
 
