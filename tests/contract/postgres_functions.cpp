@@ -105,7 +105,8 @@ BOOST_AUTO_TEST_CASE(sql_and_the_engine_split_the_same_wrappers_and_read_them_ba
         auto request = streamld::tests::one_event("engine", payload);
         request.content_type = type;
         store.append(request);
-        client.run("SELECT streamld.publish('sql', '" + payload + "', NULL, '" + type + "')");
+        std::string call = "SELECT streamld.publish('sql', '";
+        client.run(call.append(payload).append("', NULL, '").append(type).append("')"));
     }
 
     BOOST_TEST(
