@@ -15,7 +15,9 @@ namespace streamld::store::sqlite {
 
 namespace {
 
-constexpr std::int64_t copied_rows_per_batch = 4096;
+// The file and the memory in use each grow by one batch. A row counts for at least `row_bytes`.
+constexpr std::int64_t batch_bytes = 1 << 20;
+constexpr std::int64_t row_bytes = 64;
 // How long a migration at startup waits for other programs to close the file.
 constexpr std::chrono::seconds unused_timeout{2};
 
@@ -97,9 +99,10 @@ public:
     format_conversion& operator=(const format_conversion&) = delete;
 
     void run(const std::string& path) {
+        const auto old_objects = schema_objects(db_);
         for (const schema_object& table : reference_.objects) {
             if (!table.is_table()) continue;
-            const schema_object* const old = find_object(old_objects_, table.name);
+            const schema_object* const old = find_object(old_objects, table.name);
             if (old != nullptr && old->sql != table.sql) rebuilt_.insert(table.name);
             if (old == nullptr && expects_table_in_format_1(db_, table.name))
                 require_nothing_lost(db_, path, table.name);
@@ -109,6 +112,7 @@ public:
         );
         report(watch_, progress_);
         require_free_space(db_, path);
+        rename_columns();
         const std::string users_objects = drop_dependent_objects();
         // In legacy mode, the user's views and triggers keep referring to the original names.
         execute("PRAGMA legacy_alter_table = ON");
@@ -131,6 +135,20 @@ private:
 
     void execute(const std::string& sql) { db_.execute(sql.c_str()); }
 
+    // This makes SQLite update the user's views, triggers and indexes. With writable_schema, it
+    // skips those that are already broken. converted_column() still needs the old names.
+    void rename_columns() {
+        execute(R"(
+            PRAGMA writable_schema = ON;
+            ALTER TABLE streamld_stream RENAME changed TO change_number;
+            ALTER TABLE streamld_stream ADD changed AS (change_number);
+            ALTER TABLE streamld_stream RENAME last_event_at TO last_published_at;
+            ALTER TABLE streamld_stream ADD last_event_at AS (last_published_at);
+            ALTER TABLE streamld_event RENAME is_checked TO is_validated;
+            ALTER TABLE streamld_event ADD is_checked AS (is_validated);
+            PRAGMA writable_schema = OFF)");
+    }
+
     /// Returns the SQL that recreates the user's own triggers and indexes on our tables and views.
     std::string drop_dependent_objects() {
         static const std::set<std::string> obsolete{
@@ -145,7 +163,7 @@ private:
             "streamld_stream_reopen",
         };
         std::string users_objects;
-        for (const schema_object& object : old_objects_) {
+        for (const schema_object& object : schema_objects(db_)) {
             if (object.is_table() || find_object(reference_.objects, object.table) == nullptr)
                 continue;
             if (object.type == "index" && !rebuilt_.contains(object.table)) continue;
@@ -164,8 +182,7 @@ private:
             SELECT group_concat(
                 format('ALTER TABLE %s ADD "%w" %s DEFAULT %s', ?1, name, type, coalesce(dflt_value, 'NULL')), ';')
             FROM pragma_table_info(?2)
-            WHERE name NOT IN (SELECT name FROM pragma_table_info(?1))
-                AND name NOT IN ('changed', 'last_event_at', 'is_checked'))";
+            WHERE name NOT IN (SELECT name FROM pragma_table_info(?1)) AND name <> 'changed')";
         const std::string source = old_name(table);
         execute(db_.text(add_users_columns, table, source).value_or(""));
         const std::string copy = "INTO " + table + " " + select_converted(db_, source, db_, table);
@@ -184,14 +201,24 @@ private:
     }
 
     /// Calls `copy` with the last rowid of each batch, and deletes the batch to free its pages.
-    void move_in_batches(const std::string& source, const std::function<void(std::int64_t)>& copy) {
-        const std::string batch_end = "SELECT max(n) FROM (SELECT rowid AS n FROM " + source +
-                                      " ORDER BY rowid LIMIT " +
-                                      std::to_string(copied_rows_per_batch) + ")";
+    void move_in_batches(
+        const std::string& source,
+        const std::string& largest_column,
+        const std::function<void(std::int64_t)>& copy
+    ) {
+        statement sizes(
+            db_, "SELECT rowid, length(" + largest_column + ") FROM " + source + " ORDER BY rowid"
+        );
         statement remove(db_, "DELETE FROM " + source + " WHERE rowid <= ?1");
-        while (const std::int64_t last = db_.integer_of(batch_end)) {
-            copy(last);
-            remove.bind(1, last).run();
+        for (;;) {
+            std::optional<std::int64_t> last;
+            for (auto left = batch_bytes; left > 0 && sizes.step();
+                 left -= row_bytes + sizes.integer(1))
+                last = sizes.integer(0);
+            sizes.reset();
+            if (!last) return;
+            copy(*last);
+            remove.bind(1, *last).run();
             report(watch_, progress_);
         }
     }
@@ -208,10 +235,10 @@ private:
             WHERE rowid <= ?1 AND content_type IN (
                 'application/vnd.streamld.attributed', 'application/vnd.streamld.attributed+json'))"
         );
-        move_in_batches(source, [&](std::int64_t last) {
+        move_in_batches(source, "payload", [&](std::int64_t last) {
             insert.bind(1, last).run();
+            progress_.done = std::min(progress_.done + db_.changes(), progress_.total);
             unwrap.bind(1, last).run();
-            progress_.done = std::min(progress_.done + copied_rows_per_batch, progress_.total);
         });
     }
 
@@ -225,13 +252,12 @@ private:
             WHERE rowid <= ?1
                 AND (kind <> 1 OR head >= coalesce((SELECT head FROM streamld_stream WHERE name = j.stream), 0))
             ORDER BY rowid)");
-        move_in_batches(source, [&](std::int64_t last) { insert.bind(1, last).run(); });
+        move_in_batches(source, "stream", [&](std::int64_t last) { insert.bind(1, last).run(); });
     }
 
     connection& db_;
     const job_watch& watch_;
     const reference_schema reference_;
-    const std::vector<schema_object> old_objects_ = schema_objects(db_);
     std::set<std::string> rebuilt_;
     job_progress progress_;
 };
@@ -300,7 +326,13 @@ void view_as_current_format(connection& db) {
 }
 
 void convert_format_1(connection& db, const std::string& path, const job_watch& watch) {
-    format_conversion(db, watch).run(path);
+    try {
+        format_conversion(db, watch).run(path);
+    } catch (const storage_fault&) {
+        const int code = sqlite3_errcode(db.raw()) & 0xFF;
+        if (code != SQLITE_ERROR && code != SQLITE_CONSTRAINT) throw;
+        throw error(errc::foreign, path + " cannot be migrated: " + sqlite3_errmsg(db.raw()));
+    }
 }
 
 void migrate_file(const std::string& path, bool must_be_unused, const job_watch& watch) {

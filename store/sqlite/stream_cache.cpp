@@ -75,9 +75,14 @@ void stream_cache::merge(cached_stream& stream) {
 void stream_cache::flush() {
     if (dirty_.empty()) return;
     take_change();
+    for (cached_stream* stream : dirty_)
+        if (stream->pending_events > 0) write_events(*stream);
+    // A user's trigger on the events may publish, so journal positions are assigned only afterward.
+    inserter_.flush();
     for (cached_stream* stream : dirty_) {
         stream_row& row = stream->row;
-        if (stream->pending_events > 0) write_events(*stream);
+        if (const offset_t count = std::exchange(stream->pending_events, 0))
+            inserter_.add_entry(row, journal_kind::events, row.info.bounds.head - count);
         if (std::exchange(stream->has_pending_close, false)) {
             row.info.bounds.is_closed = true;
             inserter_.add_entry(row, journal_kind::end, row.info.bounds.head);
@@ -135,10 +140,8 @@ void stream_cache::write_events(cached_stream& stream) {
                 inserter_.add(row, view, own_key);
         }
     }
-    const offset_t previous_head = std::exchange(row.info.bounds.head, view.offset);
+    row.info.bounds.head = view.offset;
     row.info.last_event_at = view.created_at;
-    inserter_.add_entry(row, journal_kind::events, previous_head);
-    stream.pending_events = 0;
     last_published_ = &row;
 }
 

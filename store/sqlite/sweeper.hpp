@@ -42,8 +42,7 @@ private:
     std::int64_t last_id_ = 0;
     std::optional<std::int64_t> examined_change_; // The newest change at the last find_work().
     sweep_piece left_;
-    std::int64_t keys_left_ =
-        0; // A separate budget, since every event can have an idempotency key.
+    std::int64_t keys_left_ = 0; // Separate, since every event can have an idempotency key.
     std::optional<std::int64_t> journal_position_;
     std::int64_t unsaved_journal_rows_ = 0;
 };

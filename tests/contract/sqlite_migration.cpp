@@ -111,10 +111,10 @@ BOOST_AUTO_TEST_CASE(objects_of_the_user_survive_and_their_triggers_do_not_fire)
     run(R"(
         CREATE TABLE streamld_audit (name TEXT REFERENCES streamld_stream (name) ON DELETE CASCADE);
         INSERT INTO streamld_audit VALUES ('a');
-        CREATE VIEW heads AS SELECT name, head FROM streamld_stream;
+        CREATE VIEW heads AS SELECT name, head FROM streamld_stream WHERE last_event_at > 0;
         CREATE VIEW broken AS SELECT * FROM dropped_long_ago;
-        CREATE INDEX "my ""index" ON streamld_event (created_at);
-        CREATE TRIGGER made AFTER INSERT ON Streamld_Stream
+        CREATE INDEX "my ""index" ON streamld_event (is_checked);
+        CREATE TRIGGER made AFTER INSERT ON Streamld_Stream WHEN NEW.changed >= 0
         BEGIN INSERT INTO streamld_audit VALUES (NEW.name); END;
         CREATE TRIGGER guard INSTEAD OF INSERT ON streamld_delete BEGIN SELECT RAISE(ABORT, 'no'); END;
         ALTER TABLE streamld_stream ADD note TEXT;
@@ -129,6 +129,26 @@ BOOST_AUTO_TEST_CASE(objects_of_the_user_survive_and_their_triggers_do_not_fire)
     BOOST_TEST(
         value("SELECT count(*) FROM sqlite_schema WHERE name IN ('guard', 'my \"index')") == "2"
     );
+}
+
+BOOST_AUTO_TEST_CASE(trigger_on_the_events_can_still_publish) {
+    run("CREATE TRIGGER echo AFTER INSERT ON streamld_event WHEN NEW.payload = '3' "
+        "BEGIN INSERT INTO streamld_publish (stream, payload) VALUES ('b', '0'); END");
+    store_fixture store(path);
+
+    store.publish("a", "3");
+
+    BOOST_TEST(journal_story(store) == "a1 b1 a2 b2 a3 ");
+}
+
+BOOST_AUTO_TEST_CASE(large_events_reuse_the_space_of_the_old_table) {
+    run("INSERT INTO streamld_publish (stream, content_type, payload) "
+        "SELECT 'a', 'a/b', zeroblob(20000) FROM streamld_position");
+    const auto before = std::filesystem::file_size(path);
+
+    migrate(path);
+
+    BOOST_TEST(std::filesystem::file_size(path) < before * 5 / 4);
 }
 
 BOOST_AUTO_TEST_CASE(journal_gets_what_happened_while_its_triggers_were_missing) {

@@ -177,6 +177,9 @@ public:
     [[nodiscard]] std::int64_t integer_of(std::string_view sql);
     [[nodiscard]] std::string text_of(std::string_view sql);
 
+    /// The number of rows that the last statement changed.
+    [[nodiscard]] std::int64_t changes() const noexcept;
+
     [[nodiscard]] bool is_in_transaction() const noexcept;
 
     /// As of the last statement that read a table. Cheap.
@@ -196,7 +199,6 @@ public:
 
 private:
     void open(const std::string& path, int flags, const char* vfs);
-    [[nodiscard]] std::int64_t changes() const noexcept;
     static int on_busy(void* self, int tries);
 
     sqlite3* raw_ = nullptr;

@@ -188,6 +188,8 @@ CREATE TABLE streamld_key_expiry (
     PRIMARY KEY (stream, key)
 ) WITHOUT ROWID;
 
+CREATE INDEX streamld_key_expiry_due ON streamld_key_expiry (expires_at);
+
 -- Reserved for the saved positions of consumers that read a pattern.
 CREATE TABLE streamld_pattern_consumer (
     pattern TEXT NOT NULL COLLATE BINARY,
@@ -222,7 +224,7 @@ SELECT 1 + max(
 CREATE VIEW streamld_staged AS
 SELECT
     s.id AS stream, s.name, e.id, e.created_at, e.millisecond, e.is_snapshot, e.content_type, e.key, e.attributes,
-    e.payload, e.token, e.fingerprint, e.first
+    e.payload, e.token, e.fingerprint, e.first, e.slot
 FROM streamld_stream AS s
 CROSS JOIN streamld_staged_event AS e
 WHERE s.staged_count > 0 AND e.slot IN (
@@ -344,7 +346,8 @@ BEGIN
     UPDATE streamld_stream SET epoch = '000000' || lower(hex(randomblob(5))) WHERE id = NEW.id;
 END;
 
--- Creates a stream unless it exists. A recreated stream continues after its old head.
+-- Creates a stream unless it exists. A recreated stream continues after its old head. Callers must check the result,
+-- because SQLite silently skips a trigger that is already running.
 CREATE VIEW streamld_create (stream) AS SELECT NULL;
 
 CREATE TRIGGER streamld_create_insert INSTEAD OF INSERT ON streamld_create
@@ -402,6 +405,8 @@ FROM streamld_wrapped_staged;
 CREATE TRIGGER streamld_publish_insert INSTEAD OF INSERT ON streamld_publish
 BEGIN
     INSERT INTO streamld_create VALUES (NEW.stream);
+    SELECT RAISE(ABORT, 'streamld: a trigger on streamld_stream cannot create another stream')
+    WHERE NOT EXISTS (SELECT 1 FROM streamld_stream WHERE name = NEW.stream);
     SELECT RAISE(ABORT, 'streamld: the key must be NULL or a text of 1 to 512 bytes')
     WHERE NEW.key IS NOT NULL AND (typeof(NEW.key) <> 'text' OR length(CAST(NEW.key AS BLOB)) NOT BETWEEN 1 AND 512);
     INSERT INTO streamld_check_text VALUES ('key', NEW.key);
@@ -536,6 +541,8 @@ SELECT name FROM streamld_stream WHERE is_closed;
 CREATE TRIGGER streamld_close_insert INSTEAD OF INSERT ON streamld_close
 BEGIN
     INSERT INTO streamld_create VALUES (NEW.stream);
+    SELECT RAISE(ABORT, 'streamld: a trigger on streamld_stream cannot create another stream')
+    WHERE NOT EXISTS (SELECT 1 FROM streamld_stream WHERE name = NEW.stream);
     INSERT INTO streamld_promote SELECT id FROM streamld_stream WHERE name = NEW.stream AND NOT is_closed;
 
     INSERT INTO streamld_add_entry
@@ -579,34 +586,40 @@ END;
 
 -- ---------------------------------------------------------------- reading
 
--- The first branch skips from key to key in the index. The unary plus removes the column's affinity, which would keep
--- SQLite from using that index. The second branch adds the keys that have staged events.
+-- `e` has the keys without staged events, found by skipping from key to key in the index. The unary plus removes the
+-- column's affinity, which would keep SQLite from using that index. `g` has the other keys. The view is not a UNION,
+-- because SQLite would compute that for all streams in a join with an aggregate.
 CREATE VIEW streamld_latest (stream, sequence, key, payload, content_type, is_snapshot, created_at, deleted) AS
 SELECT
-    s.name, e.id & 1099511627775, e.key, e.payload, coalesce(e.content_type, 'application/json'), e.is_snapshot,
-    e.created_at, e.content_type IS 'application/vnd.streamld.tombstone+json'
+    s.name,
+    coalesce(e.id, g.id) & 1099511627775,
+    CAST(coalesce(e.key, g.key) AS TEXT),
+    coalesce(e.payload, g.payload),
+    coalesce(e.content_type, g.content_type, 'application/json'),
+    CAST(coalesce(e.is_snapshot, g.is_snapshot) AS INTEGER),
+    CAST(coalesce(e.created_at, g.created_at) AS INTEGER),
+    coalesce(e.content_type, g.content_type) IS 'application/vnd.streamld.tombstone+json'
 FROM streamld_stream AS s
-CROSS JOIN streamld_event AS e
-WHERE e.id IN (
-        WITH RECURSIVE keys (key) AS (
-            SELECT ''
-            UNION ALL
-            SELECT (SELECT min(n.key) FROM streamld_event AS n WHERE n.id >> 40 = +s.id AND n.key > keys.key)
-            FROM keys
-            WHERE keys.key IS NOT NULL)
-        SELECT (
-            SELECT max(n.id)
-            FROM streamld_event AS n
-            WHERE n.id >> 40 = +s.id AND n.key = k.key AND n.id > (s.id << 40) + coalesce(s.kept_after, s.horizon))
-        FROM (SELECT key FROM keys EXCEPT SELECT g.key FROM streamld_staged AS g WHERE g.stream = s.id) AS k)
-    AND (e.content_type IS NOT 'application/vnd.streamld.tombstone+json' OR e.id & 1099511627775 > s.purged_through)
-UNION ALL
-SELECT
-    name, id & 1099511627775, key, payload, coalesce(content_type, 'application/json'), is_snapshot,
-    created_at, content_type IS 'application/vnd.streamld.tombstone+json'
-FROM streamld_staged AS g
-WHERE key IS NOT NULL
-    AND NOT EXISTS (SELECT 1 FROM streamld_staged AS n WHERE n.stream = g.stream AND n.key = g.key AND n.id > g.id);
+CROSS JOIN (SELECT 0 AS is_staged UNION SELECT 1) AS part
+LEFT JOIN streamld_event AS e ON e.id IN (
+    WITH RECURSIVE keys (key) AS (
+        SELECT '' WHERE NOT part.is_staged
+        UNION ALL
+        SELECT (SELECT min(n.key) FROM streamld_event AS n WHERE n.id >> 40 = +s.id AND n.key > keys.key)
+        FROM keys
+        WHERE keys.key IS NOT NULL)
+    SELECT (
+        SELECT max(n.id)
+        FROM streamld_event AS n
+        WHERE n.id >> 40 = +s.id AND n.key = k.key AND n.id > (s.id << 40) + coalesce(s.kept_after, s.horizon))
+    FROM (SELECT key FROM keys EXCEPT SELECT key FROM streamld_staged WHERE NOT part.is_staged AND stream = s.id) AS k)
+LEFT JOIN streamld_staged_event AS g ON g.slot IN (
+    SELECT max(n.slot)
+    FROM streamld_staged AS n
+    WHERE part.is_staged AND n.stream = s.id AND n.key IS NOT NULL
+    GROUP BY n.key)
+WHERE coalesce(e.id, g.id) IS NOT NULL
+    AND (e.content_type IS NOT 'application/vnd.streamld.tombstone+json' OR e.id & 1099511627775 > s.purged_through);
 
 -- ---------------------------------------------------------------- rules
 
