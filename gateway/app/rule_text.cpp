@@ -25,6 +25,8 @@ using retention::rule_limits;
 
 std::int64_t parse_seconds_limit(const rule_limit& limit, std::string_view text) {
     const auto duration = parse_duration(text);
+    if (!duration && api::parse_offset(text))
+        reject_limit(limit, duration_error(text, "with a unit"));
     if (!duration || duration->count() % 1000 != 0 || duration->count() / 1000 > store::offset_max)
         reject_limit(limit, duration_error(text, "in whole seconds, less than 2^53"));
     return duration->count() / 1000;
@@ -71,14 +73,16 @@ std::string limit_text(const rule_limit& limit, std::int64_t value) {
 }
 
 void take_rule_word(std::string_view text, store::retention_rule& to) {
-    const auto* const flag = std::ranges::find(rule_flags, text, &rule_flag::word);
+    const auto equals = text.find('=');
+    const auto name = text.substr(0, equals);
+    const auto* const flag = std::ranges::find(rule_flags, name, &rule_flag::word);
     if (flag != rule_flags.end()) {
+        if (equals != std::string_view::npos)
+            throw std::invalid_argument(std::string(name) + " takes no value");
         to.*flag->value = true;
         return;
     }
-    const auto equals = text.find('=');
-    const auto* const limit =
-        std::ranges::find(rule_limits, text.substr(0, equals), &rule_limit::word);
+    const auto* const limit = std::ranges::find(rule_limits, name, &rule_limit::word);
     if (limit == rule_limits.end() || equals == std::string_view::npos)
         throw std::invalid_argument(
             "'" + std::string(text) +

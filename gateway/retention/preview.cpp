@@ -107,6 +107,8 @@ boost::asio::awaitable<std::optional<stream_preview>> preview_stream(
     result.kept_events = stream.bounds.head - horizon;
     result.held_events = unguarded_horizon - horizon;
     result.keeps_latest = rule.keep_latest && !wanted.deletes;
+    result.removes_kept =
+        wanted.removes() && !result.keeps_latest && stream.bounds.floor() < stream.bounds.horizon;
     result.expires = wanted.deletes;
     result.is_expiry_held = by_limits.deletes && !wanted.deletes;
     const auto consumers = co_await engine.consumers(stream.stream, deadline);

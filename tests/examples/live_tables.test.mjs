@@ -25,7 +25,11 @@ describe("the guide to live tables", () => {
     const bothShow = (prices) => Promise.all(tabs.map((tab) => showsRows(tab, prices)));
     await bothShow({ milk: 1, tea: 3 });
 
+    await guide.run({ until: "Delete a row" });
+    await bothShow({ coffee: 5, milk: 1, tea: 3 });
     await guide.run({ until: "Limit the size of the stream" });
+    await bothShow({ milk: 1, tea: 3 });
+    await save(first, "coffee", "5");
     await bothShow({ coffee: 5, milk: 1, tea: 3 });
     await first.getByRole("row", { name: "coffee" }).getByRole("button").click();
     await bothShow({ milk: 1, tea: 3 });

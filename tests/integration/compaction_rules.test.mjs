@@ -37,6 +37,29 @@ describe("a retention rule", { concurrency: 4 }, () => {
     assert.deepEqual(await latestOf(gateway, "plain"), [4]);
   });
 
+  test("reports in its preview that it would delete kept events, as streamld delete does", async () => {
+    const reportsKept = async (command, ...words) =>
+      /compaction has kept.* would also be deleted/.test((await runToEnd([command, "previewed", ...words, "--url", gateway.base])).stdout);
+    await writeKeys(gateway, "previewed", "abcd");
+    await call(gateway, "DELETE", at("previewed", "/events?through=1"));
+    assert.ok(!(await reportsKept("delete")));
+    assert.ok(!(await reportsKept("retention", "--count", "0", "--dry-run")));
+    await compact(gateway, "previewed", 2);
+    assert.ok(await reportsKept("retention", "--count", "0", "--dry-run"));
+    assert.ok(!(await reportsKept("retention", "--count", "0", "--keep-latest", "--dry-run")));
+    assert.ok(!(await reportsKept("retention", "--count", "2", "--dry-run")));
+    await compact(gateway, "previewed");
+    assert.ok(await reportsKept("delete"));
+    assert.deepEqual(await latestOf(gateway, "previewed"), [2, 3, 4]);
+  });
+
+  test("can have tombstoneAge without keepLatest, as in SQL", async () => {
+    await setRule(gateway, "aged", { count: 5, tombstoneAge: 60 });
+    const { json } = await call(gateway, "GET", at("aged", "/retention"));
+    assert.equal(json.tombstoneAge, 60);
+    assert.deepEqual((await call(gateway, "PUT", at("aged", "/retention"), { body: JSON.stringify(json) })).json, json);
+  });
+
   test("with keepFromSnapshot trims up to the newest snapshot, as its preview says", async () => {
     await fill(gateway, "doc", 3);
     await publish(gateway, "doc", 1, { query: "?snapshot=true" });
@@ -70,7 +93,7 @@ describe("a retention rule", { concurrency: 4 }, () => {
     const { json } = await put({ count: 5 });
     assert.equal(json.warnings.length, 1);
     assert.deepEqual((await put(json)).json, json);
-    for (const rule of [{ keepLatest: 1 }, { keepFromSnapshot: "yes" }, { tombstoneAge: 5 }, { keepLatest: true, tombstoneAge: -1 }])
+    for (const rule of [{ keepLatest: 1 }, { keepFromSnapshot: "yes" }, { keepLatest: true, tombstoneAge: -1 }])
       assertProblem(await put(rule), 400, "invalid-payload");
     assert.match((await retention("checked", "--keep-latest", "--tombstone-age", "1h")).stderr, /requires a limit/);
     assert.match((await retention("checked", "--count", "1", "--tombstone-age", "1h")).stderr, /requires --keep-latest/);

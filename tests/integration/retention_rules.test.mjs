@@ -134,7 +134,8 @@ describe("rules of retention", { concurrency: 2 }, () => {
 
     const faulty = {
       a: /needs a limit/,
-      "b?age=7": /age must be a duration/,
+      "b?age=7": /age must be a duration with a unit/,
+      "p?count=1&keep-latest=true": /keep-latest takes no value/,
       "c*d?count=1": /only end a prefix/,
       "e?expire-at=15m": /must be a time/,
       "f?size=1": /'size=1' is not a limit/,

@@ -85,8 +85,6 @@ store::retention_rule read_rule(store::retention_scope scope, std::string_view b
     rule.scope = std::move(scope);
     for (const auto& member : *members)
         read_rule_member(member, rule);
-    if (rule.tombstone_age && !rule.keep_latest)
-        throw problem(kind::invalid_payload, "`tombstoneAge` requires `keepLatest`");
     return rule;
 }
 

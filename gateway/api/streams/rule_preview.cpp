@@ -28,6 +28,7 @@ void append_stream_preview(
         .number("kept", preview.kept_events)
         .number("held", preview.held_events);
     if (preview.keeps_latest) object.boolean("keepLatest", true);
+    if (preview.removes_kept) object.boolean("removesKept", true);
     if (preview.expires) object.boolean("expires", true);
     if (preview.is_expiry_held) object.boolean("expiryHeld", true);
     object.raw("consumers", consumers + ']').close();

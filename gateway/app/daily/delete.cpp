@@ -30,14 +30,28 @@ constexpr std::string_view delete_help =
     "  --yes             delete the stream\n"
     "  --even-unhandled  delete it even if a consumer has not processed all events\n";
 
+/// Only a trim's dry run reports kept events. Returns false if the gateway refuses the dry run, so
+/// that the rest of the preview does not require the permission to trim.
+bool has_kept_events(remote::connection& gateway, const std::string& stream, std::int64_t head) {
+    remote::request trim;
+    trim.method = "DELETE";
+    trim.path = stream_path(stream, "/events?dry-run=true&through=") + std::to_string(head);
+    const remote::response answer = gateway.send(trim);
+    return answer.status == 200 && object_of(answer, gateway.where()).contains("removesKept");
+}
+
 void tell_what_would_go(remote::connection& gateway, const std::string& stream) {
     remote::request about;
     about.path = stream_path(stream);
-    const std::int64_t events = ask(gateway, about).at("count").as_int64();
+    const boost::json::object info = ask(gateway, about);
+    const std::int64_t events = info.at("count").as_int64();
+    const std::int64_t head = info.at("head").as_int64();
     about.path = stream_path(stream, "/consumers");
     const boost::json::object list = ask(gateway, about);
 
     std::cout << stream << " would be deleted, with " << counted(events, "event") << "\n";
+    if (events < head && has_kept_events(gateway, stream, head))
+        std::cout << "events that compaction has kept would also be deleted\n";
     for (const boost::json::value& each : list.at("consumers").as_array())
         if (each.at("lag").as_int64() > 0)
             std::cout << "consumer " << std::string_view{each.at("consumer").as_string()}

@@ -21,7 +21,7 @@ constexpr std::string_view read_help =
     "usage: streamld read STREAM [options]\n"
     "\n"
     "Prints the stored events of a stream, oldest first, and exits. To wait for new events, use\n"
-    "`streamld tail`.\n"
+    "`streamld tail`. Events that compaction has kept are printed only with --latest.\n"
     "\n"
     "--after and --consumer set a starting point. If events after that point were deleted,\n"
     "the command reports them on standard error, prints the remaining events and exits with\n"

@@ -47,7 +47,7 @@ constexpr std::string_view retention_help =
     "  --tombstone-age DURATION\n"
     "                           with --keep-latest, keep tombstones this long (default: 24h)\n"
     "  --keep-from-snapshot     keep the newest snapshot and all later events, even if they\n"
-    "                           exceed a limit\n"
+    "                           exceed a limit; a stream without a snapshot is trimmed as usual\n"
     "  --keep-all               set a rule without limits, so that no broader prefix rule\n"
     "                           applies to STREAMS\n"
     "  --remove                 remove the rule; a broader prefix rule may then apply instead\n"
@@ -74,7 +74,7 @@ std::optional<new_rule> read_new_rule(const daily_words& words) {
     for (const auto& flag : retention::rule_flags) {
         const std::string option(flag.word);
         if (!words.has(option.c_str())) continue;
-        if (!has_limit) throw wrong_call("--" + option + " requires a limit, such as --count 0");
+        if (!has_limit) throw wrong_call("--" + option + " requires a limit, such as --count 1000");
         limits[flag.member] = true;
     }
     if (limits.empty() && !words.has("keep-all")) return std::nullopt;

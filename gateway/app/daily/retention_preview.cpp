@@ -106,6 +106,9 @@ std::string preview_text(const retention_preview& preview) {
             " would be deleted now.\n";
     if (preview.count("keepLatest") > 0)
         text += "Of these, the newest event of each key would be kept for from=latest.\n";
+    if (const std::int64_t compacted = preview.count("removesKept"); compacted > 0)
+        text += "Events that compaction has kept in " + counted(compacted, "stream") +
+                " would also be deleted.\n";
     if (const std::int64_t held = preview.sum("held"); held + preview.count("expiryHeld") > 0)
         text += "Consumers hold back the deletion of " +
                 events_and_streams(held, preview.count("expiryHeld")) + ".\n";

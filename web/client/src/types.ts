@@ -311,7 +311,7 @@ export interface Retention {
   readonly guardConsumers?: boolean;
   /** Keep the newest event of each key for `from: "latest"`, even if it exceeds a limit. */
   readonly keepLatest?: boolean;
-  /** With `keepLatest`, keep tombstones until they are this many seconds old. The default is 86,400 (one day). */
+  /** During compaction, keep tombstones until they are this many seconds old. The default is 86,400 (one day). */
   readonly tombstoneAge?: number;
   /** Keep the newest snapshot and all later events, even if they exceed a limit. */
   readonly keepFromSnapshot?: boolean;
