@@ -14,7 +14,7 @@ inline constexpr std::size_t staged_group_streams_min = 4;
 inline constexpr std::int64_t staged_commit_events_max = 16; // Of one stream.
 inline constexpr std::int64_t staged_stream_events_max = 128;
 inline constexpr std::size_t staged_payload_bytes_max = 2048;
-inline constexpr std::int64_t staged_rows_target = 32768;
+inline constexpr std::int64_t staged_rows_target = 65536;
 inline constexpr std::int64_t staged_seconds_max = 10;
 
 /// The stream's staged events in the given range, in ascending order.

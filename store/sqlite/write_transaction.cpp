@@ -29,6 +29,9 @@ write_transaction::write_transaction(
       db_(open_connection(settings, false, std::move(how_long))), streams_(*db_),
       sweeper_(*db_, plan.streams) {
     sqlite3_wal_hook(db_->raw(), &write_transaction::on_wal, this);
+    // After a page split, SQLite's commit visits every cached page, so a small cache is faster. A
+    // large transaction can still keep 16 MB in memory.
+    db_->execute("PRAGMA cache_size = -4000; PRAGMA cache_spill = 4000");
     if (stored_format(*db_) != current_format) return;
     sweeper_.find_work();
     schedule_drain(db_->integer("SELECT created_at FROM streamld_staged_event ORDER BY slot LIMIT 1"
