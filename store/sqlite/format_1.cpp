@@ -291,7 +291,8 @@ error migration_required(const std::string& path, const std::string& reason) {
     return error(
         errc::foreign,
         path + " is in storage format 1 and must be migrated" + reason +
-            ". Stop all older gateways, make a backup, and run: streamld migrate " + path
+            ". Stop all older gateways, make a backup, and run: streamld migrate " + path +
+            " (if this file is a backup, migrate a copy of it)"
     );
 }
 

@@ -62,7 +62,8 @@ error migration_required(const operator_session& db, const std::string& reason) 
     return db.refusal(
         errc::foreign,
         "the store has format 1" + reason +
-            ". Stop all older gateways, and run `streamld migrate STORE` as the owner of the schema"
+            ". Stop all older gateways, make a backup, and run `streamld migrate STORE` as the "
+            "owner of the schema"
     );
 }
 

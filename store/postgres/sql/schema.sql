@@ -1161,7 +1161,7 @@ BEGIN
         RAISE EXCEPTION 'streamld: expire_at is in milliseconds since 1970, not in seconds'
             USING ERRCODE = 'invalid_parameter_value';
     ELSIF prefix COLLATE "C" LIKE '%*' THEN
-        RAISE EXCEPTION 'streamld: a prefix is no pattern; leave out the *'
+        RAISE EXCEPTION 'streamld: a prefix is not a pattern; leave out the *'
             USING ERRCODE = 'invalid_parameter_value';
     END IF;
     INSERT INTO streamld.retention_rule (
@@ -1204,7 +1204,7 @@ AS $$
 BEGIN
     PERFORM streamld.check_scope(stream, prefix);
     IF prefix COLLATE "C" LIKE '%*' THEN
-        RAISE EXCEPTION 'streamld: a prefix is no pattern; leave out the *'
+        RAISE EXCEPTION 'streamld: a prefix is not a pattern; leave out the *'
             USING ERRCODE = 'invalid_parameter_value';
     ELSIF schema IS NULL OR octet_length(schema) > 262144 THEN
         RAISE EXCEPTION 'streamld: a schema is JSON text of at most 256 KiB'
