@@ -87,4 +87,15 @@ BOOST_AUTO_TEST_CASE(nothing_is_published_behind_an_end) {
     BOOST_TEST(client.value("SELECT count(*) FROM streamld.event") == "1");
 }
 
+BOOST_AUTO_TEST_CASE(trigger_on_the_events_can_close_their_stream) {
+    client.run("CREATE FUNCTION close_a() RETURNS trigger LANGUAGE plpgsql AS "
+               "$$ BEGIN PERFORM streamld.close('a'); RETURN NULL; END $$;"
+               "CREATE TRIGGER close_a AFTER INSERT ON streamld.event EXECUTE FUNCTION close_a()");
+
+    store.publish("a", "1");
+
+    BOOST_TEST(store.info("a")->bounds.head == 1);
+    BOOST_TEST(store.info("a")->bounds.is_closed);
+}
+
 BOOST_AUTO_TEST_SUITE_END()

@@ -632,6 +632,18 @@ BEGIN
     END LOOP;
 
     IF heads <> old_heads THEN
+        -- The heads come first, because a user's trigger on the events could update them and invalidate head_rows.
+        WITH advanced AS (
+            UPDATE streamld.stream_head AS h
+            SET head = u.head, generation = u.head / 32, last_event_at = now_ms / 1000
+            FROM (SELECT unnest(head_rows), unnest(old_heads), unnest(heads)) AS u (head_row, old_head, head)
+            WHERE h.ctid = u.head_row AND u.head > u.old_head
+            RETURNING h.stream_id, u.old_head, u.head
+        )
+        INSERT INTO streamld.journal_queue (stream_ids, afters, throughs, kind)
+        SELECT array_agg(stream_id), array_agg(old_head), array_agg(head), 0
+        FROM advanced;
+
         -- In FROM, unnest() would copy the payloads to a temporary file.
         INSERT INTO streamld.event (
             stream_id, sequence, created_at, millisecond, is_snapshot, content_type, key, payload, attributes, has_json_wrapper
@@ -643,17 +655,6 @@ BEGIN
                 unnest(p_keys), unnest(p_payloads), unnest(p_attributes), unnest(p_json_wrappers)
         ) AS u (publish, ordinal, is_snapshot, content_type, key, payload, attributes, has_json_wrapper)
         WHERE firsts[u.publish] > 0;
-
-        WITH advanced AS (
-            UPDATE streamld.stream_head AS h
-            SET head = u.head, generation = u.head / 32, last_event_at = now_ms / 1000
-            FROM (SELECT unnest(head_rows), unnest(old_heads), unnest(heads)) AS u (head_row, old_head, head)
-            WHERE h.ctid = u.head_row AND u.head > u.old_head
-            RETURNING h.stream_id, u.old_head, u.head
-        )
-        INSERT INTO streamld.journal_queue (stream_ids, afters, throughs, kind)
-        SELECT array_agg(stream_id), array_agg(old_head), array_agg(head), 0
-        FROM advanced;
     END IF;
 
     IF closing IS NOT NULL THEN
