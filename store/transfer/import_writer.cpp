@@ -114,10 +114,7 @@ void import_writer::add_entry(
 }
 
 void import_writer::write_batch() {
-    if (!std::exchange(is_in_transaction_, true)) {
-        to_.begin();
-        keeps_positions_ = keeps_positions_ && to_.journal().head == committed_head_;
-    }
+    if (!std::exchange(is_in_transaction_, true)) to_.begin();
     to_.write(std::exchange(batch_, {}));
     piece_indexes_.clear();
     batch_bytes_ = 0;
@@ -125,6 +122,9 @@ void import_writer::write_batch() {
 
 void import_writer::commit() {
     write_batch();
+    // On Postgres, this blocks pattern reads until the commit, so it must follow any wait for a
+    // stream.
+    keeps_positions_ = keeps_positions_ && to_.journal().head == committed_head_;
     if (!keeps_positions_)
         for (journal_entry& entry : entries_)
             entry.position = 0;
