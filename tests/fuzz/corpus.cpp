@@ -1,6 +1,6 @@
 #include "fuzz/corpus.hpp"
 
-#include "store/encoding.hpp"
+#include "store/common/encoding.hpp"
 
 #include <fstream>
 #include <sstream>
