@@ -52,7 +52,10 @@ void stream_cache::add(cached_stream& stream, const checked_append& publish) {
     stream.pending_events += std::ssize(publish.request.events);
     stream.has_pending_close |= publish.request.closes;
     const std::string& key = publish.request.idempotency_key;
-    if (!key.empty()) recent_keys(stream).push_back(std::hash<std::string>()(key));
+    if (key.empty()) return;
+    const std::size_t hash = std::hash<std::string>()(key);
+    recent_keys(stream).push_back(hash);
+    if (stream.all_keys) stream.all_keys->add(hash);
 }
 
 std::vector<std::size_t>& stream_cache::recent_keys(cached_stream& stream) {
@@ -60,10 +63,29 @@ std::vector<std::size_t>& stream_cache::recent_keys(cached_stream& stream) {
     return *stream.recent_keys;
 }
 
-void stream_cache::merge_key(cached_stream& stream, const std::string& idempotency_key) {
-    const auto& hashes = recent_keys(stream);
+bool stream_cache::prepare_key_lookup(cached_stream& stream, const std::string& idempotency_key) {
     const std::size_t hash = std::hash<std::string>()(idempotency_key);
+    if (stream.all_keys && !stream.all_keys->may_contain(hash)) return false;
+    const auto& hashes = recent_keys(stream);
     if (std::find(hashes.begin(), hashes.end(), hash) != hashes.end()) merge(stream);
+    // A lookup costs about as much as scanning 16 keys, so the filter is loaded once the lookups
+    // have cost more than that scan. A stream has at most as many keys as it has had events.
+    if (stream.head() > key_filter::useful_keys_max)
+        stream.all_keys.reset();
+    else if (!stream.all_keys && ++stream.key_lookups > 8 + stream.head() / 16)
+        load_key_filter(stream);
+    return true;
+}
+
+void stream_cache::load_key_filter(cached_stream& stream) {
+    auto filter = std::make_unique<key_filter>();
+    for (const std::size_t hash : recent_keys(stream))
+        filter->add(hash);
+    const auto row =
+        db_.query("SELECT token FROM streamld_idempotency WHERE stream = ?1", stream.row.id);
+    while (row->step())
+        filter->add(std::hash<std::string_view>()(row->bytes(0)));
+    stream.all_keys = std::move(filter);
 }
 
 void stream_cache::merge(cached_stream& stream) {

@@ -5,6 +5,7 @@
 
 #include "store/common/publishing.hpp"
 #include "store/sqlite/event_inserter.hpp"
+#include "store/sqlite/key_filter.hpp"
 
 #include <unordered_map>
 
@@ -18,6 +19,8 @@ struct cached_stream {
     bool may_be_copy = true; // Until the first write has checked for a mirror's mark.
     // The hashes of the pending and staged idempotency keys. They are loaded on first use.
     std::optional<std::vector<std::size_t>> recent_keys;
+    std::unique_ptr<key_filter> all_keys; // Null unless the stream is short and often uses keys.
+    std::int64_t key_lookups = 0;         // Those made without all_keys.
 
     [[nodiscard]] offset_t head() const noexcept { return row.info.bounds.head + pending_events; }
 
@@ -44,8 +47,9 @@ public:
     /// Writes all of the stream's events to streamld_event.
     void merge(cached_stream& stream);
 
-    /// Makes sure that streamld_idempotency has this key if the stream has used it.
-    void merge_key(cached_stream& stream, const std::string& idempotency_key);
+    /// Returns false if the stream has certainly not used this key. Otherwise, it makes sure that
+    /// streamld_idempotency has the key if the stream has used it.
+    bool prepare_key_lookup(cached_stream& stream, const std::string& idempotency_key);
 
     void delete_stream(const std::string& name);
 
@@ -70,6 +74,7 @@ private:
 
     void take_change();
     std::vector<std::size_t>& recent_keys(cached_stream& stream);
+    void load_key_filter(cached_stream& stream);
     [[nodiscard]] bool should_stage(const cached_stream& stream) const;
     void write_events(cached_stream& stream);
 

@@ -97,7 +97,7 @@ write_transaction::find_original(cached_stream& stream, const checked_append& pu
         SELECT first, last, created_at, fingerprint
         FROM streamld_idempotency
         WHERE stream = ?1 AND token = ?2)";
-    streams_.merge_key(stream, publish.request.idempotency_key);
+    if (!streams_.prepare_key_lookup(stream, publish.request.idempotency_key)) return std::nullopt;
     const auto row = db_->query(sql, stream.row.id, publish.request.idempotency_key);
     if (!row->step()) return std::nullopt;
     const append_outcome original{row->integer(0), row->integer(1), row->integer(2), true};

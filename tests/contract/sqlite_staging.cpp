@@ -124,6 +124,26 @@ BOOST_AUTO_TEST_CASE(another_engine_finds_a_staged_idempotency_key) {
     BOOST_TEST(retry.first == 3);
 }
 
+BOOST_AUTO_TEST_CASE(key_filter_hides_no_key_from_before_or_after_it_was_loaded) {
+    for (int key = 0; key < 200; ++key)
+        store.append(once(std::to_string(key), "3"));
+
+    for (int key = 0; key < 200; ++key)
+        BOOST_TEST(store.append(once(std::to_string(key), "3")).first == 3 + key);
+}
+
+BOOST_AUTO_TEST_CASE(key_filter_hides_no_key_that_plain_sql_has_used) {
+    for (int key = 0; key < 20; ++key)
+        store.append(once("before" + std::to_string(key), "3"));
+    client.run("INSERT INTO streamld_publish_once (stream, idempotency_key, payload) "
+               "VALUES ('s0', 'a', '3'), ('s0', 'b', '3')");
+
+    BOOST_TEST(store.append(once("a", "3")).replayed);
+    for (int key = 0; key < 20; ++key)
+        store.append(once("after" + std::to_string(key), "3"));
+    BOOST_TEST(store.append(once("b", "3")).replayed);
+}
+
 BOOST_AUTO_TEST_CASE(staged_idempotency_key_refuses_another_event) {
     store.append(once("k", "3"));
 
