@@ -185,6 +185,7 @@ void fanout::committed(std::span<const committed_append> appends) noexcept {
     for (const committed_append& append : appends) {
         std::vector<encoding_run>* runs = encoder.runs_of(append.stream);
         if (runs == nullptr) {
+            if (!is_followed(append.stream)) continue;
             runs = &encoder.begin(append.stream);
             for (followed& one : followers_of(append.stream))
                 if (one.shards.size() == shards.size())

@@ -38,6 +38,7 @@ void refuse_late(append_list& members, deadline_t now) {
     append_list late;
     for (auto& member : members)
         if (member->deadline <= now) late.push_back(std::move(member));
+    if (late.empty()) return;
     std::erase(members, nullptr);
     refuse(late, std::make_exception_ptr(too_late()));
 }
