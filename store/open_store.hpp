@@ -30,7 +30,7 @@ namespace streamld::store {
 [[nodiscard]] std::unique_ptr<engine>
 open_engine(const std::string& url, const open_options& options, store_observer* observer);
 
-/// `additions`: what a newer version adds to a schema that is there, where the engine has roles.
+/// `additions`: the script that migrates an existing Postgres schema.
 enum class schema_part { tables, tables_and_roles, additions };
 
 /// The engine's schema as SQL for its own shell: what the first open of an empty database does, and

@@ -1,6 +1,6 @@
 #pragma once
-// What a store records about the streams that a mirror has copied into it. Each engine's addition
-// `copies` uses the same names. Exports omit all of it. Constants and pure functions.
+// What a store records about the streams that a mirror has copied into it. Each engine's schema
+// uses the same names. Exports omit all of it. Constants and pure functions.
 
 #include "store/event.hpp"
 

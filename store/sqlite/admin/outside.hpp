@@ -9,9 +9,9 @@
 
 namespace streamld::store::sqlite {
 
-/// For reading alone. Works on a file that cannot be written, too; creates no file that stays, and
-/// leaves a -wal as it is. Refuses what is no file, or no store. A store in format 1 appears
-/// with the tables of the current format.
+/// Opens a store read-only, also if its file is not writable. It leaves no new file behind, and
+/// does not change the WAL. It throws if the path is not a store. A store in format 1 appears with
+/// the tables of the current format.
 [[nodiscard]] std::unique_ptr<connection> open_store_to_read(const std::string& path);
 
 /// Would a gateway start on this file, or make one there? Changes nothing; what is in the way is
