@@ -1,5 +1,5 @@
-#include "app/commands.hpp"
-#include "app/static_runtime.hpp"
+#include "cli/commands.hpp"
+#include "cli/static_runtime.hpp"
 
 #include <span>
 

@@ -4,11 +4,11 @@
 #include "api/exchange/answers.hpp"
 #include "api/exchange/client.hpp"
 #include "api/exchange/credential.hpp"
-#include "api/exchange/event_broker.hpp"
 #include "api/exchange/handlers.hpp"
-#include "api/exchange/negotiation.hpp"
-#include "api/exchange/problem.hpp"
-#include "api/exchange/webhook.hpp"
+#include "api/http/negotiation.hpp"
+#include "api/http/problem.hpp"
+#include "api/publish/event_broker.hpp"
+#include "api/publish/webhook.hpp"
 #include "base/ascii.hpp"
 
 #include <algorithm>

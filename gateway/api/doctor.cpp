@@ -5,7 +5,7 @@
 
 #include "api/exchange/answers.hpp"
 #include "api/exchange/handlers.hpp"
-#include "api/exchange/problem.hpp"
+#include "api/http/problem.hpp"
 #include "base/json_string.hpp"
 #include "base/moment.hpp"
 #include "base/percent_encoding.hpp"

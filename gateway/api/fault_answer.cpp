@@ -1,6 +1,6 @@
 #include "api/fault_answer.hpp"
 
-#include "api/exchange/problem.hpp"
+#include "api/http/problem.hpp"
 #include "base/log.hpp"
 #include "delivery/sse_response.hpp"
 

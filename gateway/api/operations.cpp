@@ -2,8 +2,8 @@
 
 #include "api/exchange/answers.hpp"
 #include "api/exchange/handlers.hpp"
-#include "api/exchange/problem.hpp"
-#include "api/exchange/watched_streams.hpp"
+#include "api/http/problem.hpp"
+#include "api/services/watched_streams.hpp"
 #include "auth/policy.hpp"
 #include "base/json_string.hpp"
 #include "mirror/status.hpp"

@@ -3,9 +3,9 @@
 #include "api/admission.hpp"
 #include "api/exchange/client_log.hpp"
 #include "api/exchange/key_wait.hpp"
-#include "api/exchange/problem.hpp"
 #include "api/exchange/unused_body.hpp"
 #include "api/fault_answer.hpp"
+#include "api/http/problem.hpp"
 
 #include <exception>
 #include <memory>

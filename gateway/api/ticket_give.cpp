@@ -3,8 +3,8 @@
 #include "api/exchange/conditions.hpp"
 #include "api/exchange/credential.hpp"
 #include "api/exchange/handlers.hpp"
-#include "api/exchange/problem.hpp"
 #include "api/exchange/unused_body.hpp"
+#include "api/http/problem.hpp"
 #include "base/json_string.hpp"
 
 #include <string>

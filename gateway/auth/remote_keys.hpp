@@ -1,6 +1,6 @@
 #pragma once
 // The last good keys of a JWKS URL, shared between the shards, which verify tokens and request
-// refreshes, and the one thread that fetches (app/key_refresher.hpp). Any thread; only
+// refreshes, and the one thread that fetches (server/key_refresher.hpp). Any thread; only
 // wait_for_request() blocks.
 
 #include "auth/jwt_key.hpp"

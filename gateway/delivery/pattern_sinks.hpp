@@ -4,7 +4,7 @@
 
 #include "delivery/outbox_outlet.hpp"
 #include "delivery/sse_response.hpp"
-#include "hub/pattern_subscription.hpp"
+#include "hub/pattern/pattern_subscription.hpp"
 #include "net/outbox.hpp"
 #include "net/websocket_connection.hpp"
 

@@ -2,7 +2,7 @@
 
 #include "base/log.hpp"
 #include "hub/hub.hpp"
-#include "hub/pattern_feeds.hpp"
+#include "hub/pattern/pattern_feeds.hpp"
 
 #include <boost/asio/post.hpp>
 

@@ -5,7 +5,7 @@
 // (follow, forget).
 
 #include "base/pattern_index.hpp"
-#include "hub/frame.hpp"
+#include "encoding/frame.hpp"
 #include "store/engine.hpp"
 
 #include <cstddef>

@@ -1,7 +1,7 @@
 #include "hub/gap.hpp"
 
 #include "base/json_string.hpp"
-#include "hub/frame.hpp"
+#include "encoding/frame.hpp"
 
 namespace streamld {
 

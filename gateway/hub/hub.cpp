@@ -3,7 +3,7 @@
 #include "base/job_log.hpp"
 #include "base/nothrow.hpp"
 #include "hub/fanout.hpp"
-#include "hub/pattern_feeds.hpp"
+#include "hub/pattern/pattern_feeds.hpp"
 #include "store/common/copy_marks.hpp"
 
 #include <boost/asio/steady_timer.hpp>

@@ -4,7 +4,7 @@
 // Single thread.
 
 #include "base/nursery.hpp"
-#include "hub/frame.hpp"
+#include "encoding/frame.hpp"
 #include "hub/hub_limits.hpp"
 #include "hub/latest_reads.hpp"
 #include "hub/table_start.hpp"

@@ -4,7 +4,7 @@
 // thread.
 
 #include "base/wakeup.hpp"
-#include "hub/frame.hpp"
+#include "encoding/frame.hpp"
 #include "hub/gap.hpp"
 #include "metrics/probes.hpp"
 

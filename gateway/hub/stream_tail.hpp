@@ -4,8 +4,8 @@
 // thread.
 
 #include "base/wakeup.hpp"
+#include "encoding/frame.hpp"
 #include "hub/cursor.hpp"
-#include "hub/frame.hpp"
 #include "store/cursor_verdict.hpp"
 
 #include <cstddef>

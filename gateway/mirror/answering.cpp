@@ -1,7 +1,7 @@
 #include "mirror/answering.hpp"
 
 #include "base/name_pattern.hpp"
-#include "hub/journal_slice.hpp"
+#include "hub/pattern/journal_slice.hpp"
 #include "mirror/digest.hpp"
 
 #include <algorithm>

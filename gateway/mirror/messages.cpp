@@ -1,6 +1,6 @@
 #include "mirror/messages.hpp"
 
-#include "hub/journal_position.hpp"
+#include "hub/pattern/journal_position.hpp"
 #include "mirror/settings.hpp"
 
 #include <boost/json/parser.hpp>

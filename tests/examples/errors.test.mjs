@@ -13,7 +13,7 @@ const read = (file) => readFile(new URL(`../../${file}`, import.meta.url), "utf8
 const markdown = await read(path);
 
 test("the summary and the sections cover exactly the gateway's errors", async () => {
-  const source = await read("gateway/api/exchange/problem_kinds.cpp");
+  const source = await read("gateway/api/http/problem_kinds.cpp");
   const kinds = [...source.matchAll(/\{kind::\w+,\s+"([a-z-]+)",\s+(\d+),/g)];
   const rows = [...markdown.matchAll(/^\| \[`([a-z-]+)`\]\(#\1\) \| (\d+)/gm)];
   const sections = [...markdown.matchAll(/^### ([a-z-]+)$(?:(?!^#)[\s\S])*"type": "\/problems\/\1"/gm)];

@@ -2,8 +2,8 @@
 // folder. It has its usual threads; one other thread calls it.
 #pragma once
 
-#include "app/gateway.hpp"
-#include "app/open_addresses.hpp"
+#include "server/gateway.hpp"
+#include "server/open_addresses.hpp"
 #include "support/temp_dir.hpp"
 
 #include <thread>

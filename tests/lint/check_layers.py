@@ -2,13 +2,17 @@
 """Which folder may include which. The table below is the rule; CONTRIBUTING.md explains it."""
 
 import re
+from graphlib import TopologicalSorter
 
 from sources import ROOT, cpp_files, finish
 
-API = {
-    "delivery", "mirror", "retention", "schemas", "schemas/checker", "hub", "auth", "net", "metrics", "base", "store",
-}
-ROOMS = {"api/exchange", "api/streams", "api/live", "api/site", "api/durable"}
+HUB = {"hub", "hub/pattern", "encoding", "metrics", "base", "store"}
+BELOW_API = HUB | {"delivery", "mirror", "retention", "schemas", "schemas/checker", "auth", "net"}
+EXCHANGE = BELOW_API | {"api/http", "api/services", "api/exchange"}
+BELOW_HANDLERS = EXCHANGE | {"api/publish", "api/read"}
+HANDLERS = {"api/streams", "api/live", "api/websocket", "api/site", "api/durable"}
+BELOW_CONFIG = BELOW_HANDLERS | HANDLERS | {"api", "http_client"}
+BELOW_CLI = BELOW_CONFIG | {"config", "server"}
 
 # folder: what it may include besides itself, each folder for itself and not for those in it
 LAYERS = {
@@ -19,21 +23,27 @@ LAYERS = {
     "gateway/base": set(),
     "gateway/metrics": {"base", "store"},
     "gateway/net": {"base", "metrics"},
-    "gateway/hub": {"metrics", "base", "store"},
+    "gateway/http_client": {"net", "base"},
+    "gateway/encoding": {"base", "store"},
+    "gateway/hub": {"encoding", "metrics", "base", "store"},
+    "gateway/hub/pattern": HUB,
     "gateway/auth": {"base", "store"},
-    "gateway/retention": {"hub", "metrics", "base", "store"},
-    "gateway/mirror": {"hub", "metrics", "base", "store"},
-    "gateway/delivery": {"hub", "net", "metrics", "base", "store"},
+    "gateway/retention": HUB,
+    "gateway/mirror": HUB | {"http_client"},
+    "gateway/delivery": HUB | {"net"},
     "gateway/schemas/checker": {"base", "store"},
     "gateway/schemas": {"schemas/checker", "retention", "metrics", "base", "store"},
-    "gateway/api/exchange": API,
-    "gateway/api/streams": API | {"api/exchange"},
-    "gateway/api/live": API | {"api/exchange"},
-    "gateway/api/site": API | {"api/exchange"},
-    "gateway/api/durable": API | {"api/exchange"},
-    "gateway/api": API | ROOMS,
-    "gateway/app": API | ROOMS | {"api"},
-    "gateway": API | ROOMS | {"api", "app"},  # main.cpp
+    "gateway/api/http": BELOW_API,
+    "gateway/api/services": BELOW_API | {"api/http"},
+    "gateway/api/exchange": EXCHANGE,
+    "gateway/api/publish": EXCHANGE,
+    "gateway/api/read": EXCHANGE,
+    **{f"gateway/{folder}": BELOW_HANDLERS for folder in HANDLERS},
+    "gateway/api": BELOW_HANDLERS | HANDLERS,
+    "gateway/config": BELOW_CONFIG,
+    "gateway/server": BELOW_CONFIG | {"config"},
+    "gateway/cli": BELOW_CLI,
+    "gateway": {"cli"},  # main.cpp
 }
 
 BOOST_SMALL = {"asio", "system", "assert", "config", "core", "throw_exception"}
@@ -52,11 +62,11 @@ FENCED = {
     r"<sqlite3\.h>": r"store/sqlite/.+\.cpp",
     r"<openssl/": r"gateway/auth/(detail/.*|digest\.cpp|jwt_key(_file)?\.cpp)"
                   r"|gateway/net/(websocket_handshake|tls_identity|tls_stream)\.cpp|store/common/encoding\.cpp"
-                  r"|gateway/app/static_runtime\.cpp",
+                  r"|gateway/cli/static_runtime\.cpp",
     r"<pcre2\.h>": r"gateway/schemas/checker/backtracking_regex\.cpp",
     r"<re2/": r"gateway/schemas/checker/pattern\.cpp",
     r"<idn2\.h>": r"gateway/auth/origin\.cpp",
-    r"<curl/": r"gateway/app/remote/[^/]+\.cpp",
+    r"<curl/": r"gateway/http_client/[^/]+\.cpp",
     r"<zlib\.h>": r"gateway/base/deflate\.cpp",
     r"<libpq-fe\.h>": r"store/postgres/(libpq/[^/]+|operator_session)\.cpp",
 }
@@ -114,6 +124,9 @@ def faults_in(path, text):
 
 
 def self_check():
+    # Raises CycleError if the table lets two folders depend on each other.
+    TopologicalSorter({
+        (name := folder.removeprefix("gateway/")): below - {name} for folder, below in LAYERS.items()}).prepare()
     bad = [
         ("store/event.hpp", '"hub/cursor.hpp"'), ("store/store.cpp", '"store/sqlite/engine.hpp"'),
         ("store/store.cpp", "<sqlite3.h>"), ("store/store.cpp", "<boost/beast/http.hpp>"),
@@ -123,24 +136,27 @@ def self_check():
         ("gateway/net/listener.cpp", '"hub/hub.hpp"'), ("gateway/hub/hub.cpp", '"net/listener.hpp"'),
         ("gateway/hub/hub.cpp", '"delivery/sse_sink.hpp"'), ("gateway/hub/hub.cpp", '"frame.hpp"'),
         ("gateway/delivery/a.cpp", '"api/routes.hpp"'), ("gateway/delivery/a.cpp", '"auth/token.hpp"'),
-        ("gateway/api/a.cpp", '"app/config.hpp"'), ("gateway/api/a.cpp", "<boost/beast/http.hpp>"),
-        ("gateway/app/app.cpp", '"store/sqlite/engine.hpp"'), ("gateway/main.cpp", "<libpq-fe.h>"),
+        ("gateway/api/a.cpp", '"config/config.hpp"'), ("gateway/api/a.cpp", "<boost/beast/http.hpp>"),
+        ("gateway/server/app.cpp", '"store/sqlite/engine.hpp"'), ("gateway/main.cpp", "<libpq-fe.h>"),
         ("gateway/auth/jwt.cpp", "<openssl/evp.h>"), ("gateway/auth/jwt_key.hpp", "<openssl/evp.h>"),
         ("gateway/api/exchange/a.cpp", '"api/session.hpp"'), ("gateway/api/live/a.cpp", '"api/site/site.hpp"'),
-        ("gateway/api/streams/a.cpp", '"api/live/a.hpp"'), ("gateway/hub/hub.cpp", '"api/exchange/page.hpp"'),
+        ("gateway/api/streams/a.cpp", '"api/live/a.hpp"'), ("gateway/hub/hub.cpp", '"api/read/page.hpp"'),
         ("store/postgres/libpq/a.cpp", '"store/postgres/reader.hpp"'),
         ("store/postgres/libpq/a.cpp", '"store/sqlite/reader.hpp"'),
         ("store/postgres/reader.cpp", "<libpq-fe.h>"), ("store/sqlite/a.cpp", '"store/open_store.hpp"'),
+        ("gateway/hub/hub.cpp", '"hub/pattern/a.hpp"'), ("gateway/encoding/a.cpp", '"hub/hub.hpp"'),
+        ("gateway/config/a.cpp", '"server/a.hpp"'), ("gateway/server/a.cpp", '"cli/a.hpp"'),
+        ("gateway/http_client/a.cpp", '"config/a.hpp"'), ("gateway/api/exchange/a.cpp", '"api/read/a.hpp"'),
     ]
     good = [
         ("store/open_store.cpp", '"store/sqlite/engine.hpp"'), ("store/sqlite/a.cpp", "<sqlite3.h>"),
         ("store/sqlite/a.cpp", '"store/event.hpp"'), ("gateway/net/detail/beast.hpp", "<boost/beast/http.hpp>"),
         ("gateway/hub/hub.cpp", '"store/event.hpp"'), ("gateway/hub/hub.cpp", '"hub/cursor.hpp"'),
-        ("gateway/delivery/a.cpp", '"net/response.hpp"'), ("gateway/main.cpp", '"app/app.hpp"'),
+        ("gateway/delivery/a.cpp", '"net/response.hpp"'), ("gateway/main.cpp", '"cli/commands.hpp"'),
         ("gateway/api/a.cpp", "<boost/json.hpp>"), ("store/event.hpp", "<boost/json/value.hpp>"),
         ("gateway/auth/jwt_key.cpp", "<openssl/evp.h>"), ("store/common/encoding.cpp", "<openssl/evp.h>"),
-        ("gateway/api/session.cpp", '"api/exchange/exchange.hpp"'), ("gateway/app/shard.cpp", '"api/session.hpp"'),
-        ("gateway/api/live/a.cpp", '"api/exchange/page.hpp"'),
+        ("gateway/api/session.cpp", '"api/exchange/exchange.hpp"'), ("gateway/server/shard.cpp", '"api/session.hpp"'),
+        ("gateway/api/live/a.cpp", '"api/read/page.hpp"'),
         ("store/postgres/reader.cpp", '"store/postgres/libpq/query.hpp"'),
         ("store/postgres/libpq/result.cpp", "<libpq-fe.h>"), ("store/sqlite/a.cpp", '"store/options.hpp"'),
     ]

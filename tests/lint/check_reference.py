@@ -36,14 +36,14 @@ def in_headings(pages: str, pattern: str) -> set[str]:
 
 
 def commands() -> set[str]:
-    assigned = find("gateway/app/", r'(?:command\.name = |_command\(\s*)"([a-z ]+)"')
-    in_braces = find("gateway/app/", r'(?:_command\(\) \{\s*return|rows\.push_back\()\s*\{\s*"([a-z]+)",')
+    assigned = find("gateway/cli/", r'(?:command\.name = |_command\(\s*)"([a-z ]+)"')
+    in_braces = find("gateway/cli/", r'(?:_command\(\) \{\s*return|rows\.push_back\()\s*\{\s*"([a-z]+)",')
     return {*assigned, *in_braces}
 
 
 def command_options() -> set[str]:
-    single = find("gateway/app/", r'add_options\(\s*\)\(\s*"([a-z-]+)"')
-    lists = find("gateway/app/", r"for \([^:;]*:\s*\{([^}]*)\}\)\s*\{?\s*\w+\.add_options")
+    single = find("gateway/cli/", r'add_options\(\s*\)\(\s*"([a-z-]+)"')
+    lists = find("gateway/cli/", r"for \([^:;]*:\s*\{([^}]*)\}\)\s*\{?\s*\w+\.add_options")
     names = {*single, *re.findall(r'"([a-z-]+)"', " ".join(lists))}
     return {f"--{name}" for name in names - {"help", "stray"}}  # "stray" collects positional arguments.
 
@@ -61,13 +61,13 @@ def endpoints() -> set[str]:
 def messages() -> set[str]:
     description = json.loads((ROOT / "gateway/api/site/documents/asyncapi.json").read_text())
     described = {entry["examples"][0]["payload"]["@type"] for entry in description["components"]["messages"].values()}
-    return described | set(find("gateway/api/live/websocket_message.cpp", r'\{"([A-Z]\w+)", \w+_members\}'))
+    return described | set(find("gateway/api/websocket/websocket_message.cpp", r'\{"([A-Z]\w+)", \w+_members\}'))
 
 
 def subjects() -> list[Subject]:
-    settings = find("gateway/app/settings/", r'(?:one_value|_setting(?:<[\w:]+>)?)\(\s*\{?"([a-z-]+)"')
+    settings = find("gateway/config/", r'(?:one_value|_setting(?:<[\w:]+>)?)\(\s*\{?"([a-z-]+)"')
     metrics = find("gateway/", r'(?:\.(?:counter|gauge|family)\(|write_histogram\([\w\s,]*)\s*"([a-z_]+)"')
-    slugs = find("gateway/api/exchange/problem_kinds.cpp", r'kind::\w+,\s*"([a-z-]+)"')
+    slugs = find("gateway/api/http/problem_kinds.cpp", r'kind::\w+,\s*"([a-z-]+)"')
     commands_text = "".join(page.read_text() for page in REFERENCE.glob("commands.md"))
     documented_endpoints = set(map(without_placeholder_names, in_headings("*.md", r"`([A-Z]+ /[^`?]*)")))
     sse_events = {name.capitalize() for name in in_headings("sse.md", r"^`(\w+)`$")}

@@ -3,7 +3,7 @@
 // they change into one request to the store. The answers hold once that is stored. No waiting.
 
 #include "api/durable/stream_state.hpp"
-#include "api/exchange/problem.hpp"
+#include "api/http/problem.hpp"
 #include "net/response.hpp"
 
 #include <cstdint>

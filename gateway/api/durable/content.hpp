@@ -3,7 +3,7 @@
 // other each append. On the session's coroutine.
 
 #include "api/exchange/exchange.hpp"
-#include "hub/frame.hpp"
+#include "encoding/frame.hpp"
 
 #include <optional>
 #include <string>

@@ -4,9 +4,9 @@
 #include "api/durable/event_text.hpp"
 #include "api/durable/reading.hpp"
 #include "api/exchange/client_log.hpp"
-#include "api/exchange/live_readers.hpp"
+#include "api/services/live_readers.hpp"
 #include "base/ascii.hpp"
-#include "hub/subscription.hpp"
+#include "hub/stream_subscription.hpp"
 
 #include <algorithm>
 #include <memory>

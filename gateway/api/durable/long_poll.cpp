@@ -3,8 +3,8 @@
 #include "api/durable/reading.hpp"
 #include "api/exchange/access_watch.hpp"
 #include "api/exchange/client_log.hpp"
-#include "api/exchange/live_readers.hpp"
-#include "hub/subscription.hpp"
+#include "api/services/live_readers.hpp"
+#include "hub/stream_subscription.hpp"
 
 #include <algorithm>
 #include <utility>

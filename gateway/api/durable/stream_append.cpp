@@ -2,8 +2,8 @@
 
 #include "api/durable/appending.hpp"
 #include "api/durable/handlers.hpp"
-#include "api/exchange/headers.hpp"
-#include "api/exchange/schema_check.hpp"
+#include "api/http/headers.hpp"
+#include "api/publish/schema_check.hpp"
 
 #include <chrono>
 #include <utility>

@@ -4,7 +4,7 @@
 
 #include "api/durable/content.hpp"
 #include "api/exchange/exchange.hpp"
-#include "api/exchange/problem.hpp"
+#include "api/http/problem.hpp"
 
 #include <cstdint>
 #include <optional>

@@ -2,7 +2,7 @@
 
 #include "api/durable/handlers.hpp"
 #include "api/exchange/answers.hpp"
-#include "api/exchange/parameters.hpp"
+#include "api/http/parameters.hpp"
 #include "base/ascii.hpp"
 #include "base/moment.hpp"
 

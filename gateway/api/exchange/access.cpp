@@ -4,8 +4,8 @@
 #include "api/exchange/credential.hpp"
 #include "api/exchange/exchange.hpp"
 #include "api/exchange/key_wait.hpp"
-#include "api/exchange/problem.hpp"
-#include "api/exchange/subscribe_request.hpp"
+#include "api/http/problem.hpp"
+#include "api/read/subscribe_request.hpp"
 #include "auth/authenticator.hpp"
 #include "auth/policy.hpp"
 

@@ -1,7 +1,7 @@
 #include "api/exchange/answers.hpp"
 
 #include "api/exchange/conditions.hpp"
-#include "api/exchange/problem.hpp"
+#include "api/http/problem.hpp"
 #include "base/json_string.hpp"
 #include "base/percent_encoding.hpp"
 

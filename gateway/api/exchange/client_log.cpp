@@ -1,7 +1,7 @@
 #include "api/exchange/client_log.hpp"
 
 #include "api/exchange/exchange.hpp"
-#include "api/exchange/request_id.hpp"
+#include "api/http/request_id.hpp"
 #include "base/log.hpp"
 
 #include <utility>

@@ -1,8 +1,8 @@
 #include "api/exchange/conditions.hpp"
 
 #include "api/exchange/exchange.hpp"
-#include "api/exchange/parameters.hpp"
-#include "api/exchange/problem.hpp"
+#include "api/http/parameters.hpp"
+#include "api/http/problem.hpp"
 #include "base/ascii.hpp"
 #include "store/common/epoch.hpp"
 

@@ -1,7 +1,7 @@
 #include "api/exchange/credential.hpp"
 
 #include "api/exchange/exchange.hpp"
-#include "api/exchange/problem.hpp"
+#include "api/http/problem.hpp"
 #include "base/ascii.hpp"
 #include "base/percent_encoding.hpp"
 #include "store/event.hpp"

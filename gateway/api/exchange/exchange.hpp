@@ -6,11 +6,11 @@
 // handler runs; everything in it is the shard's. Handlers are rows of api/routes.cpp.
 
 #include "api/exchange/access.hpp"
-#include "api/exchange/negotiation.hpp"
-#include "api/exchange/open_connections.hpp"
-#include "api/exchange/parameters.hpp"
-#include "api/exchange/settings.hpp"
-#include "api/exchange/shared_limits.hpp"
+#include "api/http/negotiation.hpp"
+#include "api/http/parameters.hpp"
+#include "api/services/open_connections.hpp"
+#include "api/services/settings.hpp"
+#include "api/services/shared_limits.hpp"
 #include "auth/authenticator.hpp"
 #include "auth/origin.hpp"
 #include "auth/tickets.hpp"

@@ -1,7 +1,7 @@
 #include "api/exchange/unused_body.hpp"
 
 #include "api/exchange/answers.hpp"
-#include "api/exchange/problem.hpp"
+#include "api/http/problem.hpp"
 #include "base/ascii.hpp"
 #include "base/text_file.hpp"
 

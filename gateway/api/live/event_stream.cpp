@@ -4,10 +4,10 @@
 
 #include "api/exchange/answers.hpp"
 #include "api/exchange/client_log.hpp"
-#include "api/exchange/gap_answer.hpp"
 #include "api/exchange/streaming.hpp"
-#include "api/live/event_stream_session.hpp"
 #include "api/live/event_stream_start.hpp"
+#include "api/read/event_stream_session.hpp"
+#include "api/read/gap_answer.hpp"
 #include "delivery/sse_response.hpp"
 
 #include <algorithm>

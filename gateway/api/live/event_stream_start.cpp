@@ -1,6 +1,6 @@
 #include "api/live/event_stream_start.hpp"
 
-#include "api/exchange/problem.hpp"
+#include "api/http/problem.hpp"
 #include "base/percent_encoding.hpp"
 
 #include <algorithm>

@@ -3,9 +3,9 @@
 // (docs/reference/sse.md). Pure.
 
 #include "api/exchange/exchange.hpp"
-#include "api/exchange/subscribe_request.hpp"
+#include "api/read/subscribe_request.hpp"
 #include "delivery/sse_response.hpp"
-#include "hub/frame.hpp"
+#include "encoding/frame.hpp"
 
 #include <map>
 #include <optional>

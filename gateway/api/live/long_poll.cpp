@@ -3,14 +3,14 @@
 
 #include "api/exchange/access_watch.hpp"
 #include "api/exchange/client_log.hpp"
-#include "api/exchange/gap_answer.hpp"
-#include "api/exchange/live_readers.hpp"
-#include "api/exchange/page.hpp"
-#include "api/exchange/problem.hpp"
 #include "api/exchange/streaming.hpp"
-#include "api/exchange/subscribe_request.hpp"
+#include "api/http/problem.hpp"
+#include "api/read/gap_answer.hpp"
+#include "api/read/page.hpp"
+#include "api/read/subscribe_request.hpp"
+#include "api/services/live_readers.hpp"
 #include "delivery/longpoll_sink.hpp"
-#include "hub/subscription.hpp"
+#include "hub/stream_subscription.hpp"
 
 #include <utility>
 

@@ -2,9 +2,9 @@
 // It waits as a long-poll does.
 
 #include "api/exchange/answers.hpp"
-#include "api/exchange/problem.hpp"
 #include "api/exchange/streaming.hpp"
-#include "hub/journal_watch.hpp"
+#include "api/http/problem.hpp"
+#include "hub/pattern/journal_watch.hpp"
 #include "mirror/answering.hpp"
 #include "mirror/status.hpp"
 

@@ -1,11 +1,11 @@
 // The streams of a pattern as server-sent events (docs/reference/patterns.md).
 
 #include "api/exchange/answers.hpp"
-#include "api/exchange/gap_answer.hpp"
-#include "api/exchange/live_readers.hpp"
 #include "api/exchange/streaming.hpp"
 #include "api/live/event_stream_start.hpp"
 #include "api/live/pattern_start.hpp"
+#include "api/read/gap_answer.hpp"
+#include "api/services/live_readers.hpp"
 #include "delivery/pattern_sinks.hpp"
 
 #include <memory>

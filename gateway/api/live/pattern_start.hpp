@@ -2,8 +2,8 @@
 // How a subscription to a pattern begins, on every transport. `asked` has a pattern. Single thread.
 
 #include "api/exchange/client_log.hpp"
-#include "api/exchange/subscribe_request.hpp"
-#include "hub/pattern_subscription.hpp"
+#include "api/read/subscribe_request.hpp"
+#include "hub/pattern/pattern_subscription.hpp"
 
 namespace streamld::api {
 

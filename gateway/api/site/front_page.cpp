@@ -1,7 +1,7 @@
 // GET /problems/{slug}, and GET / of a gateway that was built without its dashboard: for people.
 
 #include "api/exchange/handlers.hpp"
-#include "api/exchange/problem.hpp"
+#include "api/http/problem.hpp"
 #include "api/site/site.hpp"
 
 namespace streamld::api {

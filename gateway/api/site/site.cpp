@@ -4,8 +4,8 @@
 
 #include "api/exchange/conditions.hpp"
 #include "api/exchange/handlers.hpp"
-#include "api/exchange/negotiation.hpp"
-#include "api/exchange/problem.hpp"
+#include "api/http/negotiation.hpp"
+#include "api/http/problem.hpp"
 
 #include <algorithm>
 #include <string>

@@ -5,10 +5,10 @@
 #include "api/exchange/answers.hpp"
 #include "api/exchange/conditions.hpp"
 #include "api/exchange/handlers.hpp"
-#include "api/exchange/problem.hpp"
+#include "api/http/problem.hpp"
 #include "base/json_string.hpp"
 #include "base/text_file.hpp"
-#include "hub/json_members.hpp"
+#include "encoding/json_members.hpp"
 #include "store/common/json_text.hpp"
 
 namespace streamld::api {

@@ -2,12 +2,12 @@
 
 #include "api/exchange/answers.hpp"
 #include "api/exchange/handlers.hpp"
-#include "api/exchange/problem.hpp"
-#include "api/streams/cloud_binding.hpp"
+#include "api/http/problem.hpp"
+#include "api/publish/cloud_binding.hpp"
 #include "base/json_string.hpp"
-#include "hub/cloud_event_rules.hpp"
-#include "hub/cloud_events.hpp"
-#include "hub/frame.hpp"
+#include "encoding/cloud_event_rules.hpp"
+#include "encoding/cloud_events.hpp"
+#include "encoding/frame.hpp"
 
 namespace streamld::api {
 

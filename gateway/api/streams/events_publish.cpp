@@ -3,12 +3,12 @@
 
 #include "api/exchange/answers.hpp"
 #include "api/exchange/client.hpp"
-#include "api/exchange/event_broker.hpp"
 #include "api/exchange/handlers.hpp"
-#include "api/exchange/publication.hpp"
-#include "api/exchange/schema_check.hpp"
-#include "api/exchange/webhook.hpp"
-#include "api/streams/cloud_binding.hpp"
+#include "api/publish/cloud_binding.hpp"
+#include "api/publish/event_broker.hpp"
+#include "api/publish/publication.hpp"
+#include "api/publish/schema_check.hpp"
+#include "api/publish/webhook.hpp"
 #include "base/json_string.hpp"
 #include "base/percent_encoding.hpp"
 

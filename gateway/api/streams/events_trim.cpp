@@ -3,7 +3,7 @@
 #include "api/exchange/answers.hpp"
 #include "api/exchange/conditions.hpp"
 #include "api/exchange/handlers.hpp"
-#include "api/exchange/problem.hpp"
+#include "api/http/problem.hpp"
 #include "api/streams/lagging_consumer.hpp"
 #include "base/json_string.hpp"
 #include "retention/rule_page.hpp"

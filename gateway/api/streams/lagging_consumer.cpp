@@ -1,6 +1,6 @@
 #include "api/streams/lagging_consumer.hpp"
 
-#include "api/exchange/problem.hpp"
+#include "api/http/problem.hpp"
 
 namespace streamld::api {
 

@@ -3,7 +3,7 @@
 
 #include "api/exchange/answers.hpp"
 #include "api/exchange/handlers.hpp"
-#include "api/exchange/store_sampler.hpp"
+#include "api/services/store_sampler.hpp"
 #include "base/json_string.hpp"
 
 #include <boost/asio/post.hpp>

@@ -1,11 +1,11 @@
 #include "api/streams/rule_json.hpp"
 
-#include "api/exchange/parameters.hpp"
-#include "api/exchange/problem.hpp"
+#include "api/http/parameters.hpp"
+#include "api/http/problem.hpp"
 #include "api/streams/rule_scope.hpp"
 #include "base/json_string.hpp"
 #include "base/text_file.hpp"
-#include "hub/json_members.hpp"
+#include "encoding/json_members.hpp"
 #include "store/common/json_text.hpp"
 
 #include <algorithm>

@@ -1,7 +1,7 @@
 #include "api/streams/rule_preview.hpp"
 
 #include "api/exchange/answers.hpp"
-#include "api/exchange/problem.hpp"
+#include "api/http/problem.hpp"
 #include "base/json_string.hpp"
 
 #include <utility>

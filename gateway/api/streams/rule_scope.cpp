@@ -1,7 +1,7 @@
 #include "api/streams/rule_scope.hpp"
 
 #include "api/exchange/answers.hpp"
-#include "api/exchange/problem.hpp"
+#include "api/http/problem.hpp"
 #include "auth/policy.hpp"
 
 namespace streamld::api {

@@ -2,7 +2,7 @@
 
 #include "api/exchange/answers.hpp"
 #include "api/exchange/handlers.hpp"
-#include "api/exchange/problem.hpp"
+#include "api/http/problem.hpp"
 #include "api/streams/rule_json.hpp"
 #include "api/streams/rule_scope.hpp"
 #include "auth/covered_names.hpp"

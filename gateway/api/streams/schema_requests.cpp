@@ -4,7 +4,7 @@
 #include "api/exchange/answers.hpp"
 #include "api/exchange/conditions.hpp"
 #include "api/exchange/handlers.hpp"
-#include "api/exchange/problem.hpp"
+#include "api/http/problem.hpp"
 #include "api/streams/rule_scope.hpp"
 #include "base/json_string.hpp"
 #include "base/text_file.hpp"

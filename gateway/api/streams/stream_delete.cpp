@@ -2,7 +2,7 @@
 
 #include "api/exchange/conditions.hpp"
 #include "api/exchange/handlers.hpp"
-#include "api/exchange/problem.hpp"
+#include "api/http/problem.hpp"
 #include "api/streams/lagging_consumer.hpp"
 
 #include <utility>

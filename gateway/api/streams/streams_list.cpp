@@ -2,7 +2,7 @@
 
 #include "api/exchange/answers.hpp"
 #include "api/exchange/handlers.hpp"
-#include "api/exchange/problem.hpp"
+#include "api/http/problem.hpp"
 #include "api/streams/visible_streams.hpp"
 #include "base/json_string.hpp"
 

@@ -2,9 +2,9 @@
 
 #include "api/exchange/answers.hpp"
 #include "api/exchange/handlers.hpp"
-#include "api/exchange/live_readers.hpp"
-#include "api/exchange/problem.hpp"
-#include "api/exchange/subscribe_request.hpp"
+#include "api/http/problem.hpp"
+#include "api/read/subscribe_request.hpp"
+#include "api/services/live_readers.hpp"
 #include "base/json_string.hpp"
 
 #include <boost/asio/ip/host_name.hpp>

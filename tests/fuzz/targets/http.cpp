@@ -1,7 +1,7 @@
 // The parts of HTTP: a request's head, a chunked body, an event stream.
-#include "app/remote/event_stream.hpp"
 #include "fuzz/oracle.hpp"
 #include "fuzz/targets.hpp"
+#include "http_client/event_stream.hpp"
 #include "net/chunked_decoder.hpp"
 #include "net/forwarding.hpp"
 #include "net/head_parser.hpp"

@@ -1,10 +1,10 @@
 // JSON: its grammar, its parts as text, and JSON Schemas.
-#include "api/exchange/json_fault.hpp"
+#include "api/http/json_fault.hpp"
 #include "auth/json_object.hpp"
+#include "encoding/json_members.hpp"
 #include "fuzz/oracle.hpp"
 #include "fuzz/second_parser.hpp"
 #include "fuzz/targets.hpp"
-#include "hub/json_members.hpp"
 #include "schemas/checker/json_schema.hpp"
 #include "store/common/json_text.hpp"
 #include "store/event.hpp"

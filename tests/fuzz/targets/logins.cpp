@@ -1,5 +1,4 @@
 // The grants of --jwt-grant with a user's claims, and the responses of a login provider.
-#include "app/remote/secure_url.hpp"
 #include "auth/grant_template.hpp"
 #include "auth/json_object.hpp"
 #include "auth/jwt_key.hpp"
@@ -7,6 +6,7 @@
 #include "base/name_pattern.hpp"
 #include "fuzz/oracle.hpp"
 #include "fuzz/targets.hpp"
+#include "http_client/secure_url.hpp"
 
 #include <algorithm>
 #include <stdexcept>

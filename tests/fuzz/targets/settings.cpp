@@ -1,7 +1,7 @@
 // The configuration: its file, the command line, and rules of retention.
-#include "app/config.hpp"
-#include "app/rule_text.hpp"
-#include "app/settings/sources.hpp"
+#include "config/config.hpp"
+#include "config/rule_text.hpp"
+#include "config/sources.hpp"
 #include "fuzz/oracle.hpp"
 #include "fuzz/scratch_file.hpp"
 #include "fuzz/targets.hpp"

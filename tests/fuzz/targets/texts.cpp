@@ -1,5 +1,5 @@
 // Short texts: names, patterns, cursors, moments, and the encodings of bytes.
-#include "api/exchange/parameters.hpp"
+#include "api/http/parameters.hpp"
 #include "base/base64.hpp"
 #include "base/json_string.hpp"
 #include "base/moment.hpp"
@@ -9,7 +9,7 @@
 #include "fuzz/oracle.hpp"
 #include "fuzz/second_parser.hpp"
 #include "fuzz/targets.hpp"
-#include "hub/journal_position.hpp"
+#include "hub/pattern/journal_position.hpp"
 #include "store/common/encoding.hpp"
 #include "store/common/json_text.hpp"
 

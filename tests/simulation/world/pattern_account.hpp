@@ -3,7 +3,7 @@
 // the ledger word by word. Invariant: items come in the journal's order, and before an item of a
 // stream the reader has each earlier event of it that it wants, or a signal that covers that event.
 
-#include "hub/feed_block.hpp"
+#include "hub/pattern/feed_block.hpp"
 #include "simulation/world/ledger.hpp"
 
 namespace streamld::simulation {

@@ -2,7 +2,7 @@
 // A reader of a pattern. It opens subscriptions in the ways of gateway/api/live/, and hands what
 // they say to its account.
 
-#include "hub/pattern_subscription.hpp"
+#include "hub/pattern/pattern_subscription.hpp"
 #include "simulation/world/pattern_account.hpp"
 #include "simulation/world/reader.hpp"
 

@@ -1,6 +1,6 @@
 #include "api/admission.hpp"
 
-#include "api/exchange/problem.hpp"
+#include "api/http/problem.hpp"
 #include "support/gateway/arrived_request.hpp"
 #include "support/temp_dir.hpp"
 

@@ -1,7 +1,7 @@
 #include "api/fault_answer.hpp"
 
 #include "api/admission.hpp"
-#include "api/exchange/problem.hpp"
+#include "api/http/problem.hpp"
 #include "support/gateway/arrived_request.hpp"
 
 #include <boost/asio/error.hpp>

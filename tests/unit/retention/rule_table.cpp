@@ -1,6 +1,6 @@
 #include "retention/rule_table.hpp"
 
-#include "app/rule_text.hpp"
+#include "config/rule_text.hpp"
 
 #include <boost/test/unit_test.hpp>
 

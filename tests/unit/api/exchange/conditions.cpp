@@ -1,6 +1,6 @@
 #include "api/exchange/conditions.hpp"
 
-#include "api/exchange/problem.hpp"
+#include "api/http/problem.hpp"
 
 #include <boost/test/unit_test.hpp>
 

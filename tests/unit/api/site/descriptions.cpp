@@ -2,10 +2,10 @@
 // knows: a route, parameter, message or problem that one of them lacks, or has too much, is a
 // failure.
 
-#include "api/exchange/problem.hpp"
-#include "api/live/websocket_message.hpp"
+#include "api/http/problem.hpp"
 #include "api/routes.hpp"
 #include "api/site/site.hpp"
+#include "api/websocket/websocket_message.hpp"
 
 #include <boost/json/parse.hpp>
 #include <boost/json/serialize.hpp>

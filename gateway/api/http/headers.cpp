@@ -1,0 +1,16 @@
+#include "api/http/headers.hpp"
+
+#include "api/http/problem.hpp"
+
+namespace streamld::api {
+
+std::optional<std::string_view> single_header(const net::request& head, std::string_view name) {
+    const auto value = head.find(name);
+    if (value && head.count(name) > 1)
+        throw problem(
+            kind::invalid_parameter, "header " + std::string(name) + " appears more than once"
+        );
+    return value;
+}
+
+} // namespace streamld::api

@@ -1,0 +1,116 @@
+#include "api/http/json_fault.hpp"
+
+#include "base/ascii.hpp"
+#include "store/event.hpp"
+
+#include <algorithm>
+#include <iterator>
+
+namespace streamld::api {
+
+namespace {
+
+constexpr std::string_view white_space = " \t\r\n";
+
+struct sign {
+    std::string_view begins_with;
+    const char* cure;
+};
+
+constexpr const char* compressed = "the data is compressed: send it uncompressed";
+constexpr const char* utf16 =
+    "the text is UTF-16: save it as UTF-8 (in PowerShell, use Out-File -Encoding utf8)";
+constexpr const char* encoded =
+    "the text is percent-encoded; with curl, use --json instead of --data-urlencode";
+constexpr const char* comment = "JSON does not allow comments: remove them";
+constexpr const char* no_number = "JSON does not allow NaN or Infinity: send null instead";
+constexpr const char* python = "this looks like a Python literal: use json.dumps()";
+constexpr const char* curly_quotes = "these are typographic quotes: replace them with \"";
+
+/// How texts begin that are no JSON as a whole.
+constexpr sign beginnings[] = {
+    {"\xFF\xFE", utf16},
+    {"\xFE\xFF", utf16},
+    {"\x1F\x8B", compressed},         // gzip
+    {"\x28\xB5\x2F\xFD", compressed}, // Zstandard
+    {"\x78\x9C", compressed},         // zlib
+    {"PK\x03\x04", compressed},       // ZIP
+    {"%7B", encoded},
+    {"%5B", encoded},
+    {"```", "the text is a Markdown code block: send only its content"},
+    {"<", "the text looks like HTML or XML; specify its type with -H 'Content-Type: ...'"},
+};
+
+constexpr sign comments[] = {{"//", comment}, {"/*", comment}, {"#", comment}};
+
+/// What stands in the place of a value or name; in lower case.
+constexpr sign words[] = {
+    {"nan", no_number},
+    {"inf", no_number},
+    {"none", python},
+    {"true", python},
+    {"false", python},
+    {"undefined", "JSON does not allow undefined: send null or omit the field"},
+    {"'", "JSON requires double quotes; if your shell removes them, use curl --json @FILE"},
+    {"\\", "a backslash in a string must be written as \\\\"},
+    {"\n", "a line break in a string must be written as \\n"},
+    {"\t", "a tab in a string must be written as \\t"},
+    {"\xC2\xA0", "this is a no-break space: replace it with an ordinary space"},
+    {"\xE2\x80\x98", curly_quotes},
+    {"\xE2\x80\x99", curly_quotes},
+    {"\xE2\x80\x9C", curly_quotes},
+    {"\xE2\x80\x9D", curly_quotes},
+};
+
+template <std::size_t Size>
+const char* find_sign(const sign (&signs)[Size], std::string_view text) {
+    const auto* const found =
+        std::find_if(std::begin(signs), std::end(signs), [text](const sign& one) {
+            return text.starts_with(one.begins_with);
+        });
+    return found == std::end(signs) ? nullptr : found->cure;
+}
+
+/// A whole value stands before `rest`.
+const char* cure_of_rest(std::string_view before, std::string_view rest) {
+    if (rest.starts_with(',')) return "there is a comma after the value: remove it";
+    if (before.ends_with('\r')) return "the lines end with CR only: use LF line endings";
+    const bool is_next_value = std::string_view("{[\"").find(rest.front()) != rest.npos ||
+                               white_space.find(before.back()) != rest.npos;
+    if (!is_next_value) return nullptr;
+    return "to publish a batch, send one value on each line with -H 'Content-Type: "
+           "application/x-ndjson' --data-binary @FILE (curl -d removes line breaks)";
+}
+
+const char* cure_of(std::string_view text, std::size_t at) {
+    if (const char* const cure = find_sign(beginnings, text)) return cure;
+    // Every other byte of most UTF-16 is zero, also where it has no mark.
+    if (text.substr(0, 4).find('\0') != std::string_view::npos) return utf16;
+    if (!store::is_utf8(text))
+        return at == 0 ? "the data is not text; specify its type with -H 'Content-Type: ...'"
+                       : "the text may be Latin-1 (Windows-1252): convert it to UTF-8; in "
+                         "PowerShell, add -ContentType 'application/json; charset=utf-8'";
+    const auto before = text.substr(0, at);
+    const auto rest = text.substr(at);
+    if (rest.empty()) return nullptr;
+    if (const char* const cure = find_sign(comments, rest)) return cure;
+    if (store::check_json(before, store::json_depth_max)) return cure_of_rest(before, rest);
+    const bool is_end = rest.front() == '}' || rest.front() == ']';
+    if (is_end && trimmed(before, white_space).ends_with(','))
+        return "there is a trailing comma: remove it";
+    if (const char* const cure = find_sign(words, lower_case(rest.substr(0, 16)))) return cure;
+    if (is_letter_or_digit(rest.front()) && rest.front() > '9')
+        return "field names and strings must be in double quotes; if your shell removes them, use "
+               "curl --json @FILE";
+    return nullptr;
+}
+
+} // namespace
+
+std::string describe_fault(std::string_view text, const store::json_check& check) {
+    std::string message = std::string(check.fault) + " at byte " + std::to_string(check.at);
+    if (const char* const cure = cure_of(text, check.at)) message.append("; ").append(cure);
+    return message;
+}
+
+} // namespace streamld::api

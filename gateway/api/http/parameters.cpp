@@ -1,0 +1,133 @@
+#include "api/http/parameters.hpp"
+
+#include "api/http/problem.hpp"
+#include "base/moment.hpp"
+#include "base/percent_encoding.hpp"
+
+#include <algorithm>
+
+namespace streamld::api {
+
+namespace {
+
+/// Known to every path and read by nobody here: trackers' names, and credentials (their values
+/// never reach a text).
+bool is_ignored(std::string_view name) noexcept {
+    return name.starts_with('_') || name.starts_with("utm_") || name == "access_token" ||
+           name == "ticket";
+}
+
+std::string
+decode_or_refuse(std::string_view text, std::string_view what, bool plus_is_blank = true) {
+    auto decoded = percent_decode(text, plus_is_blank);
+    if (!decoded)
+        throw problem(
+            kind::invalid_parameter,
+            "a query parameter's " + std::string(what) + " has invalid percent-encoding"
+        );
+    return std::move(*decoded);
+}
+
+/// Everybody writes `format=ld+json` with its plus as it stands; the whole media type will do, too.
+std::string format_of(std::string_view text) {
+    constexpr std::string_view family = "application/";
+    auto format = decode_or_refuse(text, "value", false);
+    if (format.starts_with(family)) format.erase(0, family.size());
+    return format == "cloudevents+json" ? "cloudevents" : format;
+}
+
+std::string unknown_name(std::string_view name, std::span<const std::string_view> known) {
+    std::string text = "unknown query parameter " + quote_input(name);
+    if (known.empty()) return text + "; this path accepts no parameters";
+    text += "; this path accepts:";
+    for (const auto one : known) {
+        text += ' ';
+        text += one;
+    }
+    return text;
+}
+
+} // namespace
+
+parameters::parameters(std::string_view query, std::span<const std::string_view> known) {
+    while (!query.empty()) {
+        const auto pair = query.substr(0, query.find('&'));
+        query.remove_prefix(std::min(pair.size() + 1, query.size()));
+        if (pair.empty()) continue;
+        const auto equals = std::min(pair.find('='), pair.size());
+        auto name = decode_or_refuse(pair.substr(0, equals), "name");
+        if (is_ignored(name)) continue;
+        if (std::find(known.begin(), known.end(), name) == known.end())
+            throw problem(kind::invalid_parameter, unknown_name(name, known));
+        if (name != "stream" && find(name) != nullptr)
+            throw problem(
+                kind::invalid_parameter,
+                "query parameter " + quote_input(name) + " appears more than once"
+            );
+        const auto text = pair.substr(std::min(equals + 1, pair.size()));
+        auto value = name == "format" ? format_of(text) : decode_or_refuse(text, "value");
+        pairs_.emplace_back(std::move(name), std::move(value));
+    }
+}
+
+const std::string* parameters::find(std::string_view name) const noexcept {
+    for (const auto& [known, value] : pairs_)
+        if (known == name) return &value;
+    return nullptr;
+}
+
+std::vector<std::string> parameters::all(std::string_view name) const {
+    std::vector<std::string> values;
+    for (const auto& [known, value] : pairs_)
+        if (known == name) values.push_back(value);
+    return values;
+}
+
+bool parameters::flag(std::string_view name) const {
+    const auto* value = find(name);
+    if (value == nullptr || *value == "false") return false;
+    if (*value == "true") return true;
+    throw problem(kind::invalid_parameter, "`" + std::string(name) + "` must be `true` or `false`");
+}
+
+std::optional<store::offset_t> parse_offset(std::string_view digits) noexcept {
+    constexpr std::size_t digits_max = 16; // 2^53 - 1 has that many, so nothing overflows.
+    if (digits.empty() || digits.size() > digits_max) return std::nullopt;
+    if (digits.size() > 1 && digits.front() == '0') return std::nullopt;
+    store::offset_t value = 0;
+    for (const char c : digits) {
+        if (c < '0' || c > '9') return std::nullopt;
+        value = value * 10 + (c - '0');
+    }
+    if (value > store::offset_max) return std::nullopt;
+    return value;
+}
+
+std::int64_t read_moment(std::string_view name, std::string_view text) {
+    const auto moment = parse_moment(text, present_moment());
+    if (!moment)
+        throw problem(
+            kind::invalid_parameter,
+            '`' + std::string{name} +
+                "` must be a time such as 2026-01-31T08:00:00Z or an age such as -15m (units: s, "
+                "m, h, d, w)"
+        );
+    return *moment;
+}
+
+std::size_t list_limit(const parameters& query, std::string_view what, std::string_view name) {
+    constexpr std::size_t limit_default = 100;
+    constexpr store::offset_t limit_max = 1000;
+    const std::string* const text = query.find(name);
+    if (text == nullptr) return limit_default;
+    const auto limit = parse_offset(*text);
+    if (!limit || *limit == 0)
+        throw problem(
+            kind::invalid_parameter,
+            '`' + std::string{name} + "` must be a positive number of " + std::string{what} +
+                " (at most 1000 are returned)"
+        );
+    return static_cast<std::size_t>(std::min(*limit, limit_max));
+}
+
+} // namespace streamld::api

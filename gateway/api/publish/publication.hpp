@@ -1,0 +1,71 @@
+#pragma once
+// What a publish's head and body mean, before anything is stored (docs/reference/events.md).
+// Pure; any thread. Everything here throws problem.
+
+#include "api/exchange/conditions.hpp"
+#include "api/http/negotiation.hpp"
+#include "api/http/parameters.hpp"
+#include "api/services/settings.hpp"
+#include "net/request.hpp"
+#include "store/engine.hpp"
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace streamld::api {
+
+enum class body_kind {
+    one_event,      // The body is the payload.
+    text,           // text/plain: an object or array is JSON, the rest text.
+    form,           // What `curl -d` and webhooks send: JSON, or the field `payload` with it.
+    lines,          // NDJSON, a payload a line.
+    envelope_lines, // NDJSON, {"payload":...,"key"?,"isSnapshot"?} a line.
+    tombstone,      // None: the event says that its key is deleted.
+};
+
+struct publication {
+    body_kind body = body_kind::one_event;
+    bool declares_utf8 = false;     // Content-Type has a charset, and only UTF-8 is accepted.
+    std::optional<std::string> key; // Of each event that has none of its own; so is the next.
+    bool is_snapshot = false;
+    bool wants_cloud_events = false; // ?cloudevents=true
+    head_condition condition;
+    store::append_request request; // Without events until add_events().
+    // The line of each event behind the first blank line of a batch.
+    std::vector<std::size_t> last_lines;
+};
+
+/// A content type, where several are the same under one name.
+[[nodiscard]] media_type read_media_type(std::string_view text);
+
+/// What the head says of it: judged before the body is read.
+[[nodiscard]] publication
+read_publication(const net::request& head, const parameters& query, std::string stream);
+
+/// The most bytes that the body may have.
+[[nodiscard]] std::size_t longest_body(const publication& wanted, const settings& limits);
+
+/// Makes the body the request's events. An empty one has none, which is enough to close a stream.
+void add_events(publication& wanted, std::string body, const settings& limits);
+
+/// Records that JSON with line breaks was sent as text/plain. It may be a piece of a longer text,
+/// so format=payload must not join its lines. Call this after the events were added.
+void mark_multiline_text(publication& wanted);
+
+/// Gives the request its one event, which deletes the key.
+void add_tombstone(
+    store::append_request& request, std::optional<std::string> key, bool has_content
+);
+
+/// The events of an NDJSON body. Fills `wanted.last_lines`.
+[[nodiscard]] std::vector<store::new_event>
+read_lines(std::string_view body, publication& wanted, const settings& limits);
+
+[[nodiscard]] std::string read_idempotency_key(std::optional<std::string_view> text);
+
+/// Of a body whose content type says that it is JSON, or nothing.
+void check_payload(std::string_view json, const publication& wanted);
+
+} // namespace streamld::api

@@ -1,0 +1,174 @@
+// NDJSON bodies, line by line.
+
+#include "api/http/json_fault.hpp"
+#include "api/http/problem.hpp"
+#include "api/publish/publication.hpp"
+#include "base/ascii.hpp"
+#include "base/text_file.hpp"
+#include "encoding/json_members.hpp"
+#include "store/common/json_text.hpp"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+namespace streamld::api {
+
+namespace {
+
+/// Where a fault is, for the client.
+class line_place {
+public:
+    line_place(std::size_t number, std::string_view body) noexcept : number_(number), body_(body) {}
+
+    [[nodiscard]] problem fault(kind which, std::string_view what) const {
+        return problem(which, "line " + std::to_string(number_) + ": " + std::string(what));
+    }
+
+    [[nodiscard]] problem fault(std::string_view what) const {
+        return fault(kind::invalid_payload, what);
+    }
+
+    [[nodiscard]] std::string_view body() const noexcept { return body_; }
+
+private:
+    std::size_t number_;
+    std::string_view body_; // That the line is of.
+};
+
+/// People say NDJSON, and send a document that was written for readers, or a list of events.
+[[noreturn]] void refuse_document() {
+    throw problem(
+        kind::invalid_payload,
+        "the body is a single JSON value, but NDJSON requires one value per line; split an array "
+        "with jq -c '.[]'; or publish it as one event with -H 'Content-Type: application/json'"
+    );
+}
+
+void check_value(std::string_view json, int depth_max, const line_place& place) {
+    const auto check = store::check_json(json, depth_max);
+    if (check) return;
+    if (store::check_json(place.body(), depth_max)) refuse_document();
+    throw place.fault(describe_fault(json, check));
+}
+
+void check_size(std::string_view payload, const settings& limits, const line_place& place) {
+    if (payload.size() > limits.payload_bytes_max)
+        throw place.fault(
+            kind::payload_too_large,
+            "the payload exceeds the limit of " + std::to_string(limits.payload_bytes_max) +
+                " bytes"
+        );
+}
+
+std::string key_of(std::string_view literal, const line_place& place) {
+    if (!literal.starts_with('"')) throw place.fault("`key` must be a string");
+    auto key = string_value(literal);
+    if (!key || !store::is_valid_key(*key))
+        throw place.fault(
+            kind::invalid_name, "`key` must be 1 to 512 bytes of UTF-8 without control characters"
+        );
+    return std::move(*key);
+}
+
+bool flag_of(std::string_view literal, const line_place& place) {
+    if (literal != "true" && literal != "false")
+        throw place.fault("`isSnapshot` must be true or false");
+    return literal == "true";
+}
+
+/// What an envelope that was read from a log has besides; so a range can be published elsewhere as
+/// it was read.
+bool is_of_the_log(std::string_view member) {
+    return member == "@type" || member == "streamId" || member == "sequence" ||
+           member == "createdAt" || member == "createdAtMs";
+}
+
+/// Puts the line's own parts into `event`, which has the batch's.
+void read_envelope(
+    std::string_view line, const settings& limits, const line_place& place, store::new_event& event
+) {
+    check_value(line, store::json_depth_max + 1, place);
+    if (line[line.find_first_not_of(" \t\r")] != '{')
+        throw place.fault("an envelope must be a JSON object with a `payload` field");
+    std::optional<std::string_view> payload;
+    std::optional<std::string_view> key;
+    std::optional<std::string_view> snapshot;
+    // More than an envelope can have, so a longer object has an unknown member among these.
+    constexpr std::size_t members_max = 32;
+    const auto members = read_members(line, members_max);
+    if (!members) throw place.fault("a field appears more than once");
+    for (const auto& member : *members) {
+        if (member.name == "payload")
+            payload = member.raw;
+        else if (member.name == "key")
+            key = member.raw;
+        else if (member.name == "isSnapshot")
+            snapshot = member.raw;
+        else if (member.name == "deleted")
+            throw place.fault(
+                "a batch cannot contain tombstones; publish each one with ?tombstone=true"
+            );
+        else if (!is_of_the_log(member.name))
+            throw place.fault("unknown field " + quote_input(member.name));
+    }
+    if (!payload) throw place.fault("`payload` is missing");
+    check_size(*payload, limits, place);
+    check_value(*payload, store::json_depth_max, place);
+    event.payload = *payload;
+    if (key) event.key = key_of(*key, place);
+    if (snapshot) event.is_snapshot = flag_of(*snapshot, place);
+}
+
+/// A program that names its publishes knows what it sends: lists are good events, also one alone.
+bool is_by_hand(const publication& wanted) {
+    return wanted.body == body_kind::lines && wanted.request.idempotency_key.empty();
+}
+
+bool is_list_of_objects(std::string_view json) {
+    json.remove_prefix(json.find_first_not_of(" \t\r"));
+    if (!json.starts_with('[')) return false;
+    json.remove_prefix(1);
+    return trimmed(json).starts_with('{');
+}
+
+} // namespace
+
+std::vector<store::new_event>
+read_lines(std::string_view body, publication& wanted, const settings& limits) {
+    std::vector<store::new_event> events;
+    const auto whole = without_byte_order_mark(body);
+    for (std::size_t number = 1; !body.empty(); ++number) {
+        const auto end = std::min(body.find('\n'), body.size());
+        auto line = without_byte_order_mark(body.substr(0, end)); // Each file put together has one.
+        body.remove_prefix(std::min(end + 1, body.size()));
+        if (line.ends_with('\r')) line.remove_suffix(1);
+        if (line.find_first_not_of(" \t\r") == std::string_view::npos) continue;
+        const line_place place(number, whole);
+        if (events.size() == limits.batch_events_max)
+            throw place.fault(
+                kind::payload_too_large,
+                "the batch exceeds the limit of " + std::to_string(limits.batch_events_max) +
+                    " events"
+            );
+        auto& event = events.emplace_back(std::string{}, wanted.key, wanted.is_snapshot);
+        if (wanted.body == body_kind::envelope_lines) {
+            read_envelope(line, limits, place, event);
+        } else {
+            check_size(line, limits, place);
+            check_value(line, store::json_depth_max, place);
+            event.payload = line;
+        }
+        event.is_checked = true;
+        if (number != events.size()) wanted.last_lines.push_back(number);
+    }
+    if (events.empty())
+        throw problem(
+            kind::invalid_payload, "the batch contains no events; send one JSON value on each line"
+        );
+    if (is_by_hand(wanted) && events.size() == 1 && is_list_of_objects(events.front().payload))
+        refuse_document();
+    return events;
+}
+
+} // namespace streamld::api

@@ -1,0 +1,71 @@
+#include "api/publish/schema_check.hpp"
+
+#include "base/json_string.hpp"
+#include "schemas/schema_book.hpp"
+
+namespace streamld::api {
+
+namespace {
+
+problem violation_of(
+    const schemas::publish_faults& found,
+    const store::append_request& publish,
+    std::span<const std::size_t> last_lines
+) {
+    const bool has_lines = publish.is_batch || publish.events.size() > 1;
+    const std::size_t unmoved = publish.events.size() - last_lines.size();
+    std::string detail;
+    std::string errors;
+    for (const auto& [event, fault] : found.first) {
+        const std::size_t line = event < unmoved ? event + 1 : last_lines[event - unmoved];
+        errors += errors.empty() ? '[' : ',';
+        json_object error(errors);
+        if (has_lines) error.number("line", static_cast<std::int64_t>(line));
+        error.text("pointer", fault.pointer).text("detail", fault.detail).close();
+        if (!detail.empty()) continue;
+        if (has_lines) detail = "line " + std::to_string(line) + ": ";
+        detail += "schema validation failed: " +
+                  (fault.pointer.empty() ? "the payload" : api::quote_input(fault.pointer)) + ' ' +
+                  fault.detail;
+    }
+    return problem(kind::schema_violation, detail).with_errors(errors + ']');
+}
+
+} // namespace
+
+std::unique_ptr<problem> judge_by_schema(
+    services& here, const store::append_request& publish, std::span<const std::size_t> last_lines
+) {
+    if (!here.schema_rules.may_have_any()) return nullptr;
+    const auto held = here.schema_rules.schema_for(publish.stream);
+    if (!held) return nullptr;
+    const auto found = held->check(publish);
+    if (found.events == 0) return nullptr;
+    here.schema_rules.misfits(held->rule.is_enforced) += found.events;
+    if (!held->rule.is_enforced) return nullptr;
+    if (held->usable) return std::make_unique<problem>(violation_of(found, publish, last_lines));
+    // The fault is not the publisher's, who should keep the event.
+    return std::make_unique<problem>(
+        kind::store_unavailable,
+        "the stream's schema cannot be used; ask the operator to replace it"
+    );
+}
+
+boost::asio::awaitable<store::append_outcome>
+replay_or_refuse(services& here, store::append_request& publish, const problem& refusal) {
+    if (publish.idempotency_key.empty()) {
+        here.shard_probes.publish_refused();
+        throw refusal;
+    }
+    // A store knows a repeat before it compares heads, and no event can follow this head.
+    publish.expected_head = store::offset_max;
+    try {
+        const auto earlier = co_await here.publishes.publish(std::move(publish));
+        co_return earlier;
+    } catch (const store::error& fault) {
+        if (fault.which() != store::errc::precondition) throw;
+    }
+    throw refusal;
+}
+
+} // namespace streamld::api

@@ -1,0 +1,115 @@
+#include "api/read/page.hpp"
+
+#include "api/exchange/answers.hpp"
+#include "api/http/problem.hpp"
+#include "base/json_string.hpp"
+#include "base/percent_encoding.hpp"
+#include "encoding/cloud_event_rules.hpp"
+#include "encoding/frame.hpp"
+
+#include <algorithm>
+
+namespace streamld::api {
+
+namespace {
+
+constexpr store::offset_t wait_seconds_max = 60;
+
+/// The same read, one page on. It names the epoch, so that nobody pages on in another log.
+std::string next_link(const exchange& request, const page_facts& facts, store::offset_t next) {
+    std::string link =
+        "</streams/" + percent_encode(facts.stream) + "/events?after=" + std::to_string(next);
+    if (facts.latest_through) link += "&latestThrough=" + std::to_string(*facts.latest_through);
+    const bool has_limit =
+        request.query.find("limit") != nullptr || request.query.find("last") != nullptr;
+    if (has_limit) link += "&limit=" + std::to_string(facts.limit);
+    for (const std::string_view name : {"key", "format"})
+        if (const auto* value = request.query.find(name))
+            link += '&' + std::string(name) + '=' + percent_encode(*value);
+    link += lasting_wait(request.query, facts.format);
+    if (!facts.bounds.epoch.empty()) link += "&epoch=" + facts.bounds.epoch;
+    return link + ">; rel=\"next\"";
+}
+
+/// A list has no place for what a page says about itself, so headers do.
+net::response cloud_batch_response(
+    exchange& request, const page_facts& facts, std::string_view items, store::offset_t next
+) {
+    net::response answer;
+    answer.body.append("[").append(items).append("]");
+    set_exposed(request, answer, "StreamLD-Next", std::to_string(next));
+    if (facts.bounds.exists) set_exposed(request, answer, "StreamLD-Epoch", facts.bounds.epoch);
+    const bool has_more = next < facts.bounds.head;
+    if (facts.bounds.is_closed && !has_more)
+        set_exposed(request, answer, "StreamLD-Closed", "true");
+    else if (has_more || request.query.find("wait") != nullptr)
+        answer.set("Link", next_link(request, facts, next));
+    add_page_headers(answer, facts.format);
+    return answer;
+}
+
+} // namespace
+
+std::size_t page_limit(const parameters& query) {
+    const bool is_last = query.find("limit") == nullptr && query.find("last") != nullptr;
+    return list_limit(query, "events", is_last ? "last" : "limit");
+}
+
+std::chrono::seconds read_wait(const parameters& query) {
+    const std::string* const text = query.find("wait");
+    const auto seconds = text == nullptr ? std::nullopt : parse_offset(*text);
+    if (!seconds || *seconds > wait_seconds_max)
+        throw problem(kind::invalid_parameter, "`wait` must be a number of seconds from 0 to 60");
+    return std::chrono::seconds{*seconds};
+}
+
+std::string lasting_wait(const parameters& query, wire_format format) {
+    const std::string* const wait = query.find("wait");
+    return format.is_cloud_event && wait != nullptr ? "&wait=" + *wait : "";
+}
+
+net::response page_response(exchange& request, const page_facts& facts, std::string_view items) {
+    const bool is_full = facts.count > 0 && facts.count >= facts.limit;
+    const auto next = is_full ? facts.last : std::max(facts.after, facts.scanned);
+    if (facts.format.is_cloud_event) return cloud_batch_response(request, facts, items, next);
+    net::response answer;
+    answer.body.reserve(items.size() + 512);
+    json_object body(answer.body);
+    if (facts.format.is_jsonld)
+        body.text("@context", jsonld_context_url()).text("@type", "EventPage");
+    body.text("stream", facts.stream);
+    if (facts.bounds.exists) body.text("epoch", facts.bounds.epoch);
+    std::string events;
+    events.reserve(items.size() + 2);
+    events.append("[").append(items).append("]");
+    body.raw("events", events)
+        .number("after", facts.after)
+        .number("next", next)
+        .number("head", facts.bounds.head);
+    if (facts.latest_through && next < std::max(*facts.latest_through, facts.bounds.horizon))
+        body.number("latestThrough", *facts.latest_through);
+    if (facts.is_snapshot_trimmed) body.boolean("snapshotTrimmed", true);
+    if (const auto oldest = facts.bounds.oldest_available())
+        body.number("oldestAvailable", *oldest);
+    if (facts.bounds.is_closed && next >= facts.bounds.head) body.boolean("closed", true);
+    body.close();
+
+    if (next < facts.bounds.head) answer.set("Link", next_link(request, facts, next));
+    add_page_headers(answer, facts.format);
+    return answer;
+}
+
+void add_page_headers(net::response& answer, wire_format format) {
+    if (format.is_cloud_event) {
+        answer.set("Content-Type", cloud_batch_type);
+    } else if (format.is_jsonld) {
+        answer.set("Content-Type", "application/ld+json");
+    } else {
+        answer.set("Content-Type", "application/json");
+        answer.set("Link", context_link);
+    }
+    answer.set("Vary", "Accept");
+    answer.set("Cache-Control", "no-cache");
+}
+
+} // namespace streamld::api

@@ -1,0 +1,95 @@
+#include "api/services/live_readers.hpp"
+
+#include "auth/policy.hpp"
+#include "base/json_string.hpp"
+#include "hub/pattern/pattern_subscription.hpp"
+
+#include <boost/asio/post.hpp>
+#include <boost/asio/this_coro.hpp>
+#include <boost/asio/use_awaitable.hpp>
+
+#include <algorithm>
+#include <utility>
+
+namespace streamld::api {
+
+namespace {
+
+// Between two chances for others: about a tenth of a millisecond.
+constexpr int looks_a_step = 100;
+
+void add_place(json_object& to, const subscription& reader) {
+    const offset_t cursor = reader.position();
+    to.text("stream", reader.stream()).number("cursor", cursor);
+    to.number("lag", std::max<offset_t>(0, reader.bounds().head - cursor));
+}
+
+/// With the members of the other, too, for programs that know no patterns.
+void add_place(json_object& to, const pattern_subscription& reader) {
+    to.text("stream", reader.pattern()).text("match", reader.pattern());
+    to.number("cursor", reader.position().place.entry).number("lag", reader.lag());
+}
+
+} // namespace
+
+live_readers::entry::entry(
+    live_readers& owner, const live_client& who, any_reader reader, const std::string& consumer
+)
+    : number_(owner.numbers_.fetch_add(1, std::memory_order_relaxed) + 1),
+      since_(std::time(nullptr)), who_(who), reader_(reader),
+      consumer_(consumer.empty() ? nullptr : std::make_unique<const std::string>(consumer)) {
+    owner.entries_.push_back(*this); // A shard's numbers only grow.
+}
+
+const std::string& live_readers::entry::stream() const {
+    const auto* const by_pattern = std::get_if<const pattern_subscription*>(&reader_);
+    return by_pattern ? (*by_pattern)->pattern() : std::get<const subscription*>(reader_)->stream();
+}
+
+bool live_readers::entry::is_wanted(const reader_query& asked) const {
+    const bool by_pattern = std::holds_alternative<const pattern_subscription*>(reader_);
+    const bool is_named =
+        asked.streams.empty() || std::ranges::any_of(asked.streams, [&](const std::string& name) {
+            return by_pattern ? covers(stream(), name) : stream() == name;
+        });
+    return is_named && (asked.allowed == nullptr ||
+                        auth::decide(asked.allowed.get(), auth::right::admin, stream()) ==
+                            auth::decision::allowed);
+}
+
+std::string live_readers::entry::to_json(const auth::grant* asker) const {
+    std::string text;
+    json_object object(text);
+
+    object.number("id", static_cast<std::int64_t>(number_)).text("transport", name_of(who_.by));
+    std::visit([&object](const auto* reader) { add_place(object, *reader); }, reader_);
+    object.number("since", since_).text("client", who_.address);
+    if (who_.token && !who_.token->subject.empty()) object.text("subject", who_.token->subject);
+    const bool is_consumer_known =
+        consumer_ && (asker == nullptr ||
+                      auth::may_use_consumer(*asker, auth::right::admin, stream(), *consumer_));
+    if (is_consumer_known) object.text("consumer", *consumer_);
+    const std::string key = std::visit([](const auto* reader) { return reader->key(); }, reader_);
+    if (!key.empty()) object.text("key", key);
+    object.close();
+    return text;
+}
+
+/// What is found goes by its number: entries may come and go between two steps.
+boost::asio::awaitable<std::vector<listed_reader>> live_readers::list(reader_query asked) const {
+    const auto here = co_await boost::asio::this_coro::executor;
+    std::vector<listed_reader> found;
+    for (;;) {
+        auto at = entries_.upper_bound(asked.after);
+        for (int looks = 0; looks < looks_a_step && at != entries_.end(); ++looks, ++at) {
+            if (found.size() == asked.limit) co_return found;
+            asked.after = at->number_;
+            if (at->is_wanted(asked))
+                found.push_back({at->number_, at->to_json(asked.allowed.get())});
+        }
+        if (at == entries_.end()) co_return found;
+        co_await boost::asio::post(here, boost::asio::use_awaitable);
+    }
+}
+
+} // namespace streamld::api

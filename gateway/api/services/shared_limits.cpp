@@ -1,0 +1,35 @@
+#include "api/services/shared_limits.hpp"
+
+#include <cstddef>
+
+namespace streamld::api {
+
+namespace {
+
+struct refusal_words {
+    const char* warning;
+    const char* detail;
+};
+
+/// In the order of `limit`.
+constexpr std::array<refusal_words, limit_count> refusals{{
+    {"refusing clients: too many connections; raise --max-connections or the open file limit",
+     "the gateway has reached its connection limit; retry later"},
+    {"refusing clients: --max-connections-per-address was reached",
+     "your IP address has reached its connection limit; close a connection or retry later"},
+    {"refusing subscriptions: --max-subscriptions was reached",
+     "this connection has reached its subscription limit; unsubscribe from a stream first"},
+    {"refusing publishes: --publish-rate was reached",
+     "you exceeded the publish rate limit and nothing was stored; retry later"},
+}};
+
+} // namespace
+
+problem shared_limits::refuse(limit reached, probes& shard_probes) {
+    const auto which = static_cast<std::size_t>(reached);
+    shard_probes.refused(reached);
+    warnings[which].happened("api", refusals[which].warning);
+    return {kind::too_many_requests, refusals[which].detail};
+}
+
+} // namespace streamld::api

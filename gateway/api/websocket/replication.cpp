@@ -1,0 +1,165 @@
+// GET /replication: the handshake of the WebSocket replication binding
+// (docs/reference/websocket.md).
+
+#include "api/exchange/client.hpp"
+#include "api/exchange/client_log.hpp"
+#include "api/exchange/streaming.hpp"
+#include "api/http/problem.hpp"
+#include "api/websocket/websocket_session.hpp"
+#include "api/websocket/websocket_start.hpp"
+#include "auth/policy.hpp"
+#include "base/ascii.hpp"
+#include "net/permessage_deflate.hpp"
+#include "net/websocket_handshake.hpp"
+#include "net/websocket_upgrade.hpp"
+
+#include <algorithm>
+#include <cstdint>
+#include <iterator>
+#include <set>
+#include <utility>
+
+namespace streamld::api {
+
+namespace {
+
+/// The first known subprotocol that is offered (a list, perhaps over several lines), or empty.
+std::string choose_subprotocol(const net::request& head) {
+    for (const net::header_field& field : head.headers) {
+        if (!equals_ignoring_case(field.name, "Sec-WebSocket-Protocol")) continue;
+        std::string_view rest = field.value;
+        while (!rest.empty()) {
+            const std::string_view offered = take_until(rest, ',');
+            if (offered == "streamld" || offered == "streamld.ld+json") return std::string{offered};
+        }
+    }
+    return {};
+}
+
+bool names_a_start(const parameters& query) {
+    const auto is_given = [&query](std::string_view name) { return query.find(name) != nullptr; };
+    return std::ranges::any_of(start_names, is_given) || is_given("key") || is_given("epoch") ||
+           is_given("latestThrough");
+}
+
+std::vector<subscribe_request> read_queries(const exchange& request, const own_names& names) {
+    if (names_pattern(request.query)) return {read_pattern_subscription(request.query)};
+    const std::size_t most = request.here.limits.subscriptions_per_connection_max;
+    if (request.query.all("stream").size() > most) {
+        request.here.shard_probes.refused(limit::subscriptions);
+        throw problem(
+            kind::invalid_parameter,
+            "a connection can subscribe to at most " + std::to_string(most) + " streams"
+        );
+    }
+    std::vector<subscribe_request> asked;
+    std::set<std::string> seen;
+    for (const std::string& text : request.query.all("stream")) {
+        std::string stream = resolve_stream_name(text, names.host, names.public_url);
+        if (!seen.insert(stream).second)
+            throw problem(kind::invalid_parameter, "the same stream is specified more than once");
+        asked.push_back(
+            read_subscribe_request(std::move(stream), request.query, store::start_kind::live)
+        );
+    }
+    if (asked.empty() && names_a_start(request.query))
+        throw problem(kind::invalid_parameter, "a start option such as `after` requires `stream`");
+    return asked;
+}
+
+/// If not, the subscriptions wait for a token. A pattern that started without it would silently
+/// skip the events of the token's streams.
+bool covers_all(const access& rights, const std::vector<subscribe_request>& asked) {
+    return std::ranges::all_of(asked, [&rights](const subscribe_request& one) {
+        if (one.pattern)
+            return rights.may(
+                auth::right::subscribe, auth::any_name_with(one.pattern->names.prefix)
+            );
+        return rights.may(auth::right::subscribe, one.stream) &&
+               (one.start.consumer.empty() ||
+                rights.may_use_consumer(one.stream, one.start.consumer));
+    });
+}
+
+bool wants_heartbeats(const parameters& query) {
+    const std::string* const form = query.find("heartbeat");
+    if (form != nullptr && *form != "message")
+        throw problem(kind::invalid_parameter, "`heartbeat` accepts only the value message");
+    return form != nullptr;
+}
+
+net::websocket_terms terms_of(const exchange& request, const access& rights) {
+    net::websocket_terms terms;
+    terms.subprotocol = choose_subprotocol(request.request());
+    if (request.here.limits.may_deflate_websockets)
+        terms.deflate = net::accept_deflate(request.request());
+    terms.message_bytes_max = websocket_session::message_bytes_max(request.here, rights);
+    return terms;
+}
+
+net::response refuse_upgrade(const net::refusal& fault) {
+    net::response answer = problem(fault).to_response();
+    if (fault.status == 426) {
+        answer.set("Upgrade", "websocket");
+        answer.has_upgrade = true;
+        answer.set("Sec-WebSocket-Version", "13");
+    }
+    return answer;
+}
+
+/// Clients come by few names: a shard's newest ones share theirs.
+std::shared_ptr<const own_names> share(own_names names) {
+    thread_local std::shared_ptr<const own_names> last;
+    if (!last || last->host != names.host || last->public_url != names.public_url)
+        last = std::make_shared<const own_names>(std::move(names));
+    return last;
+}
+
+} // namespace
+
+answer_t answer_replication(exchange& request) {
+    own_names names;
+    names.host = request.header("Host").value_or("");
+    names.public_url = request.host_url();
+    std::vector<subscribe_request> asked = read_queries(request, names);
+    const bool tells_heartbeats = wants_heartbeats(request.query);
+    if (const auto fault = net::upgrade_fault(request.request())) co_return refuse_upgrade(*fault);
+    // Without a credential it is asked for in the first message.
+    access rights = identify(request, ticket_rule::websocket);
+    if (rights.is_anonymous() && !covers_all(rights, asked)) rights = access(nullptr);
+    if (rights.is_known())
+        for (const subscribe_request& one : asked) {
+            rights.require(auth::right::subscribe, one.stream);
+            rights.require_consumer(one.stream, one.start.consumer);
+        }
+    rights.take_seat();
+    services& here = request.here;
+    const net::websocket_terms terms = terms_of(request, rights);
+    const bool is_jsonld = terms.subprotocol == "streamld.ld+json";
+    websocket_start start;
+    if (rights.is_known()) {
+        const wire_format format = websocket_format(is_jsonld, terms.deflate.has_value());
+        std::vector<subscribe_request> at_once = std::exchange(asked, {});
+        start = co_await open_subscriptions(here.shard_hub, rights, std::move(at_once), format);
+    }
+    live_client who = live_client_of(request, transport::websocket);
+    who.token = rights.allowed();
+    const std::uint64_t client = client_of(request);
+    auto connection = net::accept_websocket(std::move(request.connection), terms);
+    auto session = std::make_unique<websocket_session>(
+        here,
+        std::move(connection),
+        std::move(rights),
+        share(std::move(names)),
+        is_jsonld,
+        std::move(asked),
+        std::move(who)
+    );
+    session->set_client(client);
+    if (tells_heartbeats) session->tell_heartbeats();
+    session->begin(std::move(start));
+    here.sessions.keep("websocket session", std::move(session));
+    co_return std::nullopt;
+}
+
+} // namespace streamld::api

@@ -1,0 +1,365 @@
+#include "api/websocket/websocket_session.hpp"
+
+#include "api/exchange/answers.hpp"
+#include "api/exchange/client.hpp"
+#include "api/exchange/key_wait.hpp"
+#include "api/http/problem.hpp"
+#include "api/publish/schema_check.hpp"
+#include "api/websocket/websocket_answers.hpp"
+#include "auth/policy.hpp"
+#include "base/job_log.hpp"
+
+#include <boost/asio/this_coro.hpp>
+
+#include <algorithm>
+#include <random>
+#include <utility>
+
+namespace streamld::api {
+
+namespace {
+
+constexpr std::size_t answer_bytes_max = 64 * 1024; // To a peer that does not read.
+
+constexpr std::size_t message_overhead_max = 64 * 1024;    // Around a payload of the greatest size.
+constexpr std::size_t first_message_bytes_max = 32 * 1024; // A token, from a client still unknown.
+
+constexpr net::close_cause unsupported_data{1003, ending::protocol_error};
+constexpr net::close_cause service_restart{1012, ending::shutdown};
+constexpr net::close_cause grants_changed{1012, ending::reconfigured};
+constexpr net::close_cause token_wanted{4401, ending::unauthorized};
+constexpr net::close_cause token_expired{4401, ending::expired};
+
+constexpr std::chrono::seconds token_patience{10};
+
+/// Closes are spread so that the clients do not return in one instant: 10 ms for each, within
+/// the drain time.
+std::chrono::milliseconds drain_delay(const services& here) {
+    thread_local std::minstd_rand random{std::random_device{}()};
+    const auto wanted = static_cast<std::int64_t>(here.shard_probes.connections()) * 10;
+    const std::int64_t most = std::min<std::int64_t>(wanted, here.limits.drain.count() * 8 / 10);
+    std::uniform_int_distribution<std::int64_t> spread{0, std::max<std::int64_t>(most, 0)};
+    return std::chrono::milliseconds{spread(random)};
+}
+
+} // namespace
+
+websocket_session::websocket_session(
+    services& here,
+    std::unique_ptr<net::websocket_connection> connection,
+    access rights,
+    std::shared_ptr<const own_names> names,
+    bool is_jsonld,
+    std::vector<subscribe_request> asked,
+    live_client who
+)
+    : here_(here), who_(std::move(who)), connection_(std::move(connection)),
+      rights_(std::move(rights)), names_(std::move(names)), asked_(std::move(asked)),
+      subscriptions_(here, who_, *connection_, jobs_, is_jsonld),
+      jobs_(here.shard_turn, log::failed_jobs_of("api")), is_jsonld_(is_jsonld),
+      heartbeat_at_(watchdog::clock::now() + here.limits.heartbeat),
+      watch_(here.shard_watchdog, [this](watchdog::clock::time_point now) { look(now); }) {}
+
+std::size_t websocket_session::message_bytes_max(const services& here, const access& rights) {
+    const bool is_unidentified =
+        !rights.is_known() || (rights.is_anonymous() && !rights.may(auth::right::publish, {}));
+    return is_unidentified ? first_message_bytes_max
+                           : here.limits.payload_bytes_max + message_overhead_max;
+}
+
+boost::asio::awaitable<bool> websocket_session::work() {
+    bool goes_on = false;
+    std::exception_ptr fault;
+    try {
+        goes_on = co_await serve();
+    } catch (...) {
+        fault = std::current_exception();
+    }
+    if (!goes_on) co_await end(fault);
+    co_return goes_on;
+}
+
+void websocket_session::cancel() noexcept {
+    is_cancelled_ = true;
+    connection_->news().notify();
+}
+
+/// True: go on with the next news.
+boost::asio::awaitable<bool> websocket_session::serve() {
+    while (!is_cancelled_) {
+        if (!has_room()) co_return true;
+        const std::optional<net::message_state> state = connection_->next();
+        if (!state) co_return true;
+        if (state == net::message_state::ended) break;
+        if (state == net::message_state::binary)
+            connection_->start_close(unsupported_data, "only text messages are supported");
+        else
+            co_await take_message();
+    }
+    co_return false;
+}
+
+/// The jobs refer to this session: a cancelled one waits for them, too.
+boost::asio::awaitable<void> websocket_session::end(std::exception_ptr fault) {
+    const ending why = connection_->out().why_closed();
+    here_.clients.ended(who_, is_cancelled_ ? ending::shutdown : why, subscriptions_.places());
+    subscriptions_.end_all(why);
+    co_await boost::asio::this_coro::throw_if_cancelled(false);
+    const bool was_cancelled = co_await jobs_.join_though_cancelled();
+    const bool is_cancelled = is_cancelled_ || was_cancelled;
+    if (fault && !is_cancelled) log::failed_jobs_of("api")("websocket session", fault);
+    if (fault || is_cancelled) {
+        connection_->abort();
+        co_return;
+    }
+    co_await boost::asio::this_coro::throw_if_cancelled(true);
+    co_await connection_->finish();
+}
+
+// The handshake is answered, so a fault is told in a message.
+void websocket_session::begin(websocket_start start) {
+    const std::string no_ref;
+    for (opened_subscription& one : start.subscriptions) {
+        if (one.fault)
+            send(one.fault->to_message(no_ref));
+        else
+            follow(std::move(one), no_ref);
+    }
+    if (start.is_store_away) close_without_log(*connection_);
+}
+
+/// False while a client does not read the answers to what it asked: its next message is not
+/// read either, so that the answers do not gather here. One that is only slow with its events
+/// is heard.
+bool websocket_session::has_room() noexcept {
+    const net::outbox& way_out = connection_->out();
+    if (way_out.is_ready()) answer_bytes_ = 0;
+    return answer_bytes_ < answer_bytes_max || way_out.is_closed();
+}
+
+boost::asio::awaitable<void> websocket_session::take_message() {
+    std::string ref_json;
+    std::optional<problem> fault;
+    try {
+        const websocket_message message{connection_->message()};
+        ref_json = message.ref_json();
+        co_await dispatch(message);
+    } catch (const problem_with_ref& refused) {
+        send(refused.to_message(refused.ref_json));
+    } catch (const problem& refused) {
+        fault = refused;
+    } catch (const store::error& refused) {
+        fault.emplace(refused);
+    }
+    if (!fault) co_return;
+    if (fault->status() == 401 || fault->status() == 403)
+        here_.clients.refused_message(who_.address, fault->detail());
+    send(fault->to_message(ref_json));
+}
+
+// The message's views point into connection_->message(), which stands until the next read().
+boost::asio::awaitable<void> websocket_session::dispatch(const websocket_message& message) {
+    const std::string& type = message.type();
+    if (!rights_.is_known() && type != "Authenticate") {
+        connection_->start_close(token_wanted, "a token is required");
+        co_return;
+    }
+    if (message.is_ping()) throw problem(kind::invalid_request, no_ping_needed);
+    if (type == "SubscriptionRequest") {
+        subscribe_request asked = message.to_subscribe_request(*names_);
+        std::string ref_json{message.ref_json()};
+        co_await subscribe(std::move(asked), std::move(ref_json));
+    } else if (type == "Publish") {
+        co_await begin_publish(message);
+    } else if (type == "Unsubscribe") {
+        unsubscribe(message);
+    } else if (type == "SaveOffset") {
+        co_await save_offset(message);
+    } else if (type == "Authenticate") {
+        co_await authenticate(message);
+    } else {
+        throw problem(kind::invalid_request, "unknown @type " + quote_input(type));
+    }
+}
+
+/// The first token, or the next one before its time is over. An open gateway ignores tokens.
+boost::asio::awaitable<void> websocket_session::authenticate(const websocket_message& message) {
+    message.check_members();
+    const std::string token = message.text("token");
+    if (!here_.who.is_open()) {
+        auth::rejection rejected;
+        auth::grant_ptr allowed = here_.who.identify(token, &rejected);
+        if (!allowed && rejected.fetch.source) {
+            co_await wait_for_keys(here_, rejected.fetch);
+            allowed = here_.who.identify(token, &rejected);
+        }
+        if (!allowed) {
+            here_.clients.refused_message(who_.address, "token rejected: " + rejected.reason);
+            connection_->start_close(token_wanted, rejected.detail);
+            co_return;
+        }
+        who_.token = allowed;
+        rights_ = access(std::move(allowed));
+        connection_->allow_messages_of(message_bytes_max(here_, rights_));
+        end_uncovered();
+    }
+    const wire_format how = format();
+    std::vector<subscribe_request> asked = std::exchange(asked_, {});
+    websocket_start start =
+        co_await open_subscriptions(here_.shard_hub, rights_, std::move(asked), how);
+    if (!message.ref_json().empty()) send(authenticated_answer(message.ref_json()));
+    begin(std::move(start));
+}
+
+/// The Error carries the subscription's own ref, by which a client knows which one is over.
+void websocket_session::end_uncovered() {
+    for (const auto& one : subscriptions_.end_uncovered(rights_)) {
+        const problem ended(
+            kind::forbidden,
+            "the new token lacks the `subscribe` permission for " + quote_input(one.stream)
+        );
+        send(ended.to_message(one.ref_json));
+    }
+}
+
+boost::asio::awaitable<void>
+websocket_session::subscribe(subscribe_request asked, std::string ref_json) {
+    rights_.require(auth::right::subscribe, asked.stream);
+    rights_.require_consumer(asked.stream, asked.start.consumer);
+    subscriptions_.end(asked, ending::replaced);
+    if (subscriptions_.count() >= here_.limits.subscriptions_per_connection_max)
+        throw here_.shared.refuse(limit::subscriptions, here_.shard_probes);
+    const wire_format how = format();
+    opened_subscription one{std::move(asked)};
+    co_await one.open(here_.shard_hub, how);
+    follow(std::move(one), std::move(ref_json));
+}
+
+wire_format websocket_session::format() const noexcept {
+    return websocket_format(is_jsonld_, connection_->is_deflating());
+}
+
+/// Gives the stream's events from there on, or the GapSignal.
+void websocket_session::follow(opened_subscription opened, std::string ref_json) {
+    const subscribe_request& asked = opened.asked;
+    if (asked.pattern)
+        return follow_pattern(asked, std::move(opened.found_pattern), std::move(ref_json));
+    opening& found = opened.found;
+    if (found.gap) return send(gap_json(*found.gap, ref_json));
+    if (!ref_json.empty()) send(subscribed_answer(asked.stream, found, ref_json));
+    subscriptions_.begin(asked, std::move(found), std::move(ref_json));
+}
+
+void websocket_session::follow_pattern(
+    const subscribe_request& asked, pattern_opening found, std::string ref_json
+) {
+    const std::string& pattern = asked.pattern->names.text;
+    if (found.verdict != store::verdict::resolvable)
+        return send(pattern_gap_json(pattern, found.verdict, ref_json));
+    if (!ref_json.empty()) send(pattern_subscribed_answer(pattern, found.from, ref_json));
+    subscriptions_.begin(asked, std::move(found), std::move(ref_json));
+}
+
+void websocket_session::unsubscribe(const websocket_message& message) {
+    const subscribe_request named = message.to_subscribe_request(*names_);
+    subscriptions_.end(named, ending::client_left);
+    if (message.ref_json().empty()) return;
+    if (named.pattern)
+        send(pattern_unsubscribed_answer(named.pattern->names.text, message.ref_json()));
+    else
+        send(unsubscribed_answer(named.stream, message.ref_json()));
+}
+
+boost::asio::awaitable<void> websocket_session::save_offset(const websocket_message& message) {
+    message.check_members();
+    const std::string stream = message.stream(*names_);
+    rights_.require(auth::right::subscribe, stream);
+    const std::string consumer = message.text("consumer");
+    rights_.require_consumer(stream, consumer);
+    const store::offset_t offset = message.offset("offset");
+    const auto deadline = std::chrono::steady_clock::now() + here_.limits.store_timeout;
+    const store::save_outcome saved =
+        co_await here_.engine.save_offset(stream, consumer, offset, deadline);
+    if (!message.ref_json().empty())
+        send(offset_saved_answer(stream, consumer, saved, message.ref_json()));
+}
+
+boost::asio::awaitable<void> websocket_session::begin_publish(const websocket_message& message) {
+    store::append_request request =
+        message.to_append_request(*names_, here_.limits.payload_bytes_max);
+    rights_.require(auth::right::publish, request.stream);
+    refuse_mirrored(here_, request.stream);
+    meter_publish(here_, rights_, client_);
+    std::string ref_json{message.ref_json()};
+    while (publishes_under_way_ >= here_.limits.publishes_per_connection_max) {
+        publish_done_ = std::make_unique<wakeup>(here_.shard_turn);
+        co_await publish_done_->wait();
+    }
+    ++publishes_under_way_;
+    jobs_.spawn("websocket publish", publish(std::move(request), std::move(ref_json)));
+}
+
+boost::asio::awaitable<void>
+websocket_session::publish(store::append_request request, std::string ref_json) {
+    const std::string stream = request.stream;
+    const bool closes = request.closes;
+    std::optional<problem> fault;
+    try {
+        const auto refusal = judge_by_schema(here_, request);
+        auto storing = refusal ? replay_or_refuse(here_, request, *refusal)
+                               : here_.publishes.publish(std::move(request));
+        const store::append_outcome stored = co_await std::move(storing);
+        if (!ref_json.empty()) send(published_answer(stream, stored, closes, ref_json));
+    } catch (const problem& refused) {
+        fault = refused;
+    } catch (const store::error& refused) {
+        fault.emplace(refused);
+    }
+    if (fault) send(fault->to_message(ref_json));
+    --publishes_under_way_;
+    if (publish_done_) publish_done_->notify();
+}
+
+/// Closes if no token came in time, or if the one that came is over.
+void websocket_session::look_at_rights(watchdog::clock::time_point now) {
+    if (!rights_.is_known()) {
+        if (now >= who_.since + token_patience)
+            connection_->start_close(token_wanted, "a token is required");
+        return;
+    }
+    const std::optional<ending> why = rights_.why_disconnect();
+    if (!why) return;
+    subscriptions_.end_all(*why);
+    if (why == ending::reconfigured)
+        return connection_->start_close(grants_changed, "the gateway's grants have changed");
+    const bool is_expired = why == ending::expired;
+    connection_->start_close(
+        token_expired,
+        is_expired ? auth::token_rejection(rights_.allowed().get())
+                   : "the ticket is in use by another connection"
+    );
+}
+
+void websocket_session::beat(watchdog::clock::time_point now) {
+    heartbeat_at_ = now + here_.limits.heartbeat;
+    subscriptions_.tell_positions();
+    if (tells_heartbeats_ && rights_.is_known() && connection_->out().is_ready())
+        send(heartbeat_message);
+}
+
+void websocket_session::look(watchdog::clock::time_point now) {
+    look_at_rights(now);
+    if (now >= heartbeat_at_) beat(now);
+    if (!here_.is_draining.load(std::memory_order_relaxed)) return;
+    if (!close_at_) close_at_ = now + drain_delay(here_);
+    if (now >= *close_at_)
+        connection_->start_close(service_restart, "the gateway is shutting down");
+}
+
+void websocket_session::send(std::string json) {
+    if (is_jsonld_) json = with_context(std::move(json));
+    answer_bytes_ += json.size();
+    connection_->send_text(json);
+}
+
+} // namespace streamld::api

@@ -1,0 +1,103 @@
+#pragma once
+// One client on a WebSocket (docs/reference/websocket.md): its subscriptions, publishes and
+// answers. Messages are taken in order; publishes run side by side, a bounded number of them. Lives
+// in the shard's nursery, its readers in its own. Single thread.
+
+#include "api/exchange/client_log.hpp"
+#include "api/exchange/exchange.hpp"
+#include "api/websocket/websocket_message.hpp"
+#include "api/websocket/websocket_start.hpp"
+#include "api/websocket/websocket_subscriptions.hpp"
+#include "base/nursery.hpp"
+#include "net/websocket_connection.hpp"
+
+#include <boost/asio/awaitable.hpp>
+
+#include <chrono>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace streamld::api {
+
+class websocket_session final : public resident {
+public:
+    /// `asked`: the subscriptions of the handshake's query that wait for a token; none if `rights`
+    /// knows one already.
+    websocket_session(
+        services& here,
+        std::unique_ptr<net::websocket_connection> connection,
+        access rights,
+        std::shared_ptr<const own_names> names,
+        bool is_jsonld,
+        std::vector<subscribe_request> asked,
+        live_client who
+    );
+    websocket_session(const websocket_session&) = delete;
+    websocket_session& operator=(const websocket_session&) = delete;
+
+    /// Whose publishes these are, by address, where no token says it.
+    void set_client(std::uint64_t client) noexcept { client_ = client; }
+
+    /// The client wants to see them as messages.
+    void tell_heartbeats() noexcept { tells_heartbeats_ = true; }
+
+    /// Follows what was opened for the handshake, and tells what could not be.
+    void begin(websocket_start start);
+
+    /// Room for a payload of the greatest size; before a token was shown, for a token alone.
+    [[nodiscard]] static std::size_t message_bytes_max(const services& here, const access& rights);
+
+    /// Takes the messages that are there.
+    boost::asio::awaitable<bool> work() override;
+
+    [[nodiscard]] wakeup& wake() noexcept override { return connection_->news(); }
+
+    void cancel() noexcept override;
+
+private:
+    boost::asio::awaitable<bool> serve();
+    boost::asio::awaitable<void> end(std::exception_ptr fault);
+    [[nodiscard]] bool has_room() noexcept;
+    [[nodiscard]] wire_format format() const noexcept;
+    boost::asio::awaitable<void> take_message();
+    boost::asio::awaitable<void> dispatch(const websocket_message& message);
+    boost::asio::awaitable<void> subscribe(subscribe_request asked, std::string ref_json);
+    boost::asio::awaitable<void> save_offset(const websocket_message& message);
+    void follow(opened_subscription opened, std::string ref_json);
+    void
+    follow_pattern(const subscribe_request& asked, pattern_opening found, std::string ref_json);
+    boost::asio::awaitable<void> authenticate(const websocket_message& message);
+    void end_uncovered();
+    boost::asio::awaitable<void> begin_publish(const websocket_message& message);
+    boost::asio::awaitable<void> publish(store::append_request request, std::string ref_json);
+    void unsubscribe(const websocket_message& message);
+    void look(watchdog::clock::time_point now);
+    void beat(watchdog::clock::time_point now);
+    void look_at_rights(watchdog::clock::time_point now);
+    void send(std::string json);
+
+    services& here_;
+    live_client who_;
+    std::unique_ptr<net::websocket_connection> connection_;
+    access rights_;
+    const std::shared_ptr<const own_names> names_;
+    std::uint64_t client_ = 0;
+    std::vector<subscribe_request> asked_; // They wait for a token.
+    websocket_subscriptions subscriptions_;
+    nursery jobs_;
+    std::size_t publishes_under_way_ = 0;
+    std::unique_ptr<wakeup> publish_done_; // For a publish that waits until there are fewer.
+    std::size_t answer_bytes_ = 0;         // Pushed since the way out was last ready.
+    const bool is_jsonld_;
+    bool is_cancelled_ = false;
+    bool tells_heartbeats_ = false;
+    watchdog::clock::time_point heartbeat_at_; // Readers are told their positions then, too.
+    std::optional<watchdog::clock::time_point> close_at_; // While draining.
+    watchdog::member watch_;
+};
+
+} // namespace streamld::api

@@ -1,0 +1,57 @@
+#pragma once
+// Asks a gateway, and puts its refusals into words for whoever typed the command. One thread.
+
+#include "http_client/connection.hpp"
+
+#include <boost/json/object.hpp>
+
+#include <stdexcept>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+namespace streamld::app {
+
+/// The gateway answered, but not with what was asked for. The text names the way out.
+class refusal : public std::runtime_error {
+public:
+    refusal(int status, const std::string& text, std::string slug = {})
+        : std::runtime_error(text), status_(status), slug_(std::move(slug)) {}
+
+    [[nodiscard]] int status() const noexcept { return status_; }
+
+    /// The gateway's name for the error, such as "unknown-stream". May be empty.
+    [[nodiscard]] const std::string& slug() const noexcept { return slug_; }
+
+private:
+    int status_;
+    std::string slug_;
+};
+
+/// Cuts an error detail of the form "what is wrong; advice" before the first advice for HTTP
+/// clients.
+[[nodiscard]] std::string without_http_advice(std::string detail);
+
+/// Does it help to try again in a moment?
+[[nodiscard]] bool is_temporary(int status) noexcept;
+
+/// Throws refusal, unless it is a success.
+void require_success(const remote::response& answer, const remote::target& from);
+
+/// The JSON object of a success. Throws refusal.
+[[nodiscard]] boost::json::object
+object_of(const remote::response& answer, const remote::target& from);
+
+/// Sends it, too. Also throws remote::no_answer.
+[[nodiscard]] boost::json::object ask(remote::connection& gateway, const remote::request& what);
+
+/// "/streams/NAME" and what follows.
+[[nodiscard]] std::string stream_path(std::string_view stream, std::string_view rest = "");
+
+using query_parameters = std::vector<std::pair<std::string_view, std::string>>;
+
+/// "?a=1&b=2" of those that have a value.
+[[nodiscard]] std::string query_of(const query_parameters& parameters);
+
+} // namespace streamld::app

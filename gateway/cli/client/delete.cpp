@@ -1,0 +1,104 @@
+// streamld delete: deletes a stream, after it has said what goes with it.
+
+#include "cli/client/answer.hpp"
+#include "cli/client/command.hpp"
+#include "cli/store/command.hpp"
+
+#include <boost/json/array.hpp>
+#include <boost/program_options/value_semantic.hpp>
+
+#include <iostream>
+
+namespace streamld::app {
+
+namespace {
+
+constexpr std::string_view delete_help =
+    "usage: streamld delete STREAM [options]\n"
+    "\n"
+    "Deletes a stream with its events, its consumers and its own retention rule. Without\n"
+    "--yes, the command only shows what it would delete. It refuses to delete a stream if a\n"
+    "consumer has not processed all events.\n"
+    "\n"
+    "If the stream is created again, its sequence numbers continue after the old ones.\n"
+    "\n"
+    "examples:\n"
+    "  streamld delete job.17\n"
+    "  streamld delete job.17 --yes\n"
+    "\n"
+    "options:\n"
+    "  --yes             delete the stream\n"
+    "  --even-unhandled  delete it even if a consumer has not processed all events\n";
+
+/// Only a trim's dry run reports kept events. Returns false if the gateway refuses the dry run, so
+/// that the rest of the preview does not require the permission to trim.
+bool has_kept_events(remote::connection& gateway, const std::string& stream, std::int64_t head) {
+    remote::request trim;
+    trim.method = "DELETE";
+    trim.path = stream_path(stream, "/events?dry-run=true&through=") + std::to_string(head);
+    const remote::response answer = gateway.send(trim);
+    return answer.status == 200 && object_of(answer, gateway.where()).contains("removesKept");
+}
+
+void tell_what_would_go(remote::connection& gateway, const std::string& stream) {
+    remote::request about;
+    about.path = stream_path(stream);
+    const boost::json::object info = ask(gateway, about);
+    const std::int64_t events = info.at("count").as_int64();
+    const std::int64_t head = info.at("head").as_int64();
+    about.path = stream_path(stream, "/consumers");
+    const boost::json::object list = ask(gateway, about);
+
+    std::cout << stream << " would be deleted, with " << counted(events, "event") << "\n";
+    if (events < head && has_kept_events(gateway, stream, head))
+        std::cout << "events that compaction has kept would also be deleted\n";
+    for (const boost::json::value& each : list.at("consumers").as_array())
+        if (each.at("lag").as_int64() > 0)
+            std::cout << "consumer " << std::string_view{each.at("consumer").as_string()}
+                      << " has only processed events up to " << each.at("offset").as_int64()
+                      << "\n";
+    std::cout << "nothing was deleted; add --yes to delete the stream\n";
+}
+
+int run_delete(const daily_words& words) {
+    remote::connection gateway(words.gateway());
+    const std::string& stream = words.words.front();
+    if (!words.has("yes")) {
+        tell_what_would_go(gateway, stream);
+        return exit_done;
+    }
+    remote::request deletion;
+    deletion.method = "DELETE";
+    deletion.path = stream_path(stream, words.has("even-unhandled") ? "" : "?guard=consumers");
+    const remote::response answer = gateway.send(deletion);
+    if (answer.status == 409)
+        throw refusal(
+            409,
+            "nothing was deleted, because a consumer has not processed all events; omit --yes to "
+            "see which consumer, or add --even-unhandled to delete the stream anyway"
+        );
+    require_success(answer, gateway.where());
+    std::cout << stream << " was deleted\n";
+    return exit_done;
+}
+
+} // namespace
+
+daily_command delete_command() {
+    daily_command command;
+    command.name = "delete";
+    command.arguments = "STREAM";
+    command.summary = "delete a stream";
+    command.help = delete_help;
+    command.words_min = 1;
+    command.words_max = 1;
+    command.missing_word = "the stream name is missing; run streamld streams to list the streams";
+    command.add_options = [](boost::program_options::options_description& to) {
+        for (const char* const flag : {"yes", "even-unhandled"})
+            to.add_options()(flag, boost::program_options::bool_switch());
+    };
+    command.run = &run_delete;
+    return command;
+}
+
+} // namespace streamld::app

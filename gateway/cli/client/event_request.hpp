@@ -1,0 +1,44 @@
+#pragma once
+// What `read` and `tail` have in common: which events they want, as options and as a request.
+
+#include "cli/client/answer.hpp"
+#include "cli/client/command.hpp"
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+namespace streamld::app {
+
+/// Where to begin, how many, and how they are printed.
+void add_event_options(boost::program_options::options_description& to);
+
+/// A command that prints events of one stream. `help` ends with what --after means to it; the other
+/// options follow.
+[[nodiscard]] daily_command event_command(
+    std::string_view name,
+    std::string_view summary,
+    std::string_view help,
+    int (*run)(const daily_words& words)
+);
+
+/// Asks for the events that the options choose. Where to begin they say the first time only: then
+/// the command knows its place, and has it in `others` or in a header.
+[[nodiscard]] remote::request
+request_events(const daily_words& words, bool is_first, query_parameters others);
+
+/// Fetches the saved offset of the consumer that --consumer names.
+[[nodiscard]] std::int64_t
+fetch_saved_offset(remote::connection& gateway, const daily_words& words);
+
+/// The sequence number before the oldest available event, from a stream description or a GapSignal.
+[[nodiscard]] std::int64_t trimmed_through(const boost::json::object& bounds);
+
+/// Reports that the events after `after`, up to and including `through`, were deleted.
+[[nodiscard]] std::string lost_events_message(std::int64_t after, std::int64_t through);
+
+/// Reports that `cursor` is greater than the stream's head.
+[[nodiscard]] std::string
+cursor_ahead_message(const std::string& stream, std::int64_t cursor, std::int64_t head);
+
+} // namespace streamld::app

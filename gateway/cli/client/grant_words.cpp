@@ -1,0 +1,91 @@
+#include "cli/client/grant_words.hpp"
+
+#include <boost/json/array.hpp>
+#include <boost/json/object.hpp>
+#include <boost/json/serialize.hpp>
+#include <boost/program_options/value_semantic.hpp>
+
+#include <array>
+
+namespace streamld::app {
+
+namespace {
+
+using patterns = std::vector<std::string>;
+
+constexpr std::array pattern_members{"publish", "subscribe", "consumers"};
+
+std::string in_one_line(const patterns& all) {
+    std::string line;
+    for (const std::string& one : all)
+        line += (line.empty() ? "" : " ") + one;
+    return line.empty() ? "nothing" : line;
+}
+
+} // namespace
+
+const std::string_view grant_help =
+    "  --publish PATTERN    allow publishing to matching streams, where * matches any text;\n"
+    "                       can be repeated\n"
+    "  --subscribe PATTERN  allow reading matching streams; can be repeated\n"
+    "  --consumers PATTERN  allow reading and saving offsets only for consumers that match the\n"
+    "                       pattern; can be repeated (default: all consumers)\n"
+    "  --no-consumers       allow no consumers; recommended for tokens that browsers use\n"
+    "  --admin              also allow trimming and deleting the streams that match --publish,\n"
+    "                       and changing their retention rules and schemas\n"
+    "  --json               print the token and its permissions as JSON\n";
+
+void add_grant_options(boost::program_options::options_description& to) {
+    for (const char* const member : pattern_members)
+        to.add_options()(member, boost::program_options::value<patterns>());
+    for (const char* const flag : {"no-consumers", "admin", "json"})
+        to.add_options()(flag, boost::program_options::bool_switch());
+}
+
+std::string read_grant_words(const daily_words& words) {
+    boost::json::object grant;
+    for (const char* const member : pattern_members) {
+        if (words.options.count(member) == 0) continue;
+        boost::json::array list;
+        for (const std::string& pattern : words.options[member].as<patterns>())
+            list.emplace_back(pattern);
+        grant[member] = std::move(list);
+    }
+    if (!grant.contains("publish") && !grant.contains("subscribe"))
+        throw wrong_call(
+            words.has("admin")
+                ? "--admin applies to the streams that match --publish; add --publish PATTERN"
+                : "the token needs at least one permission, such as --subscribe 'orders.*' "
+                  "or --publish orders"
+        );
+    if (words.has("no-consumers") && !grant.emplace("consumers", boost::json::array()).second)
+        throw wrong_call("--consumers and --no-consumers cannot be combined");
+    if (words.has("admin")) grant["admin"] = true;
+    try {
+        (void)auth::read_permissions(grant); // As the gateway will.
+    } catch (const std::invalid_argument& fault) {
+        throw wrong_call(fault.what());
+    }
+    return boost::json::serialize(grant);
+}
+
+boost::json::object grant_json(const auth::permissions& allowed) {
+    const auto list = [](const patterns& all) {
+        return boost::json::array(all.begin(), all.end());
+    };
+    boost::json::object grant{
+        {"publish", list(allowed.publish)}, {"subscribe", list(allowed.subscribe)}};
+    if (allowed.consumers) grant["consumers"] = list(*allowed.consumers);
+    grant["admin"] = allowed.is_admin;
+    return grant;
+}
+
+std::string describe_grant(const auth::permissions& allowed) {
+    std::string text = "publish to:  " + in_one_line(allowed.publish) + "\n" +
+                       "read:        " + in_one_line(allowed.subscribe) + "\n";
+    if (allowed.consumers) text += "consumers:   " + in_one_line(*allowed.consumers) + "\n";
+    if (allowed.is_admin) text += "admin:       yes, for the streams that it can publish to\n";
+    return text;
+}
+
+} // namespace streamld::app

@@ -1,0 +1,27 @@
+#pragma once
+// What a new token shall allow, as options of `streamld token`: the members of a grant.
+
+#include "auth/grant.hpp"
+#include "cli/client/command.hpp"
+
+#include <boost/json/object.hpp>
+
+#include <string>
+#include <string_view>
+
+namespace streamld::app {
+
+/// --publish, --subscribe, --consumers and --admin.
+void add_grant_options(boost::program_options::options_description& to);
+extern const std::string_view grant_help;
+
+/// As a token's file and claim have it. Throws wrong_call where it would allow nothing.
+[[nodiscard]] std::string read_grant_words(const daily_words& words);
+
+/// The same of a grant that was read.
+[[nodiscard]] boost::json::object grant_json(const auth::permissions& allowed);
+
+/// For people, a line for each right.
+[[nodiscard]] std::string describe_grant(const auth::permissions& allowed);
+
+} // namespace streamld::app

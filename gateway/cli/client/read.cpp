@@ -1,0 +1,204 @@
+// streamld read: events of a stream up to its head. A connection that breaks is no end: it goes on
+// behind the last event that arrived whole, in the same log (epoch). The gateway starts a range at
+// the oldest available event without reporting a gap, so this command checks for gaps itself.
+
+#include "cli/client/event_request.hpp"
+#include "cli/client/event_text.hpp"
+#include "cli/client/output.hpp"
+#include "cli/client/retry.hpp"
+#include "cli/stop_signal.hpp"
+
+#include <iostream>
+#include <utility>
+
+namespace streamld::app {
+
+namespace {
+
+constexpr std::chrono::seconds read_patience{60};
+
+constexpr std::string_view read_help =
+    "usage: streamld read STREAM [options]\n"
+    "\n"
+    "Prints the stored events of a stream, oldest first, and exits. To wait for new events, use\n"
+    "`streamld tail`. Events that compaction has kept are printed only with --latest.\n"
+    "\n"
+    "--after and --consumer set a starting point. If events after that point were deleted,\n"
+    "the command reports them on standard error, prints the remaining events and exits with\n"
+    "status 1. With --after 0, it prints the same report but exits with status 0.\n"
+    "\n"
+    "examples:\n"
+    "  streamld read orders --last 10\n"
+    "  streamld read orders --after 41 --json\n"
+    "  streamld read orders --key eu --format payload --limit 100\n"
+    "\n"
+    "options:\n"
+    "  --after N        start after event N\n";
+
+constexpr int gap_status = 409;
+
+void require_single_start(const daily_words& words) {
+    int starts = words.has("latest") ? 1 : 0;
+    for (const char* const option : {"after", "last", "since", "consumer"})
+        if (!words.text(option).empty()) ++starts;
+    if (starts > 1) throw wrong_call(std::string{single_start_advice});
+}
+
+class range_reading {
+public:
+    explicit range_reading(const daily_words& words)
+        : words_(words), format_(read_format(words)),
+          has_all_keys_(words.text("key").empty() && !words.has("latest")),
+          left_(words.number("limit")), gateway_(words.gateway()) {
+        if (!words.text("after").empty()) cursor_ = words.number("after");
+    }
+
+    /// Returns the exit status.
+    int run() {
+        // --after 0 is the usual way to ask for all available events, so its gap is only a warning.
+        const bool accepts_gap = cursor_ == 0;
+        if (!words_.text("consumer").empty()) cursor_ = fetch_saved_offset(gateway_, words_);
+        const boost::json::object stream = describe_stream();
+        epoch_ = stream.at("epoch").as_string();
+        if (words_.has("latest")) latest_through_ = std::to_string(stream.at("head").as_int64());
+        check_not_ahead(stream.at("head").as_int64());
+        check_gap(trimmed_through(stream));
+        while (!is_done_)
+            read_on();
+        out_.flush();
+        return has_gap_ && !accepts_gap ? exit_failed : exit_done;
+    }
+
+private:
+    boost::json::object describe_stream() {
+        remote::request about;
+        about.path = stream_path(words_.words.front());
+        return ask(gateway_, about);
+    }
+
+    void read_on() {
+        line_.clear();
+        const auto take = [this](std::string_view bytes) { return take_bytes(bytes); };
+        try {
+            if (std::exchange(is_retry_, true)) look_for_trim();
+            const remote::response answer = gateway_.stream(next_request(), take);
+            if (answer.status == gap_status)
+                throw std::runtime_error(
+                    "the stream was restored, or deleted and created again, while it was being read"
+                );
+            require_success(answer, gateway_.where());
+            if (!has_printed_) look_for_trim(); // A trim may be the reason for the empty range.
+            is_done_ = true;
+        } catch (const std::exception& fault) {
+            out_.flush(); // What arrived is printed, whatever comes next.
+            if (!tries_.waits_after(fault)) throw;
+        }
+        if (!is_stop_wanted()) return;
+        out_.flush();
+        throw std::runtime_error("stopped before the end of the stream");
+    }
+
+    /// A range that is asked for anew begins at the oldest event that is left.
+    void look_for_trim() {
+        if (!cursor_) return;
+        const boost::json::object now = describe_stream();
+        if (now.at("epoch").as_string() != epoch_) return; // The range itself is refused then.
+        // Only the gateway knows whether compaction has kept the rest of a table.
+        if (!words_.has("latest") || is_gap_at_cursor()) check_gap(trimmed_through(now));
+    }
+
+    bool is_gap_at_cursor() {
+        const remote::request poll = request_events(
+            words_,
+            false,
+            {{"after", std::to_string(*cursor_)},
+             {"latestThrough", latest_through_},
+             {"wait", "0"},
+             {"limit", "1"}}
+        );
+        return gateway_.send(poll).status == gap_status;
+    }
+
+    /// A mirror may only be lagging, so a long-poll lets the gateway decide whether this is a gap.
+    void check_not_ahead(std::int64_t head) {
+        if (cursor_ && *cursor_ > head && is_gap_at_cursor())
+            throw std::runtime_error(cursor_ahead_message(words_.words.front(), *cursor_, head));
+    }
+
+    /// Reports a gap if events up to `deleted_through` are missing after the cursor. A gap at the
+    /// start is skipped. A later one ends the command, so that the output never has a hole.
+    void check_gap(std::int64_t deleted_through) {
+        if (!cursor_ || deleted_through <= *cursor_) return;
+        const std::string lost = lost_events_message(*cursor_, deleted_through);
+        if (has_printed_)
+            throw std::runtime_error(
+                lost + "; resume with --after " + std::to_string(deleted_through)
+            );
+        std::cerr << "streamld: " << lost << "; continuing with event " << deleted_through + 1
+                  << "\n";
+        cursor_ = deleted_through;
+        has_gap_ = true;
+    }
+
+    [[nodiscard]] remote::request next_request() const {
+        remote::request next = request_events(
+            words_,
+            !cursor_,
+            {{"after", cursor_ ? std::to_string(*cursor_) : ""},
+             {"latestThrough", cursor_ ? latest_through_ : ""},
+             {"limit", left_ ? std::to_string(*left_) : ""},
+             {"epoch", epoch_}}
+        );
+        next.headers = {"Accept: application/x-ndjson"};
+        next.is_stopped = &is_stop_wanted;
+        return next;
+    }
+
+    /// Events stand one a line. False: there were enough.
+    bool take_bytes(std::string_view bytes) {
+        for (std::size_t end = 0; (end = bytes.find('\n')) != std::string_view::npos;) {
+            line_ += bytes.substr(0, end);
+            bytes.remove_prefix(end + 1);
+            const event_line event = describe_event(line_, format_, out_.has_colour());
+            line_.clear();
+            if (has_all_keys_) check_gap(event.sequence - 1);
+            out_.write(event.text);
+            cursor_ = event.sequence;
+            has_printed_ = true;
+            tries_.succeeded();
+            if (left_ && --*left_ == 0) return false;
+        }
+        line_ += bytes;
+        return true;
+    }
+
+    const daily_words& words_;
+    event_format format_;
+    bool has_all_keys_;
+    std::optional<std::int64_t> left_; // Of --limit.
+    remote::connection gateway_;
+    output out_;
+    retry tries_{read_patience};
+    bool is_done_ = false;
+    bool is_retry_ = false;
+    bool has_printed_ = false;
+    bool has_gap_ = false;
+    std::string epoch_;
+    std::string latest_through_;         // Of --latest, to go on after a broken connection.
+    std::string line_;                   // One that has no end yet.
+    std::optional<std::int64_t> cursor_; // Empty while only the gateway knows the start.
+};
+
+int run_read(const daily_words& words) {
+    require_single_start(words);
+    catch_stop_signals();
+    return range_reading(words).run();
+}
+
+} // namespace
+
+daily_command read_command() {
+    return event_command("read", "print the events of a stream", read_help, &run_read);
+}
+
+} // namespace streamld::app

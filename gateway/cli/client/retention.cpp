@@ -1,0 +1,147 @@
+// streamld retention: shows, sets and removes the rules by which old events and streams go.
+
+#include "cli/client/retention_preview.hpp"
+#include "cli/client/rule_command.hpp"
+#include "cli/client/table.hpp"
+#include "config/rule_text.hpp"
+
+#include <boost/json/array.hpp>
+#include <boost/json/serialize.hpp>
+#include <boost/program_options/value_semantic.hpp>
+
+namespace streamld::app {
+
+namespace {
+
+constexpr std::string_view retention_help =
+    "usage: streamld retention [STREAMS] [options]\n"
+    "\n"
+    "Lists, sets or removes retention rules, which delete old events and streams automatically.\n"
+    "STREAMS is a stream name, or a prefix followed by *. Without options, the command shows\n"
+    "the rules for STREAMS. With a limit such as --count or --age, it replaces the rule for\n"
+    "STREAMS. A stream uses its own rule or, if it has none, the rule with the longest\n"
+    "matching prefix.\n"
+    "\n"
+    "A rule starts deleting at once, without confirmation. Use --dry-run first to see what it\n"
+    "would delete. See docs/operations/retention.md.\n"
+    "\n"
+    "examples:\n"
+    "  streamld retention\n"
+    "  streamld retention orders --count 100000 --guard-consumers --dry-run\n"
+    "  streamld retention orders --count 100000 --guard-consumers\n"
+    "  streamld retention prices --age 1h --keep-latest\n"
+    "  streamld retention 'job.*' --bytes 10MB --expire-after 7d\n"
+    "  streamld retention 'job.*' --remove\n"
+    "\n"
+    "options:\n"
+    "  --count N                keep the newest N events of each stream\n"
+    "  --age DURATION           delete events that are older than this, such as 12h or 30d\n"
+    "  --bytes SIZE             keep the newest events of each stream, up to this total\n"
+    "                           payload size, such as 500MB\n"
+    "  --expire-after DURATION  delete a stream that has had no new event for this long\n"
+    "  --expire-at TIME         delete the streams at this time, such as 2030-01-31T12:00:00Z\n"
+    "  --guard-consumers        keep events that a consumer has not processed, even if they\n"
+    "                           exceed a limit\n"
+    "  --keep-latest            keep the newest event of each key for from=latest readers,\n"
+    "                           even if it exceeds a limit\n"
+    "  --tombstone-age DURATION\n"
+    "                           with --keep-latest, keep tombstones this long (default: 24h)\n"
+    "  --keep-from-snapshot     keep the newest snapshot and all later events, even if they\n"
+    "                           exceed a limit; a stream without a snapshot is trimmed as usual\n"
+    "  --keep-all               set a rule without limits, so that no broader prefix rule\n"
+    "                           applies to STREAMS\n"
+    "  --remove                 remove the rule; a broader prefix rule may then apply instead\n"
+    "  --dry-run                show what the change would delete now, and change nothing\n"
+    "  --json                   print one JSON object per rule; with --dry-run, one per\n"
+    "                           affected stream and one with the totals\n";
+
+std::optional<new_rule> read_new_rule(const daily_words& words) {
+    boost::json::object limits;
+    try {
+        for (const auto& limit : retention::rule_limits)
+            if (const std::string option(limit.word); words.options.count(option) > 0)
+                limits[limit.member] = parse_limit(limit, words.text(option.c_str()));
+    } catch (const std::invalid_argument& fault) {
+        throw wrong_call(fault.what());
+    }
+    const int changes = !limits.empty() + words.has("keep-all") + words.has("remove");
+    if (changes > 1)
+        throw wrong_call("limits, --keep-all and --remove cannot be combined; use only one of them"
+        );
+    if (limits.contains("tombstoneAge") && !words.has("keep-latest"))
+        throw wrong_call("--tombstone-age requires --keep-latest");
+    const bool has_limit = limits.size() > limits.count("tombstoneAge");
+    for (const auto& flag : retention::rule_flags) {
+        const std::string option(flag.word);
+        if (!words.has(option.c_str())) continue;
+        if (!has_limit) throw wrong_call("--" + option + " requires a limit, such as --count 1000");
+        limits[flag.member] = true;
+    }
+    if (limits.empty() && !words.has("keep-all")) return std::nullopt;
+    return new_rule{boost::json::serialize(limits)};
+}
+
+store::retention_rule rule_in(const boost::json::object& answer) {
+    store::retention_rule rule;
+    rule.scope = scope_in(answer);
+    for (const auto& limit : retention::rule_limits)
+        if (const auto* const value = answer.if_contains(limit.member))
+            rule.*limit.value = value->as_int64();
+    for (const auto& flag : retention::rule_flags)
+        rule.*flag.value = answer.contains(flag.member);
+    return rule;
+}
+
+std::string rules_in_columns(const boost::json::array& rules) {
+    if (rules.empty()) return "no rule\n";
+    table_rows rows{{"STREAMS", "RULE", "SOURCE", "EVENTS REMOVED", "STREAMS REMOVED"}};
+    for (const boost::json::value& each : rules) {
+        const auto rule = rule_in(each.as_object());
+        rows.push_back(
+            {scope_text(rule.scope),
+             limits_text(rule, ' '),
+             std::string{std::string_view{each.at("source").as_string()}},
+             std::to_string(each.at("removed").at("events").as_int64()),
+             std::to_string(each.at("removed").at("streams").as_int64())}
+        );
+    }
+    return in_columns(rows);
+}
+
+int run_retention(const daily_words& words) {
+    const rule_kind kind{"/retention", "/retention", &rules_in_columns};
+    const std::optional<new_rule> wanted = read_new_rule(words);
+    if (!words.has("dry-run")) return run_rule_command(kind, words, wanted);
+    if (!wanted && !words.has("remove"))
+        throw wrong_call(
+            "--dry-run requires a limit such as --count 1000, or --keep-all or --remove"
+        );
+    const remote::request change = change_request(kind, words, wanted);
+    remote::connection gateway(words.gateway());
+    print_retention_preview(gateway, change, words.has("json"));
+    return exit_done;
+}
+
+} // namespace
+
+daily_command retention_command() {
+    daily_command command;
+    command.name = "retention";
+    command.arguments = "[STREAMS]";
+    command.summary = "list, preview, set or remove retention rules";
+    command.help = retention_help;
+    command.words_max = 1;
+    command.add_options = [](boost::program_options::options_description& to) {
+        for (const auto& limit : retention::rule_limits)
+            to.add_options(
+            )(std::string(limit.word).c_str(), boost::program_options::value<std::string>());
+        for (const auto& flag : retention::rule_flags)
+            to.add_options()(std::string(flag.word).c_str(), boost::program_options::bool_switch());
+        for (const char* const flag : {"keep-all", "remove", "dry-run", "json"})
+            to.add_options()(flag, boost::program_options::bool_switch());
+    };
+    command.run = &run_retention;
+    return command;
+}
+
+} // namespace streamld::app

@@ -1,0 +1,116 @@
+#include "cli/client/rule_command.hpp"
+
+#include "base/percent_encoding.hpp"
+#include "cli/client/answer.hpp"
+#include "cli/client/output.hpp"
+#include "config/rule_text.hpp"
+
+#include <boost/json/serialize.hpp>
+
+#include <iostream>
+
+namespace streamld::app {
+
+namespace {
+
+store::retention_scope named_scope(const daily_words& words, bool is_change) {
+    if (is_change && words.words.empty())
+        throw wrong_call("STREAMS is missing; give a stream name, a prefix such as 'orders.*', or "
+                         "'*' for all streams");
+    try {
+        return parse_scope(words.words.empty() ? "*" : words.words.front());
+    } catch (const std::invalid_argument& fault) {
+        throw wrong_call(fault.what());
+    }
+}
+
+remote::request
+rule_request(const rule_kind& kind, const char* method, const store::retention_scope& scope) {
+    remote::request about;
+    about.method = method;
+    about.path = scope.is_prefix ? kind.path_of_all + ("?prefix=" + percent_encode(scope.name))
+                                 : stream_path(scope.name, kind.path_below_stream);
+    return about;
+}
+
+/// All, those that bear on streams with a prefix, or the one of a stream.
+boost::json::array fetch_rules(
+    remote::connection& gateway, const rule_kind& kind, const store::retention_scope& scope
+) {
+    boost::json::array rules;
+    if (!scope.is_prefix) {
+        const boost::json::object holding = ask(gateway, rule_request(kind, "GET", scope));
+        if (holding.contains("source")) rules.push_back(holding);
+        return rules;
+    }
+    for (std::string after;;) {
+        remote::request page;
+        page.path = kind.path_of_all + query_of({{"after", after}, {"limit", "1000"}});
+        const boost::json::object answer = ask(gateway, page);
+        for (const boost::json::value& each : answer.at("rules").as_array()) {
+            const auto its = scope_in(each.as_object());
+            if (its.name.starts_with(scope.name) ||
+                (its.is_prefix && scope.name.starts_with(its.name)))
+                rules.push_back(each);
+        }
+        if (!answer.contains("next")) return rules;
+        after = std::string_view{answer.at("next").as_string()};
+    }
+}
+
+void print_warnings(const boost::json::object& rule) {
+    const boost::json::value* const warnings = rule.if_contains("warnings");
+    if (warnings == nullptr) return;
+    for (const boost::json::value& each : warnings->as_array())
+        std::cerr << "streamld: warning: " << scope_text(scope_in(rule)) << ": "
+                  << std::string_view(each.as_string()) << "\n";
+}
+
+} // namespace
+
+store::retention_scope scope_in(const boost::json::object& answer) {
+    const bool is_prefix = answer.contains("prefix");
+    return {std::string(answer.at(is_prefix ? "prefix" : "stream").as_string()), is_prefix};
+}
+
+remote::request change_request(
+    const rule_kind& kind, const daily_words& words, const std::optional<new_rule>& wanted
+) {
+    const auto scope = named_scope(words, true);
+    if (!wanted) return rule_request(kind, "DELETE", scope);
+    remote::request change = rule_request(kind, "PUT", scope);
+    if (!wanted->parameter.empty())
+        change.path += (scope.is_prefix ? '&' : '?') + wanted->parameter;
+    change.headers = {"Content-Type: application/json"};
+    change.body = wanted->body;
+    return change;
+}
+
+int run_rule_command(
+    const rule_kind& kind, const daily_words& words, const std::optional<new_rule>& wanted
+) {
+    const auto scope = named_scope(words, wanted || words.has("remove"));
+    remote::connection gateway(words.gateway());
+    boost::json::array rules;
+    if (wanted) {
+        rules.push_back(ask(gateway, change_request(kind, words, wanted)));
+    } else {
+        if (words.has("remove"))
+            require_success(gateway.send(change_request(kind, words, wanted)), gateway.where());
+        rules = fetch_rules(gateway, kind, scope); // After a removal another one may hold.
+    }
+
+    output out;
+    if (words.has("json")) {
+        for (const boost::json::value& each : rules)
+            out.write(boost::json::serialize(each) + "\n");
+    } else {
+        out.write(kind.for_people(rules));
+    }
+    out.flush();
+    for (const boost::json::value& each : rules)
+        print_warnings(each.as_object());
+    return exit_done;
+}
+
+} // namespace streamld::app

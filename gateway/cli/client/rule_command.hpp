@@ -1,0 +1,35 @@
+#pragma once
+// What `streamld retention` and `streamld schema` have in common: [STREAMS], --remove and --json.
+
+#include "cli/client/command.hpp"
+#include "store/retention.hpp"
+
+#include <boost/json/array.hpp>
+#include <boost/json/object.hpp>
+
+namespace streamld::app {
+
+struct rule_kind {
+    const char* path_of_all;
+    const char* path_below_stream;
+    std::string (*for_people)(const boost::json::array& rules);
+};
+
+struct new_rule {
+    std::string body;
+    std::string parameter = {}; // name=value
+};
+
+/// The request that sets the wanted rule or, without one, removes the rule. Throws wrong_call.
+[[nodiscard]] remote::request change_request(
+    const rule_kind& kind, const daily_words& words, const std::optional<new_rule>& wanted
+);
+
+/// Sets the rule, or removes it, or neither, and prints what holds.
+[[nodiscard]] int run_rule_command(
+    const rule_kind& kind, const daily_words& words, const std::optional<new_rule>& wanted
+);
+
+[[nodiscard]] store::retention_scope scope_in(const boost::json::object& answer);
+
+} // namespace streamld::app

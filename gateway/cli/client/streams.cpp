@@ -1,0 +1,94 @@
+// streamld streams
+
+#include "base/utc_time.hpp"
+#include "cli/client/answer.hpp"
+#include "cli/client/command.hpp"
+#include "cli/client/output.hpp"
+#include "cli/client/table.hpp"
+
+#include <boost/json/array.hpp>
+#include <boost/json/serialize.hpp>
+#include <boost/program_options/value_semantic.hpp>
+
+namespace streamld::app {
+
+namespace {
+
+constexpr std::string_view streams_help =
+    "usage: streamld streams [PREFIX] [options]\n"
+    "\n"
+    "Lists all streams, or the streams whose names start with PREFIX. OLDEST and NEWEST are the\n"
+    "sequence numbers of the oldest available event and the newest event. LAST EVENT is the\n"
+    "time of the newest event, followed by \"ended\" if the stream is closed.\n"
+    "\n"
+    "examples:\n"
+    "  streamld streams\n"
+    "  streamld streams orders. --json\n"
+    "\n"
+    "options:\n"
+    "  --json  print one JSON object per stream\n";
+
+/// Empty if the member is absent.
+std::string number_text(const boost::json::object& from, std::string_view member) {
+    const boost::json::value* const found = from.if_contains(member);
+    return found == nullptr ? std::string{} : std::to_string(found->as_int64());
+}
+
+/// When the last event came; behind it nothing can come where the stream has ended.
+std::string last_event_text(const boost::json::object& stream) {
+    const auto* const last = stream.if_contains("lastEventAt");
+    std::string text = last == nullptr ? std::string{} : utc_time(last->as_int64());
+    if (stream.contains("closed")) text += text.empty() ? "ended" : ", ended";
+    return text;
+}
+
+std::vector<std::string> row_of(const boost::json::object& stream) {
+    return {
+        std::string{std::string_view{stream.at("stream").as_string()}},
+        number_text(stream, "oldestAvailable"),
+        number_text(stream, "head"),
+        last_event_text(stream)};
+}
+
+int run_streams(const daily_words& words) {
+    remote::connection gateway(words.gateway());
+    const std::string prefix = words.words.empty() ? "" : words.words.front();
+    output out;
+    table_rows rows{{"STREAM", "OLDEST", "NEWEST", "LAST EVENT"}};
+    for (std::string after;;) {
+        remote::request page;
+        page.path =
+            "/streams" + query_of({{"prefix", prefix}, {"after", after}, {"limit", "1000"}});
+        const boost::json::object answer = ask(gateway, page);
+        for (const boost::json::value& stream : answer.at("streams").as_array()) {
+            if (words.has("json"))
+                out.write(boost::json::serialize(stream) + "\n");
+            else
+                rows.push_back(row_of(stream.as_object()));
+        }
+        const boost::json::value* const next = answer.if_contains("next");
+        if (next == nullptr) break;
+        after = std::string_view{next->as_string()};
+    }
+    if (!words.has("json")) out.write(in_columns(rows));
+    out.flush();
+    return exit_done;
+}
+
+} // namespace
+
+daily_command streams_command() {
+    daily_command command;
+    command.name = "streams";
+    command.arguments = "[PREFIX]";
+    command.summary = "list streams";
+    command.help = streams_help;
+    command.words_max = 1;
+    command.add_options = [](boost::program_options::options_description& to) {
+        to.add_options()("json", boost::program_options::bool_switch());
+    };
+    command.run = &run_streams;
+    return command;
+}
+
+} // namespace streamld::app

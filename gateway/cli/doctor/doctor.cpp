@@ -1,0 +1,146 @@
+#include "cli/doctor/doctor.hpp"
+
+#include "cli/arguments.hpp"
+#include "cli/doctor/checks.hpp"
+#include "cli/doctor/report.hpp"
+#include "cli/standard_streams.hpp"
+#include "http_client/connection.hpp"
+
+#include <boost/program_options/errors.hpp>
+#include <boost/program_options/value_semantic.hpp>
+
+#include <algorithm>
+#include <future>
+#include <iostream>
+#include <iterator>
+#include <stdexcept>
+#include <string>
+#include <unistd.h>
+#include <utility>
+#include <vector>
+
+namespace streamld::app {
+
+namespace {
+
+constexpr std::string_view doctor_help =
+    "usage: streamld doctor URL [options]\n"
+    "\n"
+    "Tests a gateway through its reverse proxy. The command checks buffering, idle timeouts,\n"
+    "compression, WebSocket, request headers, the body size limit, links, stream names with\n"
+    "special characters, HTTP/2, the TLS certificate and the clock. For each problem, it\n"
+    "suggests a fix, usually as configuration lines for nginx, Caddy, HAProxy or Traefik.\n"
+    "\n"
+    "The command changes nothing and takes about 17 seconds.\n"
+    "\n"
+    "arguments:\n"
+    "  URL  the address that clients use, including any path: https://events.example/live\n"
+    "\n"
+    "examples:\n"
+    "  streamld doctor https://events.example\n"
+    "  streamld doctor https://localhost:8443 --ca docker/tls/certificate.pem\n"
+    "\n"
+    "options:\n"
+    "  --token-file FILE  send the first word of this file as the token, which needs a\n"
+    "                     subscribe permission (default: the token in STREAMLD_TOKEN)\n"
+    "  --ca FILE          trust these CA certificates (PEM) instead of the system's\n"
+    "  --json             print the results as JSON\n"
+    "\n"
+    "exit status: 0 no check failed, 1 a check failed, 2 invalid usage\n";
+
+struct examination {
+    std::string_view proxy;
+    std::vector<doctor::finding> findings;
+
+    void add(std::vector<doctor::finding> more) {
+        std::ranges::move(more, std::back_inserter(findings));
+    }
+};
+
+doctor::finding finding_of(const doctor::check& one, const doctor::patient& who) {
+    doctor::finding found;
+    try {
+        found = one.run(who);
+    } catch (const remote::no_answer& fault) {
+        found.is = doctor::verdict::fault;
+        found.text = fault.what();
+    }
+    found.check = one.name;
+    return found;
+}
+
+/// All beside each other, since one takes nearly all of the time.
+std::vector<doctor::finding> run_checks(const doctor::patient& who) {
+    std::vector<std::future<doctor::finding>> running;
+    for (const doctor::check& one : doctor::all_checks())
+        running.push_back(std::async(std::launch::async, [&one, &who] {
+            return finding_of(one, who);
+        }));
+    std::vector<doctor::finding> findings;
+    for (auto& one : running)
+        findings.push_back(one.get());
+    return findings;
+}
+
+examination examine(const remote::target& at) {
+    examination result;
+    doctor::first_contact contact = doctor::reach(at);
+    result.proxy = contact.proxy;
+    result.add(std::move(contact.findings));
+    if (!contact.has_gateway) return result;
+    doctor::introduction said = doctor::introduce(at, contact.proxy);
+    result.add(std::move(said.findings));
+    if (said.is_admitted)
+        result.add(run_checks({at, contact.proxy, said.heartbeat, said.body_bytes_max}));
+    return result;
+}
+
+int examine_and_report(const remote::target& at, bool is_json) {
+    if (::isatty(STDERR_FILENO) == 1)
+        std::cerr << "Testing " << at.name() << "; this takes about 17 seconds ...\n";
+    const examination result = examine(at);
+    if (is_json) {
+        set_machine_readable_output();
+        std::cout << doctor::json_report(at.name(), result.proxy, result.findings);
+    } else {
+        // The report has colours, so it escapes the findings itself.
+        const bool has_colours = ::isatty(STDOUT_FILENO) == 1;
+        write_unescaped(standard_stream::output, doctor::text_report(result.findings, has_colours));
+    }
+    const bool has_fault =
+        std::ranges::count(result.findings, doctor::verdict::fault, &doctor::finding::is) > 0;
+    return has_fault ? exit_failed : exit_done;
+}
+
+int run_doctor(command_arguments arguments) {
+    try {
+        boost::program_options::options_description known;
+        remote::add_target_options(known);
+        known.add_options()("json", boost::program_options::bool_switch());
+        known.add_options()("help", boost::program_options::bool_switch());
+        std::vector<std::string> words;
+        auto options = read_arguments_and_words(arguments, known, words);
+        if (options["help"].as<bool>()) {
+            std::cout << doctor_help;
+            return exit_done;
+        }
+        if (words.size() + options.count("url") != 1)
+            throw std::invalid_argument("give exactly one URL, such as https://events.example");
+        if (!words.empty()) options.insert({"url", {words.front(), false}});
+        const remote::target at = remote::read_target(options);
+        return examine_and_report(at, options["json"].as<bool>());
+    } catch (const std::logic_error& fault) { // Of the options, too.
+        return refuse_call("doctor", fault.what());
+    } catch (const std::runtime_error& fault) {
+        std::cerr << "streamld: " << fault.what() << "\n";
+        return exit_failed;
+    }
+}
+
+} // namespace
+
+command doctor_command() {
+    return {"doctor", "URL", "test a reverse proxy and suggest fixes", &run_doctor};
+}
+
+} // namespace streamld::app

@@ -1,0 +1,157 @@
+// serve, check and health: the commands that read the settings of a gateway.
+
+#include "auth/credentials.hpp"
+#include "cli/command.hpp"
+#include "cli/health.hpp"
+#include "config/config.hpp"
+#include "config/help.hpp"
+#include "server/app.hpp"
+#include "server/key_fetcher.hpp"
+#include "store/errors.hpp"
+#include "store/maintenance.hpp"
+
+#include <iostream>
+#include <string>
+#include <string_view>
+
+namespace streamld::app {
+
+namespace {
+
+constexpr std::chrono::seconds health_timeout{3};
+
+constexpr std::string_view serve_introduction = R"(usage: streamld serve [options]
+
+Runs a gateway until it receives SIGTERM or SIGINT.
+
+Every option is a setting that you can also put in an environment variable
+(`STREAMLD_HEARTBEAT=20s`) or in the config file (`heartbeat = 20s`). Options override
+environment variables, which override the config file. SIGHUP applies changes to the settings
+that are marked as reloadable. The other settings require a restart.
+
+Write a SIZE as 512KiB, 2MB or 1.5GB, and a DURATION as 500ms, 90s, 1h30m or 7d. For details,
+see docs/operations/configuration.md.
+)";
+
+constexpr std::string_view serve_examples = R"(
+examples:
+  streamld serve --store sqlite:/var/lib/streamld/streamld.db
+  streamld serve --config /etc/streamld/streamld.conf
+
+exit status: 0 stopped by a signal, 1 failed to start, 2 invalid settings
+)";
+
+constexpr std::string_view check_help = R"(usage: streamld check [options]
+
+Validates the settings without starting a gateway. It accepts the options of `streamld serve`
+and reads the same config file and environment variables.
+
+If any settings are invalid, it reports all errors at once. Otherwise it prints the effective
+settings as a valid config file, with passwords hidden, and then tests whether the store can be
+opened. It never creates or changes the store.
+
+examples:
+  streamld check --config /etc/streamld/streamld.conf
+  STREAMLD_HEARTBEAT=20s streamld check > streamld.conf
+
+exit status: 0 valid settings, 1 the store cannot be opened, 2 invalid settings
+)";
+
+constexpr std::string_view health_help = R"(usage: streamld health [options]
+
+Tests whether the gateway on this machine is alive by requesting /healthz. No token is needed.
+
+To find the gateway, it reads the same options, config file and environment variables as
+`streamld serve`, and connects to the first listen address.
+
+examples:
+  streamld health
+  streamld health --listen 127.0.0.1:8081
+
+exit status: 0 the gateway is alive, 1 no healthy response within 3s, 2 invalid settings
+)";
+
+int report_faults(std::string_view command, const config_result& settings) {
+    for (const std::string& fault : settings.faults)
+        log::write_last_words(fault);
+    log::write_last_words("see streamld " + std::string{command} + " --help");
+    return exit_wrong_call;
+}
+
+int run_serve(command_arguments arguments) {
+    const config_result settings = read_config(arguments);
+    if (settings.wants_help) {
+        std::cout << serve_introduction << settings_help() << serve_examples;
+        return exit_done;
+    }
+    log::set_level(settings.value.log_level);
+    log::set_format(settings.value.log_format);
+    if (!settings.faults.empty()) return report_faults("serve", settings);
+    log::write(log::level::info, "app", "starting", {{"version", STREAMLD_VERSION}});
+    for (const std::string& warning : settings.warnings)
+        log::write(log::level::warning, "app", warning);
+    return serve(settings.value, [arguments] { return read_settings(arguments); });
+}
+
+int run_check(command_arguments arguments) {
+    const config_result settings = read_config(arguments);
+    if (settings.wants_help) {
+        std::cout << check_help;
+        return exit_done;
+    }
+    for (const std::string& warning : settings.warnings)
+        std::cerr << "streamld: " << warning << "\n";
+    for (const std::string& warning : settings.certificate_warnings)
+        std::cerr << "streamld: " << warning << "\n";
+    if (!settings.faults.empty()) return report_faults("serve", settings);
+    std::cout << describe(settings.value) << std::flush;
+    // Only a warning, because a gateway also starts while its login provider is down.
+    const auth::credentials credentials(settings.value.credentials);
+    for (const auto& keys : credentials.key_sources())
+        if (const std::string error = key_fetcher(keys).fetch().error; !error.empty())
+            std::cerr << "streamld: cannot fetch the JWT keys from " << error << "\n";
+    try {
+        store::require_openable(settings.value.store_url);
+        if (!store::needs_migration(settings.value.store_url)) return exit_done;
+        std::cerr << "streamld: the store has an older storage format. Make a backup, then run "
+                     "`streamld migrate STORE`; see docs/operations/upgrade.md\n";
+        return settings.value.store.may_migrate ? exit_done : exit_failed;
+    } catch (const store::error& fault) {
+        std::cerr << "streamld: the store cannot be opened: " << fault.detail() << "\n";
+        return exit_failed;
+    }
+}
+
+int run_health(command_arguments arguments) {
+    const config_result settings = read_settings(arguments);
+    if (settings.wants_help) {
+        std::cout << health_help;
+        return exit_done;
+    }
+    if (!settings.faults.empty()) return report_faults("health", settings);
+    const net::listen_address& at = settings.value.listen.front();
+    const bool is_secure = settings.value.tls.are_given();
+    const std::string fault = fault_of_gateway(at, is_secure, health_timeout);
+    if (fault.empty()) return exit_done;
+    std::cerr << "streamld: the gateway at " << to_string(at) << " is not healthy: " << fault
+              << "\n";
+    return exit_failed;
+}
+
+} // namespace
+
+command serve_command() {
+    return {"serve", "[options]", "run a gateway", &run_serve};
+}
+
+command check_command() {
+    return {
+        "check", "[options]", "validate the settings and print their effective values", &run_check};
+}
+
+command health_command() {
+    return {
+        "health", "[options]", "test whether the gateway on this machine is alive", &run_health};
+}
+
+} // namespace streamld::app

@@ -1,0 +1,50 @@
+#include "cli/static_runtime.hpp"
+
+#include <array>
+#include <cstdlib>
+#include <openssl/crypto.h>
+#include <unistd.h>
+
+#ifdef __GLIBC__
+#include <nss.h>
+#endif
+
+namespace streamld::app {
+
+namespace {
+
+/// For other services in nsswitch.conf, glibc would load the host's modules. Those are built for
+/// another version of glibc, and crash this process.
+void use_built_in_name_services() {
+#ifdef __GLIBC__
+    ::__nss_configure_lookup("hosts", "files dns");
+    for (const char* const database : {"passwd", "group", "services", "protocols"})
+        ::__nss_configure_lookup(database, "files");
+#endif
+}
+
+/// OpenSSL reads these variables. A value that the user has set is kept.
+void locate_ca_certificates() {
+    // In order: Debian, Ubuntu and Arch; Fedora and RHEL (two paths); openSUSE; Alpine.
+    constexpr std::array bundles{
+        "/etc/ssl/certs/ca-certificates.crt",
+        "/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem",
+        "/etc/pki/tls/certs/ca-bundle.crt",
+        "/etc/ssl/ca-bundle.pem",
+        "/etc/ssl/cert.pem",
+    };
+    for (const char* const bundle : bundles)
+        if (::access(bundle, R_OK) == 0) ::setenv("SSL_CERT_FILE", bundle, 0);
+    ::setenv("SSL_CERT_DIR", "/etc/ssl/certs", 0);
+}
+
+} // namespace
+
+void prepare_static_runtime() {
+    use_built_in_name_services();
+    locate_ca_certificates();
+    // The host's openssl.cnf may load providers, which are shared libraries too.
+    ::OPENSSL_init_crypto(OPENSSL_INIT_NO_LOAD_CONFIG, nullptr);
+}
+
+} // namespace streamld::app

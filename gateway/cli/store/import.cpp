@@ -1,0 +1,63 @@
+#include "cli/store/command.hpp"
+#include "cli/store/progress_line.hpp"
+#include "store/maintenance.hpp"
+
+#include <cstdlib>
+#include <iostream>
+#include <unistd.h>
+
+namespace streamld::app {
+
+namespace {
+
+constexpr std::string_view import_help =
+    "usage: streamld import STORE < FILE\n"
+    "\n"
+    "Loads the output of `streamld export` into a store, and creates the store if necessary.\n"
+    "Running gateways deliver the imported events in their original order. To sort a large\n"
+    "export, the command needs a temporary file of about the same size in TMPDIR or /var/tmp.\n"
+    "\n"
+    "The import skips events that the store already has. You can therefore run an\n"
+    "interrupted import again, or import a newer export to add the new events. The import\n"
+    "fails if the store has different events in a stream of the same name. An import never\n"
+    "removes a stream or a retention rule.\n"
+    "\n"
+    "To move a store without losing events, see docs/operations/backup.md.\n"
+    "\n"
+    "arguments:\n"
+    "  STORE  sqlite:PATH or postgres://USER@HOST/DB; can also be given as --store STORE\n"
+    "\n"
+    "examples:\n"
+    "  streamld import postgres://streamld@127.0.0.1/streamld < streams.ndjson\n";
+
+int run_import(const command_words& words) {
+    if (::isatty(STDIN_FILENO) == 1) {
+        std::cerr
+            << "streamld: the export must be on standard input: streamld import STORE < FILE\n";
+        return 2;
+    }
+    store::move_report report;
+    {
+        progress_line line("importing", progress_unit::events);
+        report = store::import_store(std::cin, words.store, line.watch());
+    }
+    std::cout << counted(report.streams, "stream") << ", " << counted(report.events, "event");
+    if (report.events_there_already > 0)
+        std::cout << ", " << report.events_there_already << " of them already in the store";
+    std::cout << "\n";
+    return EXIT_SUCCESS;
+}
+
+} // namespace
+
+store_command import_command() {
+    store_command command;
+    command.name = "import";
+    command.arguments = "STORE < FILE";
+    command.summary = "import an export into a SQLite or Postgres store";
+    command.help = import_help;
+    command.run = &run_import;
+    return command;
+}
+
+} // namespace streamld::app

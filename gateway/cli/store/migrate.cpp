@@ -1,0 +1,66 @@
+#include "cli/store/command.hpp"
+#include "cli/store/progress_line.hpp"
+#include "server/store_start.hpp"
+#include "store/maintenance.hpp"
+
+#include <cstdlib>
+#include <iostream>
+#include <unistd.h>
+
+namespace streamld::app {
+
+namespace {
+
+constexpr std::string_view migrate_help =
+    "usage: streamld migrate STORE\n"
+    "\n"
+    "Converts a store to the storage format of this version of streamld. Earlier versions\n"
+    "cannot use the store afterwards, so make a backup and stop their gateways first. A\n"
+    "gateway of an earlier version that is still running can no longer read or write events.\n"
+    "\n"
+    "The migration is one transaction. If it fails or is interrupted, the store keeps its old\n"
+    "format. On Postgres, connect as the owner of the streamld schema.\n"
+    "\n"
+    "`streamld serve` also migrates a store, but only if no other gateway can be using it.\n"
+    "See docs/operations/upgrade.md.\n"
+    "\n"
+    "arguments:\n"
+    "  STORE  sqlite:PATH or postgres://USER@HOST/DB; can also be given as --store STORE\n"
+    "\n"
+    "examples:\n"
+    "  streamld migrate sqlite:/var/lib/streamld/streamld.db\n";
+
+/// Shows a progress bar on a terminal, and writes log lines otherwise.
+store::migrate_report migrate_with_progress(const std::string& url) {
+    progress_line line("migrating", progress_unit::events);
+    const store::job_watch show = line.watch();
+    const store::job_watch log = ::isatty(STDERR_FILENO) == 1 ? nullptr : make_migration_logger();
+    return store::migrate(url, [&](const store::job_progress& now) {
+        store::report(log, now);
+        return show(now);
+    });
+}
+
+int run_migrate(const command_words& words) {
+    const store::migrate_report report = migrate_with_progress(words.store);
+    if (report.before == report.after)
+        std::cout << "Nothing to do: schema version " << report.after.version << "\n";
+    else
+        std::cout << "Done: schema version " << report.after.version << ", migrated from version "
+                  << report.before.version << "\n";
+    return EXIT_SUCCESS;
+}
+
+} // namespace
+
+store_command migrate_command() {
+    store_command command;
+    command.name = "migrate";
+    command.arguments = "STORE";
+    command.summary = "convert a store to the current storage format";
+    command.help = migrate_help;
+    command.run = &run_migrate;
+    return command;
+}
+
+} // namespace streamld::app

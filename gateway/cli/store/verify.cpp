@@ -1,0 +1,76 @@
+#include "base/printable.hpp"
+#include "cli/store/command.hpp"
+#include "cli/store/progress_line.hpp"
+#include "store/maintenance.hpp"
+#include "store/open_store.hpp"
+
+#include <boost/program_options/value_semantic.hpp>
+
+#include <cstdlib>
+#include <iostream>
+
+namespace streamld::app {
+
+namespace {
+
+constexpr std::string_view verify_help =
+    "usage: streamld verify STORE [options]\n"
+    "\n"
+    "Checks that a store or a backup is intact, and prints one line for each problem. The\n"
+    "command runs the database's own integrity check, checks the tables, and checks that no\n"
+    "stream is missing an event. It changes nothing, and gateways can keep running.\n"
+    "\n"
+    "See also `streamld backup` and `streamld restore`.\n"
+    "\n"
+    "arguments:\n"
+    "  STORE  sqlite:PATH or postgres://USER@HOST/DB; can also be given as --store STORE\n"
+    "\n"
+    "examples:\n"
+    "  streamld verify copy.db\n"
+    "  streamld verify postgres://streamld@127.0.0.1/streamld\n"
+    "\n"
+    "options:\n"
+    "  --quick  skip the slow check of the indexes (SQLite only)\n"
+    "\n"
+    "exit status: 0 the store is intact, 1 it is damaged or cannot be read, 2 invalid usage\n";
+
+int run_verify(const command_words& words) {
+    store::verify_options options;
+    options.is_quick = words.has("quick");
+    store::verify_report report(0);
+    {
+        progress_line line("checking", progress_unit::events);
+        options.watch = line.watch();
+        report = store::verify(words.store, options);
+    }
+    for (const std::string& fault : report.faults())
+        std::cout << printable(fault) << "\n";
+    if (report.fault_count() > report.faults().size())
+        std::cout << "... and " << report.fault_count() - report.faults().size() << " more\n";
+    std::cout << printable(store::printable_store_url(words.store)) << " is "
+              << (report.is_whole() ? "intact" : "damaged") << ": "
+              << counted(report.streams, "stream") << ", " << counted(report.events, "event")
+              << ", " << counted(report.consumers, "consumer") << ", schema version "
+              << report.schema_version << "\n";
+    if (report.is_whole()) return EXIT_SUCCESS;
+    std::cout
+        << "Keep a copy of the damaged store, then restore a backup; see streamld restore --help\n";
+    return EXIT_FAILURE;
+}
+
+} // namespace
+
+store_command verify_command() {
+    store_command command;
+    command.name = "verify";
+    command.arguments = "STORE";
+    command.summary = "check that a store or a backup is intact";
+    command.help = verify_help;
+    command.add_options = [](boost::program_options::options_description& to) {
+        to.add_options()("quick", boost::program_options::bool_switch());
+    };
+    command.run = &run_verify;
+    return command;
+}
+
+} // namespace streamld::app

@@ -1,0 +1,260 @@
+#include "config/config.hpp"
+
+#include "auth/credentials.hpp"
+#include "base/ascii.hpp"
+#include "config/processors.hpp"
+#include "config/sources.hpp"
+#include "config/table.hpp"
+#include "http_client/target.hpp"
+#include "net/inherited_sockets.hpp"
+#include "net/sender.hpp"
+
+#include <algorithm>
+#include <fstream>
+#include <sstream>
+#include <stdexcept>
+
+namespace streamld::app {
+
+namespace {
+
+/// How a fault names this setting: as it was given, or else as an option.
+std::string place_of(const given_values& given, const std::string& name) {
+    const auto found = given.find(name);
+    return found == given.end() ? "--" + name : found->second.back().place;
+}
+
+void read_rows(const given_values& given, config_result& result) {
+    for (const setting_group& group : all_settings()) {
+        for (const setting& row : group.settings) {
+            const auto found = given.find(row.name);
+            if (found == given.end()) continue;
+            if (row.clear) row.clear(result.value);
+            for (const given_value& value : found->second) {
+                const std::string fault = row.read(value.text, result.value);
+                if (!fault.empty()) result.faults.push_back(value.place + " " + fault);
+                if (value.text.ends_with('\r'))
+                    result.warnings.push_back(
+                        value.place + " ends with a carriage return; if it comes from a file, save "
+                                      "that file with Unix line endings"
+                    );
+            }
+        }
+    }
+}
+
+/// An `aud` is compared as it was written (RFC 7519, 2), and issuers write a URL with a slash at
+/// its end or without.
+void take_audience_from_url(const given_values& given, config& to) {
+    const auto found = given.find("public-url");
+    auto& audience = to.credentials.claims.audience;
+    if (!audience.names.empty() || found == given.end()) return;
+    std::string url = found->second.back().text;
+    while (url.ends_with('/'))
+        url.pop_back();
+    if (!url.empty()) audience.names = {url, url + '/'};
+}
+
+/// The gateway reads the files again when it starts; here it is seen whether they are sound.
+void try_credentials(
+    const auth::settings& files,
+    const std::string& name,
+    const given_values& given,
+    config_result& result
+) {
+    try {
+        const auth::credentials sound{files};
+        for (const std::string& key : sound.unusable_keys())
+            result.warnings.push_back(place_of(given, name) + ": " + key);
+    } catch (const std::runtime_error& fault) {
+        std::string text = fault.what(); // It begins with the option.
+        const std::string option = "--" + name;
+        if (text.starts_with(option)) text.replace(0, option.size(), place_of(given, name));
+        result.faults.push_back(text);
+    }
+}
+
+void read_webhooks(const given_values& given, config_result& result) {
+    api::settings& to = result.value.api;
+    try {
+        to.webhooks = auth::read_webhook_file(to.webhooks_file);
+    } catch (const std::invalid_argument& fault) {
+        result.faults.push_back(
+            place_of(given, "webhooks") + " specifies a file that cannot be used: " + fault.what()
+        );
+    }
+}
+
+void check_certificate(const given_values& given, config_result& result) {
+    const net::tls_files& files = result.value.tls;
+    if (!files.key.empty() && !files.are_given())
+        result.faults.push_back(place_of(given, "tls-key") + " requires --tls-certificate");
+    if (!files.are_given()) return;
+    try {
+        result.certificate_warnings = net::tls_identity{files}.warnings();
+    } catch (const std::runtime_error& fault) {
+        result.faults.emplace_back(fault.what());
+    }
+}
+
+void check_access(const given_values& given, config_result& result) {
+    const config& to = result.value;
+    auth::settings tokens;
+    tokens.tokens = to.credentials.tokens;
+    try_credentials(tokens, "tokens", given, result);
+    auth::settings keys;
+    keys.jwt_keys = to.credentials.jwt_keys;
+    try_credentials(keys, "jwt-keys", given, result);
+    if (!to.credentials.ca_file.empty() && !std::ifstream(to.credentials.ca_file))
+        result.faults.push_back(
+            place_of(given, "jwt-ca") + " specifies a file that cannot be read"
+        );
+    read_webhooks(given, result);
+    check_certificate(given, result);
+    if (!to.api.is_loopback && !to.credentials.are_given() && !to.is_insecure_open)
+        result.faults.push_back(
+            place_of(given, "listen") +
+            " is not a loopback address, so anyone could read and publish; require tokens with "
+            "--tokens, --jwt-keys or --oidc-issuer, listen on 127.0.0.1 behind a proxy, or add "
+            "--insecure-open"
+        );
+}
+
+void check_mirror(const given_values& given, config_result& result) {
+    const mirror::settings& settings = result.value.mirror;
+    for (const std::string name : {"mirror-stream", "mirror-token-file", "mirror-ca"})
+        if (settings.upstream.empty() && given.contains(name))
+            result.faults.push_back(place_of(given, name) + " requires --mirror");
+    if (!settings.ca_file.empty() && !std::ifstream(settings.ca_file))
+        result.faults.push_back(
+            place_of(given, "mirror-ca") + " specifies a file that cannot be read"
+        );
+    try {
+        if (!settings.token_file.empty())
+            static_cast<void>(
+                remote::token_in(settings.token_file, place_of(given, "mirror-token-file"))
+            );
+    } catch (const std::invalid_argument& fault) {
+        result.faults.emplace_back(fault.what());
+    }
+}
+
+/// Whoever writes a .socket unit says there where to listen.
+void take_inherited_sockets(config_result& result) {
+    try {
+        std::vector<net::listen_address> handed_over = net::inherited_sockets();
+        if (!handed_over.empty()) result.value.listen = std::move(handed_over);
+    } catch (const std::runtime_error& fault) {
+        result.faults.emplace_back(fault.what());
+    }
+}
+
+void check_logins(const given_values& given, config_result& result) {
+    config& to = result.value;
+    // If only the conditions of --jwt-grant keep applications or issuers apart, a grant in the
+    // token must not bypass them.
+    auth::claim_rules& claims = to.credentials.claims;
+    const bool relies_on_conditions =
+        claims.ignores_audience || to.credentials.oidc_issuers.size() > 1;
+    if (relies_on_conditions && !claims.grants.empty() && !given.contains("jwt-claim"))
+        claims.grant_claim = "off";
+    to.api.user_header = to.credentials.user_header;
+    if (!result.faults.empty()) return; // An unreadable value would cause misleading errors.
+    auth::check_settings(to.credentials, result.faults, result.warnings);
+    if (!to.api.user_header.empty() &&
+        to.api.trusted_proxies.begin() == to.api.trusted_proxies.end())
+        result.faults.emplace_back("--user-header requires --trusted-proxy");
+}
+
+config_result interpret(const source_result& given) {
+    config_result result;
+    result.value = default_config();
+    result.faults = given.faults;
+    result.warnings = given.warnings;
+    result.wants_help = given.wants_help;
+    read_rows(given.values, result);
+    for (const auto& file : result.value.schema_files)
+        for (const std::string& warning : file.warnings)
+            result.warnings.push_back(file.path + ": " + warning);
+    take_audience_from_url(given.values, result.value);
+    check_logins(given.values, result);
+    take_inherited_sockets(result);
+    auto& mirrored = result.value.hub.mirrored.patterns;
+    if (!result.value.mirror.upstream.empty() && mirrored.empty()) mirrored.emplace_back("*");
+    result.value.api.is_loopback =
+        std::ranges::all_of(result.value.listen, &net::listen_address::is_local);
+    return result;
+}
+
+/// In the file a quote ends its value where a comment follows it.
+bool has_double_quote_before_comment(std::string_view text) {
+    for (auto at = text.find('"'); at != std::string_view::npos; at = text.find('"', at + 1))
+        if (trimmed(text.substr(at + 1)).starts_with('#')) return true;
+    return false;
+}
+
+/// As the file has it: in quotes where white space or a # would be lost.
+std::string file_value(const std::string& text) {
+    const bool is_plain = text.find('#') == std::string::npos && !text.starts_with('"') &&
+                          !text.starts_with('\'') && trimmed(text, " \t\r") == text;
+    const char quote = has_double_quote_before_comment(text) ? '\'' : '"';
+    return is_plain ? text : quote + text + quote;
+}
+
+} // namespace
+
+const config& default_config() {
+    static const config defaults = [] {
+        constexpr std::size_t shards_max = 64;
+        config all;
+        all.shards = std::min(allowed_processors(), shards_max);
+        all.is_batching_sends = net::sender::can_batch();
+        return all;
+    }();
+    return defaults;
+}
+
+config_result read_settings(std::span<const char* const> arguments) {
+    return interpret(read_sources(arguments));
+}
+
+config_result read_config(std::span<const char* const> arguments) {
+    const source_result given = read_sources(arguments);
+    config_result result = interpret(given);
+    check_access(given.values, result);
+    check_mirror(given.values, result);
+    return result;
+}
+
+config_change take_changes(const config& newer, config& in_force) {
+    config_change change;
+    const config before = in_force;
+    for (const setting_group& group : all_settings()) {
+        for (const setting& row : group.settings) {
+            if (row.print(newer) == row.print(in_force)) continue;
+            const bool is_same_door =
+                row.is_door_on == nullptr || row.is_door_on(newer) == row.is_door_on(before);
+            const bool is_taken = row.is_reloadable && is_same_door;
+            if (is_taken) row.copy(newer, in_force);
+            (is_taken ? change.taken : change.need_restart).push_back(row.name);
+        }
+    }
+    in_force.schema_files = newer.schema_files; // A file of the same name may hold another one.
+    return change;
+}
+
+std::string describe(const config& settings) {
+    std::ostringstream out;
+    for (const setting_group& group : all_settings()) {
+        for (const setting& row : group.settings) {
+            const std::vector<std::string> texts = row.print(settings);
+            for (const std::string& text : texts)
+                out << row.name << " = "
+                    << file_value(row.without_secrets ? row.without_secrets(text) : text) << "\n";
+            if (texts.empty()) out << "# " << row.name << " =\n"; // Not set.
+        }
+    }
+    return out.str();
+}
+
+} // namespace streamld::app

@@ -1,0 +1,122 @@
+#include "encoding/json_members.hpp"
+
+#include <boost/json/parse.hpp>
+
+#include <algorithm>
+#include <iterator>
+
+namespace streamld {
+
+namespace {
+
+constexpr std::string_view white = " \t\r\n";
+
+/// One past the end of the string literal that begins at `at`.
+std::size_t end_of_string(std::string_view text, std::size_t at) {
+    for (++at; text[at] != '"'; ++at)
+        if (text[at] == '\\') ++at;
+    return at + 1;
+}
+
+/// One past the end of the value that begins at `at`.
+std::size_t end_of_value(std::string_view text, std::size_t at) {
+    int depth = 0;
+    while (at < text.size()) {
+        const char c = text[at];
+        if (c == '"') {
+            at = end_of_string(text, at);
+        } else if (c == '{' || c == '[') {
+            ++depth;
+            ++at;
+        } else if (c == '}' || c == ']') {
+            if (depth == 0) return at; // A number or word that ends with the object.
+            --depth;
+            ++at;
+        } else if (depth == 0 && (c == ',' || white.find(c) != std::string_view::npos)) {
+            return at;
+        } else {
+            ++at;
+            continue;
+        }
+        if (depth == 0) return at;
+    }
+    return at;
+}
+
+} // namespace
+
+std::optional<std::string> string_value(std::string_view raw) {
+    if (raw.size() < 2 || raw.front() != '"') return std::nullopt;
+    if (raw.find('\\') == std::string_view::npos) return std::string{raw.substr(1, raw.size() - 2)};
+    boost::system::error_code fault;
+    const boost::json::value value = boost::json::parse(raw, fault);
+    if (fault || !value.is_string()) return std::nullopt;
+    return std::string{std::string_view{value.get_string()}};
+}
+
+std::optional<std::vector<json_member>> read_members(std::string_view text, std::size_t count_max) {
+    std::vector<json_member> members;
+    const auto skip = [text](std::size_t from) { return text.find_first_not_of(white, from); };
+    std::size_t at = skip(text.find('{') + 1);
+    while (text[at] != '}' && members.size() < count_max) {
+        const std::size_t name_end = end_of_string(text, at);
+        std::optional<std::string> name = string_value(text.substr(at, name_end - at));
+        if (!name) return std::nullopt;
+        const std::size_t value = skip(skip(name_end) + 1); // Over the colon.
+        const std::size_t value_end = end_of_value(text, value);
+        members.emplace_back(std::move(*name), text.substr(value, value_end - value));
+        at = skip(value_end);
+        if (text[at] == ',') at = skip(at + 1);
+    }
+    if (has_duplicate(members)) return std::nullopt;
+    return members;
+}
+
+bool has_duplicate(const std::vector<json_member>& members) {
+    constexpr std::size_t few = 16; // Most objects: compared without an allocation.
+    if (members.size() <= few) {
+        for (auto one = members.begin(); one != members.end(); ++one)
+            if (std::any_of(std::next(one), members.end(), [one](const json_member& other) {
+                    return other.name == one->name;
+                }))
+                return true;
+        return false;
+    }
+    std::vector<std::string_view> names;
+    names.reserve(members.size());
+    for (const json_member& one : members)
+        names.push_back(one.name);
+    std::sort(names.begin(), names.end());
+    return std::adjacent_find(names.begin(), names.end()) != names.end();
+}
+
+std::vector<std::string_view> read_elements(std::string_view text, std::size_t count_max) {
+    std::vector<std::string_view> elements;
+    const auto skip = [text](std::size_t from) { return text.find_first_not_of(white, from); };
+    std::size_t at = skip(text.find('[') + 1);
+    while (text[at] != ']' && elements.size() < count_max) {
+        const std::size_t end = end_of_value(text, at);
+        elements.push_back(text.substr(at, end - at));
+        at = skip(end);
+        if (text[at] == ',') at = skip(at + 1);
+    }
+    return elements;
+}
+
+std::string blank_below_depth(std::string_view text, int depth) {
+    std::string shallow(text);
+    int level = 0;
+    bool is_in_string = false;
+    bool is_escaped = false;
+    for (char& c : shallow) {
+        const int level_before = level;
+        if (c == '"' && !is_escaped) is_in_string = !is_in_string;
+        is_escaped = is_in_string && !is_escaped && c == '\\';
+        if (!is_in_string && (c == '[' || c == '{')) ++level;
+        if (!is_in_string && (c == ']' || c == '}')) --level;
+        if (std::min(level, level_before) >= depth) c = ' ';
+    }
+    return shallow;
+}
+
+} // namespace streamld

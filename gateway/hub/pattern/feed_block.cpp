@@ -1,0 +1,116 @@
+#include "hub/pattern/feed_block.hpp"
+
+#include "base/heap_bytes.hpp"
+#include "base/json_string.hpp"
+#include "base/websocket_frame.hpp"
+#include "encoding/cloud_events.hpp"
+#include "hub/gap.hpp"
+
+namespace streamld {
+
+namespace {
+
+journal_place place_behind(const store::journal_entry& entry, offset_t sequence) {
+    return {entry.position, sequence < entry.through ? sequence : store::offset_max};
+}
+
+/// What a message of a pattern has more than one of a single stream.
+std::string feed_members(const feed_key& feed, std::string_view position) {
+    std::string members = R"(,"match":)";
+    append_json_string(members, feed.pattern.text);
+    return members.append(R"(,"position":")").append(position).append("\"");
+}
+
+std::string signal_json(item_kind kind, const journal_slice::piece& piece, bool has_context) {
+    const store::journal_entry& entry = piece.entry;
+    if (kind == item_kind::ended) return end_json(entry.stream, entry.through, {}, has_context);
+    gap_signal gap{entry.stream, store::verdict::trimmed, piece.page.bounds};
+    if (kind == item_kind::deleted) {
+        gap.reason = store::verdict::foreign;
+        gap.bounds.head = gap.bounds.horizon = entry.through;
+        gap.is_deleted = true;
+    }
+    return gap_json(gap, {}, has_context);
+}
+
+} // namespace
+
+void feed_block::add(
+    const feed_key& feed, const journal_position& from, const journal_slice::piece& piece
+) {
+    const store::journal_entry& entry = piece.entry;
+    journal_position at = from;
+    at.place = journal_place{entry.position};
+    if (entry.kind == store::journal_kind::end)
+        return add_signal(feed, at, item_kind::ended, piece);
+    if (entry.kind == store::journal_kind::deletion)
+        return add_signal(feed, at, item_kind::deleted, piece);
+    if (piece.page.bounds.horizon > entry.after) {
+        at.place = place_behind(entry, piece.page.bounds.horizon);
+        add_signal(feed, at, item_kind::trimmed, piece);
+    }
+    add_events(feed, at, piece);
+}
+
+void feed_block::add_events(
+    const feed_key& feed, journal_position at, const journal_slice::piece& piece
+) {
+    const store::journal_entry& entry = piece.entry;
+    block_builder builder{entry.stream, entry.epoch, feed.format};
+    for (const store::event_view& event : piece.page.events) {
+        at.place = place_behind(entry, event.offset);
+        const std::string position = position_text(at);
+        const std::size_t begin = bytes_.size();
+        const bool has_id = feed.format.how == framing::sse_bare;
+        if (has_id && !feed.format.is_cloud_event) bytes_.append("id: ").append(position) += '\n';
+        builder.encode(bytes_, event, feed_members(feed, position));
+        if (has_id && feed.format.is_cloud_event) {
+            const std::size_t last = last_message_at(std::string_view{bytes_}.substr(begin));
+            bytes_.insert(begin + last, "id: " + position + '\n');
+        }
+        items_.push_back(
+            {at.place, item_kind::event, entry.stream, std::string{event.key}, bytes_.size()}
+        );
+    }
+}
+
+void feed_block::add_signal(
+    const feed_key& feed,
+    const journal_position& at,
+    item_kind kind,
+    const journal_slice::piece& piece
+) {
+    const framing how = feed.format.how;
+    const std::string position = position_text(at);
+    std::string json = signal_json(kind, piece, feed.format.is_jsonld && how != framing::item);
+    json.insert(json.size() - 1, feed_members(feed, position));
+    const std::string name = kind == item_kind::ended ? "end" : "gap";
+    if (how == framing::sse_bare) {
+        bytes_ += "event: " + name + "\nid: " + position + "\ndata: " + json + "\n\n";
+    } else if (feed.format.is_cloud_event) {
+        bytes_ += cloud_signal(piece.entry.stream, name, position, json);
+    } else {
+        if (how == framing::websocket) append_text_frame_header(bytes_, json.size());
+        bytes_ += json;
+        if (how == framing::line) bytes_ += '\n';
+    }
+    items_.push_back({at.place, kind, piece.entry.stream, {}, bytes_.size()});
+}
+
+void feed_block::finish() {
+    release_spare_room(bytes_);
+}
+
+std::string_view feed_block::bytes(std::size_t from, std::size_t to) const noexcept {
+    const std::size_t begin = from == 0 ? 0 : items_[from - 1].end;
+    return std::string_view{bytes_}.substr(begin, items_[to - 1].end - begin);
+}
+
+std::size_t feed_block::memory() const noexcept {
+    std::size_t sum = cached_object_bytes<feed_block>() + heap_bytes(bytes_) + heap_bytes(items_);
+    for (const feed_item& item : items_)
+        sum += heap_bytes(item.stream) + heap_bytes(item.key);
+    return sum;
+}
+
+} // namespace streamld

@@ -1,0 +1,247 @@
+#include "hub/pattern/pattern_feeds.hpp"
+
+#include "base/job_log.hpp"
+#include "hub/fanout.hpp"
+#include "hub/hub.hpp"
+
+#include <boost/asio/post.hpp>
+#include <boost/asio/use_awaitable.hpp>
+#include <boost/assert.hpp>
+
+#include <utility>
+
+namespace streamld {
+
+namespace {
+
+constexpr std::chrono::milliseconds journal_retry_pause{250};
+
+} // namespace
+
+void pattern_feed::notify_all() noexcept {
+    for (wakeup* const one : waiters)
+        one->notify();
+}
+
+pattern_feeds::pattern_feeds(hub& owner, store::engine& log, fanout& group, shared_reads& reads)
+    : hub_(owner), engine_(log), fanout_(group), reads_(reads),
+      jobs_(owner.shard_turn(), log::failed_jobs_of("hub")) {}
+
+pattern_feeds::~pattern_feeds() {
+    BOOST_ASSERT(feeds_.empty());
+}
+
+feed_ptr pattern_feeds::attach(const feed_key& key) {
+    if (const auto at = feeds_.find(key); at != feeds_.end()) return at->second->shared_from_this();
+    feed_ptr feed{new pattern_feed, [this](pattern_feed* left) { detach(left); }};
+    feed->key = key;
+    feeds_.emplace(key, feed.get());
+    by_pattern_.add(key.pattern, feed.get());
+    new_feeds_.push_back(feed);
+    fanout_.follow_pattern(hub_, key.pattern);
+    return feed;
+}
+
+void pattern_feeds::detach(pattern_feed* feed) noexcept {
+    const std::unique_ptr<pattern_feed> owned{feed};
+    fanout_.forget_pattern(hub_, feed->key.pattern);
+    by_pattern_.remove(feed->key.pattern, feed);
+    feeds_.erase(feed->key);
+    // Nobody needs what happens until the next feed comes: the follower begins at the head then.
+    if (feeds_.empty()) position_ = {};
+}
+
+boost::asio::awaitable<pattern_opening>
+pattern_feeds::open(feed_key key, std::optional<journal_position> after) {
+    pattern_opening found;
+    found.feed = attach(key);
+    if (!next_round_) next_round_ = std::make_shared<head_reading>();
+    const std::shared_ptr<head_reading> round = next_round_;
+    look();
+    const journal_position head = co_await round->result(hub_.shard_turn());
+
+    found.head = head.place;
+    found.from = after.value_or(head);
+    if (found.from.epoch.empty()) {
+        found.from.epoch = head.epoch;
+        found.from.began = head.place.entry;
+    }
+    adopt_position(found.from, head);
+    found.verdict = judge_position(found.from, head.epoch, head.place.entry);
+    if (found.verdict != store::verdict::resolvable)
+        hub_.shard_probes().gap_told(reason_of(found.verdict));
+    co_return found;
+}
+
+// ---------------------------------------------------------------- the follower
+
+void pattern_feeds::notify_watches() noexcept {
+    for (wakeup* const one : watches_)
+        one->notify();
+}
+
+void pattern_feeds::look() {
+    notify_watches();
+    if (feeds_.empty()) return;
+    if (!next_round_) next_round_ = std::make_shared<head_reading>();
+    if (!std::exchange(is_following_, true)) jobs_.spawn("follow the journal", follow());
+}
+
+boost::asio::awaitable<void> pattern_feeds::follow() {
+    while (next_round_) {
+        const std::shared_ptr<head_reading> round = std::exchange(next_round_, nullptr);
+        const bool is_read = co_await round->serve(follow_once());
+        if (is_read || feeds_.empty()) continue;
+        // The store's trouble is logged by its observer; readers keep their places meanwhile.
+        co_await hub_.pause(journal_retry_pause);
+        look();
+    }
+    is_following_ = false;
+}
+
+/// Returns the head.
+boost::asio::awaitable<journal_position> pattern_feeds::follow_once() {
+    place_new_feeds();
+    slice_request wanted;
+    wanted.from = position_;
+    wanted.is_wanted = [this](std::string_view stream) {
+        bool is_wanted = false;
+        visit_feeds_of(stream, [&is_wanted](pattern_feed&) { is_wanted = true; });
+        return is_wanted;
+    };
+    hub_.shard_probes().store_read();
+    const journal_slice slice = co_await read_slice(engine_, hub_.limits(), std::move(wanted));
+
+    journal_position head;
+    head.epoch = slice.epoch;
+    head.place.entry = slice.head;
+    head.origins = slice.origins;
+    if (feeds_.empty()) co_return head;
+    if (judge_position(position_, slice.epoch, slice.head) == store::verdict::resolvable)
+        share_out(slice);
+    else
+        begin_anew(head);
+    if (position_.place < head.place) look();
+    co_return head;
+}
+
+/// Between two rounds only, since a round reads the events for the feeds that it began with.
+void pattern_feeds::place_new_feeds() {
+    for (const auto& one : std::exchange(new_feeds_, {}))
+        if (const feed_ptr feed = one.lock()) feed->begin = position_.place;
+}
+
+/// At first, and after a restore. Readers from before look into the store, and find their gap.
+void pattern_feeds::begin_anew(const journal_position& head) {
+    position_ = head;
+    kept_.clear();
+    kept_bytes_ = 0;
+    for (const auto& [key, feed] : feeds_) {
+        feed->blocks.clear();
+        feed->begin = head.place;
+        feed->notify_all();
+    }
+}
+
+template <class Visit>
+void pattern_feeds::visit_feeds_of(std::string_view stream, Visit call) const {
+    by_pattern_.visit(stream, [&](pattern_feed* feed) {
+        if (feed->begin) call(*feed);
+    });
+}
+
+void pattern_feeds::share_out(const journal_slice& slice) {
+    std::map<pattern_feed*, feed_block> blocks;
+    // In the journal's order: no address decides who is served first, or loses its block first.
+    std::vector<pattern_feed*> concerned;
+    for (const journal_slice::piece& piece : slice.pieces)
+        visit_feeds_of(piece.entry.stream, [&](pattern_feed& feed) {
+            const auto [at, is_new] = blocks.try_emplace(&feed);
+            if (is_new) concerned.push_back(&feed);
+            at->second.add(feed.key, position_, piece);
+        });
+    position_.place = slice.scanned;
+    for (pattern_feed* const feed : concerned) {
+        feed_block& block = blocks.at(feed);
+        if (block.items().empty()) continue;
+        block.finish();
+        keep(*feed, std::make_shared<const feed_block>(std::move(block)));
+        feed->notify_all();
+    }
+}
+
+/// Over the limit the oldest blocks go, of whichever feed.
+void pattern_feeds::keep(pattern_feed& feed, feed_block_ptr block) {
+    kept_.push_back({feed.weak_from_this(), block->memory()});
+    kept_bytes_ += kept_.back().bytes;
+    feed.blocks.push_back(std::move(block));
+    for (; kept_bytes_ > hub_.limits().feed_bytes_max(); kept_.pop_front()) {
+        kept_bytes_ -= kept_.front().bytes;
+        const feed_ptr oldest = kept_.front().feed.lock();
+        if (!oldest) continue;
+        oldest->begin = oldest->blocks.front()->items().back().place;
+        oldest->blocks.pop_front();
+    }
+}
+
+// ---------------------------------------------------------------- readers that are behind
+
+/// Nobody joins a reading that has begun. The caller may have passed entries that were trimmed
+/// since, and only a page from after the trim has the signal for them.
+boost::asio::awaitable<feed_page>
+pattern_feeds::catch_up(feed_ptr feed, journal_position from, std::string key) {
+    const auto [at, is_new] = feed->readings.try_emplace({position_text(from), key});
+    if (!at->second) at->second = std::make_shared<shared_reading<feed_page>>();
+    const auto mine = at->second;
+    if (is_new)
+        jobs_.spawn("catch up in the journal", serve_page(feed, std::move(from), std::move(key)));
+    feed_page page = co_await mine->result(hub_.shard_turn());
+    co_return page;
+}
+
+/// Reads again for as long as callers have joined the next reading.
+boost::asio::awaitable<void>
+pattern_feeds::serve_page(feed_ptr feed, journal_position from, std::string key) {
+    const auto at = feed->readings.find({position_text(from), key});
+    // Readers that were woken together ask in this turn, and stay together.
+    co_await boost::asio::post(hub_.shard_turn().loop(), boost::asio::use_awaitable);
+    while (at->second) {
+        const auto begun = std::exchange(at->second, nullptr);
+        auto reading = read_page(feed, from, key);
+        co_await begun->serve(std::move(reading));
+    }
+    feed->readings.erase(at);
+}
+
+boost::asio::awaitable<feed_page>
+pattern_feeds::read_page(feed_ptr feed, journal_position from, std::string key) {
+    const shared_reads::slot mine = co_await reads_.take_slot();
+    slice_request wanted;
+    wanted.from = from;
+    wanted.key = std::move(key);
+    wanted.prefix = feed->key.pattern.prefix;
+    wanted.is_wanted = [&feed](std::string_view stream) { return feed->key.pattern.has(stream); };
+    const journal_slice slice = co_await read_slice(engine_, hub_.limits(), std::move(wanted));
+
+    const auto block = std::make_shared<feed_block>();
+    for (const journal_slice::piece& piece : slice.pieces)
+        block->add(feed->key, from, piece);
+    feed_page page;
+    page.verdict = judge_position(from, slice.epoch, slice.head);
+    page.scanned = slice.scanned;
+    page.reaches_head = slice.scanned >= journal_place{slice.head};
+    page.block = block;
+    co_return page;
+}
+
+void pattern_feeds::notify_all() noexcept {
+    notify_watches();
+    for (const auto& [key, feed] : feeds_)
+        feed->notify_all();
+}
+
+boost::asio::awaitable<void> pattern_feeds::close() {
+    co_await jobs_.join();
+}
+
+} // namespace streamld

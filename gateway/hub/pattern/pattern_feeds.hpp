@@ -1,0 +1,122 @@
+#pragma once
+// One shard's view of the journal, for readers of patterns. A feed is to a pattern what a tail is
+// to a stream: its newest items in memory. One follower reads the journal for all feeds, so the
+// store's work does not grow with the number of readers or patterns; without feeds nothing is read.
+// Owned by the hub. Single thread.
+
+#include "base/nursery.hpp"
+#include "base/pattern_index.hpp"
+#include "hub/pattern/feed_block.hpp"
+#include "hub/shared_reading.hpp"
+
+#include <deque>
+#include <list>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+
+namespace streamld {
+
+class fanout;
+class hub;
+class shared_reads;
+
+/// Items from the store, for a reader that is behind its feed.
+struct feed_page {
+    store::verdict verdict = store::verdict::resolvable;
+    journal_place scanned;
+    bool reaches_head = false; // Of the journal as it was read for this page.
+    feed_block_ptr block;
+};
+
+/// Lives as long as somebody has a share of it; none is left when the hub has closed.
+struct pattern_feed : std::enable_shared_from_this<pattern_feed> {
+    feed_key key;
+    // The blocks have all items behind this, up to the follower's position. Empty: not yet.
+    std::optional<journal_place> begin;
+    std::list<wakeup*> waiters;
+    std::deque<feed_block_ptr> blocks; // None is empty.
+    // By position and key filter.
+    std::map<std::pair<std::string, std::string>, std::shared_ptr<shared_reading<feed_page>>>
+        readings;
+
+    void notify_all() noexcept;
+};
+
+using feed_ptr = std::shared_ptr<pattern_feed>;
+
+/// Where a subscription to a pattern begins.
+struct pattern_opening {
+    feed_ptr feed;
+    journal_position from;
+    journal_place head;                                  // Who gets here has all that there was.
+    store::verdict verdict = store::verdict::resolvable; // Else a gap, which is counted already.
+};
+
+class pattern_feeds {
+public:
+    pattern_feeds(hub& owner, store::engine& log, fanout& group, shared_reads& reads);
+    ~pattern_feeds();
+    pattern_feeds(const pattern_feeds&) = delete;
+    pattern_feeds& operator=(const pattern_feeds&) = delete;
+
+    /// Without `after`: behind all that was committed before the call. Throws store::error.
+    boost::asio::awaitable<pattern_opening>
+    open(feed_key key, std::optional<journal_position> after);
+
+    /// Readers that ask for the same at the same time share it. Throws store::error.
+    boost::asio::awaitable<feed_page>
+    catch_up(feed_ptr feed, journal_position from, std::string key);
+
+    /// How far the follower has come.
+    [[nodiscard]] const journal_position& position() const noexcept { return position_; }
+
+    /// A hint that the journal has grown.
+    void look();
+    void notify_all() noexcept;
+    boost::asio::awaitable<void> close();
+
+private:
+    friend class journal_watch;
+    using head_reading = shared_reading<journal_position>;
+
+    struct kept_block {
+        std::weak_ptr<pattern_feed> feed;
+        std::size_t bytes = 0;
+    };
+
+    [[nodiscard]] feed_ptr attach(const feed_key& key);
+    void detach(pattern_feed* feed) noexcept;
+    boost::asio::awaitable<void> follow();
+    boost::asio::awaitable<journal_position> follow_once();
+    void place_new_feeds();
+    void notify_watches() noexcept;
+    void begin_anew(const journal_position& head);
+    template <class Visit>
+    void visit_feeds_of(std::string_view stream, Visit call) const;
+    void share_out(const journal_slice& slice);
+    void keep(pattern_feed& feed, feed_block_ptr block);
+    boost::asio::awaitable<void> serve_page(feed_ptr feed, journal_position from, std::string key);
+    boost::asio::awaitable<feed_page>
+    read_page(feed_ptr feed, journal_position from, std::string key);
+
+    hub& hub_;
+    store::engine& engine_;
+    fanout& fanout_;
+    shared_reads& reads_;
+    std::map<feed_key, pattern_feed*> feeds_;
+    pattern_index<pattern_feed*> by_pattern_;
+    std::vector<std::weak_ptr<pattern_feed>> new_feeds_; // They have no `begin`.
+    std::deque<kept_block> kept_;                        // Of all feeds, the oldest first.
+    std::size_t kept_bytes_ = 0;
+    std::list<wakeup*> watches_;
+    journal_position position_;
+    // The follower's next round, if one is wanted. It has not begun, so it finds all that is there.
+    std::shared_ptr<head_reading> next_round_;
+    bool is_following_ = false;
+    nursery jobs_;
+};
+
+} // namespace streamld

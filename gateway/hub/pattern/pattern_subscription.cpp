@@ -1,0 +1,189 @@
+#include "hub/pattern/pattern_subscription.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace streamld {
+
+pattern_subscription::pattern_subscription(
+    hub& owner, pattern_opening found, pattern_sink& to, pattern_options options
+)
+    : hub_(owner), feed_(std::move(found.feed)), sink_(to), options_(std::move(options)),
+      position_(std::move(found.from)), head_(found.head), through_{store::offset_max},
+      told_(position_.place), wakeup_(owner.shard_turn()),
+      among_waiters_(feed_->waiters.insert(feed_->waiters.end(), &wakeup_)) {
+    if (options_.extent == pattern_extent::to_the_head) through_ = head_;
+    wakeup_.handle_first(
+        [](void* self) {
+            return static_cast<pattern_subscription*>(self)->follow_feed() == step::wait_for_more;
+        },
+        this
+    );
+    sink_.watch(wakeup_);
+    hub_.shard_probes().reader_opened(options_.by);
+}
+
+pattern_subscription::~pattern_subscription() {
+    hub_.shard_probes().reader_ended(options_.by, stopped_.value_or(ending::shutdown));
+    sink_.unwatch(wakeup_);
+    feed_->waiters.erase(among_waiters_);
+}
+
+void pattern_subscription::stop(ending why) noexcept {
+    if (!stopped_) stopped_ = why;
+    wakeup_.notify();
+}
+
+void pattern_subscription::ask_for_position() noexcept {
+    is_position_asked_ = true;
+    wakeup_.notify();
+}
+
+std::int64_t pattern_subscription::lag() const noexcept {
+    journal_place newest = std::max(head_, feed_->begin.value_or(head_));
+    if (!feed_->blocks.empty())
+        newest = std::max(newest, feed_->blocks.back()->items().back().place);
+    return std::max<std::int64_t>(0, newest.entry - position_.place.entry);
+}
+
+boost::asio::awaitable<ending> pattern_subscription::run() {
+    std::optional<ending> ended = co_await advance();
+    while (!ended) {
+        co_await wakeup_.wait();
+        ended = co_await advance();
+    }
+    co_return *ended;
+}
+
+boost::asio::awaitable<std::optional<ending>> pattern_subscription::advance() {
+    for (step next = follow_feed(); next != step::finish; next = follow_feed()) {
+        if (next == step::wait_for_more) co_return std::nullopt;
+        co_await take_page();
+    }
+    stopped_ = why_over();
+    co_return stopped_;
+}
+
+/// Gives what the feed holds, and says what then stands in the way of more. Invariant: everything
+/// up to position_ was given to the sink or left out, nothing beyond it was.
+step pattern_subscription::follow_feed() {
+    for (;;) {
+        if (stopped_ || sink_.is_gone() || !sink_.wants_more()) return step::finish;
+        if (!sink_.is_ready()) return step::wait_for_more;
+        if (position_.place < through_ && is_in_feed() && give_from_feed()) continue;
+        tell_place();
+        if (position_.place >= through_ || hub_.is_draining()) return step::finish;
+        if (is_caught_up() && has_given_ && options_.extent == pattern_extent::first_items)
+            return step::finish;
+        return is_caught_up() && is_in_feed() ? step::wait_for_more : step::read_page;
+    }
+}
+
+bool pattern_subscription::is_in_feed() const noexcept {
+    return may_join_feed_ && feed_->begin && position_.place >= *feed_->begin &&
+           position_.epoch == hub_.feeds().position().epoch;
+}
+
+/// False if it has no more.
+bool pattern_subscription::give_from_feed() {
+    const auto& blocks = feed_->blocks;
+    const auto is_given = [this](const feed_block_ptr& block) {
+        return block->items().back().place <= position_.place;
+    };
+    if (blocks.empty() || is_given(blocks.back())) {
+        pass_to(hub_.feeds().position().place);
+        return false;
+    }
+    const feed_block_ptr& next = *std::ranges::partition_point(blocks, is_given);
+    if (give(next)) pass_to(next->items().back().place);
+    return true;
+}
+
+/// Gives the items behind the position, in runs that pass. False if the sink has left some.
+bool pattern_subscription::give(const feed_block_ptr& block) {
+    const std::vector<feed_item>& items = block->items();
+    const auto index_behind = [&items](journal_place place) {
+        return static_cast<std::size_t>(
+            std::ranges::upper_bound(items, place, {}, &feed_item::place) - items.begin()
+        );
+    };
+    const std::size_t to = index_behind(through_);
+    for (std::size_t at = index_behind(position_.place); at < to; ++at) {
+        std::size_t end = at;
+        while (end < to && passes(items[end]))
+            ++end;
+        if (end == at) continue;
+        for (const std::size_t taken = sink_.items(block, at, end); at < taken; ++at)
+            count(items[at]);
+        if (at < end) return false;
+    }
+    return true;
+}
+
+bool pattern_subscription::passes(const feed_item& item) const {
+    if (item.kind == item_kind::event && !options_.key.empty() && item.key != options_.key)
+        return false;
+    if (item.kind == item_kind::deleted && item.place.entry <= position_.began) return false;
+    return !options_.may_read || options_.may_read(item.stream);
+}
+
+void pattern_subscription::count(const feed_item& given) noexcept {
+    told_ = position_.place = given.place;
+    has_given_ = true;
+    probes& counters = hub_.shard_probes();
+    if (given.kind == item_kind::event) counters.delivered(options_.by, 1);
+    if (given.kind == item_kind::trimmed) counters.gap_told(gap_reason::trimmed);
+    if (given.kind == item_kind::deleted) counters.gap_told(gap_reason::epoch);
+}
+
+void pattern_subscription::pass_to(journal_place scanned) noexcept {
+    position_.place = std::max(position_.place, std::min(scanned, through_));
+}
+
+void pattern_subscription::tell_place() {
+    const bool is_asked = std::exchange(is_position_asked_, false);
+    if (is_caught_up() && !std::exchange(was_caught_up_, true))
+        sink_.caught_up(position_);
+    else if (is_asked && told_ < position_.place)
+        sink_.moved(position_);
+    else
+        return;
+    told_ = position_.place;
+}
+
+/// Why follow_feed() said `finish`.
+ending pattern_subscription::why_over() const noexcept {
+    if (stopped_) return *stopped_;
+    if (sink_.is_gone()) return sink_.why_gone();
+    return hub_.is_draining() && position_.place < through_ ? ending::shutdown : ending::finished;
+}
+
+boost::asio::awaitable<void> pattern_subscription::take_page() {
+    may_join_feed_ = false;
+    feed_page page;
+    std::optional<store::errc> fault;
+    try {
+        auto reading = hub_.feeds().catch_up(feed_, position_, options_.key);
+        page = co_await std::move(reading);
+    } catch (const store::error& caught) {
+        fault = caught.which();
+    }
+    if (stopped_) co_return;
+    if (fault) {
+        const auto pause = outage_.next_pause(*fault, hub_.limits().outage_patience);
+        if (!pause || options_.extent != pattern_extent::endless) stopped_ = ending::store_failed;
+        if (!stopped_) co_await hub_.pause(*pause);
+        co_return;
+    }
+    outage_.end();
+    if (page.verdict != store::verdict::resolvable) {
+        sink_.gap(page.verdict);
+        hub_.shard_probes().gap_told(reason_of(page.verdict));
+        stopped_ = ending::gap;
+    } else if (give(page.block)) {
+        pass_to(page.scanned);
+        may_join_feed_ = page.reaches_head;
+    }
+}
+
+} // namespace streamld

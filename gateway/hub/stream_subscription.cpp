@@ -1,0 +1,235 @@
+#include "hub/stream_subscription.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace streamld {
+
+subscription::subscription(hub& owner, opening found, sink& to, subscription_options options)
+    : hub_(owner), tail_(std::move(found.tail)), sink_(to), options_(std::move(options)),
+      cursor_(found.after, options_.through, found.latest_through), began_at_(found.after),
+      wakeup_(owner.shard_turn()) {
+    cursor_.expect_rows_through(found.bounds.head);
+    if (options_.epoch.empty()) options_.epoch = std::move(found.bounds.epoch);
+    // A live event costs its readers a plain call each; the coroutine is resumed for the rest.
+    wakeup_.handle_first(
+        [](void* self) {
+            return static_cast<subscription*>(self)->follow_tail() == step::wait_for_more;
+        },
+        this
+    );
+    tail_->add_waiter(wakeup_);
+    sink_.watch(wakeup_);
+    hub_.shard_probes().reader_opened(options_.by);
+}
+
+subscription::~subscription() {
+    count_end(stopped_.value_or(ending::shutdown));
+    sink_.unwatch(wakeup_);
+    tail_->remove_waiter(wakeup_);
+}
+
+store::stream_bounds subscription::bounds() const {
+    return hub::known_bounds(*tail_);
+}
+
+void subscription::stop(ending why) noexcept {
+    if (!stopped_) stopped_ = why;
+    wakeup_.notify();
+}
+
+boost::asio::awaitable<ending> subscription::run() {
+    for (;;) {
+        const std::optional<ending> ended = co_await advance();
+        if (ended) co_return *ended;
+        co_await wakeup_.wait();
+    }
+}
+
+boost::asio::awaitable<std::optional<ending>> subscription::advance() {
+    const std::optional<ending> ended = co_await deliver();
+    if (ended) count_end(*ended);
+    co_return ended;
+}
+
+void subscription::count_end(ending why) noexcept {
+    if (!has_ended_) hub_.shard_probes().reader_ended(options_.by, why);
+    has_ended_ = true;
+}
+
+boost::asio::awaitable<std::optional<ending>> subscription::deliver() {
+    for (;;) {
+        const step next = follow_tail();
+        if (next == step::wait_for_more) co_return std::nullopt;
+        if (next == step::finish) co_return why_over();
+        if (next == step::end) co_return tell_end();
+        const std::optional<ending> ended = co_await take_page();
+        if (ended) co_return ended;
+    }
+}
+
+/// Gives what the tail holds, and says what then stands in the way of more (never `send_frames`).
+/// Invariant: everything up to cursor_ was given to the sink (or left out by the key), nothing
+/// beyond it was. Each round looks anew at what may have changed meanwhile: the tail, the sink,
+/// stopped_.
+step subscription::follow_tail() {
+    for (;;) {
+        if (stopped_ || sink_.is_gone() || !sink_.wants_more()) return step::finish;
+        if (!sink_.is_ready()) return step::wait_for_more;
+        const step next = cursor_.next(tail_->view());
+        if (next == step::send_frames) {
+            send_from_tail();
+        } else if ((next == step::wait_for_more || next == step::end) && !was_caught_up_) {
+            was_caught_up_ = true;
+            sink_.caught_up(cursor_.position());
+        } else if (next == step::wait_for_more && options_.is_page && is_whole_page()) {
+            return step::finish;
+        } else {
+            return next;
+        }
+    }
+}
+
+/// The tail grows piece by piece where a commit is large. The head that the store told is never in
+/// the middle of one.
+bool subscription::is_whole_page() const noexcept {
+    return has_given_ && cursor_.position() >= tail_->bounds.head;
+}
+
+/// Why follow_tail() said `finish`.
+ending subscription::why_over() const noexcept {
+    if (stopped_) return *stopped_;
+    if (sink_.is_gone()) return sink_.why_gone();
+    const bool is_complete = !sink_.wants_more() || cursor_.position() >= cursor_.through() ||
+                             (options_.is_page && is_whole_page());
+    return is_complete ? ending::finished : ending::shutdown;
+}
+
+ending subscription::tell_end() {
+    sink_.ended(cursor_.position());
+    return ending::finished;
+}
+
+void subscription::send_from_tail() {
+    const auto [block, from] = tail_->find(cursor_.position() + 1);
+    const auto noticed = (*block)->noticed_at();
+    give(*block, from);
+    if (noticed != std::chrono::steady_clock::time_point{})
+        hub_.shard_probes().reached_the_wire(hub_.shard_turn().now() - noticed);
+}
+
+/// Gives the frames from index `from` on, up to `through`, in runs that the key lets pass. The
+/// tail keeps the block meanwhile, since a sink changes nothing in the hub.
+void subscription::give(const block_ptr& block, std::size_t from) {
+    std::size_t to = block->size();
+    while (to > from && block->sequence(to - 1) > cursor_.through())
+        --to;
+    std::size_t given = 0;
+    const auto passes = [&](std::size_t i) {
+        return options_.key.empty() || block->key(i) == options_.key;
+    };
+    for (std::size_t begin = from; begin < to;) {
+        if (!passes(begin)) {
+            ++begin;
+            continue;
+        }
+        std::size_t end = options_.key.empty() ? to : begin + 1;
+        while (end < to && passes(end))
+            ++end;
+        sink_.frames({block, begin, end});
+        given += end - begin;
+        begin = end;
+    }
+    if (to > from) cursor_.advance(block->sequence(to - 1));
+    sink_.moved(cursor_.position());
+    has_given_ |= given > 0;
+    hub_.shard_probes().delivered(options_.by, given);
+}
+
+void subscription::move_to(tail_lease successor) {
+    tail_->remove_waiter(wakeup_);
+    tail_ = std::move(successor);
+    tail_->add_waiter(wakeup_);
+}
+
+boost::asio::awaitable<std::optional<ending>> subscription::take_page() {
+    if (!options_.is_read && hub_.limits().mirrored.state_of(stream()) == copy_state::diverged)
+        co_return ending::store_failed;
+    // A reader that began before its stream belongs to the log whose frames it has passed.
+    if (options_.epoch.empty() && cursor_.position() != began_at_)
+        options_.epoch = tail_->bounds.epoch;
+    // In place of an abandoned tail. It may hold another log's frames, so this reader follows it
+    // only once a page has told that the log is still its own.
+    tail_lease successor;
+    if (tail_->is_abandoned()) successor = hub_.attach(tail_->stream(), tail_->format());
+    stream_tail& tail = successor ? *successor : *tail_;
+    page_ptr page;
+    std::optional<store::errc> fault;
+    try {
+        page = co_await hub_.catch_up(tail, cursor_, options_.key);
+        if (lost_in(*page) == store::verdict::foreign) {
+            // A shared page may have been read before this reader's epoch began.
+            const store::stream_bounds now = co_await hub_.look(tail.stream());
+            if (now.epoch == options_.epoch) co_return std::nullopt;
+            const offset_t known = std::max(cursor_.position(), cursor_.latest_through());
+            std::string epoch = co_await hub_.continued_epoch(stream(), options_.epoch, known);
+            if (epoch != options_.epoch) {
+                options_.epoch = std::move(epoch);
+                co_return std::nullopt;
+            }
+        }
+    } catch (const store::error& caught) {
+        fault = caught.which(); // Not logged here: the store's trouble is, once.
+    }
+    if (fault) {
+        const std::optional<ending> ended = co_await wait_out(*fault);
+        co_return ended;
+    }
+    outage_.end();
+    if (stopped_ || sink_.is_gone()) co_return std::nullopt;
+    if (const auto lost = lost_in(*page)) co_return tell_gap(*lost, page->bounds);
+    if (successor) move_to(std::move(successor));
+    if (options_.epoch.empty()) options_.epoch = page->bounds.epoch;
+    give_page(*page);
+    co_return std::nullopt;
+}
+
+void subscription::give_page(const frame_page& page) {
+    // Up to here, a table reader skips events.
+    const offset_t sparse_through =
+        cursor_.reads_table() ? std::max(cursor_.latest_through(), page.bounds.horizon) : 0;
+    const bool was_sparse = cursor_.position() < sparse_through;
+    if (was_sparse && sparse_through > cursor_.latest_through()) sink_.overtaken(sparse_through);
+    cursor_.extend_to_horizon(page.bounds);
+    if (page.block) give(page.block, 0);
+    cursor_.advance(page.scanned);
+    sink_.moved(cursor_.position());
+    if (was_sparse && cursor_.position() >= sparse_through) sink_.passed_latest();
+}
+
+/// A subscription keeps its place while the store is away for a while; then, and a read at once, it
+/// is told to come back.
+boost::asio::awaitable<std::optional<ending>> subscription::wait_out(store::errc fault) {
+    const auto pause = outage_.next_pause(fault, hub_.limits().outage_patience);
+    if (!pause || options_.is_read || hub_.is_draining()) co_return ending::store_failed;
+    co_await hub_.pause(*pause);
+    co_return std::nullopt;
+}
+
+std::optional<store::verdict> subscription::lost_in(const frame_page& page) const {
+    const store::verdict now = cursor_.judge(options_.epoch, page.bounds);
+    if (cursor_.has_compaction_gap(page.bounds)) return now;
+    const bool may_skip = options_.is_read && cursor_.position() == began_at_;
+    const bool goes_on =
+        now == store::verdict::resolvable || (may_skip && now != store::verdict::foreign);
+    return goes_on ? std::nullopt : std::optional{now};
+}
+
+ending subscription::tell_gap(store::verdict why, const store::stream_bounds& bounds) {
+    const gap_signal signal{tail_->stream(), why, bounds};
+    sink_.gap(signal);
+    hub_.shard_probes().gap_told(reason_of(signal));
+    return ending::gap;
+}
+
+} // namespace streamld

@@ -1,0 +1,198 @@
+#include "server/gateway.hpp"
+
+#include "base/log.hpp"
+#include "server/connection_budget.hpp"
+#include "server/mirror_thread.hpp"
+#include "server/store_start.hpp"
+#include "store/open_store.hpp"
+
+#include <boost/asio/co_spawn.hpp>
+#include <boost/asio/post.hpp>
+#include <boost/asio/use_awaitable.hpp>
+
+#include <algorithm>
+#include <iterator>
+#include <stdexcept>
+#include <utility>
+#include <vector>
+
+namespace streamld::app {
+
+namespace {
+
+std::unique_ptr<net::tls_identity> read_identity(const net::tls_files& files) {
+    return files.are_given() ? std::make_unique<net::tls_identity>(files) : nullptr;
+}
+
+/// SQLite commits all that waits at once. With Postgres each call takes one of the connections that
+/// readers need, also while it waits for a stream's lock.
+std::size_t calls_for_retention(const config& settings) {
+    constexpr std::size_t in_one_commit = 32;
+    if (!store::is_postgres_url(settings.store_url)) return in_one_commit;
+    return std::max<std::size_t>(1, settings.store.postgres.connections_max / 2);
+}
+
+std::unique_ptr<mirror_thread>
+make_mirror(const config& settings, store::engine& log, fanout& readers) {
+    if (settings.mirror.upstream.empty()) return nullptr;
+    return std::make_unique<mirror_thread>(
+        settings,
+        mirror::store_links{log, readers, settings.store_url, calls_for_retention(settings)}
+    );
+}
+
+} // namespace
+
+gateway::gateway(
+    boost::asio::io_context& main_loop,
+    const config& settings,
+    std::size_t descriptors,
+    std::function<reload_figures()> reloads
+)
+    : descriptors_(descriptors), reloads_(std::move(reloads)),
+      identity_(read_identity(settings.tls)), who_(settings.credentials), fanout_(&log_trouble),
+      engine_(open_store(settings, listener_)),
+      keeper_(main_loop, *engine_, fanout_, rules_, calls_for_retention(settings)),
+      mirror_(make_mirror(settings, *engine_, fanout_)), tickets_(who_, engine_->secret()),
+      watched_(*engine_, settings.metrics_streams), schema_watch_(main_loop, *engine_, schemas_),
+      links_{
+          .engine = *engine_,
+          .all_shards = fanout_,
+          .who = who_,
+          .schema_rules = schemas_,
+          .tickets = tickets_,
+          .watched = watched_,
+          .sampler = sampler_,
+          .appends = appends_,
+          .rules = rules_,
+          .limits = limits_,
+          .identity = identity_.get(),
+          .is_leaving = is_leaving_,
+          .is_draining = is_draining_,
+          .metrics_text = [this] { return metrics_text(); },
+          .subscriptions_of = [this](std::string of) { return count_readers(std::move(of)); },
+          .list_readers = [this](auto asked) { return list_readers(std::move(asked)); },
+          .reader_numbers = reader_numbers_,
+          .mirroring = mirror_ ? &mirror_->status() : nullptr,
+      } {
+    for (std::size_t i = 0; i < settings.shards; ++i)
+        shards_.push_back(std::make_unique<shard>(settings, links_));
+    set_limits(settings);
+    rules_.configure(settings.retention);
+    schemas_.configure(settings.schema_files);
+}
+
+// The engine outlives the shards and may have something to say until it has ended.
+gateway::~gateway() {
+    fanout_.close();
+}
+
+void gateway::listen(const open_addresses& at) {
+    for (const auto& one : shards_)
+        one->listen(at.all());
+}
+
+void gateway::start() {
+    schema_watch_.start();
+    for (const auto& one : shards_)
+        one->start();
+    keeper_.start();
+    if (mirror_) mirror_->start();
+}
+
+bool gateway::take_settings(const config& changed) {
+    set_limits(changed);
+    rules_.configure(changed.retention);
+    schemas_.configure(changed.schema_files);
+    const auto shared = std::make_shared<const config>(changed);
+    for (const auto& one : shards_)
+        boost::asio::post(one->loop(), [to = one.get(), shared] { to->take_settings(*shared); });
+    return take_certificate(changed.tls);
+}
+
+bool gateway::take_certificate(const net::tls_files& files) {
+    if (!identity_) return true;
+    try {
+        identity_->reload(files);
+        return true;
+    } catch (const std::runtime_error& fault) {
+        log::write(
+            log::level::error,
+            "app",
+            "cannot reload the TLS certificate; keeping the previous one",
+            {{"reason", fault.what()}}
+        );
+        return false;
+    }
+}
+
+/// Those that all shards count together. They hold from now on, also while the shards run.
+void gateway::set_limits(const config& now) {
+    limits_.gate.set_bounds(bounds_of_connections(now.connections_max, descriptors_));
+    limits_.by_address.set_limit(now.connections_per_address_max);
+    limits_.rates.set_limit(now.publishes_per_second_max);
+    limits_.waiting.most = now.waiting_publishes_max;
+}
+
+boost::asio::awaitable<void>
+gateway::end(open_addresses& addresses, std::chrono::milliseconds limit) {
+    is_draining_ = true;
+    schema_watch_.stop();
+    keeper_.stop();
+    if (mirror_) mirror_->stop();
+    co_await drain(shards_, addresses, limit);
+    co_await schema_watch_.join();
+    co_await keeper_.join();
+    if (mirror_) co_await mirror_->join();
+    fanout_.close();
+    co_await engine_->close();
+}
+
+void gateway::join_threads() {
+    for (const auto& one : shards_)
+        one->join_thread();
+}
+
+boost::asio::awaitable<std::size_t> gateway::count_readers(std::string stream) {
+    std::size_t readers = 0;
+    for (const auto& one : shards_) {
+        boost::asio::awaitable<std::size_t> count = one->count_readers(stream);
+        readers += co_await boost::asio::co_spawn(
+            one->loop(), std::move(count), boost::asio::use_awaitable
+        );
+    }
+    co_return readers;
+}
+
+/// The oldest first, from whichever shard.
+boost::asio::awaitable<std::vector<api::listed_reader>>
+gateway::list_readers(api::reader_query asked) {
+    std::vector<api::listed_reader> all;
+    for (const auto& one : shards_) {
+        auto list = one->list_readers(asked);
+        std::vector<api::listed_reader> found = co_await boost::asio::co_spawn(
+            one->loop(), std::move(list), boost::asio::use_awaitable
+        );
+        std::move(found.begin(), found.end(), std::back_inserter(all));
+    }
+    std::ranges::sort(all, {}, &api::listed_reader::number);
+    if (all.size() > asked.limit) all.resize(asked.limit);
+    co_return all;
+}
+
+std::string gateway::metrics_text() const {
+    std::vector<const probes*> counters;
+    for (const auto& one : shards_)
+        counters.push_back(&one->counters());
+    process_figures process = read_process_figures();
+    process.connections_max = limits_.gate.served_max();
+    process.is_memory_short = limits_.gate.is_short_of_memory();
+    reload_figures reloads = reloads_();
+    if (identity_)
+        reloads.certificate_expires_at =
+            std::chrono::system_clock::to_time_t(identity_->expires_at());
+    return exposition(counters, engine_->figures(), process, STREAMLD_VERSION, reloads) +
+           keys_.metrics();
+}
+
+} // namespace streamld::app

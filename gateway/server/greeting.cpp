@@ -1,0 +1,54 @@
+#include "server/greeting.hpp"
+
+#include <algorithm>
+#include <sstream>
+
+namespace streamld::app {
+
+namespace {
+
+const net::listen_address* first_port(const greeting_facts& facts) {
+    const auto port = std::ranges::find_if_not(facts.addresses, &net::listen_address::is_unix);
+    return port == facts.addresses.end() ? nullptr : &*port;
+}
+
+} // namespace
+
+std::string url_of(const net::listen_address& at, bool is_secure) {
+    if (at.is_unix()) return to_string(at);
+    return (is_secure ? "https://" : "http://") + to_string(seen_from_here(at));
+}
+
+std::string base_url(const greeting_facts& facts) {
+    if (!facts.public_url.empty()) return facts.public_url;
+    const net::listen_address* const port = first_port(facts);
+    return port == nullptr ? "http://localhost" : url_of(*port, facts.is_secure);
+}
+
+std::string greeting(const greeting_facts& facts) {
+    const std::string token = facts.asks_for_tokens ? "-H 'Authorization: Bearer TOKEN' " : "";
+    const std::string url = base_url(facts);
+    const bool needs_socket = facts.public_url.empty() && first_port(facts) == nullptr;
+    const std::string curl =
+        needs_socket ? "curl --unix-socket " + facts.addresses.front().path + ' ' : "curl ";
+    std::ostringstream out;
+    for (const net::listen_address& each : facts.addresses)
+        out << "listening on " << url_of(each, facts.is_secure) << "\n";
+    out << "\n";
+    if (!needs_socket) out << "browser:  " << url << "/\n";
+    if (facts.is_mirror) {
+        out << "This gateway is a mirror. Subscribe here, and publish to the upstream.\n\n";
+        return out.str();
+    }
+    out << "publish:  " << curl << token << "--json '{\"hello\":\"world\"}' " << url
+        << "/streams/demo/events\n"
+        << "watch:    " << curl << token << "-N -H 'Accept: text/event-stream' '" << url
+        << "/streams/demo/events?after=0'\n";
+    if (!needs_socket)
+        out << "or watch: npx --yes wscat " << token << "-c 'ws" << url.substr(4)
+            << "/replication?stream=demo&after=0'\n";
+    out << "\n";
+    return out.str();
+}
+
+} // namespace streamld::app

@@ -1,0 +1,97 @@
+#include "server/key_fetcher.hpp"
+
+#include "auth/key_documents.hpp"
+#include "http_client/connection.hpp"
+#include "http_client/secure_url.hpp"
+
+#include <exception>
+#include <functional>
+#include <stdexcept>
+
+namespace streamld::app {
+
+namespace {
+
+constexpr std::chrono::seconds fetch_timeout{10};
+constexpr std::chrono::hours discovery_lifetime{1};
+constexpr std::size_t document_bytes_max = std::size_t{1} << 20U;
+constexpr int redirects_max = 3;
+
+std::string
+next_url(const std::string& reference, const std::string& origin, const std::string& what) {
+    try {
+        return remote::secure_url(reference, origin);
+    } catch (const std::invalid_argument& error) {
+        throw std::invalid_argument(what + ' ' + error.what());
+    }
+}
+
+/// Follows redirects by updating `url`, which therefore also names the source of an error.
+remote::response
+download(std::string& url, const std::string& ca_file, const std::function<bool()>& is_stopped) {
+    const remote::request request{
+        .headers = {"Accept: application/json", "User-Agent: streamld/" STREAMLD_VERSION},
+        .is_stopped = is_stopped,
+        .body_bytes_max = document_bytes_max};
+    for (int redirects = 0; redirects <= redirects_max; ++redirects) {
+        remote::response response =
+            remote::connection({.url = url, .ca_file = ca_file}).send(request);
+        if (response.body.size() > document_bytes_max)
+            throw std::runtime_error("the response is larger than 1 MiB");
+        if (!response.is_whole) throw std::runtime_error("no complete response within 10 seconds");
+        if (response.status == 200) return response;
+        const std::string location(response.header("location"));
+        if (response.status / 100 != 3 || location.empty())
+            throw std::runtime_error("the response has status " + std::to_string(response.status));
+        url = next_url(location, url, "the target of its redirect");
+    }
+    throw std::runtime_error("there are more than 3 redirects");
+}
+
+} // namespace
+
+key_fetcher::result key_fetcher::fetch(const std::stop_token& stop) {
+    const auth::key_location& location = keys_->location();
+    const auto deadline = clock::now() + fetch_timeout;
+    const auto is_stopped = [&] { return stop.stop_requested() || clock::now() >= deadline; };
+    result outcome;
+    std::string url = location.url;
+    try {
+        if (location.is_issuer && clock::now() >= rediscover_at_) {
+            url = auth::discovery_url(location.url);
+            const std::string metadata = download(url, location.ca_file, is_stopped).body;
+            jwks_url_ = next_url(auth::read_jwks_uri(metadata, location.url), url, "its jwks_uri");
+            rediscover_at_ = clock::now() + discovery_lifetime;
+        }
+        if (location.is_issuer) url = jwks_url_;
+        const remote::response response = download(url, location.ca_file, is_stopped);
+        auth::remote_keys::key_list keys = keys_->current().keys;
+        if (!keys || response.body != last_body_) {
+            keys = std::make_shared<const std::vector<auth::jwt_key>>(
+                auth::read_published_keys(response.body, &outcome.unusable_keys)
+            );
+            last_body_ = response.body;
+            outcome.has_changed = true;
+        }
+        outcome.refresh_interval =
+            auth::refresh_interval(response.header("cache-control"), response.header("age"));
+        keys_->record_success(std::move(keys));
+        return outcome;
+    } catch (const remote::no_answer& error) {
+        outcome.error = error.cause();
+        if (error.why() == remote::trouble::untrusted)
+            outcome.error += "; to trust a private certificate authority, set --jwt-ca";
+    } catch (const std::exception& error) {
+        outcome.error = error.what();
+    }
+    rediscover_at_ = clock::time_point::min(); // The JWKS may have moved.
+    outcome.error = display_url(url) + ": " + outcome.error;
+    keys_->record_failure(outcome.error);
+    return outcome;
+}
+
+std::string display_url(const std::string& url) {
+    return url.substr(0, url.find('?'));
+}
+
+} // namespace streamld::app

@@ -1,0 +1,21 @@
+#pragma once
+// How near the process is to the memory limit of its container, beyond which the kernel ends it.
+// Any thread.
+
+#include "config/control_groups.hpp"
+
+#include <cstdint>
+#include <optional>
+
+namespace streamld::app {
+
+/// The least of the limits that hold, in bytes. None: there is no limit.
+[[nodiscard]] std::optional<std::uint64_t> memory_limit(const control_groups& groups);
+
+/// Returns the pages that the allocator no longer uses to the kernel.
+void release_free_memory();
+
+/// Nine tenths are in use, also after freed memory was given back.
+[[nodiscard]] bool is_memory_short();
+
+} // namespace streamld::app

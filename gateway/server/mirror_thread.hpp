@@ -1,0 +1,50 @@
+#pragma once
+// The thread that makes a gateway a mirror: it asks upstream, stores the answer and asks again, and
+// outlasts every failure of either side. Owned by the gateway, and called on the main thread.
+
+#include "config/config.hpp"
+#include "mirror/copier.hpp"
+#include "mirror/token_check.hpp"
+#include "mirror/upstream.hpp"
+
+#include <thread>
+
+namespace streamld::app {
+
+class mirror_thread {
+public:
+    mirror_thread(const config& settings, mirror::store_links links);
+
+    void start();
+
+    void stop() noexcept { thread_.request_stop(); }
+
+    /// Behind stop(), and before the engine closes.
+    boost::asio::awaitable<void> join();
+
+    [[nodiscard]] const mirror::status& status() const noexcept { return status_; }
+
+private:
+    void run(const std::stop_token& stop);
+    void copy_once(const std::stop_token& stop);
+    [[nodiscard]] mirror::answer ask(const mirror::question& asked, const std::stop_token& stop);
+    void take(mirror::answer given);
+    void salvage(const std::string& received);
+    void recover(const std::string& cause, bool was_cut, const std::stop_token& stop);
+
+    const mirror::settings settings_;
+    mirror::status status_;
+    mirror::local_store here_;
+    mirror::copier copier_;
+    mirror::token_check token_check_;
+    std::optional<remote::connection> upstream_;
+    int failures_ = 0;              // In a row.
+    bool is_link_unstable_ = false; // The last failure cut an answer.
+    std::string told_cause_;
+    bool must_log_connection_ = true;
+    std::chrono::steady_clock::time_point told_at_;
+    std::atomic<bool> has_ended_{false};
+    std::jthread thread_;
+};
+
+} // namespace streamld::app

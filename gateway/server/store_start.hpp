@@ -1,0 +1,25 @@
+#pragma once
+// Opens the gateway's store, and says in the log what is being waited for.
+
+#include "config/config.hpp"
+#include "store/engine.hpp"
+
+#include <boost/system/error_code.hpp>
+
+#include <memory>
+#include <string_view>
+
+namespace streamld::app {
+
+/// Blocks until it is open; the service manager is told that this may take long. Throws
+/// store::error.
+[[nodiscard]] std::unique_ptr<store::engine>
+open_store(const config& settings, store::store_observer& observer);
+
+/// Returns a watch that logs the progress of a migration at its start, and then every few seconds.
+[[nodiscard]] store::job_watch make_migration_logger();
+
+/// What the store has to say while it is open.
+void log_trouble(boost::system::error_code code, std::string_view what);
+
+} // namespace streamld::app
