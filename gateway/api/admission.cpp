@@ -28,7 +28,7 @@ void allow_reading(exchange& request, std::string_view origin, const auth::acces
 
 /// Host and Origin (docs/reference/authentication.md). A browser tells both; nobody else has to.
 auth::origin_verdict guard(exchange& request) {
-    const auto& limits = request.here.limits;
+    const auto& limits = request.shard.settings;
     const auto rules = limits.access_rules();
     const auto host = request.header("Host");
     auto origin = request.header("Origin");
@@ -40,7 +40,7 @@ auth::origin_verdict guard(exchange& request) {
     request.asked_by = verdict;
     if (verdict == auth::origin_verdict::listed) allow_reading(request, *origin, rules);
     // If tokens are asked for, a page under another name has none to show.
-    const bool is_open = request.here.who.is_open();
+    const bool is_open = request.shared.authenticator.is_open();
     if (!is_for_anyone && is_open && !has_allowed_host(request))
         throw problem(
             kind::forbidden,
@@ -96,7 +96,7 @@ std::string accept_of(const net::request& head) {
 
 void check_right(exchange& request, const route& row) {
     if (row.answer == &publish_events) request.webhook = find_webhook(request);
-    if (request.here.who.is_open()) return;
+    if (request.shared.authenticator.is_open()) return;
     if (row.needed == auth::right::public_ || row.needed == auth::right::by_handler) return;
     const auto stream =
         request.names.empty() ? std::string_view{} : std::string_view(request.names.front());
@@ -125,21 +125,21 @@ std::optional<net::response> validate_broker(exchange& request) {
 
 /// The connection holds its place among those of its address until it ends.
 void check_address(exchange& request) {
-    address_counts& addresses = request.here.shared.by_address;
+    address_counts& addresses = request.shared.limits.by_address;
     if (!addresses.has_limit()) return;
     const std::uint64_t client = client_of(request);
-    address_counts::place& place = request.connection->client_place();
+    address_counts::place& place = request.http->client_place();
     if (place.is_of(client)) return;
     place = addresses.enter(client);
     if (place) return;
-    request.connection->turn_away();
-    throw request.here.shared.refuse(limit::connections_per_address, request.here.shard_probes);
+    request.http->turn_away();
+    throw request.shared.limits.refuse(limit::connections_per_address, request.shard.counters);
 }
 
 void check_room(exchange& request) {
     if (is_operation(request.path())) return;
     if (request.is_surplus)
-        throw request.here.shared.refuse(limit::connections, request.here.shard_probes);
+        throw request.shared.limits.refuse(limit::connections, request.shard.counters);
     check_address(request);
 }
 
@@ -183,7 +183,7 @@ admission admit(exchange& request) {
     if (head.method == "OPTIONS" && verdict == auth::origin_verdict::listed &&
         request.header("Access-Control-Request-Method"))
         return {nullptr, preflight_answer(request)};
-    const auto& mount = request.here.limits.durable_path;
+    const auto& mount = request.shard.settings.durable_path;
     const bool is_durable = is_below(request.path(), mount);
     if (is_durable) durable::add_common_headers(request);
     auto found = is_durable ? find_durable_route(head.method, request.path(), mount)
@@ -201,7 +201,7 @@ admission admit(exchange& request) {
     if (!row.offers.empty())
         request.accepted = negotiate(accept_of(head), offers_of(row, request.raw_query()));
     check_right(request, row);
-    if (row.needed == auth::right::publish) refuse_mirrored(request.here, request.names.front());
+    if (row.needed == auth::right::publish) refuse_mirrored(request.shard, request.names.front());
     check_room(request);
     if (row.is_new_work) refuse_while_draining(request, "work");
     request.query = is_durable ? known_parameters(request.raw_query(), row)

@@ -64,8 +64,8 @@ answer_t echo_request(exchange& request) {
     answer.set("Cache-Control", "no-store");
     json_object(answer.body)
         .number("time", present_moment())
-        .number("heartbeat", request.here.limits.heartbeat.count())
-        .number("maxBody", static_cast<std::int64_t>(request.here.limits.body_bytes_max))
+        .number("heartbeat", request.shard.settings.heartbeat.count())
+        .number("maxBody", static_cast<std::int64_t>(request.shard.settings.body_bytes_max))
         .raw("headers", headers)
         .close();
     co_return answer;
@@ -86,15 +86,16 @@ answer_t send_timed_events(exchange& request) {
         read_count(request.query, "silence", 0, silence_seconds_max)};
     if (request.is_head) co_return event_stream_head();
     net::response head = event_stream_head();
-    request.dress(head);
-    net::http_connection& connection = *request.connection;
+    request.add_common_headers(head);
+    net::http_stream& connection = *request.http;
     connection.begin_stream(std::move(head), false);
 
-    wakeup tick{request.here.shard_turn};
+    wakeup tick{request.shard.turn};
     const watchdog::member clock{
-        request.here.shard_watchdog, [&tick](watchdog::clock::time_point) { tick.notify(); }};
+        request.shard.watchdog, [&tick](watchdog::clock::time_point) { tick.notify(); }};
     const auto goes_on = [&request, &connection] {
-        return !connection.out().is_closed() && !request.here.is_draining && !request.rights.over();
+        return !connection.out().is_closed() && !request.shared.is_draining &&
+               !request.rights.over();
     };
     for (store::offset_t n = 1; n <= events && goes_on(); ++n) {
         connection.out().push_copy("data: " + std::to_string(n) + "\n\n");

@@ -1,6 +1,7 @@
 #include "api/fault_answer.hpp"
 
 #include "api/http/problem.hpp"
+#include "api/http/request_id.hpp"
 #include "base/log.hpp"
 #include "delivery/sse_response.hpp"
 
@@ -66,6 +67,43 @@ net::response answer_to(const exchange& request, const std::exception_ptr& fault
     const bool will_pass = told.status() == 503 || told.status() == 429;
     if (request.is_event_stream() && will_pass) return come_back_later(told);
     return told.to_response();
+}
+
+void log_rejection(const exchange& request, net::response& answer) {
+    constexpr std::size_t path_bytes_max = 200;
+    const net::request& head = request.request();
+    const std::string id = request_id_of(head);
+    answer.set("X-Request-Id", id);
+    if (!request.shard.client_log.may_log_rejection()) return;
+    const log::field status{"status", answer.status};
+    const log::field problem{"problem", std::string{answer.problem}};
+    const log::field method{"method", std::string{head.method}};
+    // Without the query, in which a token may stand.
+    const log::field path{"path", std::string{request.path().substr(0, path_bytes_max)}};
+    const log::field client{"client", to_string(request.client())};
+    const log::field found_by{"request_id", id};
+    const bool is_denied = !answer.log_reason.empty();
+    const std::string_view origin = is_denied ? request.header("Origin").value_or("") : "";
+    const auto& client_grant = request.rights.allowed();
+    // With gap=event, an SSE response reports a gap with status 200.
+    const std::string_view message =
+        answer.status == 200 && answer.problem == "gap" ? "gap reported" : "request refused";
+    log::write(
+        log::level::info,
+        "api",
+        message,
+        {status,
+         problem,
+         method,
+         path,
+         client,
+         found_by,
+         log::optional_field("trace_id", trace_id_of(head)),
+         log::optional_field("origin", origin.substr(0, path_bytes_max)),
+         log::optional_field("subject", is_denied && client_grant ? client_grant->subject : ""),
+         log::optional_field("reason", answer.log_reason),
+         log::optional_field("note", is_denied ? request.ignored_credential : "")}
+    );
 }
 
 } // namespace streamld::api

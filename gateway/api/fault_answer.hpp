@@ -12,4 +12,7 @@ namespace streamld::api {
 /// Throws a cancellation on: the nursery ends this session.
 [[nodiscard]] net::response answer_to(const exchange& request, const std::exception_ptr& fault);
 
+/// Also adds the request's id to the response, so that an operator can find the line in the log.
+void log_rejection(const exchange& request, net::response& answer);
+
 } // namespace streamld::api

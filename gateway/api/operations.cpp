@@ -49,12 +49,13 @@ answer_t tell_health(exchange&) {
 }
 
 answer_t tell_readiness(exchange& request) {
-    if (request.here.is_leaving) throw problem(kind::shutting_down, "the gateway is shutting down");
-    if (request.here.mirroring != nullptr && !request.here.mirroring->has_copied)
+    if (request.shared.is_leaving)
+        throw problem(kind::shutting_down, "the gateway is shutting down");
+    if (request.shared.mirroring != nullptr && !request.shared.mirroring->has_copied)
         throw problem(kind::store_unavailable, "this mirror has not completed its first copy");
     const auto deadline = std::chrono::steady_clock::now() + probe_timeout;
-    co_await request.here.engine.probe(deadline);
-    const bool is_polling = request.here.engine.figures().is_woken_by_polling;
+    co_await request.shared.engine.probe(deadline);
+    const bool is_polling = request.shared.engine.figures().is_woken_by_polling;
     auto answer = json_answer(200);
     json_object body(answer.body);
     body.text("status", "ready");
@@ -65,13 +66,16 @@ answer_t tell_readiness(exchange& request) {
 }
 
 answer_t tell_metrics(exchange& request) {
-    const auto chosen = co_await request.here.watched.figures();
-    std::string text = request.here.metrics_text();
-    text += retention::rule_metrics(request.here.rules, [&request](std::string_view prefix) {
-        return request.rights.may(auth::right::subscribe, auth::any_name_with(prefix));
-    });
-    if (request.here.mirroring != nullptr) text += request.here.mirroring->metrics();
-    text += schemas::schema_metrics(request.here.schema_rules);
+    const auto chosen = co_await request.shared.watched.figures();
+    std::string text = request.shared.metrics_text();
+    text += retention::rule_metrics(
+        request.shared.retention_rules,
+        [&request](std::string_view prefix) {
+            return request.rights.may(auth::right::subscribe, auth::any_name_with(prefix));
+        }
+    );
+    if (request.shared.mirroring != nullptr) text += request.shared.mirroring->metrics();
+    text += schemas::schema_metrics(request.shared.schema_rules);
     if (chosen) text += exposition(visible_to(request.rights, *chosen), std::time(nullptr));
     co_return plain_text("text/plain; version=0.0.4; charset=utf-8", std::move(text));
 }

@@ -19,21 +19,21 @@ namespace streamld::api {
 namespace {
 
 using auth::right;
-using names = std::string_view;
 
-constexpr names list_names[] = {"prefix", "after", "limit"};
-constexpr names subscription_names[] = {"stream", "after", "limit"};
-constexpr names publish_names[] = {"key", "snapshot", "close", "tombstone", "cloudevents"};
-constexpr names one_event_names[] = {"format"};
-constexpr names delete_names[] = {"guard"};
-constexpr names rule_list_names[] = {"after", "limit"};
-constexpr names rule_names[] = {"dry-run"};
-constexpr names prefix_rule_names[] = {"prefix", "dry-run", "after"};
-constexpr names prefix_names[] = {"prefix"};
-constexpr names schema_names[] = {"mode"};
-constexpr names prefix_schema_names[] = {"prefix", "mode"};
-constexpr names trim_names[] = {"through", "dry-run", "guard", "keep-latest"};
-constexpr names event_names[] = {
+constexpr std::string_view list_names[] = {"prefix", "after", "limit"};
+constexpr std::string_view subscription_names[] = {"stream", "after", "limit"};
+constexpr std::string_view publish_names[] = {
+    "key", "snapshot", "close", "tombstone", "cloudevents"};
+constexpr std::string_view one_event_names[] = {"format"};
+constexpr std::string_view delete_names[] = {"guard"};
+constexpr std::string_view rule_list_names[] = {"after", "limit"};
+constexpr std::string_view rule_names[] = {"dry-run"};
+constexpr std::string_view prefix_rule_names[] = {"prefix", "dry-run", "after"};
+constexpr std::string_view prefix_names[] = {"prefix"};
+constexpr std::string_view schema_names[] = {"mode"};
+constexpr std::string_view prefix_schema_names[] = {"prefix", "mode"};
+constexpr std::string_view trim_names[] = {"through", "dry-run", "guard", "keep-latest"};
+constexpr std::string_view event_names[] = {
     "after",
     "latestThrough",
     "last",
@@ -52,11 +52,11 @@ constexpr names event_names[] = {
     "disconnect",
     "lastEventId",
     "Last-Event-ID"};
-constexpr names follow_names[] = {
+constexpr std::string_view follow_names[] = {
     "stream", "match", "prefix",   "limit",     "wait",       "latestThrough", "after",
     "last",   "since", "from",     "consumer",  "key",        "epoch",         "format",
     "id",     "gap",   "position", "heartbeat", "disconnect", "lastEventId",   "Last-Event-ID"};
-constexpr names replication_names[] = {
+constexpr std::string_view replication_names[] = {
     "stream",
     "match",
     "latestThrough",
@@ -68,23 +68,24 @@ constexpr names replication_names[] = {
     "key",
     "epoch",
     "heartbeat"};
-constexpr names activity_names[] = {"from", "until", "steps"};
-constexpr names timed_names[] = {"events", "silence"};
+constexpr std::string_view activity_names[] = {"from", "until", "steps"};
+constexpr std::string_view timed_names[] = {"events", "silence"};
 
 constexpr bool work = true;
 
-using form = representation;
+using offer = representation;
 
 // The first one is for clients that do not say what they accept.
-constexpr form events_forms[] = {
-    form::json, form::jsonld, form::ndjson, form::event_stream, form::cloud_batch};
-constexpr form event_forms[] = {form::json, form::jsonld, form::cloud_event, form::cloud_batch};
-constexpr form follow_forms[] = {
-    form::event_stream, form::json, form::jsonld, form::ndjson, form::cloud_batch};
+constexpr representation events_forms[] = {
+    offer::json, offer::jsonld, offer::ndjson, offer::event_stream, offer::cloud_batch};
+constexpr representation event_forms[] = {
+    offer::json, offer::jsonld, offer::cloud_event, offer::cloud_batch};
+constexpr representation follow_forms[] = {
+    offer::event_stream, offer::json, offer::jsonld, offer::ndjson, offer::cloud_batch};
 // Pages have no format=payload, so its default is the event stream.
-constexpr form payload_forms[] = {
-    form::event_stream, form::ndjson, form::json, form::jsonld, form::cloud_batch};
-constexpr form named_forms[] = {form::event_stream};
+constexpr representation payload_forms[] = {
+    offer::event_stream, offer::ndjson, offer::json, offer::jsonld, offer::cloud_batch};
+constexpr representation named_forms[] = {offer::event_stream};
 
 constexpr route table[] = {
     {"GET", "/", right::public_, {}, show_front_page},
@@ -144,7 +145,7 @@ constexpr route table[] = {
     {"GET", "/streamld/model/envelope.ttl", right::public_, {}, get_shapes},
 };
 
-constexpr names durable_names[] = {"offset", "live", "cursor"};
+constexpr std::string_view durable_names[] = {"offset", "live", "cursor"};
 
 constexpr route durable_table[] = {
     {"GET", "{durable}/{s}", right::subscribe, durable_names, durable::read_stream},

@@ -1,7 +1,6 @@
 #include "api/session.hpp"
 
 #include "api/admission.hpp"
-#include "api/exchange/client_log.hpp"
 #include "api/exchange/key_wait.hpp"
 #include "api/exchange/unused_body.hpp"
 #include "api/fault_answer.hpp"
@@ -49,56 +48,63 @@ boost::asio::awaitable<bool> answer_request(exchange& request) {
         answer = answer_to(request, std::current_exception());
     }
     if (fetch.source) {
-        co_await wait_for_keys(request.here, std::move(fetch));
+        co_await wait_for_keys(request.shard, std::move(fetch));
         request.has_waited_for_keys = true;
         request.common_headers.clear();
         co_return co_await answer_request(request);
     }
     // A stream or a WebSocket has taken the connection, or the stream was the whole answer.
-    if (!answer || !request.connection) co_return false;
-    if (!request.connection->takes_answer()) {
+    if (!answer || !request.http) co_return false;
+    if (request.http->is_streaming()) {
         // It failed after its stream had begun: a second head must not land in the body.
-        request.connection->abort();
+        request.http->abort();
         co_return false;
     }
-    if (!answer->problem.empty()) request.here.clients.refused(request, *answer);
-    request.dress(*answer);
+    if (!answer->problem.empty()) log_rejection(request, *answer);
+    request.add_common_headers(*answer);
     end_line(*answer);
-    if (request.here.is_draining) answer->must_close = true;
-    request.connection->respond(std::move(*answer));
+    if (request.shared.is_draining) answer->must_close = true;
+    request.http->respond(std::move(*answer));
     co_return true;
 }
 
-void answer_refusal(net::http_connection& connection, const net::peer& from, services& here) {
+void answer_refusal(
+    net::http_connection& connection, const net::peer& from, shard_services& shard
+) {
     auto answer = problem(connection.why_refused()).to_response();
     answer.must_close = true;
-    for (const auto& [name, value] : cors_of_unread(connection.refused_head(), here.limits))
+    for (const auto& [name, value] : cors_of_unread(connection.refused_head(), shard.settings))
         answer.set(name, value);
-    here.clients.refused(to_string(from), answer);
+    shard.client_log.refused(to_string(from), answer);
     connection.respond(std::move(answer));
 }
 
 } // namespace
 
 boost::asio::awaitable<void> run_session(
-    boost::asio::ip::tcp::socket socket, services& here, const net::connection_context& context
+    boost::asio::ip::tcp::socket socket,
+    shard_services& shard,
+    const net::connection_context& context
 ) {
     const auto from = net::peer_of(socket);
     const auto local = local_address(socket, from);
-    auto connection = std::make_unique<net::http_connection>(std::move(socket), context);
-    const open_connections::entry entry(here.connections, connection);
-    const bool is_surplus = here.shared.gate.is_crowded();
-    if (here.is_draining) connection->serve_one_request();
+    auto owned = std::make_unique<net::http_connection>(std::move(socket), context);
+    net::http_connection* const connection = owned.get();
+    std::unique_ptr<net::http_stream> http =
+        std::move(owned); // If a handler takes it, the loop ends.
+    shard.connections.add(*connection);
+    const bool is_surplus = shard.shared.limits.gate.is_crowded();
+    if (shard.shared.is_draining) connection->serve_one_request();
     for (bool goes_on = true; goes_on;) {
         const auto state = co_await connection->read_head();
         if (state == net::head_state::closed) break;
         if (state == net::head_state::refused) {
-            answer_refusal(*connection, from, here);
+            answer_refusal(*connection, from, shard);
             continue;
         }
-        exchange request{here, connection, local};
+        exchange request{shard, http, local};
         // Others may have left meanwhile.
-        request.is_surplus = is_surplus && here.shared.gate.is_crowded();
+        request.is_surplus = is_surplus && shard.shared.limits.gate.is_crowded();
         if (request.is_surplus) connection->turn_away();
         request.from = from;
         goes_on = co_await answer_request(request);

@@ -16,7 +16,7 @@ answer_t give_ticket(exchange& request) {
     request.rights.require(auth::right::by_handler, {}); // Any token.
     refuse_conditions(request.request());
     std::string token; // Read here, since the head is gone behind the body.
-    if (!request.here.who.is_open()) {
+    if (!request.shared.authenticator.is_open()) {
         const credential shown = find_credential(request);
         if (shown.stands_in == credential::place::proxy)
             throw problem(
@@ -30,7 +30,7 @@ answer_t give_ticket(exchange& request) {
     answer.set("Content-Type", "application/json");
     answer.set("Cache-Control", "no-store");
     json_object(answer.body)
-        .text("ticket", request.here.tickets.issue(token))
+        .text("ticket", request.shared.tickets.issue(token))
         .number("expiresIn", auth::tickets::first_use_within.count())
         .close();
     co_return answer;

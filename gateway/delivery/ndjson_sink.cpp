@@ -19,7 +19,7 @@ net::response ndjson_head() {
     return head;
 }
 
-boost::asio::awaitable<void> end_ndjson(net::http_connection& connection, ending why) {
+boost::asio::awaitable<void> end_ndjson(net::http_stream& connection, ending why) {
     if (why == ending::finished)
         co_await connection.end_stream();
     else

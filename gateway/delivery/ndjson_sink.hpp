@@ -3,7 +3,7 @@
 // thread.
 
 #include "delivery/outbox_outlet.hpp"
-#include "net/http_connection.hpp"
+#include "net/http_stream.hpp"
 
 #include <cstdint>
 
@@ -11,7 +11,7 @@ namespace streamld {
 
 class ndjson_sink final : public outbox_outlet<sink> {
 public:
-    ndjson_sink(net::outbox& out, std::uint64_t limit) noexcept
+    ndjson_sink(net::stream_writer& out, std::uint64_t limit) noexcept
         : outbox_outlet(out), left_(limit) {}
 
     [[nodiscard]] bool wants_more() const noexcept override { return left_ > 0; }
@@ -32,6 +32,6 @@ private:
 [[nodiscard]] net::response ndjson_head();
 
 /// Unless the range is complete it lacks its last chunk, by which the client sees that it was cut.
-boost::asio::awaitable<void> end_ndjson(net::http_connection& connection, ending why);
+boost::asio::awaitable<void> end_ndjson(net::http_stream& connection, ending why);
 
 } // namespace streamld

@@ -3,7 +3,7 @@
 // thread.
 
 #include "hub/sink.hpp"
-#include "net/outbox.hpp"
+#include "net/stream_writer.hpp"
 
 namespace streamld {
 
@@ -11,7 +11,7 @@ namespace streamld {
 template <class Sink>
 class outbox_outlet : public Sink {
 public:
-    explicit outbox_outlet(net::outbox& out) noexcept : out_(out) {}
+    explicit outbox_outlet(net::stream_writer& out) noexcept : out_(out) {}
 
     void watch(wakeup& waiting) final { out_.watch(waiting); }
 
@@ -24,7 +24,7 @@ public:
     [[nodiscard]] ending why_gone() const noexcept final { return out_.why_closed(); }
 
 protected:
-    net::outbox& out_; // The connection's.
+    net::stream_writer& out_; // The connection's.
 };
 
 } // namespace streamld

@@ -5,7 +5,7 @@
 #include "delivery/outbox_outlet.hpp"
 #include "delivery/sse_response.hpp"
 #include "hub/pattern/pattern_subscription.hpp"
-#include "net/outbox.hpp"
+#include "net/stream_writer.hpp"
 #include "net/websocket_connection.hpp"
 
 #include <optional>
@@ -25,7 +25,9 @@ public:
 class pattern_sse_sink final : public pattern_outbox_sink {
 public:
     /// `feed` is used only while its subscription lives.
-    pattern_sse_sink(net::outbox& out, const feed_key& feed, const sse_options& options) noexcept
+    pattern_sse_sink(
+        net::stream_writer& out, const feed_key& feed, const sse_options& options
+    ) noexcept
         : pattern_outbox_sink(out), feed_(feed), form_(options.position),
           tells_gap_(options.tells_gap) {}
 

@@ -66,7 +66,7 @@ std::string retry_line(int least, int most) {
 }
 
 sse_response::sse_response(
-    net::http_connection& connection, watchdog& clock, const sse_options& options
+    net::http_stream& connection, watchdog& clock, const sse_options& options
 )
     : connection_(connection), out_(connection.out()), options_(options),
       silence_max_(longest_silence(options, clock)),
@@ -256,7 +256,7 @@ longest_silence(const sse_options& options, const watchdog& clock) noexcept {
 }
 
 boost::asio::awaitable<void>
-end_event_stream(net::http_connection& connection, ending why, const sse_options& options) {
+end_event_stream(net::http_stream& connection, ending why, const sse_options& options) {
     if (why == ending::gap && !options.tells_gap) {
         // The reader takes it for a fault and returns, and hears of the gap then.
         co_await connection.out().drained();

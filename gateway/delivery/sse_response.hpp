@@ -7,7 +7,7 @@
 #include "hub/cursor.hpp"
 #include "hub/gap.hpp"
 #include "hub/sink.hpp"
-#include "net/http_connection.hpp"
+#include "net/http_stream.hpp"
 
 #include <chrono>
 #include <cstddef>
@@ -41,7 +41,7 @@ struct sse_options {
 
 class sse_response {
 public:
-    sse_response(net::http_connection& connection, watchdog& clock, const sse_options& options);
+    sse_response(net::http_stream& connection, watchdog& clock, const sse_options& options);
     sse_response(const sse_response&) = delete;
     sse_response& operator=(const sse_response&) = delete;
 
@@ -68,7 +68,7 @@ public:
 
     [[nodiscard]] const sse_options& options() const noexcept { return options_; }
 
-    [[nodiscard]] net::outbox& out() noexcept { return out_; }
+    [[nodiscard]] net::stream_writer& out() noexcept { return out_; }
 
 private:
     struct place {
@@ -89,8 +89,8 @@ private:
     void push_position(bool has_heads = false);
     void push(std::string_view text);
 
-    net::http_connection& connection_;
-    net::outbox& out_; // The connection's.
+    net::http_stream& connection_;
+    net::stream_writer& out_; // The connection's.
     sse_options options_;
     std::vector<place> places_;
     bool has_moved_ = false; // Past events that the key left out, since the last id was written.
@@ -138,7 +138,7 @@ private:
 
 /// The last words of a response whose reader has ended, and its end.
 boost::asio::awaitable<void>
-end_event_stream(net::http_connection& connection, ending why, const sse_options& options);
+end_event_stream(net::http_stream& connection, ending why, const sse_options& options);
 
 /// Ticks are coarse: the heartbeat goes out with the last one that is still in time.
 [[nodiscard]] std::chrono::milliseconds

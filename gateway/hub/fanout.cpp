@@ -2,7 +2,6 @@
 
 #include "base/log.hpp"
 #include "hub/hub.hpp"
-#include "hub/pattern/pattern_feeds.hpp"
 
 #include <boost/asio/post.hpp>
 
@@ -164,7 +163,7 @@ void fanout::wake_feeds(std::span<const Change> changes) {
         patterns_.visit(one.stream, [&concerned](hub* shard) { concerned.insert(shard); });
     for (hub* const shard : shards_)
         if (is_for_all || concerned.contains(shard))
-            boost::asio::post(shard->shard_turn().loop(), [shard] { shard->feeds().look(); });
+            boost::asio::post(shard->shard_turn().loop(), [shard] { shard->look_at_journal(); });
 }
 
 std::vector<fanout::followed> fanout::followers_of(std::string_view stream) {

@@ -3,7 +3,6 @@
 #include "base/job_log.hpp"
 #include "base/nothrow.hpp"
 #include "hub/fanout.hpp"
-#include "hub/pattern/pattern_feeds.hpp"
 #include "store/common/copy_marks.hpp"
 
 #include <boost/asio/steady_timer.hpp>
@@ -65,9 +64,7 @@ void tail_lease::release() noexcept {
 
 hub::hub(store::engine& log, fanout& group, turn& owner, probes& counters, hub_limits limits)
     : log_(log), fanout_(group), turn_(owner), probes_(counters), limits_(limits),
-      reads_(log, owner, counters, limits_),
-      feeds_(std::make_unique<pattern_feeds>(*this, log, group, reads_)),
-      jobs_(owner, log::failed_jobs_of("hub")) {}
+      reads_(log, owner, counters, limits_), jobs_(owner, log::failed_jobs_of("hub")) {}
 
 hub::~hub() {
     BOOST_ASSERT(tails_.empty());
@@ -131,7 +128,7 @@ void hub::abandon(stream_tail& tail) noexcept {
 }
 
 void hub::restored() {
-    feeds_->look();
+    look_at_journal();
     reads_.share_none_begun();
     for (const auto& [key, tail] : tails_)
         abandon(*tail);
@@ -368,7 +365,7 @@ bool hub::take_page(stream_tail& tail, const store::event_page& page) {
 }
 
 void hub::look_at_all() {
-    feeds_->look();
+    look_at_journal();
     // The head may be anywhere: only a reading that begins from now on can tell.
     for (const auto& [key, tail] : tails_)
         hint(*tail, store::offset_max);
@@ -510,7 +507,7 @@ boost::asio::awaitable<void> hub::pause(std::chrono::milliseconds time) {
 
 void hub::begin_drain() {
     is_draining_ = true;
-    feeds_->notify_all();
+    if (journal_ != nullptr) journal_->notify_all();
     for (const auto& [key, tail] : tails_)
         tail->close();
     for (boost::asio::steady_timer* const timer : pauses_)
@@ -522,7 +519,7 @@ boost::asio::awaitable<void> hub::close() {
     for (boost::asio::steady_timer* const timer : pauses_)
         timer->cancel();
     co_await jobs_.join();
-    co_await feeds_->close();
+    if (journal_ != nullptr) co_await journal_->close();
     co_await reads_.close();
 }
 

@@ -27,7 +27,18 @@ namespace streamld {
 
 class fanout;
 class hub;
-class pattern_feeds;
+
+/// Receives the hub's notifications on behalf of pattern subscribers. hub/pattern/ implements it.
+class journal_follower {
+public:
+    virtual ~journal_follower() = default;
+
+    /// The journal may have grown.
+    virtual void look() = 0;
+    /// Wakes every subscriber.
+    virtual void notify_all() noexcept = 0;
+    virtual boost::asio::awaitable<void> close() = 0;
+};
 
 /// A share of a tail. The tail lives while one exists. Movable.
 class tail_lease {
@@ -122,8 +133,14 @@ public:
         return reads_.latest(std::move(request));
     }
 
-    /// For readers of patterns.
-    [[nodiscard]] pattern_feeds& feeds() noexcept { return *feeds_; }
+    /// `follower` must live until close() has returned.
+    void set_journal_follower(journal_follower& follower) noexcept { journal_ = &follower; }
+
+    void look_at_journal() {
+        if (journal_ != nullptr) journal_->look();
+    }
+
+    [[nodiscard]] shared_reads& reads() noexcept { return reads_; }
 
     /// What this shard knows of a tail's log at this moment.
     [[nodiscard]] static store::stream_bounds known_bounds(const stream_tail& tail);
@@ -190,7 +207,7 @@ private:
     probes& probes_;
     hub_limits limits_;
     shared_reads reads_;
-    std::unique_ptr<pattern_feeds> feeds_;
+    journal_follower* journal_ = nullptr;
     nursery jobs_; // The followers of tails.
     std::size_t shard_index_ = 0;
     tail_map tails_;                 // Each as long as it has leases.

@@ -5,14 +5,14 @@
 // on programming errors and on cancellation by the nursery.
 
 #include "net/connection_limits.hpp"
+#include "net/http_stream.hpp"
 #include "net/outbox.hpp"
 #include "net/refusal.hpp"
-#include "net/request.hpp"
-#include "net/response.hpp"
 #include "net/wire.hpp"
 
 #include <boost/asio/awaitable.hpp>
 #include <boost/asio/ip/tcp.hpp>
+#include <boost/intrusive/list_hook.hpp>
 
 #include <cstddef>
 #include <memory>
@@ -28,19 +28,20 @@ enum class head_state {
     refused, // Malformed, too large or too slow: answer why_refused() and close.
 };
 
-enum class body_state { ready, too_large, cut, malformed, timed_out };
+using connection_list_hook =
+    boost::intrusive::list_base_hook<boost::intrusive::link_mode<boost::intrusive::auto_unlink>>;
 
-class http_connection {
+class http_connection final : public http_stream, public connection_list_hook {
 public:
     /// `context` outlives it.
     http_connection(boost::asio::ip::tcp::socket socket, const connection_context& context);
-    ~http_connection();
+    ~http_connection() override;
     http_connection(const http_connection&) = delete;
     http_connection& operator=(const http_connection&) = delete;
 
     boost::asio::awaitable<head_state> read_head();
 
-    [[nodiscard]] const request& current() const noexcept {
+    [[nodiscard]] const request& current() const noexcept override {
         static const request none;
         return heard_ ? heard_->head : none;
     }
@@ -52,42 +53,28 @@ public:
         return heard_->head_text.empty() ? input_ : heard_->head_text;
     }
 
-    /// Reads the current request's body whole (chunked or not); sends `100 Continue` first where it
-    /// is expected. Not ready: answer with an error; the connection closes behind it.
-    boost::asio::awaitable<body_state> read_body(std::size_t bytes_max);
-    /// The same without a wait, where all of it has arrived. False: use read_body().
-    [[nodiscard]] bool take_arrived_body(std::size_t bytes_max);
+    boost::asio::awaitable<body_state> read_body(std::size_t bytes_max) override;
+    [[nodiscard]] bool take_arrived_body(std::size_t bytes_max) override;
 
-    [[nodiscard]] std::string& body() noexcept { return heard_->body; }
+    [[nodiscard]] std::string& body() noexcept override { return heard_->body; }
 
-    /// Queues a whole answer, which leaves at the end of the turn (no body for HEAD, 204, 304). A
-    /// request body that was not read makes it `Connection: close`, unless it is small. Go on with
-    /// read_head(), which waits for a peer that does not take its answers, or ends the connection
-    /// gently (half close, reading on within the linger limits).
-    void respond(response answer);
+    /// An unread request body closes the connection, unless it is small. Call read_head() next.
+    void respond(response answer) override;
 
-    /// Begins a response without a known length; its head leaves at the end of the turn, and what
-    /// is pushed into out() from here on is its body. That is chunked, so that one that was cut is
-    /// known by its missing end; over HTTP/1.0 the end of the connection ends it. `is_finite`: the
-    /// client may stop sending and read on. Else that is its leaving, which closes the outbox.
-    /// Frees the request and its buffers. Not for HEAD.
-    void begin_stream(response head, bool is_finite);
+    /// The body is chunked, except over HTTP/1.0, where closing the connection ends it.
+    void begin_stream(response head, bool is_finite) override;
 
-    /// When the client has read nothing for write_timeout, calls `stalled` once instead of closing.
-    /// The client then has another write_timeout to read what is queued.
-    void on_stall(std::function<void()> stalled);
+    void on_stall(std::function<void()> stalled) override;
 
-    /// The body is whole: the last chunk, what is queued goes out, half close, a short linger.
-    /// Bounded by write_timeout.
-    boost::asio::awaitable<void> end_stream();
+    boost::asio::awaitable<void> end_stream() override;
 
-    [[nodiscard]] outbox& out() noexcept { return link_->out; }
+    [[nodiscard]] outbox& out() noexcept override { return link_->out; }
 
-    /// Over TLS of our own?
-    [[nodiscard]] bool is_secure() const noexcept { return link_->is_secure(); }
+    [[nodiscard]] bool is_secure() const noexcept override { return link_->is_secure(); }
 
-    /// Among the connections of its client's address; empty until somebody asks for one.
-    [[nodiscard]] address_counts::place& client_place() noexcept { return link_->client_place; }
+    [[nodiscard]] address_counts::place& client_place() noexcept override {
+        return link_->client_place;
+    }
 
     /// No new request is waited for: an idle connection closes now, a busy one behind its answer
     /// (`Connection: close`). One that has not asked yet may still do so (last_request_timeout).
@@ -101,15 +88,11 @@ public:
     /// for long. Its answer closes.
     void serve_one_request() noexcept { outlook_ = outlook::last_request; }
 
-    /// The same for a client too many: if it has said all that it had to say, the connection ends
-    /// with the answer and does not wait for the client to end it.
-    void turn_away() noexcept { outlook_ = outlook::turned_away; }
+    void turn_away() noexcept override { outlook_ = outlook::turned_away; }
 
-    /// May respond() be called for the current request? Not once a stream has begun.
-    [[nodiscard]] bool takes_answer() const noexcept { return phase_ != phase::streaming; }
+    [[nodiscard]] bool is_streaming() const noexcept override { return phase_ == phase::streaming; }
 
-    /// Ends everything at once.
-    void abort() noexcept { link_->abort(); }
+    void abort() noexcept override { link_->abort(); }
 
     /// What another protocol goes on with, and the bytes that the client has sent for it already.
     struct handover {

@@ -5,10 +5,8 @@
 // reader costs `high_water` bytes and one batch at most. No piece is ever split by another. Over
 // TLS the pieces become records just before they leave. Single thread; lives in its connection.
 
-#include "base/wakeup.hpp"
-#include "metrics/probes.hpp"
-#include "net/piece.hpp"
 #include "net/sender.hpp"
+#include "net/stream_writer.hpp"
 
 #include <boost/asio/ip/tcp.hpp>
 
@@ -25,10 +23,8 @@ namespace streamld::net {
 
 class tls_stream;
 
-class outbox : public sender::place {
+class outbox final : public stream_writer, public sender::place {
 public:
-    using clock = std::chrono::steady_clock;
-
     outbox(boost::asio::ip::tcp::socket& socket, sender& owner, std::size_t high_water);
     ~outbox();
     outbox(const outbox&) = delete;
@@ -37,9 +33,8 @@ public:
     /// From now on bytes leave as its records; null: as they are.
     void secure_with(tls_stream* by) noexcept { tls_ = by; }
 
-    /// Queues whole pieces; they leave at the end of this turn. Ignored once closed or sealed.
-    void push(piece whole);
-    void push_copy(std::string_view text);
+    void push(piece whole) override;
+    void push_copy(std::string_view text) override;
 
     /// From now on what is pushed is a chunked body (RFC 9112, 7.1). All that leaves with one write
     /// is one chunk, whatever the number of its pieces.
@@ -48,26 +43,20 @@ public:
     /// Says that a chunked body is whole, where one was begun. Without this it counts as cut.
     void end_chunks();
 
-    /// Tries to send now what is queued (one sendmsg); for request and answer.
-    void flush();
+    void flush() override;
 
-    /// May a stream push more? False while more than `high_water` bytes wait, and when closed.
-    [[nodiscard]] bool is_ready() const noexcept {
+    [[nodiscard]] bool is_ready() const noexcept override {
         return !is_closed() && pending_bytes_ < high_water_;
     }
 
-    /// Closed or sealed: what is pushed goes nowhere.
-    [[nodiscard]] bool is_closed() const noexcept { return is_closed_ || is_sealed_; }
+    [[nodiscard]] bool is_closed() const noexcept override { return is_closed_ || is_sealed_; }
 
-    /// Why, once it is closed or sealed; the first reason stays.
-    [[nodiscard]] ending why_closed() const noexcept { return why_closed_; }
+    [[nodiscard]] ending why_closed() const noexcept override { return why_closed_; }
 
     [[nodiscard]] std::size_t pending_bytes() const noexcept { return pending_bytes_; }
 
-    /// `waiting` is notified whenever the outbox becomes ready again or closed, until it is
-    /// unwatched.
-    void watch(wakeup& waiting);
-    void unwatch(wakeup& waiting) noexcept;
+    void watch(wakeup& waiting) override;
+    void unwatch(wakeup& waiting) noexcept override;
 
     /// The last word is queued: what is queued goes out, what is pushed from now on is ignored.
     void seal(ending why) noexcept;
@@ -89,11 +78,9 @@ public:
 
     void restart_write_timer() noexcept { last_progress_ = clock::now(); }
 
-    /// When something was last pushed (for heartbeats).
-    [[nodiscard]] clock::time_point last_push() const noexcept { return last_push_; }
+    [[nodiscard]] clock::time_point last_push() const noexcept override { return last_push_; }
 
-    /// Returns when nothing waits any more or it is closed: true if all bytes went to the kernel.
-    boost::asio::awaitable<bool> drained();
+    boost::asio::awaitable<bool> drained() override;
 
 private:
     friend class sender;

@@ -3,7 +3,7 @@
 // upgrade_fault() and accept_deflate(); whatever must be ready before the client hears the answer
 // can be done in between.
 
-#include "net/http_connection.hpp"
+#include "net/http_stream.hpp"
 #include "net/websocket_connection.hpp"
 
 #include <cstddef>
@@ -19,8 +19,9 @@ struct websocket_terms {
     std::size_t message_bytes_max = 0;  // 1009 beyond.
 };
 
-/// Answers the current request with 101. It must be one in which upgrade_fault() finds none.
+/// Answers the current request with 101. It must be an HTTP/1.1 request in which upgrade_fault()
+/// finds none.
 [[nodiscard]] std::unique_ptr<websocket_connection>
-accept_websocket(std::unique_ptr<http_connection> asked, const websocket_terms& terms);
+accept_websocket(std::unique_ptr<http_stream> asked, const websocket_terms& terms);
 
 } // namespace streamld::net

@@ -6,12 +6,9 @@
 #include "server/store_start.hpp"
 #include "store/open_store.hpp"
 
-#include <boost/asio/co_spawn.hpp>
 #include <boost/asio/post.hpp>
-#include <boost/asio/use_awaitable.hpp>
 
 #include <algorithm>
-#include <iterator>
 #include <stdexcept>
 #include <utility>
 #include <vector>
@@ -53,30 +50,23 @@ gateway::gateway(
       identity_(read_identity(settings.tls)), who_(settings.credentials), fanout_(&log_trouble),
       engine_(open_store(settings, listener_)),
       keeper_(main_loop, *engine_, fanout_, rules_, calls_for_retention(settings)),
-      mirror_(make_mirror(settings, *engine_, fanout_)), tickets_(who_, engine_->secret()),
-      watched_(*engine_, settings.metrics_streams), schema_watch_(main_loop, *engine_, schemas_),
-      links_{
-          .engine = *engine_,
-          .all_shards = fanout_,
-          .who = who_,
-          .schema_rules = schemas_,
-          .tickets = tickets_,
-          .watched = watched_,
-          .sampler = sampler_,
-          .appends = appends_,
-          .rules = rules_,
-          .limits = limits_,
-          .identity = identity_.get(),
-          .is_leaving = is_leaving_,
-          .is_draining = is_draining_,
-          .metrics_text = [this] { return metrics_text(); },
-          .subscriptions_of = [this](std::string of) { return count_readers(std::move(of)); },
-          .list_readers = [this](auto asked) { return list_readers(std::move(asked)); },
-          .reader_numbers = reader_numbers_,
-          .mirroring = mirror_ ? &mirror_->status() : nullptr,
-      } {
+      mirror_(make_mirror(settings, *engine_, fanout_)),
+      watched_(*engine_, settings.metrics_streams),
+      schema_watch_(main_loop, *engine_, schemas_), services_{
+                                                        .engine = *engine_,
+                                                        .fanout = fanout_,
+                                                        .authenticator = who_,
+                                                        .retention_rules = rules_,
+                                                        .schema_rules = schemas_,
+                                                        .appends = appends_,
+                                                        .watched = watched_,
+                                                        .mirroring =
+                                                            mirror_ ? &mirror_->status() : nullptr,
+                                                        .metrics_text =
+                                                            [this] { return metrics_text(); },
+                                                    } {
     for (std::size_t i = 0; i < settings.shards; ++i)
-        shards_.push_back(std::make_unique<shard>(settings, links_));
+        shards_.push_back(std::make_unique<shard>(settings, services_, identity_.get()));
     set_limits(settings);
     rules_.configure(settings.retention);
     schemas_.configure(settings.schema_files);
@@ -128,15 +118,15 @@ bool gateway::take_certificate(const net::tls_files& files) {
 
 /// Those that all shards count together. They hold from now on, also while the shards run.
 void gateway::set_limits(const config& now) {
-    limits_.gate.set_bounds(bounds_of_connections(now.connections_max, descriptors_));
-    limits_.by_address.set_limit(now.connections_per_address_max);
-    limits_.rates.set_limit(now.publishes_per_second_max);
-    limits_.waiting.most = now.waiting_publishes_max;
+    services_.limits.gate.set_bounds(bounds_of_connections(now.connections_max, descriptors_));
+    services_.limits.by_address.set_limit(now.connections_per_address_max);
+    services_.limits.rates.set_limit(now.publishes_per_second_max);
+    services_.limits.waiting.most = now.waiting_publishes_max;
 }
 
 boost::asio::awaitable<void>
 gateway::end(open_addresses& addresses, std::chrono::milliseconds limit) {
-    is_draining_ = true;
+    services_.is_draining = true;
     schema_watch_.stop();
     keeper_.stop();
     if (mirror_) mirror_->stop();
@@ -153,40 +143,13 @@ void gateway::join_threads() {
         one->join_thread();
 }
 
-boost::asio::awaitable<std::size_t> gateway::count_readers(std::string stream) {
-    std::size_t readers = 0;
-    for (const auto& one : shards_) {
-        boost::asio::awaitable<std::size_t> count = one->count_readers(stream);
-        readers += co_await boost::asio::co_spawn(
-            one->loop(), std::move(count), boost::asio::use_awaitable
-        );
-    }
-    co_return readers;
-}
-
-/// The oldest first, from whichever shard.
-boost::asio::awaitable<std::vector<api::listed_reader>>
-gateway::list_readers(api::reader_query asked) {
-    std::vector<api::listed_reader> all;
-    for (const auto& one : shards_) {
-        auto list = one->list_readers(asked);
-        std::vector<api::listed_reader> found = co_await boost::asio::co_spawn(
-            one->loop(), std::move(list), boost::asio::use_awaitable
-        );
-        std::move(found.begin(), found.end(), std::back_inserter(all));
-    }
-    std::ranges::sort(all, {}, &api::listed_reader::number);
-    if (all.size() > asked.limit) all.resize(asked.limit);
-    co_return all;
-}
-
 std::string gateway::metrics_text() const {
     std::vector<const probes*> counters;
     for (const auto& one : shards_)
         counters.push_back(&one->counters());
     process_figures process = read_process_figures();
-    process.connections_max = limits_.gate.served_max();
-    process.is_memory_short = limits_.gate.is_short_of_memory();
+    process.connections_max = services_.limits.gate.served_max();
+    process.is_memory_short = services_.limits.gate.is_short_of_memory();
     reload_figures reloads = reloads_();
     if (identity_)
         reloads.certificate_expires_at =

@@ -3,15 +3,8 @@
 // calls everything here; each shard has a thread of its own.
 
 #include "api/durable/append_lines.hpp"
-#include "api/services/shared_limits.hpp"
-#include "api/services/store_sampler.hpp"
-#include "api/services/watched_streams.hpp"
-#include "auth/authenticator.hpp"
-#include "auth/tickets.hpp"
 #include "config/config.hpp"
-#include "hub/fanout.hpp"
 #include "metrics/exposition.hpp"
-#include "net/connection_gate.hpp"
 #include "net/tls_identity.hpp"
 #include "retention/change_listener.hpp"
 #include "retention/keeper.hpp"
@@ -25,10 +18,8 @@
 
 #include <boost/asio/awaitable.hpp>
 
-#include <atomic>
 #include <chrono>
 #include <cstddef>
-#include <cstdint>
 #include <functional>
 #include <memory>
 #include <string>
@@ -59,13 +50,13 @@ public:
     bool take_settings(const config& changed);
 
     /// /readyz says no from now on; everything is served as before.
-    void leave() noexcept { is_leaving_ = true; }
+    void leave() noexcept { services_.is_leaving = true; }
 
     /// The drain, and the end of the store.
     boost::asio::awaitable<void> end(open_addresses& addresses, std::chrono::milliseconds limit);
     void join_threads();
 
-    [[nodiscard]] bool is_draining() const noexcept { return is_draining_; }
+    [[nodiscard]] bool is_draining() const noexcept { return services_.is_draining; }
 
     [[nodiscard]] bool is_secure() const noexcept { return identity_ != nullptr; }
 
@@ -76,13 +67,11 @@ public:
 
     [[nodiscard]] key_refresher& keys() noexcept { return keys_; }
 
-    [[nodiscard]] net::connection_gate& gate() noexcept { return limits_.gate; }
+    [[nodiscard]] net::connection_gate& gate() noexcept { return services_.limits.gate; }
 
 private:
     bool take_certificate(const net::tls_files& files);
     void set_limits(const config& now);
-    boost::asio::awaitable<std::size_t> count_readers(std::string stream);
-    boost::asio::awaitable<std::vector<api::listed_reader>> list_readers(api::reader_query asked);
     [[nodiscard]] std::string metrics_text() const;
 
     // In the order in which they are built; they go in reverse.
@@ -91,23 +80,17 @@ private:
     const std::unique_ptr<net::tls_identity> identity_; // Null: ports speak plain HTTP.
     auth::authenticator who_;
     key_refresher keys_{who_};
-    api::shared_limits limits_;
-    std::atomic<bool> is_leaving_{false};
-    std::atomic<bool> is_draining_{false};
     retention::rule_book rules_;
     fanout fanout_;
     retention::change_listener listener_{fanout_, rules_};
     const std::unique_ptr<store::engine> engine_;
     retention::keeper keeper_;
     const std::unique_ptr<mirror_thread> mirror_; // Null: it is none.
-    auth::tickets tickets_;
     api::watched_streams watched_;
-    api::store_sampler sampler_{*engine_};
     api::durable::append_lines appends_;
     schemas::schema_book schemas_;
     schemas::schema_watch schema_watch_;
-    std::atomic<std::uint64_t> reader_numbers_{0}; // The last one given.
-    const shard_links links_;
+    api::shared_services services_;
     shard_list shards_;
 };
 

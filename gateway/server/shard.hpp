@@ -3,20 +3,8 @@
 // Shards share the engine, the fanout and immutable frames, and talk by posting. Built and
 // destroyed by the app; everything else is this thread's.
 
-#include "api/exchange/client_log.hpp"
-#include "api/exchange/exchange.hpp"
-#include "api/services/live_readers.hpp"
-#include "api/services/open_connections.hpp"
-#include "auth/authenticator.hpp"
-#include "auth/tickets.hpp"
-#include "base/nursery.hpp"
-#include "base/turn.hpp"
-#include "base/watchdog.hpp"
+#include "api/services/services.hpp"
 #include "config/config.hpp"
-#include "hub/fanout.hpp"
-#include "hub/hub.hpp"
-#include "hub/publisher.hpp"
-#include "metrics/probes.hpp"
 #include "net/listener.hpp"
 #include "net/sender.hpp"
 
@@ -24,43 +12,18 @@
 #include <boost/asio/executor_work_guard.hpp>
 #include <boost/asio/io_context.hpp>
 
-#include <atomic>
 #include <chrono>
-#include <cstdint>
 #include <list>
 #include <optional>
-#include <string>
 #include <thread>
 #include <vector>
 
 namespace streamld::app {
 
-/// What the app offers to every shard's handlers.
-struct shard_links {
-    store::engine& engine;
-    fanout& all_shards;
-    auth::authenticator& who;
-    schemas::schema_book& schema_rules;
-    auth::tickets& tickets;
-    api::watched_streams& watched;
-    api::store_sampler& sampler;
-    api::durable::append_lines& appends;
-    retention::rule_book& rules;
-    api::shared_limits& limits;
-    const net::tls_identity* identity; // Null: ports speak plain HTTP.
-    const std::atomic<bool>& is_leaving;
-    const std::atomic<bool>& is_draining;
-    std::function<std::string()> metrics_text;
-    std::function<boost::asio::awaitable<std::size_t>(std::string)> subscriptions_of;
-    std::function<boost::asio::awaitable<std::vector<api::listed_reader>>(api::reader_query)>
-        list_readers;
-    std::atomic<std::uint64_t>& reader_numbers;
-    const mirror::status* mirroring = nullptr;
-};
-
 class shard {
 public:
-    shard(const config& settings, const shard_links& links);
+    /// Without `identity`, the ports serve plain HTTP.
+    shard(const config& settings, api::shared_services& shared, const net::tls_identity* identity);
     ~shard(); // The thread has ended.
     shard(const shard&) = delete;
     shard& operator=(const shard&) = delete;
@@ -71,8 +34,6 @@ public:
 
     // Called through co_spawn or post on loop().
 
-    boost::asio::awaitable<std::size_t> count_readers(std::string stream);
-    boost::asio::awaitable<std::vector<api::listed_reader>> list_readers(api::reader_query asked);
     /// After a reload. What is copied when a connection or stream begins counts for later ones.
     void take_settings(const config& changed);
 
@@ -97,27 +58,17 @@ public:
 
     [[nodiscard]] boost::asio::io_context& loop() noexcept { return loop_; }
 
-    [[nodiscard]] const probes& counters() const noexcept { return probes_; }
+    [[nodiscard]] const probes& counters() const noexcept { return services_.counters; }
 
 private:
     void accept_from(net::listener& door, const net::connection_context& context);
 
-    api::settings api_settings_;
     net::connection_limits connection_limits_;
     boost::asio::io_context loop_{1};
     boost::asio::executor_work_guard<boost::asio::io_context::executor_type> work_;
-    turn turn_;
-    watchdog watchdog_;
-    probes probes_;
-    net::sender sender_; // Before all that sends.
-    hub hub_;
-    publisher publisher_;
-    api::open_connections connections_;
-    api::live_readers readers_;
+    api::shard_services services_;
+    net::sender sender_;
     nursery acceptor_jobs_;
-    nursery sessions_;
-    api::client_log client_log_;
-    api::services services_;
     net::connection_context plain_context_; // Of Unix sockets, which a proxy or a tool asks.
     net::connection_context port_context_;
     watchdog crowd_clock_;

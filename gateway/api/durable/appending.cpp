@@ -16,19 +16,19 @@ namespace {
 class line_place {
 public:
     line_place(exchange& request, waiting_ptr one)
-        : request_(request), one_(std::move(one)), bell_(request.here.shard_turn) {
+        : request_(request), one_(std::move(one)), bell_(request.shard.turn) {
         one_->bell = &bell_;
-        if (request_.here.appends.join(request_.names[0], one_)) bell_.notify();
-        ++request_.here.shared.waiting.now;
+        if (request_.shared.appends.join(request_.names[0], one_)) bell_.notify();
+        ++request_.shared.limits.waiting.now;
     }
 
     line_place(const line_place&) = delete;
     line_place& operator=(const line_place&) = delete;
 
     ~line_place() {
-        --request_.here.shared.waiting.now;
+        --request_.shared.limits.waiting.now;
         one_->bell = nullptr;
-        request_.here.appends.leave(request_.names[0], one_);
+        request_.shared.appends.leave(request_.names[0], one_);
     }
 
     /// Until it is the first or has its answer. The deadlines of those before it bound this.
@@ -54,17 +54,18 @@ std::vector<std::string> attributes_named_by(const std::vector<waiting_ptr>& gro
 /// Returns the new head. A plain publish shares its commit with those of other streams. It knows
 /// no epoch, but an expected head above 0 keeps it from making a deleted stream again.
 boost::asio::awaitable<store::offset_t>
-store_change(services& here, store::amend_request change, store::deadline_t deadline) {
+store_change(shard_services& shard, store::amend_request change, store::deadline_t deadline) {
     const auto events = change.append.events.size();
     store::offset_t head = 0;
     if (change.attributes.empty() && !change.rule && change.append.expected_head > 0) {
-        const auto outcome = co_await here.engine.append(std::move(change.append), deadline);
+        const auto outcome =
+            co_await shard.shared.engine.append(std::move(change.append), deadline);
         head = outcome.last;
     } else {
-        const auto info = co_await here.engine.amend(std::move(change), deadline);
+        const auto info = co_await shard.shared.engine.amend(std::move(change), deadline);
         head = info.bounds.head;
     }
-    here.shard_probes.published(events);
+    shard.counters.published(events);
     co_return head;
 }
 
@@ -85,7 +86,7 @@ judge_and_store(exchange& request, const std::vector<waiting_ptr>& group) {
         auto change = plan.take_change();
         if (takes_any_head) change.append.expected_head.reset();
         try {
-            const auto head = co_await store_change(request.here, std::move(change), deadline);
+            const auto head = co_await store_change(request.shard, std::move(change), deadline);
             co_return plan.take_answers(head);
         } catch (const store::error& fault) {
             was_overtaken = fault.which() == store::errc::precondition ||
@@ -97,7 +98,7 @@ judge_and_store(exchange& request, const std::vector<waiting_ptr>& group) {
 
 /// Whatever happens to the first, each of those that it has taken gets an answer.
 boost::asio::awaitable<void> serve_line(exchange& request) {
-    const auto group = request.here.appends.take(request.names[0]);
+    const auto group = request.shared.appends.take(request.names[0]);
     std::vector<net::response> answers;
     std::exception_ptr own_fault;
     try {
@@ -118,7 +119,7 @@ boost::asio::awaitable<void> serve_line(exchange& request) {
 } // namespace
 
 boost::asio::awaitable<net::response> append_in_line(exchange& request, append_order order) {
-    const auto& waiting = request.here.shared.waiting;
+    const auto& waiting = request.shared.limits.waiting;
     if (waiting.now >= waiting.most) co_return store_refusal(store::errc::busy);
     const auto deadline = request.deadline();
     const auto own = std::make_shared<waiting_append>();

@@ -77,13 +77,13 @@ boost::asio::awaitable<std::string> receive_body(exchange& request, const conten
             kind::unsupported_media_type,
             "Content-Encoding is not supported; send the body uncompressed"
         );
-    const auto& limits = request.here.limits;
+    const auto& limits = request.shard.settings;
     const auto bytes_max = type.is_json() ? limits.body_bytes_max : limits.payload_bytes_max;
-    const bool has_arrived = request.connection->take_arrived_body(bytes_max);
+    const bool has_arrived = request.http->take_arrived_body(bytes_max);
     meter_publish(request);
     if (!has_arrived) co_await read_body(request, bytes_max);
     refuse_while_draining(request, "requests of this kind");
-    co_return std::move(request.connection->body());
+    co_return std::move(request.http->body());
 }
 
 store::append_request
@@ -94,7 +94,7 @@ make_append(const exchange& request, const content_type& type, std::string body)
     append.closes = asks_to_close(request.request());
     if (body.empty()) return append;
     if (type.is_json())
-        append.events = messages_of(body, request.here.limits);
+        append.events = messages_of(body, request.shard.settings);
     else
         append.events.emplace_back(std::move(body));
     // Now, or it would fail the others of its commit.

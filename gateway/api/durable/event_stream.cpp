@@ -3,7 +3,7 @@
 
 #include "api/durable/event_text.hpp"
 #include "api/durable/reading.hpp"
-#include "api/exchange/client_log.hpp"
+#include "api/exchange/client.hpp"
 #include "api/services/live_readers.hpp"
 #include "base/ascii.hpp"
 #include "hub/stream_subscription.hpp"
@@ -34,13 +34,13 @@ std::string_view event_stream_type(const content_type& of_stream) {
 class following_reader final : public resident, private sink {
 public:
     following_reader(exchange& request, const read_start& start, opening found)
-        : here_(request.here), who_(live_client_of(request, transport::sse)),
-          rights_(std::move(request.rights)), connection_(std::move(request.connection)),
-          entry_(here_.connections, connection_), out_(connection_->out()), text_(start),
-          head_at_start_(start.state.bounds.head), stay_max_(start.stay_max()),
-          reader_(here_.shard_hub, std::move(found), *this, by_event_stream()),
-          listed_(here_.readers, who_, reader_, {}),
-          clock_(here_.shard_watchdog, [this](watchdog::clock::time_point now) { look(now); }) {}
+        : shard_(request.shard), who_(live_client_of(request, transport::sse)),
+          rights_(std::move(request.rights)), connection_(std::move(request.http)),
+          out_(connection_->out()), text_(start), head_at_start_(start.state.bounds.head),
+          stay_max_(start.stay_max()),
+          reader_(shard_.hub, std::move(found), *this, by_event_stream()),
+          listed_(shard_.readers, who_, reader_, {}),
+          clock_(shard_.watchdog, [this](watchdog::clock::time_point now) { look(now); }) {}
 
     void begin(const net::response& head) { connection_->begin_stream(head, false); }
 
@@ -48,7 +48,7 @@ public:
         const auto why = co_await reader_.advance();
         if (!why) co_return true;
         is_over_ = true;
-        here_.clients.ended(who_, *why, {{reader_.stream(), reader_.position()}});
+        shard_.client_log.ended(who_, *why, {{reader_.stream(), reader_.position()}});
         if (is_cancelled_)
             connection_->abort();
         else
@@ -103,17 +103,16 @@ private:
         if (const auto why = rights_.why_disconnect()) reader_.stop(*why);
         const auto stay = std::chrono::duration_cast<std::chrono::milliseconds>(now - began_);
         if (stay_max_ && stay >= *stay_max_) reader_.stop(ending::finished);
-        const auto silence_max = here_.limits.heartbeat - here_.shard_watchdog.period();
+        const auto silence_max = shard_.settings.heartbeat - shard_.watchdog.period();
         if (told_ && out_.is_ready() && now - out_.last_push() >= silence_max)
             out_.push(net::piece{nullptr, ":\n"});
     }
 
-    services& here_;
+    shard_services& shard_;
     live_client who_;
     access rights_;
-    std::unique_ptr<net::http_connection> connection_;
-    open_connections::entry entry_;
-    net::outbox& out_; // The connection's.
+    std::unique_ptr<net::http_stream> connection_;
+    net::stream_writer& out_; // The connection's.
     event_text text_;
     offset_t head_at_start_;
     watchdog::clock::time_point began_ = watchdog::clock::now();
@@ -134,10 +133,10 @@ void begin_event_stream(exchange& request, const read_start& start, opening foun
     head.set("Cache-Control", "no-store, no-cache, no-transform");
     head.set("X-Accel-Buffering", "no");
     if (start.state.type.is_binary()) head.set("Stream-SSE-Data-Encoding", "base64");
-    request.dress(head);
+    request.add_common_headers(head);
     auto reader = std::make_unique<following_reader>(request, start, std::move(found));
     reader->begin(head);
-    request.here.sessions.keep("durable event stream", std::move(reader));
+    request.shard.sessions.keep("durable event stream", std::move(reader));
 }
 
 } // namespace streamld::api::durable

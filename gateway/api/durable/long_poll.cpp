@@ -2,7 +2,7 @@
 
 #include "api/durable/reading.hpp"
 #include "api/exchange/access_watch.hpp"
-#include "api/exchange/client_log.hpp"
+#include "api/exchange/client.hpp"
 #include "api/services/live_readers.hpp"
 #include "hub/stream_subscription.hpp"
 
@@ -46,27 +46,27 @@ struct part_sink final : sink {
 } // namespace
 
 boost::asio::awaitable<read_part> wait_for_part(exchange& request, const read_start& start) {
-    auto& here = request.here;
+    auto& shard = request.shard;
     opening found = co_await open_live(request, start);
     part_sink gathered(start.state.type);
     subscription_options options;
     options.is_page = true;
     options.by = transport::longpoll;
-    subscription reader(here.shard_hub, std::move(found), gathered, std::move(options));
+    subscription reader(shard.hub, std::move(found), gathered, std::move(options));
     const auto who = live_client_of(request, transport::longpoll);
-    const live_readers::entry listed(here.readers, who, reader, {});
-    const auto silence_max = here.limits.heartbeat;
+    const live_readers::entry listed(shard.readers, who, reader, {});
+    const auto silence_max = shard.settings.heartbeat;
     const auto until =
         watchdog::clock::now() + std::min(silence_max, start.stay_max().value_or(silence_max));
-    const watchdog::member alarm(here.shard_watchdog, [&](watchdog::clock::time_point now) {
+    const watchdog::member alarm(shard.watchdog, [&](watchdog::clock::time_point now) {
         if (now >= until) reader.stop(ending::finished);
     });
-    const access_watch guard(here.shard_watchdog, request.rights, [&reader](ending over) {
+    const access_watch guard(shard.watchdog, request.rights, [&reader](ending over) {
         reader.stop(over);
     });
     const ending why = co_await reader.run();
 
-    here.clients.ended(who, why, {{reader.stream(), reader.position()}});
+    shard.client_log.ended(who, why, {{reader.stream(), reader.position()}});
     request.rights.require_current();
     if (why == ending::store_failed)
         throw problem(

@@ -23,7 +23,7 @@ boost::asio::awaitable<opening> open_live(exchange& request, const read_start& s
     point.kind = store::start_kind::after;
     point.value = start.after;
     const auto format = read_content(start.state.type).format();
-    opening found = co_await request.here.shard_hub.open(
+    opening found = co_await request.shard.hub.open(
         request.names[0], point, start.state.bounds.epoch, std::string(), format
     );
     if (found.gap) throw lost_place(found.gap->reason, found.gap->bounds);

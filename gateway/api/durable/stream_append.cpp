@@ -58,13 +58,13 @@ answer_t post_append(exchange& request) {
     if (order.append.events.empty() && !order.append.closes)
         throw problem(kind::invalid_payload, "the body contains nothing to append");
 
-    order.refusal = judge_by_schema(request.here, order.append);
+    order.refusal = judge_by_schema(request.shard, order.append);
     const auto began = std::chrono::steady_clock::now();
     auto answer = co_await append_in_line(request, std::move(order));
     if (answer.problem.empty())
-        request.here.shard_probes.publish_took(std::chrono::steady_clock::now() - began);
+        request.shard.counters.publish_took(std::chrono::steady_clock::now() - began);
     else
-        request.here.shard_probes.publish_refused();
+        request.shard.counters.publish_refused();
     co_return answer;
 }
 

@@ -85,7 +85,7 @@ net::response confirm(const stream_state& state, const stream_wish& wish) {
 
 boost::asio::awaitable<net::response>
 make_stream(exchange& request, const stream_wish& wish, const store::append_request& first) {
-    if (const auto refusal = judge_by_schema(request.here, first)) throw *refusal;
+    if (const auto refusal = judge_by_schema(request.shard, first)) throw *refusal;
     store::amend_request making;
     making.append = first;
     making.attributes[type_attribute] = wish.type.text;
@@ -93,13 +93,16 @@ make_stream(exchange& request, const stream_wish& wish, const store::append_requ
     if (wish.ttl || wish.expires_at) {
         // A stream's own rule replaces all others, and a TTL must not lift the operator's limits.
         const auto holding = co_await retention::read_holding_rule(
-            request.here.engine, request.here.rules, request.names[0], request.deadline()
+            request.shared.engine,
+            request.shared.retention_rules,
+            request.names[0],
+            request.deadline()
         );
         making.rule = holding ? holding->rule : store::retention_rule();
         making.rule->expire_at = wish.ttl ? expiry_after(*wish.ttl) : *wish.expires_at;
     }
-    const auto made = co_await request.here.engine.amend(std::move(making), request.deadline());
-    request.here.shard_probes.published(first.events.size());
+    const auto made = co_await request.shared.engine.amend(std::move(making), request.deadline());
+    request.shard.counters.published(first.events.size());
     auto answer = answer_at_head(201, made.bounds);
     answer.set("Content-Type", wish.type.text);
     answer.set("Location", request.host_url().append(request.path()));

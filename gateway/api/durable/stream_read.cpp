@@ -37,7 +37,7 @@ void require_place(
 ) {
     const auto verdict = store::judge(place.after, place.epoch, bounds);
     if (verdict == store::verdict::resolvable) return;
-    request.here.shard_probes.gap_told(reason_of(gap_signal(request.names[0], verdict, bounds)));
+    request.shard.counters.gap_told(reason_of(gap_signal(request.names[0], verdict, bounds)));
     throw lost_place(verdict, bounds);
 }
 
@@ -58,7 +58,7 @@ resolve(exchange& request, std::string_view offset, const store::stream_bounds& 
 /// At a mirror, the reader's offset may still be on its way.
 boost::asio::awaitable<stream_state> look_up_for(exchange& request, std::string_view offset) {
     stream_state state = co_await look_up(request);
-    hub& shard_hub = request.here.shard_hub;
+    hub& shard_hub = request.shard.hub;
     const std::string& stream = request.names[0];
     const auto place = parse_place(offset);
     if (place && place->after > state.bounds.head && shard_hub.limits().mirrored.has(stream)) {
@@ -93,7 +93,8 @@ read_stored(exchange& request, const read_start& start, bool is_from_oldest) {
         wanted.after = start.after;
         wanted.events_max = part_events_max;
         wanted.bytes_max = part_bytes_max;
-        const auto page = co_await request.here.engine.read(std::move(wanted), request.deadline());
+        const auto page =
+            co_await request.shared.engine.read(std::move(wanted), request.deadline());
         const stream_place from{
             is_from_oldest ? page.bounds.horizon : start.after, part.bounds.epoch};
         require_place(request, from, page.bounds);

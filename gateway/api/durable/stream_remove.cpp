@@ -14,7 +14,7 @@ answer_t remove_stream(exchange& request) {
     if (!state.bounds.exists) throw no_such_stream();
     store::delete_request removal;
     removal.stream = request.names[0];
-    co_await request.here.engine.delete_stream(std::move(removal), request.deadline());
+    co_await request.shared.engine.delete_stream(std::move(removal), request.deadline());
     co_return net::response(204);
 }
 

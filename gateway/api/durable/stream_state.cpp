@@ -20,7 +20,7 @@ bool is_expired(const store::described_stream& found) {
 
 boost::asio::awaitable<store::described_stream>
 describe_unexpired(exchange& request, std::vector<std::string> attributes) {
-    auto& engine = request.here.engine;
+    auto& engine = request.shared.engine;
     for (const auto deadline = request.deadline();; require_time_left(deadline)) {
         auto found = co_await engine.describe(request.names[0], attributes, deadline);
         if (!is_expired(found)) co_return found;
@@ -44,7 +44,7 @@ boost::asio::awaitable<content_type> find_native_type(exchange& request) {
     store::read_request oldest;
     oldest.stream = request.names[0];
     oldest.events_max = 1;
-    const auto page = co_await request.here.engine.read(std::move(oldest), request.deadline());
+    const auto page = co_await request.shared.engine.read(std::move(oldest), request.deadline());
     const auto type = page.events.empty() ? std::string_view()
                                           : store::as_published(page.events.front()).content_type;
     const bool is_json = type.empty() || store::is_json_type(type);

@@ -1,6 +1,5 @@
 #include "api/exchange/access.hpp"
 
-#include "api/exchange/client_log.hpp"
 #include "api/exchange/credential.hpp"
 #include "api/exchange/exchange.hpp"
 #include "api/exchange/key_wait.hpp"
@@ -77,7 +76,7 @@ void wait_if_keys_are_pending(const exchange& request, const auth::rejection& re
 access by_ticket(const exchange& request, const std::string& ticket, ticket_rule rule) {
     if (rule == ticket_rule::never)
         throw no_ticket().with_log_reason("ticket rejected: it is only for SSE and WebSocket");
-    auto shown = request.here.tickets.show(ticket, is_return(request, rule));
+    auto shown = request.shared.tickets.show(ticket, is_return(request, rule));
     if (shown.allowed) return access(std::move(shown.allowed), std::move(shown.place));
     wait_if_keys_are_pending(request, shown.rejected);
     throw no_ticket().with_log_reason("ticket rejected: " + shown.rejected.reason);
@@ -85,12 +84,12 @@ access by_ticket(const exchange& request, const std::string& ticket, ticket_rule
 
 access by_token(const exchange& request, const credential& shown, ticket_rule rule) {
     auth::rejection rejected;
-    if (auto allowed = request.here.who.identify(shown.text, &rejected))
+    if (auto allowed = request.shared.authenticator.identify(shown.text, &rejected))
         return access(std::move(allowed));
     wait_if_keys_are_pending(request, rejected);
     // An old cookie must not keep out whoever will show a token in the first message.
     if (shown.stands_in == credential::place::cookie && rule == ticket_rule::websocket) {
-        request.here.clients.refused_message(
+        request.shard.client_log.refused_message(
             to_string(request.client()), "token rejected: " + rejected.reason
         );
         return access(nullptr);
@@ -99,7 +98,7 @@ access by_token(const exchange& request, const credential& shown, ticket_rule ru
 }
 
 access without_credential(exchange& request, const credential& shown) {
-    auto anonymous = request.here.who.current()->anonymous();
+    auto anonymous = request.shared.authenticator.current()->anonymous();
     request.ignored_credential = shown.ignored;
     if (shown.stands_in == credential::place::anonymous) return access(std::move(anonymous));
     if (anonymous && shown.ignored.empty())
@@ -172,7 +171,7 @@ std::optional<ending> access::why_disconnect() const noexcept {
 
 access identify(exchange& request, ticket_rule tickets) {
     using place = credential::place;
-    auto& who = request.here.who;
+    auto& who = request.shared.authenticator;
     if (who.is_open()) return {};
     const credential shown = find_credential(request);
     if (shown.stands_in == place::nowhere || shown.stands_in == place::anonymous)

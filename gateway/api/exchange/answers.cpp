@@ -77,8 +77,8 @@ net::response not_modified(const std::string& tag) {
     return answer;
 }
 
-void refuse_mirrored(const services& here, std::string_view stream) {
-    if (here.mirroring == nullptr || !here.shard_hub.limits().mirrored.has(stream)) return;
+void refuse_mirrored(const shard_services& shard, std::string_view stream) {
+    if (shard.shared.mirroring == nullptr || !shard.hub.limits().mirrored.has(stream)) return;
     throw problem(
         kind::forbidden,
         quote_input(stream) +
@@ -87,7 +87,7 @@ void refuse_mirrored(const services& here, std::string_view stream) {
 }
 
 void refuse_while_draining(const exchange& request, std::string_view what) {
-    if (request.here.is_draining)
+    if (request.shared.is_draining)
         throw problem(
             kind::shutting_down,
             "the gateway is shutting down and accepts no new " + std::string(what) +
@@ -96,7 +96,7 @@ void refuse_while_draining(const exchange& request, std::string_view what) {
 }
 
 boost::asio::awaitable<void> read_body(exchange& request, std::size_t bytes_max) {
-    const auto state = co_await request.connection->read_body(bytes_max);
+    const auto state = co_await request.http->read_body(bytes_max);
     switch (state) {
     case net::body_state::ready:
         request.rights.require_current(); // It may have taken minutes.
@@ -115,7 +115,7 @@ boost::asio::awaitable<void> read_body(exchange& request, std::size_t bytes_max)
 }
 
 boost::asio::awaitable<store::stream_info> require_stream(exchange& request, std::string stream) {
-    auto info = co_await request.here.engine.info(std::move(stream), request.deadline());
+    auto info = co_await request.shared.engine.info(std::move(stream), request.deadline());
     if (!info)
         throw problem(
             kind::unknown_stream,

@@ -36,9 +36,9 @@ void add_addresses(const exchange& request, net::response& answer);
 void refuse_while_draining(const exchange& request, std::string_view what);
 
 /// Throws problem forbidden for a name under which this gateway keeps a copy.
-void refuse_mirrored(const services& here, std::string_view stream);
+void refuse_mirrored(const shard_services& shard, std::string_view stream);
 
-/// Waits for the request's body, at most `bytes_max`; it is in request.connection->body() then.
+/// Waits for the request's body, at most `bytes_max`; it is in request.http->body() then.
 /// Throws problem, before anything is read if the length is announced.
 boost::asio::awaitable<void> read_body(exchange& request, std::size_t bytes_max);
 

@@ -10,8 +10,11 @@ namespace streamld::api {
 /// The address, as net::client_key makes it one.
 [[nodiscard]] std::uint64_t client_of(const exchange& request);
 
+/// Call it before the response starts, because that frees the request.
+[[nodiscard]] live_client live_client_of(const exchange& request, transport by);
+
 /// Counts one publish, where there is a limit. Throws problem if it comes too early.
-void meter_publish(services& here, const access& rights, std::uint64_t client);
+void meter_publish(shard_services& shard, const access& rights, std::uint64_t client);
 void meter_publish(const exchange& request);
 
 } // namespace streamld::api

@@ -56,7 +56,7 @@ std::optional<std::string> find_cookie(const exchange& request, std::string_view
 /// Browsers add cookies to the requests of any site. Which one has asked, they say themselves: in
 /// Origin, which they leave out where a page reads from its own server, or else in Sec-Fetch-Site.
 bool is_asked_by_friend(const exchange& request) {
-    const auto& listed = request.here.limits.allowed_origins;
+    const auto& listed = request.shard.settings.allowed_origins;
     switch (request.asked_by) {
     case auth::origin_verdict::same_origin:
         return true;
@@ -73,7 +73,7 @@ bool is_asked_by_friend(const exchange& request) {
 
 /// Returns why the user header cannot be trusted, or nothing.
 std::string_view distrust_of_user_header(const exchange& request) {
-    if (!request.here.limits.trusted_proxies.contains(request.from))
+    if (!request.shard.settings.trusted_proxies.contains(request.from))
         return "--user-header was ignored, because the connection is not from a --trusted-proxy";
     // Through DNS rebinding, a web page could send the header from a trusted address.
     if (!has_allowed_host(request))
@@ -87,7 +87,7 @@ std::string_view distrust_of_user_header(const exchange& request) {
 /// What applies to a request without a token or ticket.
 credential find_ambient_credential(const exchange& request) {
     using place = credential::place;
-    const settings& limits = request.here.limits;
+    const settings& limits = request.shard.settings;
     credential found;
     if (auto cookie = find_cookie(request, limits.token_cookie)) {
         if (is_asked_by_friend(request)) return {place::cookie, std::move(*cookie)};
@@ -112,7 +112,7 @@ credential find_ambient_credential(const exchange& request) {
 } // namespace
 
 bool has_allowed_host(const exchange& request) {
-    return auth::is_host_allowed(request.header("Host"), request.here.limits.access_rules());
+    return auth::is_host_allowed(request.header("Host"), request.shard.settings.access_rules());
 }
 
 std::optional<std::string> find_in_query(std::string_view query, std::string_view name) {
@@ -154,7 +154,7 @@ bool is_for_one_caller(const exchange& request) {
         const auto name = percent_decode(take_part(pair, '='), true);
         if (name == "access_token" || name == "ticket") return true;
     }
-    const settings& limits = request.here.limits;
+    const settings& limits = request.shard.settings;
     return find_cookie(request, limits.token_cookie) ||
            (!limits.user_header.empty() && request.header(limits.user_header));
 }

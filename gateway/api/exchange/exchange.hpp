@@ -1,105 +1,34 @@
 #pragma once
-// exchange/ has what handlers get and give, for all rooms of api/: the request, its rights and
-// parameters, problems, the parts that answers share.
-//
-// One request being answered: what a handler gets. Lives on the session's coroutine while the
-// handler runs; everything in it is the shard's. Handlers are rows of api/routes.cpp.
+// The argument of every handler: one request, its client's rights, and the gateway's services. It
+// lives on the session's coroutine while the handler runs. api/routes.cpp lists the handlers.
 
 #include "api/exchange/access.hpp"
 #include "api/http/negotiation.hpp"
 #include "api/http/parameters.hpp"
-#include "api/services/open_connections.hpp"
-#include "api/services/settings.hpp"
-#include "api/services/shared_limits.hpp"
-#include "auth/authenticator.hpp"
+#include "api/services/services.hpp"
 #include "auth/origin.hpp"
-#include "auth/tickets.hpp"
-#include "base/nursery.hpp"
-#include "base/watchdog.hpp"
-#include "hub/fanout.hpp"
-#include "hub/hub.hpp"
-#include "hub/publisher.hpp"
-#include "metrics/probes.hpp"
-#include "net/http_connection.hpp"
-#include "store/engine.hpp"
+#include "net/http_stream.hpp"
 
-#include <boost/asio/awaitable.hpp>
 #include <boost/container/small_vector.hpp>
 
-#include <atomic>
-#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
-namespace streamld::mirror {
-class status;
-}
-
-namespace streamld::retention {
-class rule_book;
-}
-
-namespace streamld::schemas {
-class schema_book;
-}
-
 namespace streamld::api {
-
-class client_log;
-class live_readers;
-class store_sampler;
-class watched_streams;
-struct listed_reader;
-struct reader_query;
-
-namespace durable {
-class append_lines;
-}
-
-/// What a shard lends to its sessions; all of it outlives them.
-struct services {
-    store::engine& engine;
-    hub& shard_hub;
-    fanout& all_shards;
-    publisher& publishes;
-    probes& shard_probes;
-    turn& shard_turn;
-    watchdog& shard_watchdog;
-    open_connections& connections;
-    auth::authenticator& who;           // All shards'.
-    schemas::schema_book& schema_rules; // All shards'.
-    auth::tickets& tickets;             // All shards'.
-    nursery& sessions;
-    client_log& clients;
-    live_readers& readers;
-    watched_streams& watched;             // All shards'.
-    store_sampler& sampler;               // All shards'.
-    durable::append_lines& appends;       // All shards'.
-    retention::rule_book& rules;          // All shards'.
-    const settings& limits;               // May change between two turns of the shard.
-    shared_limits& shared;                // All shards'.
-    const std::atomic<bool>& is_leaving;  // SIGTERM came: load balancers are told to look away.
-    const std::atomic<bool>& is_draining; // Nothing new is begun.
-    std::function<std::string()> metrics_text; // Renders /metrics.
-    // How many readers a stream has, over all shards.
-    std::function<boost::asio::awaitable<std::size_t>(std::string)> subscriptions_of;
-    // Who reads, over all shards.
-    std::function<boost::asio::awaitable<std::vector<listed_reader>>(reader_query)> list_readers;
-    const mirror::status* mirroring = nullptr; // Null: this gateway is no mirror.
-};
 
 /// A path's variable segments, percent-decoded once: {s}, then {c} or {n}.
 using path_names = boost::container::small_vector<std::string, 2>;
 
 struct exchange {
-    services& here;
-    std::unique_ptr<net::http_connection>& connection; // Null once a stream or WebSocket has it.
-    const std::string& local_address; // "127.0.0.1:8080", for requests without Host.
-    std::string_view method = {};     // "GET" for HEAD too; `is_head` tells.
-    std::string_view pattern = {};    // The row's: "/streams/{s}/events".
+    shard_services& shard;
+    std::unique_ptr<net::http_stream>& http; // Null once an SSE or WebSocket session owns it.
+    const std::string& local_address;        // "127.0.0.1:8080", for requests without Host.
+    shared_services& shared = shard.shared;
+    std::string_view method = {};  // "GET" for HEAD too; `is_head` tells.
+    std::string_view pattern = {}; // The row's: "/streams/{s}/events".
     bool is_head = false;
     bool is_surplus = false; // Of a connection beyond --max-connections.
     net::peer from = {};     // Who has connected; client() is who asks.
@@ -119,21 +48,20 @@ struct exchange {
     // CORS; for every answer to this request.
     std::vector<std::pair<std::string, std::string>> common_headers = {};
 
-    /// The session does this for answers that are returned; a handler that begins a stream does it
-    /// for the stream's head.
-    /// Links that begin at the root lead there also from behind a path prefix.
-    void dress(net::response& head) const;
+    /// Adds common_headers, and puts the proxy's path prefix before the links. The session calls it
+    /// for returned responses; a handler calls it before it streams a response.
+    void add_common_headers(net::response& head) const;
 
     /// An event stream that fails for a reason that will pass is not told so with a status.
     [[nodiscard]] bool is_event_stream() const noexcept {
         return accepted == representation::event_stream;
     }
 
-    [[nodiscard]] const net::request& request() const noexcept { return connection->current(); }
+    [[nodiscard]] const net::request& request() const noexcept { return http->current(); }
 
     /// The target without its query, still encoded.
     [[nodiscard]] std::string_view path() const noexcept {
-        const auto target = connection->current().target;
+        const auto target = http->current().target;
         return target.substr(0, target.find('?'));
     }
 
@@ -147,17 +75,17 @@ struct exchange {
 
     /// What stands behind the `?` of the target, still encoded.
     [[nodiscard]] std::string_view raw_query() const noexcept {
-        const auto target = connection->current().target;
+        const auto target = http->current().target;
         const auto mark = target.find('?');
         return mark == std::string_view::npos ? std::string_view{} : target.substr(mark + 1);
     }
 
     [[nodiscard]] std::optional<std::string_view> header(std::string_view name) const noexcept {
-        return connection->current().find(name);
+        return http->current().find(name);
     }
 
     [[nodiscard]] store::deadline_t deadline() const {
-        return std::chrono::steady_clock::now() + here.limits.store_timeout;
+        return std::chrono::steady_clock::now() + shard.settings.store_timeout;
     }
 };
 

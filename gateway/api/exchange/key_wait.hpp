@@ -20,6 +20,6 @@ struct keys_pending : std::exception {
 };
 
 /// Returns when the fetch has finished, or after three seconds.
-boost::asio::awaitable<void> wait_for_keys(services& shard, auth::pending_fetch fetch);
+boost::asio::awaitable<void> wait_for_keys(shard_services& shard, auth::pending_fetch fetch);
 
 } // namespace streamld::api

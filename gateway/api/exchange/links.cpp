@@ -43,15 +43,15 @@ void keep_from_shared_caches(std::string& headers) {
 } // namespace
 
 net::peer exchange::client() const {
-    const auto& trusted = here.limits.trusted_proxies;
+    const auto& trusted = shard.settings.trusted_proxies;
     return trusted.contains(from) ? net::read_forwarding(request(), from, trusted).client : from;
 }
 
 std::string exchange::host_url() const {
-    if (!here.limits.public_url.empty()) return here.limits.public_url;
-    const auto said = net::read_forwarding(request(), from, here.limits.trusted_proxies);
+    if (!shard.settings.public_url.empty()) return shard.settings.public_url;
+    const auto said = net::read_forwarding(request(), from, shard.settings.trusted_proxies);
     const auto host = header("Host").value_or(std::string_view{});
-    std::string url = connection->is_secure() ? "https" : "http";
+    std::string url = http->is_secure() ? "https" : "http";
     if (!said.scheme.empty()) url = said.scheme;
     url += "://";
     if (!said.host.empty())
@@ -61,11 +61,11 @@ std::string exchange::host_url() const {
     return url + said.prefix;
 }
 
-void exchange::dress(net::response& head) const {
+void exchange::add_common_headers(net::response& head) const {
     for (const auto& [name, value] : common_headers)
         head.set(name, value);
     if (is_for_one_caller) keep_from_shared_caches(head.headers);
-    const auto& limits = here.limits;
+    const auto& limits = shard.settings;
     // Without either, the server is at the root of its host, where the links lead already.
     if (!has_path(limits.public_url) &&
         !(limits.public_url.empty() && limits.trusted_proxies.contains(from)))

@@ -25,7 +25,7 @@ bool has_no_content(std::string_view body) {
 boost::asio::awaitable<void> require_empty_body(exchange& request, std::string_view advice) {
     try {
         co_await read_body(request, empty_body_bytes_max);
-        if (has_no_content(request.connection->body())) co_return;
+        if (has_no_content(request.http->body())) co_return;
     } catch (const problem& failure) {
         // A 413 would suggest that a smaller body is accepted.
         if (failure.which() != kind::payload_too_large) throw;

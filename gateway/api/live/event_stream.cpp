@@ -3,7 +3,7 @@
 // Server-sent events (docs/reference/sse.md): one stream, or several on one response.
 
 #include "api/exchange/answers.hpp"
-#include "api/exchange/client_log.hpp"
+#include "api/exchange/client.hpp"
 #include "api/exchange/streaming.hpp"
 #include "api/live/event_stream_start.hpp"
 #include "api/read/event_stream_session.hpp"
@@ -54,7 +54,7 @@ answer_event_stream(exchange& request, std::vector<std::string> streams, bool is
     const event_stream_start start = read_event_stream_start(request, streams, is_multiple);
     for (const subscribe_request& asked : start.requests)
         request.rights.require_consumer(asked.stream, asked.start.consumer);
-    hub& shard_hub = request.here.shard_hub;
+    hub& shard_hub = request.shard.hub;
     std::vector<opening> openings;
     for (const subscribe_request& asked : start.requests) {
         opening found = co_await open_subscription(shard_hub, asked, start.format(is_multiple));
@@ -67,19 +67,15 @@ answer_event_stream(exchange& request, std::vector<std::string> streams, bool is
 
     sse_options options = start.options(is_multiple);
     options.is_snapshot_trimmed = std::ranges::any_of(openings, &opening::is_snapshot_trimmed);
-    options.heartbeat = request.here.limits.heartbeat;
+    options.heartbeat = request.shard.settings.heartbeat;
     live_client who = live_client_of(request, transport::sse);
     net::response head = head_of(request);
-    request.dress(head);
+    request.add_common_headers(head);
     auto session = std::make_unique<event_stream_session>(
-        request.here,
-        std::move(request.connection),
-        options,
-        std::move(request.rights),
-        std::move(who)
+        request.shard, std::move(request.http), options, std::move(request.rights), std::move(who)
     );
     session->begin(head, start.requests, std::move(openings));
-    request.here.sessions.keep("event stream", std::move(session));
+    request.shard.sessions.keep("event stream", std::move(session));
     co_return std::nullopt;
 }
 

@@ -133,8 +133,8 @@ fetch_page(exchange& request, const subscribe_request& asked, cursor reader, std
     wanted.bytes_max = page_bytes_max;
     wanted.key = asked.key;
     wanted.includes_kept = reader.reads_table();
-    if (reader.is_among_latest()) return request.here.shard_hub.read_latest(std::move(wanted));
-    return request.here.engine.read(std::move(wanted), request.deadline());
+    if (reader.is_among_latest()) return request.shard.hub.read_latest(std::move(wanted));
+    return request.shared.engine.read(std::move(wanted), request.deadline());
 }
 
 bool is_gap_reported(const cursor& reader, const store::stream_bounds& bounds, wire_format format) {
@@ -236,12 +236,12 @@ answer_t follow_streams(exchange& request) {
             kind::invalid_parameter,
             "`stream` is missing; specify one or more streams, or a pattern with `match`"
         );
-    if (streams.size() > request.here.limits.subscriptions_per_connection_max) {
-        request.here.shard_probes.refused(limit::subscriptions);
+    if (streams.size() > request.shard.settings.subscriptions_per_connection_max) {
+        request.shard.counters.refused(limit::subscriptions);
         throw problem(
             kind::invalid_parameter,
             "too many streams; a connection can subscribe to at most " +
-                std::to_string(request.here.limits.subscriptions_per_connection_max)
+                std::to_string(request.shard.settings.subscriptions_per_connection_max)
         );
     }
     const bool is_multiple = streams.size() > 1;

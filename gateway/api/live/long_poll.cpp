@@ -2,7 +2,7 @@
 // events.
 
 #include "api/exchange/access_watch.hpp"
-#include "api/exchange/client_log.hpp"
+#include "api/exchange/client.hpp"
 #include "api/exchange/streaming.hpp"
 #include "api/http/problem.hpp"
 #include "api/read/gap_answer.hpp"
@@ -76,7 +76,7 @@ answer_t answer_long_poll(exchange& request, std::string stream, wire_format for
     const subscribe_request asked =
         read_subscribe_request(std::move(stream), request.query, store::start_kind::live);
     const std::size_t limit = page_limit(request.query);
-    opening found = co_await open_subscription(request.here.shard_hub, asked, format);
+    opening found = co_await open_subscription(request.shard.hub, asked, format);
     if (found.gap) co_return gap_answer(*found.gap, format.is_jsonld);
     const beginning start{found};
     const live_client who = live_client_of(request, transport::longpoll);
@@ -86,18 +86,18 @@ answer_t answer_long_poll(exchange& request, std::string stream, wire_format for
     options.epoch = asked.epoch;
     options.is_page = true;
     options.by = transport::longpoll;
-    subscription reader{request.here.shard_hub, std::move(found), page, std::move(options)};
-    const live_readers::entry listed{request.here.readers, who, reader, asked.start.consumer};
+    subscription reader{request.shard.hub, std::move(found), page, std::move(options)};
+    const live_readers::entry listed{request.shard.readers, who, reader, asked.start.consumer};
     const auto until = std::chrono::steady_clock::now() + wait;
     const watchdog::member alarm{
-        request.here.shard_watchdog, [&reader, &page, until](watchdog::clock::time_point now) {
+        request.shard.watchdog, [&reader, &page, until](watchdog::clock::time_point now) {
             const auto end = page.is_waiting() ? until : until + page_reading_max;
             if (now >= end) reader.stop(ending::finished);
         }};
     const access_watch guard{
-        request.here.shard_watchdog, request.rights, [&reader](ending over) { reader.stop(over); }};
+        request.shard.watchdog, request.rights, [&reader](ending over) { reader.stop(over); }};
     const ending why = co_await reader.run();
-    request.here.clients.ended(who, why, {{asked.stream, reader.position()}});
+    request.shard.client_log.ended(who, why, {{asked.stream, reader.position()}});
     request.rights.require_current();
     if (why == ending::store_failed)
         throw problem(
@@ -108,11 +108,11 @@ answer_t answer_long_poll(exchange& request, std::string stream, wire_format for
     const bool is_at_head = page.count() > 0 && page.last() >= bounds.head;
     if (!bounds.exists) {
         // It did not when the wait began; the events alone do not tell the epoch.
-        bounds = co_await request.here.shard_hub.look(asked.stream);
+        bounds = co_await request.shard.hub.look(asked.stream);
     } else if (is_at_head && !bounds.is_closed) {
-        bounds = co_await look_for_end(request.here.shard_hub, asked.stream, std::move(bounds));
+        bounds = co_await look_for_end(request.shard.hub, asked.stream, std::move(bounds));
     }
-    if (start.is_at_end) co_await request.here.shard_hub.pause(pause_at_end);
+    if (start.is_at_end) co_await request.shard.hub.pause(pause_at_end);
     page_facts facts = facts_of(page, std::move(bounds), asked, start);
     facts.limit = limit;
     facts.format = format;

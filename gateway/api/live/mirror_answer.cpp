@@ -17,28 +17,30 @@ namespace {
 constexpr std::size_t question_bytes_max = std::size_t{1} << 20;
 
 boost::asio::awaitable<mirror::answer> wait_for_news(exchange& request, mirror::question asked) {
-    services& here = request.here;
+    shard_services& shard = request.shard;
     const auto until = watchdog::clock::now() + asked.wait;
     const auto progress = [&] {
-        return here.mirroring != nullptr ? here.mirroring->progress_for(asked.patterns)
-                                         : mirror::progress::current;
+        return shard.shared.mirroring != nullptr
+                   ? shard.shared.mirroring->progress_for(asked.patterns)
+                   : mirror::progress::current;
     };
     const auto is_over = [&] {
-        return watchdog::clock::now() >= until || here.is_draining || request.rights.over() ||
+        return watchdog::clock::now() >= until || shard.shared.is_draining ||
+               request.rights.over() ||
                (asked.known_progress && asked.known_progress != progress());
     };
-    wakeup news(here.shard_turn);
+    wakeup news(shard.turn);
     std::list<journal_watch> watches;
     for (const std::string& pattern : asked.patterns)
-        watches.emplace_back(here.shard_hub.feeds(), name_pattern::of(pattern).prefix, news);
-    const watchdog::member alarm{here.shard_watchdog, [&](watchdog::clock::time_point) {
+        watches.emplace_back(shard.feeds, name_pattern::of(pattern).prefix, news);
+    const watchdog::member alarm{shard.watchdog, [&](watchdog::clock::time_point) {
                                      if (is_over()) news.notify();
                                  }};
     const auto may_read = [&](std::string_view stream) {
         return request.rights.may(auth::right::subscribe, stream);
     };
     for (;;) {
-        const mirror::source from{here.engine, may_read, request.deadline()};
+        const mirror::source from{shard.shared.engine, may_read, request.deadline()};
         const mirror::progress before = progress(); // The answer has at least that much.
         mirror::answer given = co_await mirror::find_answer(from, asked);
         given.upstream = before;
@@ -55,7 +57,7 @@ boost::asio::awaitable<mirror::answer> wait_for_news(exchange& request, mirror::
 
 answer_t answer_mirror(exchange& request) {
     co_await read_body(request, question_bytes_max);
-    auto asked = mirror::parse_question(request.connection->body());
+    auto asked = mirror::parse_question(request.http->body());
     if (!asked)
         throw problem(
             kind::invalid_payload,
@@ -63,7 +65,7 @@ answer_t answer_mirror(exchange& request) {
         );
     mirror::answer given = co_await wait_for_news(request, std::move(*asked));
     request.rights.require_current();
-    if (request.here.mirroring != nullptr) given.hops = request.here.mirroring->hops();
+    if (request.shared.mirroring != nullptr) given.hops = request.shared.mirroring->hops();
 
     net::response answer;
     answer.set("Content-Type", mirror::answer_type);

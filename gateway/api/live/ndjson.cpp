@@ -1,7 +1,7 @@
 // A whole range as NDJSON: one EventEnvelope a line, chunked, so that a cut is visible.
 
 #include "api/exchange/access_watch.hpp"
-#include "api/exchange/client_log.hpp"
+#include "api/exchange/client.hpp"
 #include "api/exchange/streaming.hpp"
 #include "api/http/problem.hpp"
 #include "api/read/gap_answer.hpp"
@@ -53,25 +53,25 @@ answer_t answer_ndjson(exchange& request, std::string stream) {
     format.is_payload_alone = form != nullptr && *form == "payload";
     format.is_cloud_event = form != nullptr && *form == "cloudevents";
     opening found =
-        request.here.shard_hub.open_at(asked.stream, start.after, std::move(start.bounds), format);
+        request.shard.hub.open_at(asked.stream, start.after, std::move(start.bounds), format);
     found.latest_through = start.latest_through;
     const live_client who = live_client_of(request, transport::ndjson);
-    ndjson_sink lines{request.connection->out(), limit};
+    ndjson_sink lines{request.http->out(), limit};
     subscription_options options;
     options.key = asked.key;
     options.through = found.bounds.head;
     options.is_read = true;
     options.by = transport::ndjson;
-    subscription reader{request.here.shard_hub, std::move(found), lines, std::move(options)};
-    const live_readers::entry listed{request.here.readers, who, reader, asked.start.consumer};
+    subscription reader{request.shard.hub, std::move(found), lines, std::move(options)};
+    const live_readers::entry listed{request.shard.readers, who, reader, asked.start.consumer};
     net::response head = ndjson_head();
-    request.dress(head);
-    request.connection->begin_stream(std::move(head), true);
+    request.add_common_headers(head);
+    request.http->begin_stream(std::move(head), true);
     const access_watch guard{
-        request.here.shard_watchdog, request.rights, [&reader](ending over) { reader.stop(over); }};
+        request.shard.watchdog, request.rights, [&reader](ending over) { reader.stop(over); }};
     const ending why = co_await reader.run();
-    request.here.clients.ended(who, why, {{asked.stream, reader.position()}});
-    co_await end_ndjson(*request.connection, why);
+    request.shard.client_log.ended(who, why, {{asked.stream, reader.position()}});
+    co_await end_ndjson(*request.http, why);
     co_return std::nullopt;
 }
 

@@ -1,6 +1,7 @@
 // The streams of a pattern as server-sent events (docs/reference/patterns.md).
 
 #include "api/exchange/answers.hpp"
+#include "api/exchange/client.hpp"
 #include "api/exchange/streaming.hpp"
 #include "api/live/event_stream_start.hpp"
 #include "api/live/pattern_start.hpp"
@@ -25,15 +26,13 @@ public:
         pattern_opening found,
         const sse_options& options
     )
-        : clients_(request.here.clients), who_(live_client_of(request, transport::sse)),
-          connection_(std::move(request.connection)), entry_(request.here.connections, connection_),
-          options_(options), silence_max_(longest_silence(options, request.here.shard_watchdog)),
+        : clients_(request.shard.client_log), who_(live_client_of(request, transport::sse)),
+          connection_(std::move(request.http)), options_(options),
+          silence_max_(longest_silence(options, request.shard.watchdog)),
           to_(connection_->out(), found.feed->key, options),
-          from_(request.here.shard_hub, std::move(found), to_, pattern_options_of(asked, who_)),
-          listed_(request.here.readers, who_, from_), rights_(std::move(request.rights)),
-          watch_(request.here.shard_watchdog, [this](watchdog::clock::time_point now) {
-              look(now);
-          }) {}
+          from_(request.shard.hub, std::move(found), to_, pattern_options_of(asked, who_)),
+          listed_(request.shard.readers, who_, from_), rights_(std::move(request.rights)),
+          watch_(request.shard.watchdog, [this](watchdog::clock::time_point now) { look(now); }) {}
 
     void begin(const net::response& head) {
         connection_->begin_stream(head, false);
@@ -65,7 +64,7 @@ public:
 private:
     void look(watchdog::clock::time_point now) {
         if (const auto why = rights_.why_disconnect()) return from_.stop(*why);
-        net::outbox& out = connection_->out();
+        net::stream_writer& out = connection_->out();
         if (has_ended_ || !out.is_ready() || now - out.last_push() < silence_max_) return;
         out.push_copy(options_.has_heartbeat_event ? heartbeat_event(options_.is_jsonld) : ":\n");
         from_.ask_for_position();
@@ -73,8 +72,7 @@ private:
 
     client_log& clients_;
     live_client who_;
-    std::unique_ptr<net::http_connection> connection_;
-    open_connections::entry entry_;
+    std::unique_ptr<net::http_stream> connection_;
     sse_options options_;
     std::chrono::milliseconds silence_max_;
     pattern_sse_sink to_;
@@ -95,7 +93,7 @@ answer_t answer_pattern_event_stream(exchange& request) {
     if (const std::string id = last_event_id(request); !id.empty())
         asked.pattern->after = read_position("Last-Event-ID", id);
     const wire_format format = start.format(true);
-    pattern_opening found = co_await open_pattern(request.here.shard_hub, asked, format);
+    pattern_opening found = co_await open_pattern(request.shard, asked, format);
 
     net::response head = event_stream_head();
     add_addresses(request, head);
@@ -112,12 +110,12 @@ answer_t answer_pattern_event_stream(exchange& request) {
     if (request.is_head) co_return head;
 
     request.rights.take_seat();
-    request.dress(head);
+    request.add_common_headers(head);
     sse_options options = start.options(true);
-    options.heartbeat = request.here.limits.heartbeat;
+    options.heartbeat = request.shard.settings.heartbeat;
     auto session = std::make_unique<pattern_session>(request, asked, std::move(found), options);
     session->begin(head);
-    request.here.sessions.keep("event stream of a pattern", std::move(session));
+    request.shard.sessions.keep("event stream of a pattern", std::move(session));
     co_return std::nullopt;
 }
 

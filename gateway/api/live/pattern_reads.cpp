@@ -2,6 +2,7 @@
 
 #include "api/exchange/access_watch.hpp"
 #include "api/exchange/answers.hpp"
+#include "api/exchange/client.hpp"
 #include "api/exchange/streaming.hpp"
 #include "api/http/problem.hpp"
 #include "api/live/pattern_start.hpp"
@@ -54,11 +55,11 @@ net::response pattern_page_response(
 /// All three outlive the call.
 boost::asio::awaitable<ending>
 run_listed(exchange& request, const live_client& who, pattern_subscription& reader) {
-    const live_readers::entry listed{request.here.readers, who, reader};
+    const live_readers::entry listed{request.shard.readers, who, reader};
     const access_watch guard{
-        request.here.shard_watchdog, request.rights, [&reader](ending over) { reader.stop(over); }};
+        request.shard.watchdog, request.rights, [&reader](ending over) { reader.stop(over); }};
     const ending why = co_await reader.run();
-    request.here.clients.ended(who, why, {place_of(reader)});
+    request.shard.client_log.ended(who, why, {place_of(reader)});
     co_return why;
 }
 
@@ -71,7 +72,7 @@ answer_t answer_pattern_page(exchange& request, wire_format format) {
     subscribe_request asked = read_pattern_subscription(request.query);
     if (!waits && !asked.pattern->after) asked.pattern->after.emplace();
     pattern_page_sink page{page_limit(request.query), page_bytes_max, format.is_cloud_event};
-    pattern_opening found = co_await open_pattern(request.here.shard_hub, asked, format);
+    pattern_opening found = co_await open_pattern(request.shard, asked, format);
     if (found.verdict != store::verdict::resolvable)
         co_return gap_answer(*asked.pattern, found.verdict, format.is_jsonld);
 
@@ -79,9 +80,9 @@ answer_t answer_pattern_page(exchange& request, wire_format format) {
     const auto extent = waits ? pattern_extent::first_items : pattern_extent::to_the_head;
     const journal_place start = found.from.place;
     pattern_subscription reader{
-        request.here.shard_hub, std::move(found), page, pattern_options_of(asked, who, extent)};
+        request.shard.hub, std::move(found), page, pattern_options_of(asked, who, extent)};
     const watchdog::member alarm{
-        request.here.shard_watchdog, [&reader, start, until](watchdog::clock::time_point now) {
+        request.shard.watchdog, [&reader, start, until](watchdog::clock::time_point now) {
             // However slow the store is, a page gets somewhere.
             const bool has_read_enough =
                 now >= until + page_reading_max && reader.position().place > start;
@@ -103,7 +104,7 @@ answer_t answer_pattern_ndjson(exchange& request) {
     subscribe_request asked = read_pattern_subscription(request.query);
     if (!asked.pattern->after) asked.pattern->after.emplace();
     const wire_format format{framing::line};
-    pattern_opening found = co_await open_pattern(request.here.shard_hub, asked, format);
+    pattern_opening found = co_await open_pattern(request.shard, asked, format);
     if (found.verdict != store::verdict::resolvable)
         co_return gap_answer(*asked.pattern, found.verdict, false);
 
@@ -111,17 +112,17 @@ answer_t answer_pattern_ndjson(exchange& request) {
     const journal_position next{found.from.epoch, found.head, 0, found.from.origins};
     head.set("Link", link_behind(request.query, next, format));
     if (request.is_head) co_return head;
-    request.dress(head);
+    request.add_common_headers(head);
     const live_client who = live_client_of(request, transport::ndjson);
-    request.connection->begin_stream(head, true);
-    pattern_outbox_sink lines{request.connection->out()};
+    request.http->begin_stream(head, true);
+    pattern_outbox_sink lines{request.http->out()};
     pattern_subscription reader{
-        request.here.shard_hub,
+        request.shard.hub,
         std::move(found),
         lines,
         pattern_options_of(asked, who, pattern_extent::to_the_head)};
     const ending why = co_await run_listed(request, who, reader);
-    co_await end_ndjson(*request.connection, why);
+    co_await end_ndjson(*request.http, why);
     co_return std::nullopt;
 }
 

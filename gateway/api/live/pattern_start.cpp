@@ -5,8 +5,8 @@
 namespace streamld::api {
 
 boost::asio::awaitable<pattern_opening>
-open_pattern(hub& shard_hub, const subscribe_request& asked, wire_format format) {
-    return shard_hub.feeds().open({asked.pattern->names, format}, asked.pattern->after);
+open_pattern(shard_services& shard, const subscribe_request& asked, wire_format format) {
+    return shard.feeds.open({asked.pattern->names, format}, asked.pattern->after);
 }
 
 pattern_options

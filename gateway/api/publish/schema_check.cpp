@@ -34,14 +34,16 @@ problem violation_of(
 } // namespace
 
 std::unique_ptr<problem> judge_by_schema(
-    services& here, const store::append_request& publish, std::span<const std::size_t> last_lines
+    shard_services& shard,
+    const store::append_request& publish,
+    std::span<const std::size_t> last_lines
 ) {
-    if (!here.schema_rules.may_have_any()) return nullptr;
-    const auto held = here.schema_rules.schema_for(publish.stream);
+    if (!shard.shared.schema_rules.may_have_any()) return nullptr;
+    const auto held = shard.shared.schema_rules.schema_for(publish.stream);
     if (!held) return nullptr;
     const auto found = held->check(publish);
     if (found.events == 0) return nullptr;
-    here.schema_rules.misfits(held->rule.is_enforced) += found.events;
+    shard.shared.schema_rules.misfits(held->rule.is_enforced) += found.events;
     if (!held->rule.is_enforced) return nullptr;
     if (held->usable) return std::make_unique<problem>(violation_of(found, publish, last_lines));
     // The fault is not the publisher's, who should keep the event.
@@ -52,15 +54,15 @@ std::unique_ptr<problem> judge_by_schema(
 }
 
 boost::asio::awaitable<store::append_outcome>
-replay_or_refuse(services& here, store::append_request& publish, const problem& refusal) {
+replay_or_refuse(shard_services& shard, store::append_request& publish, const problem& refusal) {
     if (publish.idempotency_key.empty()) {
-        here.shard_probes.publish_refused();
+        shard.counters.publish_refused();
         throw refusal;
     }
     // A store knows a repeat before it compares heads, and no event can follow this head.
     publish.expected_head = store::offset_max;
     try {
-        const auto earlier = co_await here.publishes.publish(std::move(publish));
+        const auto earlier = co_await shard.publisher.publish(std::move(publish));
         co_return earlier;
     } catch (const store::error& fault) {
         if (fault.which() != store::errc::precondition) throw;

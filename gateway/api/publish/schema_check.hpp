@@ -10,7 +10,7 @@ namespace streamld::api {
 
 /// Null if it may be stored. `last_lines`: see publication. Throws store::error.
 [[nodiscard]] std::unique_ptr<problem> judge_by_schema(
-    services& here,
+    shard_services& shard,
     const store::append_request& publish,
     std::span<const std::size_t> last_lines = {}
 );
@@ -18,6 +18,6 @@ namespace streamld::api {
 /// The first answer again, if this publish was stored before the schema came: its sender must not
 /// believe that it was not. Else throws `refusal`, or store::error.
 boost::asio::awaitable<store::append_outcome>
-replay_or_refuse(services& here, store::append_request& publish, const problem& refusal);
+replay_or_refuse(shard_services& shard, store::append_request& publish, const problem& refusal);
 
 } // namespace streamld::api

@@ -59,7 +59,7 @@ read_field(const exchange& request, std::string_view body, const auth::webhook_f
 } // namespace
 
 std::shared_ptr<const auth::webhook_secrets> find_webhook(const exchange& request) {
-    const auto& known = request.here.limits.webhooks;
+    const auto& known = request.shard.settings.webhooks;
     if (!known) return nullptr;
     const bool is_one = std::any_of(known->begin(), known->end(), [&](const auto& secret) {
         return may_have_signed(secret, request);

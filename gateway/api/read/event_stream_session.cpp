@@ -58,23 +58,20 @@ private:
 };
 
 event_stream_session::event_stream_session(
-    services& here,
-    std::unique_ptr<net::http_connection> connection,
+    shard_services& shard,
+    std::unique_ptr<net::http_stream> connection,
     const sse_options& options,
     access rights,
     live_client who
 )
-    : hub_(here.shard_hub), clients_(here.clients), all_readers_(here.readers),
+    : hub_(shard.hub), clients_(shard.client_log), all_readers_(shard.readers),
       who_(std::move(who)), connection_(std::move(connection)),
-      entry_(here.connections, connection_), response_(*connection_, here.shard_watchdog, options),
-      streams_(here.shard_turn, log::failed_jobs_of("api")), reader_ended_(here.shard_turn) {
+      response_(*connection_, shard.watchdog, options),
+      streams_(shard.turn, log::failed_jobs_of("api")), reader_ended_(shard.turn) {
     if (options.has_disconnect_event) connection_->on_stall([this] { end(ending::stuck); });
-    if (here.who.is_open()) return;
+    if (shard.shared.authenticator.is_open()) return;
     watch_ = std::make_unique<access_watch>(
-        here.shard_watchdog,
-        std::move(rights),
-        [this](ending why) { end(why); },
-        &access::why_disconnect
+        shard.watchdog, std::move(rights), [this](ending why) { end(why); }, &access::why_disconnect
     );
 }
 

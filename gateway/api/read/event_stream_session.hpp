@@ -4,7 +4,6 @@
 // Lives in the shard's nursery, its readers in its own. Single thread.
 
 #include "api/exchange/access_watch.hpp"
-#include "api/exchange/client_log.hpp"
 #include "api/exchange/exchange.hpp"
 #include "api/read/subscribe_request.hpp"
 #include "api/services/live_readers.hpp"
@@ -22,8 +21,8 @@ namespace streamld::api {
 class event_stream_session final : public resident {
 public:
     event_stream_session(
-        services& here,
-        std::unique_ptr<net::http_connection> connection,
+        shard_services& shard,
+        std::unique_ptr<net::http_stream> connection,
         const sse_options& options,
         access rights,
         live_client who
@@ -55,8 +54,7 @@ private:
     client_log& clients_;
     live_readers& all_readers_;
     live_client who_;
-    std::unique_ptr<net::http_connection> connection_;
-    open_connections::entry entry_;
+    std::unique_ptr<net::http_stream> connection_;
     sse_response response_;
     std::vector<reader*> readers_; // The nursery's.
     std::size_t open_streams_ = 0; // Whose end was not told.

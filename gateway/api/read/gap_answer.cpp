@@ -29,7 +29,7 @@ net::response refuse_trimmed(
     const store::stream_bounds& bounds,
     bool is_jsonld
 ) {
-    request.here.shard_probes.gap_told(gap_reason::trimmed);
+    request.shard.counters.gap_told(gap_reason::trimmed);
     return gap_answer(gap_signal{stream, store::verdict::trimmed, bounds}, is_jsonld);
 }
 
@@ -41,7 +41,7 @@ std::optional<net::response> refuse_foreign_epoch(
 ) {
     if (asked.epoch.empty() || asked.epoch == bounds.epoch) return std::nullopt;
     const gap_signal gap{asked.stream, store::verdict::foreign, bounds};
-    request.here.shard_probes.gap_told(reason_of(gap));
+    request.shard.counters.gap_told(reason_of(gap));
     return gap_answer(gap, is_jsonld);
 }
 

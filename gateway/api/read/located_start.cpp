@@ -8,7 +8,7 @@ namespace streamld::api {
 
 boost::asio::awaitable<located_start>
 locate_start(exchange& request, const subscribe_request& asked) {
-    store::engine& engine = request.here.engine;
+    store::engine& engine = request.shared.engine;
     if (asked.is_from_latest()) {
         const auto table =
             co_await locate_table(engine, asked.stream, asked.key, request.deadline());

@@ -3,7 +3,7 @@
 // costs a subscription nothing while it delivers: whoever asks reads what it holds, on its own
 // loop, a few at a time. Single thread; outlives every session.
 
-#include "api/exchange/client_log.hpp"
+#include "api/services/client_log.hpp"
 #include "auth/grant.hpp"
 #include "hub/stream_subscription.hpp"
 

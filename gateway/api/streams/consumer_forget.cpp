@@ -12,7 +12,7 @@ namespace streamld::api {
 answer_t forget_consumer(exchange& request) {
     request.rights.require_consumer(request.names[0], request.names[1], auth::right::admin);
     refuse_conditions(request.request());
-    co_await request.here.engine.forget_consumer(
+    co_await request.shared.engine.forget_consumer(
         request.names[0], request.names[1], request.deadline()
     );
     co_return net::response(204);

@@ -16,7 +16,7 @@ answer_t get_consumer(exchange& request) {
     // handled events count as lost.
     const auto info = co_await require_stream(request, stream);
     const auto offset =
-        co_await request.here.engine.get_offset(stream, consumer, request.deadline());
+        co_await request.shared.engine.get_offset(stream, consumer, request.deadline());
 
     const auto head = std::max(info.bounds.head, offset);
     auto answer = json_answer(200);

@@ -41,9 +41,9 @@ answer_t save_consumer(exchange& request) {
     request.rights.require_consumer(request.names[0], request.names[1]);
     refuse_conditions(request.request());
     co_await read_body(request, body_bytes_max);
-    const auto& body = request.connection->body();
+    const auto& body = request.http->body();
     const auto offset = read_offset_body(body);
-    auto& engine = request.here.engine;
+    auto& engine = request.shared.engine;
     const auto saved =
         co_await engine.save_offset(request.names[0], request.names[1], offset, request.deadline());
 

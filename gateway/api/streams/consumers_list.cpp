@@ -13,7 +13,7 @@ answer_t list_consumers(exchange& request) {
     // handled events count as lost.
     const auto info = co_await require_stream(request, request.names[0]);
     const auto consumers =
-        co_await request.here.engine.consumers(request.names[0], request.deadline());
+        co_await request.shared.engine.consumers(request.names[0], request.deadline());
 
     std::string list = "[";
     for (const auto& each : consumers) {

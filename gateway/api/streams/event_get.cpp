@@ -106,7 +106,7 @@ answer_t get_event(exchange& request) {
     wanted.after = number > 0 ? number - 1 : 0;
     wanted.through = number > 0 ? number : 1;
     wanted.events_max = 1;
-    const auto page = co_await request.here.engine.read(std::move(wanted), request.deadline());
+    const auto page = co_await request.shared.engine.read(std::move(wanted), request.deadline());
     check_exists(number, page);
 
     auto answer = event_answer(request, page, form);

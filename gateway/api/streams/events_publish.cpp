@@ -61,11 +61,11 @@ published(const std::string& stream, publish_form form, const store::append_outc
 
 /// Turns the body, which has arrived, into the events of `wanted`. `signer` may be null.
 void add_body(exchange& request, const auth::webhook_secret* signer, publication& wanted) {
-    auto& body = request.connection->body();
+    auto& body = request.http->body();
     if (wanted.wants_cloud_events || request.header("ce-specversion"))
-        add_cloud_events(wanted, request.request(), std::move(body), request.here.limits);
+        add_cloud_events(wanted, request.request(), std::move(body), request.shard.settings);
     else
-        add_events(wanted, std::move(body), request.here.limits);
+        add_events(wanted, std::move(body), request.shard.settings);
     mark_multiline_text(wanted);
     // A request that also has a token has the rights of that token.
     if (signer != nullptr && !request.rights.allowed())
@@ -76,15 +76,15 @@ void add_body(exchange& request, const auth::webhook_secret* signer, publication
 
 answer_t publish_events(exchange& request) {
     auto wanted = read_publication(request.request(), request.query, request.names[0]);
-    const auto bytes_max = longest_body(wanted, request.here.limits);
+    const auto bytes_max = longest_body(wanted, request.shard.settings);
     // Most come with their head.
-    const bool has_arrived = request.connection->take_arrived_body(bytes_max);
+    const bool has_arrived = request.http->take_arrived_body(bytes_max);
     meter_publish(request);
     if (!has_arrived) co_await read_body(request, bytes_max);
     const auth::webhook_secret* signer = nullptr;
     bool may_retry_differ = false;
     if (request.webhook) {
-        const std::string_view body = request.connection->body();
+        const std::string_view body = request.http->body();
         signer = &require_signature(request, body);
         if (auto answer = answer_challenge(*signer->scheme, body)) co_return answer;
         const bool has_id = name_delivery(request, *signer->scheme, body, wanted);
@@ -96,10 +96,10 @@ answer_t publish_events(exchange& request) {
     if (!wanted.condition.is_settled())
         wanted.request.expected_head =
             co_await choose_expected_head(request, std::move(wanted.condition));
-    const auto refusal = judge_by_schema(request.here, wanted.request, wanted.last_lines);
+    const auto refusal = judge_by_schema(request.shard, wanted.request, wanted.last_lines);
     try {
-        auto storing = refusal ? replay_or_refuse(request.here, wanted.request, *refusal)
-                               : request.here.publishes.publish(std::move(wanted.request));
+        auto storing = refusal ? replay_or_refuse(request.shard, wanted.request, *refusal)
+                               : request.shard.publisher.publish(std::move(wanted.request));
         const auto outcome = co_await std::move(storing);
         co_return published(request.names[0], form, outcome);
     } catch (const store::error& fault) {

@@ -51,7 +51,7 @@ consumers_json(const std::vector<store::consumer_offset>& consumers, const excha
 boost::asio::awaitable<store::trim_outcome>
 trim_or_refuse(exchange& request, const store::trim_request& wanted) {
     try {
-        co_return co_await request.here.engine.trim(wanted, request.deadline());
+        co_return co_await request.shared.engine.trim(wanted, request.deadline());
     } catch (const store::error& fault) {
         if (fault.which() != store::errc::consumers_behind) throw;
     }
@@ -62,7 +62,7 @@ trim_or_refuse(exchange& request, const store::trim_request& wanted) {
 /// A manual trim keeps tombstones for as long as the stream's rule does.
 boost::asio::awaitable<std::int64_t> read_tombstone_age(exchange& request) {
     const auto applied = co_await retention::read_holding_rule(
-        request.here.engine, request.here.rules, request.names[0], request.deadline()
+        request.shared.engine, request.shared.retention_rules, request.names[0], request.deadline()
     );
     if (!applied) co_return store::default_tombstone_age;
     co_return applied->rule.tombstone_age.value_or(store::default_tombstone_age);
@@ -72,7 +72,7 @@ boost::asio::awaitable<std::int64_t> read_tombstone_age(exchange& request) {
 boost::asio::awaitable<bool>
 removes_kept_events(exchange& request, const store::trim_request& wanted) {
     if (wanted.keep_latest) co_return false;
-    const auto info = co_await request.here.engine.info(wanted.stream, request.deadline());
+    const auto info = co_await request.shared.engine.info(wanted.stream, request.deadline());
     co_return info && info->bounds.floor() < std::min(wanted.through, info->bounds.horizon);
 }
 
@@ -86,9 +86,9 @@ answer_t trim_events(exchange& request) {
     const auto outcome = co_await trim_or_refuse(request, wanted);
     std::size_t subscriptions = 0;
     if (wanted.dry_run) {
-        subscriptions = co_await request.here.subscriptions_of(wanted.stream);
+        subscriptions = co_await request.shared.count_readers(wanted.stream);
     } else {
-        request.here.all_shards.trimmed(wanted.stream, outcome.info.bounds.horizon);
+        request.shared.fanout.trimmed(wanted.stream, outcome.info.bounds.horizon);
     }
 
     auto answer = json_answer(200);

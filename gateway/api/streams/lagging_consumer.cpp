@@ -10,7 +10,7 @@ describe_lagging_consumer(exchange& request, store::offset_t through) {
     preview.stream = request.names[0];
     preview.through = through;
     preview.dry_run = true;
-    const auto outcome = co_await request.here.engine.trim(preview, request.deadline());
+    const auto outcome = co_await request.shared.engine.trim(preview, request.deadline());
     for (const auto& lagging : outcome.consumers_behind)
         if (request.rights.may_use_consumer(preview.stream, lagging.consumer, auth::right::admin))
             co_return "consumer " + api::quote_input(lagging.consumer) +

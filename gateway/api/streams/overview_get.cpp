@@ -106,7 +106,8 @@ std::string lagging_json(const overview& visible) {
 } // namespace
 
 answer_t get_overview(exchange& request) {
-    const auto sample = co_await request.here.sampler.sample(request.here.limits.store_timeout);
+    const auto sample =
+        co_await request.shared.sampler.sample(request.shard.settings.store_timeout);
     const overview visible = co_await visible_part(*sample, request.rights);
     auto response = json_answer(200);
     json_object(response.body)

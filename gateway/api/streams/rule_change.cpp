@@ -22,16 +22,16 @@ answer_t set_rule(exchange& request) {
     refuse_conditions(request.request());
     co_await read_body(request, rule_bytes_max);
     retention::sourced_rule wanted;
-    wanted.rule = read_rule(std::move(scope), request.connection->body());
+    wanted.rule = read_rule(std::move(scope), request.http->body());
     const retention::proposed_change change{wanted.rule.scope, wanted.rule};
     if (is_rule_preview(request)) co_return co_await preview_rule_change(request, change);
     // This comes first, because the rule may delete the keyed events at once.
     const std::string warnings = co_await rule_warnings(request, change);
     store::retention_rule to_store = wanted.rule;
-    co_await request.here.engine.set_rule(std::move(to_store), request.deadline());
+    co_await request.shared.engine.set_rule(std::move(to_store), request.deadline());
 
     auto answer = json_answer(200);
-    append_rule(answer.body, wanted, request.here.rules, warnings);
+    append_rule(answer.body, wanted, request.shared.retention_rules, warnings);
     co_return answer;
 }
 
@@ -42,7 +42,7 @@ answer_t remove_rule(exchange& request) {
         retention::proposed_change change{std::move(scope), std::nullopt};
         co_return co_await preview_rule_change(request, std::move(change));
     }
-    co_await request.here.engine.remove_rule(std::move(scope), request.deadline());
+    co_await request.shared.engine.remove_rule(std::move(scope), request.deadline());
     co_return net::response(204);
 }
 

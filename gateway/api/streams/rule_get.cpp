@@ -12,7 +12,7 @@ namespace streamld::api {
 answer_t get_rule(exchange& request) {
     const auto& stream = request.names[0];
     const auto holding = co_await retention::read_holding_rule(
-        request.here.engine, request.here.rules, stream, request.deadline()
+        request.shared.engine, request.shared.retention_rules, stream, request.deadline()
     );
 
     auto answer = json_answer(200);
@@ -24,7 +24,7 @@ answer_t get_rule(exchange& request) {
     retention::proposed_change as_own_rule{{stream, false}, holding->rule};
     as_own_rule.rule->scope = as_own_rule.scope;
     const std::string warnings = co_await rule_warnings(request, as_own_rule);
-    append_rule(answer.body, *holding, request.here.rules, warnings);
+    append_rule(answer.body, *holding, request.shared.retention_rules, warnings);
     co_return answer;
 }
 

@@ -46,7 +46,7 @@ bool is_rule_preview(const exchange& request) {
 boost::asio::awaitable<std::string>
 rule_warnings(exchange& request, retention::proposed_change change) {
     const auto stream = co_await retention::find_unprotected_table(
-        request.here.engine, request.here.rules, std::move(change)
+        request.shared.engine, request.shared.retention_rules, std::move(change)
     );
     if (!stream) co_return "";
     std::string list = "[";
@@ -67,7 +67,7 @@ answer_t preview_rule_change(exchange& request, retention::proposed_change chang
     std::string warnings;
     if (after.empty()) warnings = co_await rule_warnings(request, change);
     const retention::preview_page page = co_await retention::preview_change(
-        request.here.engine, request.here.rules, std::move(change), std::move(after)
+        request.shared.engine, request.shared.retention_rules, std::move(change), std::move(after)
     );
 
     std::string streams = "[";

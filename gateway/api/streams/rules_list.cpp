@@ -36,12 +36,12 @@ boost::asio::awaitable<void> collect_rules(
         return names.is_prefix ? name.starts_with(names.text) : name == names.text;
     };
     const auto deadline = request.deadline();
-    const auto configured = request.here.rules.configured();
+    const auto configured = request.shared.retention_rules.configured();
     std::optional<std::string> from = names.text;
     if (of_prefixes == to.from.is_prefix) from = std::max(names.text, to.from.name);
     while (from && is_within(*from) && !to.has_more()) {
         const auto page =
-            co_await retention::read_rule_page(request.here.engine, of_prefixes, *from, deadline);
+            co_await retention::read_rule_page(request.shared.engine, of_prefixes, *from, deadline);
         retention::rule_table rules;
         rules.replace(retention::source::store, page.range, page.rules);
         rules.replace(retention::source::configuration, page.range, configured->rules);
@@ -71,7 +71,7 @@ answer_t list_rules(exchange& request) {
     std::string rules = "[";
     for (const auto& each : list.found) {
         if (rules.size() > 1) rules += ',';
-        append_rule(rules, each, request.here.rules);
+        append_rule(rules, each, request.shared.retention_rules);
     }
     auto answer = json_answer(200);
     json_object body(answer.body);

@@ -48,7 +48,7 @@ bool asks_to_enforce(const parameters& query) {
 }
 
 boost::asio::awaitable<void> refresh_schemas(exchange& request) {
-    return request.here.schema_rules.refresh(request.here.engine, request.deadline());
+    return request.shared.schema_rules.refresh(request.shared.engine, request.deadline());
 }
 
 } // namespace
@@ -59,12 +59,12 @@ answer_t set_schema(exchange& request) {
     rule.is_enforced = asks_to_enforce(request.query);
     refuse_conditions(request.request());
     co_await read_body(request, store::schema_bytes_max);
-    rule.schema = without_byte_order_mark(request.connection->body());
+    rule.schema = without_byte_order_mark(request.http->body());
     const schemas::held_schema tried(rule, retention::source::store);
     if (!tried.usable)
         throw problem(kind::invalid_payload, "the schema cannot be used: " + tried.why_unusable);
-    co_await request.here.schema_rules.set(
-        request.here.engine, std::move(rule), request.deadline()
+    co_await request.shared.schema_rules.set(
+        request.shared.engine, std::move(rule), request.deadline()
     );
 
     auto answer = json_answer(200);
@@ -75,14 +75,14 @@ answer_t set_schema(exchange& request) {
 answer_t remove_schema(exchange& request) {
     const auto scope = granted_scope(request);
     refuse_conditions(request.request());
-    co_await request.here.schema_rules.remove(request.here.engine, scope, request.deadline());
+    co_await request.shared.schema_rules.remove(request.shared.engine, scope, request.deadline());
     co_return net::response(204);
 }
 
 answer_t get_schema(exchange& request) {
     co_await refresh_schemas(request);
     auto answer = json_answer(200);
-    if (const auto held = request.here.schema_rules.schema_for(request.names[0]))
+    if (const auto held = request.shared.schema_rules.schema_for(request.names[0]))
         append_schema(answer.body, *held);
     else
         json_object(answer.body).text("stream", request.names[0]).close();
@@ -94,7 +94,7 @@ answer_t list_schemas(exchange& request) {
     co_await refresh_schemas(request);
     std::string page;
     bool has_more = false;
-    for (const auto& held : request.here.schema_rules.all()) {
+    for (const auto& held : request.shared.schema_rules.all()) {
         const auto& scope = held->rule.scope;
         if (place_in_list(scope) <= list.after || !may_change(request.rights, scope)) continue;
         has_more = list.limit == 0 || page.size() >= schema_page_bytes;

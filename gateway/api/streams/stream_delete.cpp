@@ -16,7 +16,7 @@ answer_t delete_stream(exchange& request) {
     auto condition = read_head_condition(request.request());
     wanted.expected_head = co_await choose_expected_head(request, std::move(condition));
     try {
-        co_await request.here.engine.delete_stream(std::move(wanted), request.deadline());
+        co_await request.shared.engine.delete_stream(std::move(wanted), request.deadline());
         co_return net::response(204);
     } catch (const store::error& fault) {
         if (fault.which() != store::errc::consumers_behind) throw;

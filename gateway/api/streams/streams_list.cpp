@@ -31,7 +31,7 @@ answer_t list_streams(exchange& request) {
     auto after = name_part(request.query, "after");
     // One more than wanted tells whether there is a next page.
     auto found = co_await visible_streams(
-        request.here.engine,
+        request.shared.engine,
         request.rights,
         std::move(prefix),
         std::move(after),

@@ -35,7 +35,7 @@ reader_query read_query(const exchange& request) {
     }
     const auto host = request.header("Host").value_or(std::string_view{});
     const std::string public_url = request.host_url();
-    const std::size_t most = request.here.limits.subscriptions_per_connection_max;
+    const std::size_t most = request.shard.settings.subscriptions_per_connection_max;
     if (request.query.all("stream").size() > most)
         throw problem(
             kind::invalid_parameter, "specify at most " + std::to_string(most) + " streams"
@@ -53,7 +53,7 @@ reader_query read_query(const exchange& request) {
 answer_t list_subscriptions(exchange& request) {
     reader_query asked = read_query(request);
     const std::size_t limit = asked.limit++; // One more tells whether there is a next page.
-    std::vector<listed_reader> found = co_await request.here.list_readers(std::move(asked));
+    std::vector<listed_reader> found = co_await request.shared.list_readers(std::move(asked));
     const bool has_more = found.size() > limit;
     if (has_more) found.resize(limit);
 

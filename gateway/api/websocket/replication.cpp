@@ -2,7 +2,6 @@
 // (docs/reference/websocket.md).
 
 #include "api/exchange/client.hpp"
-#include "api/exchange/client_log.hpp"
 #include "api/exchange/streaming.hpp"
 #include "api/http/problem.hpp"
 #include "api/websocket/websocket_session.hpp"
@@ -44,9 +43,9 @@ bool names_a_start(const parameters& query) {
 
 std::vector<subscribe_request> read_queries(const exchange& request, const own_names& names) {
     if (names_pattern(request.query)) return {read_pattern_subscription(request.query)};
-    const std::size_t most = request.here.limits.subscriptions_per_connection_max;
+    const std::size_t most = request.shard.settings.subscriptions_per_connection_max;
     if (request.query.all("stream").size() > most) {
-        request.here.shard_probes.refused(limit::subscriptions);
+        request.shard.counters.refused(limit::subscriptions);
         throw problem(
             kind::invalid_parameter,
             "a connection can subscribe to at most " + std::to_string(most) + " streams"
@@ -91,9 +90,9 @@ bool wants_heartbeats(const parameters& query) {
 net::websocket_terms terms_of(const exchange& request, const access& rights) {
     net::websocket_terms terms;
     terms.subprotocol = choose_subprotocol(request.request());
-    if (request.here.limits.may_deflate_websockets)
+    if (request.shard.settings.may_deflate_websockets)
         terms.deflate = net::accept_deflate(request.request());
-    terms.message_bytes_max = websocket_session::message_bytes_max(request.here, rights);
+    terms.message_bytes_max = websocket_session::message_bytes_max(request.shard, rights);
     return terms;
 }
 
@@ -133,21 +132,21 @@ answer_t answer_replication(exchange& request) {
             rights.require_consumer(one.stream, one.start.consumer);
         }
     rights.take_seat();
-    services& here = request.here;
+    shard_services& shard = request.shard;
     const net::websocket_terms terms = terms_of(request, rights);
     const bool is_jsonld = terms.subprotocol == "streamld.ld+json";
     websocket_start start;
     if (rights.is_known()) {
         const wire_format format = websocket_format(is_jsonld, terms.deflate.has_value());
         std::vector<subscribe_request> at_once = std::exchange(asked, {});
-        start = co_await open_subscriptions(here.shard_hub, rights, std::move(at_once), format);
+        start = co_await open_subscriptions(shard, rights, std::move(at_once), format);
     }
     live_client who = live_client_of(request, transport::websocket);
     who.token = rights.allowed();
     const std::uint64_t client = client_of(request);
-    auto connection = net::accept_websocket(std::move(request.connection), terms);
+    auto connection = net::accept_websocket(std::move(request.http), terms);
     auto session = std::make_unique<websocket_session>(
-        here,
+        shard,
         std::move(connection),
         std::move(rights),
         share(std::move(names)),
@@ -158,7 +157,7 @@ answer_t answer_replication(exchange& request) {
     session->set_client(client);
     if (tells_heartbeats) session->tell_heartbeats();
     session->begin(std::move(start));
-    here.sessions.keep("websocket session", std::move(session));
+    shard.sessions.keep("websocket session", std::move(session));
     co_return std::nullopt;
 }
 

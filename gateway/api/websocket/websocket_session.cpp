@@ -34,10 +34,10 @@ constexpr std::chrono::seconds token_patience{10};
 
 /// Closes are spread so that the clients do not return in one instant: 10 ms for each, within
 /// the drain time.
-std::chrono::milliseconds drain_delay(const services& here) {
+std::chrono::milliseconds drain_delay(const shard_services& shard) {
     thread_local std::minstd_rand random{std::random_device{}()};
-    const auto wanted = static_cast<std::int64_t>(here.shard_probes.connections()) * 10;
-    const std::int64_t most = std::min<std::int64_t>(wanted, here.limits.drain.count() * 8 / 10);
+    const auto wanted = static_cast<std::int64_t>(shard.counters.connections()) * 10;
+    const std::int64_t most = std::min<std::int64_t>(wanted, shard.settings.drain.count() * 8 / 10);
     std::uniform_int_distribution<std::int64_t> spread{0, std::max<std::int64_t>(most, 0)};
     return std::chrono::milliseconds{spread(random)};
 }
@@ -45,7 +45,7 @@ std::chrono::milliseconds drain_delay(const services& here) {
 } // namespace
 
 websocket_session::websocket_session(
-    services& here,
+    shard_services& shard,
     std::unique_ptr<net::websocket_connection> connection,
     access rights,
     std::shared_ptr<const own_names> names,
@@ -53,18 +53,19 @@ websocket_session::websocket_session(
     std::vector<subscribe_request> asked,
     live_client who
 )
-    : here_(here), who_(std::move(who)), connection_(std::move(connection)),
+    : shard_(shard), who_(std::move(who)), connection_(std::move(connection)),
       rights_(std::move(rights)), names_(std::move(names)), asked_(std::move(asked)),
-      subscriptions_(here, who_, *connection_, jobs_, is_jsonld),
-      jobs_(here.shard_turn, log::failed_jobs_of("api")), is_jsonld_(is_jsonld),
-      heartbeat_at_(watchdog::clock::now() + here.limits.heartbeat),
-      watch_(here.shard_watchdog, [this](watchdog::clock::time_point now) { look(now); }) {}
+      subscriptions_(shard, who_, *connection_, jobs_, is_jsonld),
+      jobs_(shard.turn, log::failed_jobs_of("api")), is_jsonld_(is_jsonld),
+      heartbeat_at_(watchdog::clock::now() + shard.settings.heartbeat),
+      watch_(shard.watchdog, [this](watchdog::clock::time_point now) { look(now); }) {}
 
-std::size_t websocket_session::message_bytes_max(const services& here, const access& rights) {
+std::size_t
+websocket_session::message_bytes_max(const shard_services& shard, const access& rights) {
     const bool is_unidentified =
         !rights.is_known() || (rights.is_anonymous() && !rights.may(auth::right::publish, {}));
     return is_unidentified ? first_message_bytes_max
-                           : here.limits.payload_bytes_max + message_overhead_max;
+                           : shard.settings.payload_bytes_max + message_overhead_max;
 }
 
 boost::asio::awaitable<bool> websocket_session::work() {
@@ -102,7 +103,7 @@ boost::asio::awaitable<bool> websocket_session::serve() {
 /// The jobs refer to this session: a cancelled one waits for them, too.
 boost::asio::awaitable<void> websocket_session::end(std::exception_ptr fault) {
     const ending why = connection_->out().why_closed();
-    here_.clients.ended(who_, is_cancelled_ ? ending::shutdown : why, subscriptions_.places());
+    shard_.client_log.ended(who_, is_cancelled_ ? ending::shutdown : why, subscriptions_.places());
     subscriptions_.end_all(why);
     co_await boost::asio::this_coro::throw_if_cancelled(false);
     const bool was_cancelled = co_await jobs_.join_though_cancelled();
@@ -153,7 +154,7 @@ boost::asio::awaitable<void> websocket_session::take_message() {
     }
     if (!fault) co_return;
     if (fault->status() == 401 || fault->status() == 403)
-        here_.clients.refused_message(who_.address, fault->detail());
+        shard_.client_log.refused_message(who_.address, fault->detail());
     send(fault->to_message(ref_json));
 }
 
@@ -186,27 +187,26 @@ boost::asio::awaitable<void> websocket_session::dispatch(const websocket_message
 boost::asio::awaitable<void> websocket_session::authenticate(const websocket_message& message) {
     message.check_members();
     const std::string token = message.text("token");
-    if (!here_.who.is_open()) {
+    if (!shard_.shared.authenticator.is_open()) {
         auth::rejection rejected;
-        auth::grant_ptr allowed = here_.who.identify(token, &rejected);
+        auth::grant_ptr allowed = shard_.shared.authenticator.identify(token, &rejected);
         if (!allowed && rejected.fetch.source) {
-            co_await wait_for_keys(here_, rejected.fetch);
-            allowed = here_.who.identify(token, &rejected);
+            co_await wait_for_keys(shard_, rejected.fetch);
+            allowed = shard_.shared.authenticator.identify(token, &rejected);
         }
         if (!allowed) {
-            here_.clients.refused_message(who_.address, "token rejected: " + rejected.reason);
+            shard_.client_log.refused_message(who_.address, "token rejected: " + rejected.reason);
             connection_->start_close(token_wanted, rejected.detail);
             co_return;
         }
         who_.token = allowed;
         rights_ = access(std::move(allowed));
-        connection_->allow_messages_of(message_bytes_max(here_, rights_));
+        connection_->allow_messages_of(message_bytes_max(shard_, rights_));
         end_uncovered();
     }
     const wire_format how = format();
     std::vector<subscribe_request> asked = std::exchange(asked_, {});
-    websocket_start start =
-        co_await open_subscriptions(here_.shard_hub, rights_, std::move(asked), how);
+    websocket_start start = co_await open_subscriptions(shard_, rights_, std::move(asked), how);
     if (!message.ref_json().empty()) send(authenticated_answer(message.ref_json()));
     begin(std::move(start));
 }
@@ -227,11 +227,11 @@ websocket_session::subscribe(subscribe_request asked, std::string ref_json) {
     rights_.require(auth::right::subscribe, asked.stream);
     rights_.require_consumer(asked.stream, asked.start.consumer);
     subscriptions_.end(asked, ending::replaced);
-    if (subscriptions_.count() >= here_.limits.subscriptions_per_connection_max)
-        throw here_.shared.refuse(limit::subscriptions, here_.shard_probes);
+    if (subscriptions_.count() >= shard_.settings.subscriptions_per_connection_max)
+        throw shard_.shared.limits.refuse(limit::subscriptions, shard_.counters);
     const wire_format how = format();
     opened_subscription one{std::move(asked)};
-    co_await one.open(here_.shard_hub, how);
+    co_await one.open(shard_, how);
     follow(std::move(one), std::move(ref_json));
 }
 
@@ -277,22 +277,22 @@ boost::asio::awaitable<void> websocket_session::save_offset(const websocket_mess
     const std::string consumer = message.text("consumer");
     rights_.require_consumer(stream, consumer);
     const store::offset_t offset = message.offset("offset");
-    const auto deadline = std::chrono::steady_clock::now() + here_.limits.store_timeout;
+    const auto deadline = std::chrono::steady_clock::now() + shard_.settings.store_timeout;
     const store::save_outcome saved =
-        co_await here_.engine.save_offset(stream, consumer, offset, deadline);
+        co_await shard_.shared.engine.save_offset(stream, consumer, offset, deadline);
     if (!message.ref_json().empty())
         send(offset_saved_answer(stream, consumer, saved, message.ref_json()));
 }
 
 boost::asio::awaitable<void> websocket_session::begin_publish(const websocket_message& message) {
     store::append_request request =
-        message.to_append_request(*names_, here_.limits.payload_bytes_max);
+        message.to_append_request(*names_, shard_.settings.payload_bytes_max);
     rights_.require(auth::right::publish, request.stream);
-    refuse_mirrored(here_, request.stream);
-    meter_publish(here_, rights_, client_);
+    refuse_mirrored(shard_, request.stream);
+    meter_publish(shard_, rights_, client_);
     std::string ref_json{message.ref_json()};
-    while (publishes_under_way_ >= here_.limits.publishes_per_connection_max) {
-        publish_done_ = std::make_unique<wakeup>(here_.shard_turn);
+    while (publishes_under_way_ >= shard_.settings.publishes_per_connection_max) {
+        publish_done_ = std::make_unique<wakeup>(shard_.turn);
         co_await publish_done_->wait();
     }
     ++publishes_under_way_;
@@ -305,9 +305,9 @@ websocket_session::publish(store::append_request request, std::string ref_json) 
     const bool closes = request.closes;
     std::optional<problem> fault;
     try {
-        const auto refusal = judge_by_schema(here_, request);
-        auto storing = refusal ? replay_or_refuse(here_, request, *refusal)
-                               : here_.publishes.publish(std::move(request));
+        const auto refusal = judge_by_schema(shard_, request);
+        auto storing = refusal ? replay_or_refuse(shard_, request, *refusal)
+                               : shard_.publisher.publish(std::move(request));
         const store::append_outcome stored = co_await std::move(storing);
         if (!ref_json.empty()) send(published_answer(stream, stored, closes, ref_json));
     } catch (const problem& refused) {
@@ -341,7 +341,7 @@ void websocket_session::look_at_rights(watchdog::clock::time_point now) {
 }
 
 void websocket_session::beat(watchdog::clock::time_point now) {
-    heartbeat_at_ = now + here_.limits.heartbeat;
+    heartbeat_at_ = now + shard_.settings.heartbeat;
     subscriptions_.tell_positions();
     if (tells_heartbeats_ && rights_.is_known() && connection_->out().is_ready())
         send(heartbeat_message);
@@ -350,8 +350,8 @@ void websocket_session::beat(watchdog::clock::time_point now) {
 void websocket_session::look(watchdog::clock::time_point now) {
     look_at_rights(now);
     if (now >= heartbeat_at_) beat(now);
-    if (!here_.is_draining.load(std::memory_order_relaxed)) return;
-    if (!close_at_) close_at_ = now + drain_delay(here_);
+    if (!shard_.shared.is_draining.load(std::memory_order_relaxed)) return;
+    if (!close_at_) close_at_ = now + drain_delay(shard_);
     if (now >= *close_at_)
         connection_->start_close(service_restart, "the gateway is shutting down");
 }

@@ -3,7 +3,6 @@
 // answers. Messages are taken in order; publishes run side by side, a bounded number of them. Lives
 // in the shard's nursery, its readers in its own. Single thread.
 
-#include "api/exchange/client_log.hpp"
 #include "api/exchange/exchange.hpp"
 #include "api/websocket/websocket_message.hpp"
 #include "api/websocket/websocket_start.hpp"
@@ -28,7 +27,7 @@ public:
     /// `asked`: the subscriptions of the handshake's query that wait for a token; none if `rights`
     /// knows one already.
     websocket_session(
-        services& here,
+        shard_services& shard,
         std::unique_ptr<net::websocket_connection> connection,
         access rights,
         std::shared_ptr<const own_names> names,
@@ -49,7 +48,8 @@ public:
     void begin(websocket_start start);
 
     /// Room for a payload of the greatest size; before a token was shown, for a token alone.
-    [[nodiscard]] static std::size_t message_bytes_max(const services& here, const access& rights);
+    [[nodiscard]] static std::size_t
+    message_bytes_max(const shard_services& shard, const access& rights);
 
     /// Takes the messages that are there.
     boost::asio::awaitable<bool> work() override;
@@ -80,7 +80,7 @@ private:
     void look_at_rights(watchdog::clock::time_point now);
     void send(std::string json);
 
-    services& here_;
+    shard_services& shard_;
     live_client who_;
     std::unique_ptr<net::websocket_connection> connection_;
     access rights_;

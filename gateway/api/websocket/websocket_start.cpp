@@ -4,15 +4,18 @@
 
 namespace streamld::api {
 
-boost::asio::awaitable<void> opened_subscription::open(hub& shard_hub, wire_format format) {
+boost::asio::awaitable<void> opened_subscription::open(shard_services& shard, wire_format format) {
     if (asked.pattern)
-        found_pattern = co_await open_pattern(shard_hub, asked, format);
+        found_pattern = co_await open_pattern(shard, asked, format);
     else
-        found = co_await open_subscription(shard_hub, asked, format);
+        found = co_await open_subscription(shard.hub, asked, format);
 }
 
 boost::asio::awaitable<websocket_start> open_subscriptions(
-    hub& shard_hub, const access& rights, std::vector<subscribe_request> asked, wire_format format
+    shard_services& shard,
+    const access& rights,
+    std::vector<subscribe_request> asked,
+    wire_format format
 ) {
     websocket_start start;
     for (subscribe_request& wanted : asked) {
@@ -21,7 +24,7 @@ boost::asio::awaitable<websocket_start> open_subscriptions(
         try {
             rights.require(auth::right::subscribe, from.stream);
             rights.require_consumer(from.stream, from.start.consumer);
-            co_await one.open(shard_hub, format);
+            co_await one.open(shard, format);
         } catch (const problem& refused) {
             one.fault = refused; // The others may begin all the same.
         } catch (const store::error& refused) {

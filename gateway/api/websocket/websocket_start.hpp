@@ -6,6 +6,7 @@
 #include "api/exchange/access.hpp"
 #include "api/http/problem.hpp"
 #include "api/read/subscribe_request.hpp"
+#include "api/services/services.hpp"
 #include "hub/hub.hpp"
 #include "hub/pattern/pattern_feeds.hpp"
 
@@ -27,7 +28,7 @@ struct opened_subscription {
     explicit opened_subscription(subscribe_request wanted) : asked(std::move(wanted)) {}
 
     /// Throws store::error.
-    boost::asio::awaitable<void> open(hub& shard_hub, wire_format format);
+    boost::asio::awaitable<void> open(shard_services& shard, wire_format format);
 };
 
 struct websocket_start {
@@ -37,7 +38,10 @@ struct websocket_start {
 
 /// `rights` must outlive the call.
 boost::asio::awaitable<websocket_start> open_subscriptions(
-    hub& shard_hub, const access& rights, std::vector<subscribe_request> asked, wire_format format
+    shard_services& shard,
+    const access& rights,
+    std::vector<subscribe_request> asked,
+    wire_format format
 );
 
 /// How a WebSocket's events are encoded.

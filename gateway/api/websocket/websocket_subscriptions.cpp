@@ -56,10 +56,8 @@ public:
         std::string ref_json
     )
         : reader(owner), to_(owner.connection_, found.feed->key, std::move(ref_json)),
-          from_(
-              owner.here_.shard_hub, std::move(found), to_, pattern_options_of(asked, owner.who_)
-          ),
-          listed_(owner.here_.readers, owner.who_, from_) {}
+          from_(owner.shard_.hub, std::move(found), to_, pattern_options_of(asked, owner.who_)),
+          listed_(owner.shard_.readers, owner.who_, from_) {}
 
     bool is_for(const subscribe_request& named) const noexcept override {
         return named.pattern && named.pattern->names.text == from_.pattern();
@@ -97,8 +95,8 @@ public:
     )
         : reader(owner),
           to_(owner.connection_, asked.stream, std::move(ref_json), owner.is_jsonld_),
-          from_(owner.here_.shard_hub, std::move(found), to_, options_of(asked)),
-          listed_(owner.here_.readers, owner.who_, from_, asked.start.consumer) {}
+          from_(owner.shard_.hub, std::move(found), to_, options_of(asked)),
+          listed_(owner.shard_.readers, owner.who_, from_, asked.start.consumer) {}
 
     bool is_for(const subscribe_request& named) const noexcept override {
         return named.stream == to_.stream();

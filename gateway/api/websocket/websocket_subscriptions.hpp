@@ -3,7 +3,6 @@
 // nursery and leaves this list when it has ended. Single thread.
 
 #include "api/exchange/access.hpp"
-#include "api/exchange/client_log.hpp"
 #include "api/exchange/exchange.hpp"
 #include "api/read/subscribe_request.hpp"
 #include "base/nursery.hpp"
@@ -26,13 +25,13 @@ class websocket_subscriptions {
 public:
     /// All of them outlive the subscriptions.
     websocket_subscriptions(
-        services& here,
+        shard_services& shard,
         const live_client& who,
         net::websocket_connection& connection,
         nursery& home,
         bool is_jsonld
     ) noexcept
-        : here_(here), who_(who), connection_(connection), home_(home), is_jsonld_(is_jsonld) {}
+        : shard_(shard), who_(who), connection_(connection), home_(home), is_jsonld_(is_jsonld) {}
 
     websocket_subscriptions(const websocket_subscriptions&) = delete;
     websocket_subscriptions& operator=(const websocket_subscriptions&) = delete;
@@ -70,7 +69,7 @@ private:
 
     void remember(reader_place ended);
 
-    services& here_;
+    shard_services& shard_;
     const live_client& who_;
     net::websocket_connection& connection_;
     nursery& home_;

@@ -2,7 +2,6 @@
 
 #include "base/job_log.hpp"
 #include "hub/fanout.hpp"
-#include "hub/hub.hpp"
 
 #include <boost/asio/post.hpp>
 #include <boost/asio/use_awaitable.hpp>
@@ -23,9 +22,11 @@ void pattern_feed::notify_all() noexcept {
         one->notify();
 }
 
-pattern_feeds::pattern_feeds(hub& owner, store::engine& log, fanout& group, shared_reads& reads)
-    : hub_(owner), engine_(log), fanout_(group), reads_(reads),
-      jobs_(owner.shard_turn(), log::failed_jobs_of("hub")) {}
+pattern_feeds::pattern_feeds(hub& owner, store::engine& log, fanout& group)
+    : hub_(owner), engine_(log), fanout_(group), reads_(owner.reads()),
+      jobs_(owner.shard_turn(), log::failed_jobs_of("hub")) {
+    owner.set_journal_follower(*this);
+}
 
 pattern_feeds::~pattern_feeds() {
     BOOST_ASSERT(feeds_.empty());
@@ -34,6 +35,7 @@ pattern_feeds::~pattern_feeds() {
 feed_ptr pattern_feeds::attach(const feed_key& key) {
     if (const auto at = feeds_.find(key); at != feeds_.end()) return at->second->shared_from_this();
     feed_ptr feed{new pattern_feed, [this](pattern_feed* left) { detach(left); }};
+    feed->owner = this;
     feed->key = key;
     feeds_.emplace(key, feed.get());
     by_pattern_.add(key.pattern, feed.get());

@@ -2,10 +2,11 @@
 // One shard's view of the journal, for readers of patterns. A feed is to a pattern what a tail is
 // to a stream: its newest items in memory. One follower reads the journal for all feeds, so the
 // store's work does not grow with the number of readers or patterns; without feeds nothing is read.
-// Owned by the hub. Single thread.
+// Owned by the shard. Single thread.
 
 #include "base/nursery.hpp"
 #include "base/pattern_index.hpp"
+#include "hub/hub.hpp"
 #include "hub/pattern/feed_block.hpp"
 #include "hub/shared_reading.hpp"
 
@@ -19,9 +20,7 @@
 
 namespace streamld {
 
-class fanout;
-class hub;
-class shared_reads;
+class pattern_feeds;
 
 /// Items from the store, for a reader that is behind its feed.
 struct feed_page {
@@ -33,6 +32,7 @@ struct feed_page {
 
 /// Lives as long as somebody has a share of it; none is left when the hub has closed.
 struct pattern_feed : std::enable_shared_from_this<pattern_feed> {
+    pattern_feeds* owner = nullptr;
     feed_key key;
     // The blocks have all items behind this, up to the follower's position. Empty: not yet.
     std::optional<journal_place> begin;
@@ -55,10 +55,10 @@ struct pattern_opening {
     store::verdict verdict = store::verdict::resolvable; // Else a gap, which is counted already.
 };
 
-class pattern_feeds {
+class pattern_feeds final : public journal_follower {
 public:
-    pattern_feeds(hub& owner, store::engine& log, fanout& group, shared_reads& reads);
-    ~pattern_feeds();
+    pattern_feeds(hub& owner, store::engine& log, fanout& group);
+    ~pattern_feeds() override;
     pattern_feeds(const pattern_feeds&) = delete;
     pattern_feeds& operator=(const pattern_feeds&) = delete;
 
@@ -73,10 +73,9 @@ public:
     /// How far the follower has come.
     [[nodiscard]] const journal_position& position() const noexcept { return position_; }
 
-    /// A hint that the journal has grown.
-    void look();
-    void notify_all() noexcept;
-    boost::asio::awaitable<void> close();
+    void look() override;
+    void notify_all() noexcept override;
+    boost::asio::awaitable<void> close() override;
 
 private:
     friend class journal_watch;

@@ -81,7 +81,7 @@ step pattern_subscription::follow_feed() {
 
 bool pattern_subscription::is_in_feed() const noexcept {
     return may_join_feed_ && feed_->begin && position_.place >= *feed_->begin &&
-           position_.epoch == hub_.feeds().position().epoch;
+           position_.epoch == feed_->owner->position().epoch;
 }
 
 /// False if it has no more.
@@ -91,7 +91,7 @@ bool pattern_subscription::give_from_feed() {
         return block->items().back().place <= position_.place;
     };
     if (blocks.empty() || is_given(blocks.back())) {
-        pass_to(hub_.feeds().position().place);
+        pass_to(feed_->owner->position().place);
         return false;
     }
     const feed_block_ptr& next = *std::ranges::partition_point(blocks, is_given);
@@ -163,7 +163,7 @@ boost::asio::awaitable<void> pattern_subscription::take_page() {
     feed_page page;
     std::optional<store::errc> fault;
     try {
-        auto reading = hub_.feeds().catch_up(feed_, position_, options_.key);
+        auto reading = feed_->owner->catch_up(feed_, position_, options_.key);
         page = co_await std::move(reading);
     } catch (const store::error& caught) {
         fault = caught.which();

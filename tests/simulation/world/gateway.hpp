@@ -1,9 +1,10 @@
 #pragma once
-// The real heart of one gateway, put together and shut down as in gateway/app/. Its shards have no
-// threads: a loop runs when it is polled.
+// The real heart of one gateway, put together and shut down as in gateway/server/. Its shards have
+// no threads: a loop runs when it is polled.
 
 #include "hub/fanout.hpp"
 #include "hub/hub.hpp"
+#include "hub/pattern/pattern_feeds.hpp"
 #include "hub/publisher.hpp"
 #include "simulation/trace.hpp"
 
@@ -32,6 +33,7 @@ struct shard {
     turn shard_turn{loop};
     probes counters;
     hub shard_hub;
+    pattern_feeds feeds;
     publisher publishes;
     nursery sessions;
 };

@@ -17,7 +17,7 @@ boost::asio::awaitable<ending> pattern_reader::subscribe(shard& at, choices how)
     if (account_) after = parse_position(position_text(account_->position()));
     const feed_key key{
         wanted_.pattern, {how.is_one_in(5) ? framing::sse_bare : framing::websocket}};
-    auto opens = at.shard_hub.feeds().open(key, after);
+    auto opens = at.feeds.open(key, after);
     pattern_opening found = co_await std::move(opens);
     if (found.verdict != store::verdict::resolvable) {
         gap(found.verdict);

@@ -1,7 +1,5 @@
-#include "api/exchange/client_log.hpp"
+#include "api/services/client_log.hpp"
 
-#include "api/exchange/exchange.hpp"
-#include "api/http/request_id.hpp"
 #include "base/log.hpp"
 
 #include <utility>
@@ -12,7 +10,6 @@ namespace {
 
 constexpr std::chrono::seconds telling_interval{1};
 constexpr std::size_t cursors_bytes_max = 500;
-constexpr std::size_t path_bytes_max = 200;
 
 /// Long-polls end all the time.
 log::level level_of_end(transport by) noexcept {
@@ -58,44 +55,12 @@ void client_log::ended(
     }
 }
 
-void client_log::refused(const exchange& request, net::response& answer) {
-    const net::request& head = request.request();
-    const std::string id = request_id_of(head);
-    answer.set("X-Request-Id", id);
-    if (!log::is_wanted(log::level::info) || !has_room(refusals_)) return;
-    const log::field status{"status", answer.status};
-    const log::field problem{"problem", std::string{answer.problem}};
-    const log::field method{"method", std::string{head.method}};
-    // Without the query, in which a token may stand.
-    const log::field path{"path", std::string{request.path().substr(0, path_bytes_max)}};
-    const log::field client{"client", to_string(request.client())};
-    const log::field found_by{"request_id", id};
-    const bool is_denied = !answer.log_reason.empty();
-    const std::string_view origin = is_denied ? request.header("Origin").value_or("") : "";
-    const auto& client_grant = request.rights.allowed();
-    // With gap=event, an SSE response reports a gap with status 200.
-    const std::string_view message =
-        answer.status == 200 && answer.problem == "gap" ? "gap reported" : "request refused";
-    log::write(
-        log::level::info,
-        "api",
-        message,
-        {status,
-         problem,
-         method,
-         path,
-         client,
-         found_by,
-         log::optional_field("trace_id", trace_id_of(head)),
-         log::optional_field("origin", origin.substr(0, path_bytes_max)),
-         log::optional_field("subject", is_denied && client_grant ? client_grant->subject : ""),
-         log::optional_field("reason", answer.log_reason),
-         log::optional_field("note", is_denied ? request.ignored_credential : "")}
-    );
+bool client_log::may_log_rejection() {
+    return log::is_wanted(log::level::info) && has_room(refusals_);
 }
 
 void client_log::refused_message(const std::string& address, const std::string& reason) {
-    if (!log::is_wanted(log::level::info) || !has_room(refusals_)) return;
+    if (!may_log_rejection()) return;
     log::write(
         log::level::info,
         "api",
@@ -105,7 +70,7 @@ void client_log::refused_message(const std::string& address, const std::string& 
 }
 
 void client_log::refused(const std::string& address, const net::response& answer) {
-    if (!log::is_wanted(log::level::info) || !has_room(refusals_)) return;
+    if (!may_log_rejection()) return;
     log::write(
         log::level::info,
         "api",
@@ -137,10 +102,6 @@ void client_log::tell_left_out() {
             {{"lines", lines}}
         );
     }
-}
-
-live_client live_client_of(const exchange& request, transport by) {
-    return {by, to_string(request.client()), live_client::clock::now(), request.rights.allowed()};
 }
 
 } // namespace streamld::api

@@ -18,8 +18,6 @@
 
 namespace streamld::api {
 
-struct exchange;
-
 /// Who reads a live answer: for the list of those who are there, and for the log at its end.
 struct live_client {
     using clock = std::chrono::steady_clock;
@@ -43,8 +41,8 @@ public:
     /// level debug.
     void ended(const live_client& who, ending why, const std::vector<reader_place>& places);
 
-    /// The answer gets the request's id, too, so that a client's complaint can be found in the log.
-    void refused(const exchange& request, net::response& answer);
+    /// Counts a line about a rejected request, and returns false if it must be suppressed.
+    [[nodiscard]] bool may_log_rejection();
 
     /// The equivalent of a 401 or 403 on a WebSocket, where there is no HTTP response.
     void refused_message(const std::string& address, const std::string& reason);
@@ -68,8 +66,5 @@ private:
     live_client::clock::time_point tell_at_{};
     std::optional<watchdog::member> teller_; // Once something was left out.
 };
-
-/// Ask before the answer begins.
-[[nodiscard]] live_client live_client_of(const exchange& request, transport by);
 
 } // namespace streamld::api

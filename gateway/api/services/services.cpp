@@ -1,0 +1,65 @@
+#include "api/services/services.hpp"
+
+#include "mirror/status.hpp"
+
+#include <boost/asio/co_spawn.hpp>
+#include <boost/asio/use_awaitable.hpp>
+
+#include <algorithm>
+
+namespace streamld::api {
+
+namespace {
+
+hub_limits with_mirror_status(hub_limits limits, const mirror::status* mirroring) {
+    if (mirroring != nullptr)
+        limits.mirrored.find_state = [mirroring](const std::string& stream) {
+            return mirroring->state_of(stream);
+        };
+    return limits;
+}
+
+boost::asio::awaitable<std::size_t> count_readers_in(const hub& shard_hub, std::string stream) {
+    co_return shard_hub.readers_of(stream);
+}
+
+} // namespace
+
+shard_services::shard_services(
+    shared_services& common, boost::asio::io_context& loop, api::settings initial, hub_limits limits
+)
+    : shared(common), settings(std::move(initial)), turn(loop),
+      hub(shared.engine,
+          shared.fanout,
+          turn,
+          counters,
+          with_mirror_status(std::move(limits), shared.mirroring)) {
+    shared.shards.push_back(this);
+    shared.limits.gate.join(counters);
+    hub.join_fanout();
+}
+
+boost::asio::awaitable<std::size_t> shared_services::count_readers(std::string stream) const {
+    std::size_t sum = 0;
+    for (shard_services* shard : shards) {
+        auto count = count_readers_in(shard->hub, stream);
+        sum += co_await co_spawn(shard->turn.loop(), std::move(count), boost::asio::use_awaitable);
+    }
+    co_return sum;
+}
+
+boost::asio::awaitable<std::vector<listed_reader>> shared_services::list_readers(reader_query query
+) const {
+    std::vector<listed_reader> all;
+    for (shard_services* shard : shards) {
+        auto list = shard->readers.list(query);
+        auto found =
+            co_await co_spawn(shard->turn.loop(), std::move(list), boost::asio::use_awaitable);
+        std::ranges::move(found, std::back_inserter(all));
+    }
+    std::ranges::sort(all, {}, &listed_reader::number);
+    if (all.size() > query.limit) all.resize(query.limit);
+    co_return all;
+}
+
+} // namespace streamld::api

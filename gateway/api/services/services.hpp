@@ -1,0 +1,94 @@
+#pragma once
+// The state that handlers work with. Each service is a member of one of these two structs,
+// depending on whether the shards share it. Both outlive every session.
+
+#include "api/services/client_log.hpp"
+#include "api/services/live_readers.hpp"
+#include "api/services/open_connections.hpp"
+#include "api/services/settings.hpp"
+#include "api/services/shared_limits.hpp"
+#include "api/services/store_sampler.hpp"
+#include "api/services/watched_streams.hpp"
+#include "auth/authenticator.hpp"
+#include "auth/tickets.hpp"
+#include "base/job_log.hpp"
+#include "hub/fanout.hpp"
+#include "hub/pattern/pattern_feeds.hpp"
+#include "hub/publisher.hpp"
+
+#include <atomic>
+#include <functional>
+#include <vector>
+
+namespace streamld::mirror {
+class status;
+}
+
+namespace streamld::retention {
+class rule_book;
+}
+
+namespace streamld::schemas {
+class schema_book;
+}
+
+namespace streamld::api {
+
+namespace durable {
+class append_lines;
+}
+
+struct shard_services;
+
+/// One per gateway. Any thread can use it.
+struct shared_services {
+    store::engine& engine;
+    streamld::fanout& fanout;
+    auth::authenticator& authenticator;
+    retention::rule_book& retention_rules;
+    schemas::schema_book& schema_rules;
+    durable::append_lines& appends;
+    watched_streams& watched;
+    const mirror::status* mirroring = nullptr; // Null unless the gateway is a mirror.
+    std::function<std::string()> metrics_text; // Renders /metrics.
+
+    auth::tickets tickets{authenticator, engine.secret()};
+    store_sampler sampler{engine};
+    shared_limits limits;
+    std::atomic<bool> is_leaving{false};  // SIGTERM has arrived, so /readyz fails.
+    std::atomic<bool> is_draining{false}; // New work is rejected.
+    std::atomic<std::uint64_t> last_reader_id{0};
+    std::vector<shard_services*> shards; // Complete before any shard runs.
+
+    /// These two query each shard on its own thread. The list starts with the oldest subscription.
+    [[nodiscard]] boost::asio::awaitable<std::size_t> count_readers(std::string stream) const;
+    [[nodiscard]] boost::asio::awaitable<std::vector<listed_reader>> list_readers(reader_query query
+    ) const;
+};
+
+/// One per shard. Only the shard's thread can use it.
+struct shard_services {
+    /// Registers the shard with `common` and its fanout.
+    shard_services(
+        shared_services& common,
+        boost::asio::io_context& loop,
+        api::settings initial,
+        hub_limits limits
+    );
+
+    shared_services& shared;
+    api::settings settings; // A reload can change it between two turns.
+    streamld::turn turn;
+    streamld::watchdog watchdog{turn.loop()};
+    probes counters;
+    streamld::hub hub;
+    pattern_feeds feeds{hub, shared.engine, shared.fanout};
+    streamld::publisher publisher{
+        shared.engine, counters, shared.limits.waiting, shared.is_draining, settings.store_timeout};
+    open_connections connections;
+    live_readers readers{shared.last_reader_id};
+    nursery sessions{turn, log::failed_jobs_of("app")};
+    api::client_log client_log{watchdog};
+};
+
+} // namespace streamld::api

@@ -1,0 +1,51 @@
+#pragma once
+// One request and its response, independent of the HTTP version. Handlers know only this interface.
+// A response that outlives its handler takes ownership of the object. Single thread.
+
+#include "net/address_counts.hpp"
+#include "net/request.hpp"
+#include "net/response.hpp"
+#include "net/stream_writer.hpp"
+
+#include <functional>
+
+namespace streamld::net {
+
+enum class body_state { ready, too_large, cut, malformed, timed_out };
+
+class http_stream {
+public:
+    virtual ~http_stream() = default;
+
+    [[nodiscard]] virtual const request& current() const noexcept = 0;
+    /// Reads the whole request body into body(), after sending 100 Continue if that is expected.
+    virtual boost::asio::awaitable<body_state> read_body(std::size_t bytes_max) = 0;
+    /// The same without waiting. If it returns false, call read_body().
+    [[nodiscard]] virtual bool take_arrived_body(std::size_t bytes_max) = 0;
+    [[nodiscard]] virtual std::string& body() noexcept = 0;
+
+    /// Queues a complete response. The body is omitted for HEAD, 204 and 304.
+    virtual void respond(response answer) = 0;
+
+    /// Starts a response of unknown length, whose body goes to out(). It frees the request, and
+    /// must not be used for HEAD. Unless `is_finite`, a client that half-closes counts as gone.
+    virtual void begin_stream(response head, bool is_finite) = 0;
+    [[nodiscard]] virtual bool is_streaming() const noexcept = 0;
+    [[nodiscard]] virtual stream_writer& out() noexcept = 0;
+    /// When the client has read nothing for write_timeout, calls `stalled` once instead of closing.
+    /// The client then has another write_timeout to read what is queued.
+    virtual void on_stall(std::function<void()> stalled) = 0;
+    /// Marks the body as complete, and sends what is queued. write_timeout limits the wait.
+    virtual boost::asio::awaitable<void> end_stream() = 0;
+    /// Ends the response at once, so that the client can tell that it is incomplete.
+    virtual void abort() noexcept = 0;
+
+    /// True if the gateway itself terminates TLS for this request.
+    [[nodiscard]] virtual bool is_secure() const noexcept = 0;
+    /// The slot that counts toward --max-connections-per-address. It is empty until assigned.
+    [[nodiscard]] virtual address_counts::place& client_place() noexcept = 0;
+    /// The client exceeds a connection limit, so nothing is to wait for it after the response.
+    virtual void turn_away() noexcept = 0;
+};
+
+} // namespace streamld::net

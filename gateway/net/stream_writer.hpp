@@ -1,0 +1,42 @@
+#pragma once
+// The output of a streamed response or a WebSocket. A push never waits, so the caller must pause
+// while is_ready() is false. Single thread.
+
+#include "base/wakeup.hpp"
+#include "metrics/probes.hpp"
+#include "net/piece.hpp"
+
+#include <boost/asio/awaitable.hpp>
+
+#include <chrono>
+#include <string_view>
+
+namespace streamld::net {
+
+class stream_writer {
+public:
+    using clock = std::chrono::steady_clock;
+
+    /// These queue bytes, which are sent at the end of the turn. They do nothing after a close.
+    virtual void push(piece whole) = 0;
+    virtual void push_copy(std::string_view text) = 0;
+    /// Tries to send the queued bytes now.
+    virtual void flush() = 0;
+    /// Waits until the queue is empty. Returns false if the writer was closed before that.
+    virtual boost::asio::awaitable<bool> drained() = 0;
+
+    /// False while too many bytes are queued, and after a close.
+    [[nodiscard]] virtual bool is_ready() const noexcept = 0;
+    [[nodiscard]] virtual bool is_closed() const noexcept = 0;
+    [[nodiscard]] virtual ending why_closed() const noexcept = 0;
+    [[nodiscard]] virtual clock::time_point last_push() const noexcept = 0;
+
+    /// Until unwatch(), notifies `waiting` whenever the writer becomes ready or is closed.
+    virtual void watch(wakeup& waiting) = 0;
+    virtual void unwatch(wakeup& waiting) noexcept = 0;
+
+protected:
+    ~stream_writer() = default;
+};
+
+} // namespace streamld::net
