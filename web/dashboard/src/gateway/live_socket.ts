@@ -5,16 +5,7 @@ import { Observable } from "../dom/observable.js";
 import { quotePayload } from "./event_text.js";
 import { PolledSocket } from "./polled_socket.js";
 import { addressOf } from "./rest.js";
-
-/** Of a WebSocket, what the client uses. */
-export interface Socket {
-  onopen: (() => void) | null;
-  onmessage: ((message: { readonly data: string }) => void) | null;
-  onclose: ((end: { readonly code: number; readonly reason: string }) => void) | null;
-  onerror: (() => void) | null;
-  send(text: string): void;
-  close(): void;
-}
+import type { Socket } from "./socket.js";
 
 /** Whether the live connection is none, but the gateway is asked each second. */
 export const isPolling = new Observable(false);

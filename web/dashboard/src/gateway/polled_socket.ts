@@ -3,8 +3,8 @@
 
 import { delay } from "../dom/schedule.js";
 import { envelopesOf, type PageText, quotePayload, readPage } from "./event_text.js";
-import type { Socket } from "./live_socket.js";
 import { ask, problemOf, streamPath } from "./rest.js";
+import type { Socket } from "./socket.js";
 
 interface Asked {
   readonly "@type": string;
