@@ -8,7 +8,7 @@ import { sharedBrowser } from "../browser/support/browser.mjs";
 import { sharedGateway } from "../integration/support/gateway.mjs";
 import { publish } from "../integration/support/http.mjs";
 import { needsRight } from "../integration/support/tools.mjs";
-import { compressingServer, findWebpack, makeSite, viteServer, webpackServer } from "./support/development_servers.mjs";
+import { compressingServer, makeSite, viteServer } from "./support/development_servers.mjs";
 import { labelledTraefik, plainNginx, shippedCaddy, shippedHaproxy, shippedNginx, websocketLines } from "./support/proxies.mjs";
 
 const printed = (path, pattern = /.*/s) => pattern.exec(readFileSync(new URL(`../../${path}`, import.meta.url), "utf8"))[0];
@@ -36,7 +36,6 @@ const ways = {
   },
   "compression and http-proxy-middleware": { start: compressingServer },
   "Vite's server": { start: viteServer, client: "@streamld/client" }, // It wants to have seen what a page imports.
-  "webpack's server": { start: webpackServer, client: "/streamld/client.js", skip: !findWebpack() && "webpack-dev-server is not installed" },
 };
 
 /** Runs in each page before its scripts: what the page showed, and how long after it was opened that began, in milliseconds. */

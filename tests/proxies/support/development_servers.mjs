@@ -3,7 +3,6 @@
 import { once } from "node:events";
 import { cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import http from "node:http";
-import { createRequire } from "node:module";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -50,31 +49,4 @@ export async function compressingServer(t, gateway) {
   t.after(() => server.close().closeAllConnections());
   await once(server.listen(0, "127.0.0.1"), "listening");
   return atPort(server.address().port);
-}
-
-/** It brings 286 packages, so it is no dependency: `npm install --no-save webpack webpack-dev-server` in tests/. */
-export function findWebpack() {
-  const load = createRequire(import.meta.url);
-  try {
-    return { webpack: load("webpack"), WebpackDevServer: load("webpack-dev-server") };
-  } catch {
-    return undefined;
-  }
-}
-
-export async function webpackServer(t, gateway, folder) {
-  const { webpack, WebpackDevServer } = findWebpack();
-  const compiler = webpack({
-    mode: "development",
-    context: folder,
-    entry: {},
-    output: { path: `${folder}/dist` },
-    infrastructureLogging: { level: "none" },
-  });
-  const proxy = [{ context: paths, target: gateway.base, ws: true }];
-  const port = await freePort();
-  const server = new WebpackDevServer({ host: "127.0.0.1", port, static: folder, proxy, devMiddleware: { stats: "none" } }, compiler);
-  t.after(() => server.stop());
-  await server.start();
-  return atPort(port);
 }

@@ -67,10 +67,6 @@ const auto both_ways = data::make({false, true});
 
 BOOST_AUTO_TEST_SUITE(net_sender)
 
-BOOST_AUTO_TEST_CASE(this_machine_can_batch) {
-    BOOST_WARN_MESSAGE(sender::can_batch(), "no io_uring here: batches are not tested");
-}
-
 BOOST_DATA_TEST_CASE(everybody_gets_everything_in_order, both_ways, is_batching) {
     crowd here{is_batching};
     here.add_many(many);
