@@ -10,6 +10,7 @@
 #include "api/publish/event_broker.hpp"
 #include "api/publish/webhook.hpp"
 #include "base/ascii.hpp"
+#include "base/split.hpp"
 
 #include <algorithm>
 #include <cstdint>
@@ -147,10 +148,9 @@ void check_room(exchange& request) {
 parameters known_parameters(std::string_view query, const route& row) {
     std::string known;
     while (!query.empty()) {
-        const auto pair = query.substr(0, query.find('&'));
-        query.remove_prefix(std::min(pair.size() + 1, query.size()));
-        if (std::ranges::count(row.query_names, pair.substr(0, pair.find('='))) > 0)
-            known.append(pair) += '&';
+        const auto pair = take_query_pair(query);
+        if (std::ranges::count(row.query_names, pair.name) > 0)
+            known.append(pair.name).append("=").append(pair.value) += '&';
     }
     return {known, row.query_names};
 }
@@ -158,8 +158,7 @@ parameters known_parameters(std::string_view query, const route& row) {
 /// The first of that name; the others may be what is wrong with the head.
 std::optional<std::string_view> find_header(std::string_view head, std::string_view name) {
     while (!head.empty()) {
-        std::string_view line = head.substr(0, head.find('\n'));
-        head.remove_prefix(std::min(line.size() + 1, head.size()));
+        std::string_view line = take_part(head, '\n');
         if (equals_ignoring_case(take_until(line, ':'), name)) return trimmed(line, " \t\r");
     }
     return std::nullopt;

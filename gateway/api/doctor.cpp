@@ -9,9 +9,9 @@
 #include "base/json_string.hpp"
 #include "base/moment.hpp"
 #include "base/percent_encoding.hpp"
+#include "base/utf8.hpp"
 #include "delivery/sse_response.hpp"
 
-#include <algorithm>
 #include <chrono>
 
 namespace streamld::api {
@@ -24,14 +24,6 @@ constexpr store::offset_t silence_seconds_max = 60;
 /// The ones that proxies lose. Not all of them: a page must not learn its visitor's cookies.
 constexpr std::string_view echoed_headers[] = {
     "Host", "Idempotency-Key", "If-Match", "Last-Event-ID"};
-
-std::string ascii_only(std::string_view text) {
-    std::string ascii{text};
-    std::ranges::replace_if(
-        ascii, [](char c) { return static_cast<signed char>(c) < 0; }, '?'
-    );
-    return ascii;
-}
 
 store::offset_t read_count(
     const parameters& query, std::string_view name, store::offset_t usual, store::offset_t most
@@ -53,10 +45,10 @@ answer_t echo_request(exchange& request) {
     std::string headers;
     json_object arrived(headers);
     for (const std::string_view name : echoed_headers)
-        if (const auto value = request.header(name)) arrived.text(name, ascii_only(*value));
+        if (const auto value = request.header(name)) arrived.text(name, mask_non_ascii(*value));
     // Only its scheme: what follows is a secret.
     if (const auto value = request.header("Authorization"))
-        arrived.text("Authorization", ascii_only(value->substr(0, value->find(' '))));
+        arrived.text("Authorization", mask_non_ascii(value->substr(0, value->find(' '))));
     arrived.close();
 
     net::response answer;

@@ -1,6 +1,8 @@
 #include "auth/claims.hpp"
 
 #include "base/ascii.hpp"
+#include "base/split.hpp"
+#include "base/utf8.hpp"
 
 #include <boost/json/array.hpp>
 #include <boost/json/serialize.hpp>
@@ -14,10 +16,8 @@ namespace streamld::auth {
 namespace {
 
 void append_words(std::string_view text, std::vector<std::string>& words) {
-    while (!text.empty()) {
-        words.emplace_back(text.substr(0, text.find(' ')));
-        text.remove_prefix(std::min(words.back().size() + 1, text.size()));
-    }
+    while (!text.empty())
+        words.emplace_back(take_part(text, ' '));
 }
 
 } // namespace
@@ -73,10 +73,7 @@ std::string abbreviate(const boost::json::value& value) {
     constexpr std::size_t bytes_max = 120;
     std::string text = boost::json::serialize(value);
     if (text.size() <= bytes_max) return text;
-    std::size_t end = bytes_max;
-    while ((static_cast<unsigned char>(text[end]) & 0xc0U) == 0x80) // Within a UTF-8 character.
-        --end;
-    return text.substr(0, end) + "...";
+    return std::string{truncate_utf8(text, bytes_max)} + "...";
 }
 
 } // namespace streamld::auth

@@ -1,5 +1,7 @@
 #include "auth/json_object.hpp"
 
+#include "base/json_string.hpp"
+
 #include <boost/json/parse.hpp>
 #include <boost/json/value.hpp>
 
@@ -26,14 +28,9 @@ std::size_t count_members(const boost::json::value& json) {
 /// Outside of strings. `text` is valid JSON.
 std::size_t count_colons(std::string_view text) {
     std::size_t count = 0;
-    bool is_string = false;
-    for (std::size_t at = 0; at < text.size(); ++at) {
-        if (text[at] == '"')
-            is_string = !is_string;
-        else if (is_string && text[at] == '\\')
-            ++at;
-        else if (!is_string && text[at] == ':')
-            ++count;
+    for (std::size_t at = 0; at < text.size();) {
+        if (text[at] == ':') ++count;
+        at = text[at] == '"' ? end_of_json_string(text, at) : at + 1;
     }
     return count;
 }

@@ -1,13 +1,12 @@
 #include "auth/origin.hpp"
 
 #include "base/ascii.hpp"
+#include "base/split.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <cstdint>
 #include <idn2.h>
 #include <memory>
-#include <system_error>
 
 namespace streamld::auth {
 
@@ -48,10 +47,9 @@ std::optional<site> parse_authority(std::string_view text) {
     if (parsed.host.size() > 1 && parsed.host.ends_with('.')) parsed.host.pop_back();
     const auto rest = text.substr(host_end);
     if (!rest.empty()) {
-        if (rest.front() != ':') return std::nullopt;
-        const char* const end = rest.data() + rest.size();
-        const auto read = std::from_chars(rest.data() + 1, end, parsed.port);
-        if (rest.size() > 1 && (read.ptr != end || read.ec != std::errc{})) return std::nullopt;
+        const auto port = parse_integer<std::uint16_t>(rest.substr(1));
+        if (rest.front() != ':' || (rest.size() > 1 && !port)) return std::nullopt;
+        parsed.port = port.value_or(0);
     }
     if (parsed.host.empty() || std::any_of(parsed.host.begin(), parsed.host.end(), is_delimiter))
         return std::nullopt;
@@ -62,26 +60,15 @@ void fill_port(site& place) {
     if (place.port == 0 && place.is_web()) place.port = place.scheme == "https" ? 443 : 80;
 }
 
-bool is_scheme(std::string_view text) noexcept {
-    return !text.empty() && std::all_of(text.begin(), text.end(), [](char c) {
-        return is_letter_or_digit(c) || c == '+' || c == '-' || c == '.';
-    });
-}
-
 /// The site of an origin or a URL.
 std::optional<site> parse_site(std::string_view url) {
-    const auto scheme_end = url.find("://");
-    if (scheme_end == std::string_view::npos) return std::nullopt;
-    const auto scheme = lower_case(url.substr(0, scheme_end));
-    if (!is_scheme(scheme)) return std::nullopt;
-    url.remove_prefix(scheme_end + 3);
-    const auto authority = url.substr(0, url.find('/'));
-    site found;
-    found.scheme = scheme;
-    if (authority.empty() && !found.is_web()) return found;
-    auto parsed = parse_authority(authority);
+    const auto parts = split_url(url);
+    if (!parts || parts->scheme.empty() || !is_alphanumeric_or("+-.", parts->scheme))
+        return std::nullopt;
+    auto parsed =
+        parts->authority.empty() && !parts->is_http() ? site{} : parse_authority(parts->authority);
     if (!parsed) return std::nullopt;
-    parsed->scheme = scheme;
+    parsed->scheme = lower_case(parts->scheme);
     fill_port(*parsed);
     return parsed;
 }
@@ -113,7 +100,7 @@ std::optional<site_rule> parse_rule(std::string_view text) {
     rule.takes_any_port = url.ends_with(any_port);
     if (rule.takes_any_port) url.resize(url.size() - any_port.size());
     auto place = parse_site(url);
-    if (!place || url.find('/', url.find("://") + 3) != std::string::npos) return std::nullopt;
+    if (!place || has_url_path(url)) return std::nullopt;
     if (rule.takes_subdomains && place->host.empty()) return std::nullopt;
     rule.place = std::move(*place);
     return rule;
@@ -170,7 +157,6 @@ bool allows_any(const access_rules& rules) {
 } // namespace
 
 std::optional<std::string> to_ascii_url(std::string_view url) {
-    const auto is_ascii = [](char c) { return static_cast<unsigned char>(c) < 0x80; };
     if (std::all_of(url.begin(), url.end(), is_ascii)) return std::string{url};
     const auto begin = url.find("://");
     if (begin == std::string_view::npos) return std::nullopt;
@@ -210,8 +196,7 @@ origin_verdict judge_origin(
 ) {
     if (!origin) return origin_verdict::absent;
     const auto from = parse_site(*origin);
-    const bool has_path = origin->find('/', origin->find("://") + 3) != std::string_view::npos;
-    if (*origin != null_origin && (!from || has_path)) return origin_verdict::refused;
+    if (*origin != null_origin && (!from || has_url_path(*origin))) return origin_verdict::refused;
     if (from && from->is_web() && is_own(*from, host, rules)) return origin_verdict::same_origin;
     return is_listed(*origin, from, rules) ? origin_verdict::listed : origin_verdict::refused;
 }

@@ -2,6 +2,7 @@
 
 #include "auth/claims.hpp"
 #include "base/ascii.hpp"
+#include "base/split.hpp"
 
 #include <algorithm>
 
@@ -109,9 +110,8 @@ void compare_grants(
 } // namespace
 
 bool settings::has_key_url() const noexcept {
-    const std::string_view scheme = std::string_view(jwt_keys).substr(0, jwt_keys.find("://"));
-    return scheme.size() < jwt_keys.size() &&
-           (equals_ignoring_case(scheme, "https") || equals_ignoring_case(scheme, "http"));
+    const auto url = split_url(jwt_keys);
+    return url && url->is_http();
 }
 
 void check_settings(const settings& given, messages& errors, messages& warnings) {

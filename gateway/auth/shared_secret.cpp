@@ -1,12 +1,12 @@
 #include "auth/shared_secret.hpp"
 
+#include "base/ascii.hpp"
 #include "base/base64.hpp"
-#include "base/utf8_checker.hpp"
+#include "store/common/json_text.hpp"
 
 #include <boost/algorithm/string/predicate.hpp>
 
 #include <algorithm>
-#include <charconv>
 #include <cstdint>
 #include <initializer_list>
 #include <stdexcept>
@@ -64,13 +64,11 @@ std::string decode_first_letters(std::string_view word) {
 
 /// Eight bytes; none if the word is shorter, or not hex.
 std::string decode_first_digits(std::string_view word) {
-    std::uint64_t number = 0;
-    if (word.size() < 16) return {};
-    if (std::from_chars(word.data(), word.data() + 16, number, 16).ptr != word.data() + 16)
-        return {};
+    const auto number = parse_integer<std::uint64_t>(word.substr(0, 16), 16);
+    if (word.size() < 16 || !number) return {};
     std::string bytes;
     for (int shift = 56; shift >= 0; shift -= 8)
-        bytes += static_cast<char>(number >> shift & 0xffU);
+        bytes += static_cast<char>(*number >> shift & 0xffU);
     return bytes;
 }
 
@@ -156,8 +154,7 @@ bool is_in_quotes(std::string_view text) {
 } // namespace
 
 bool is_text(std::string_view bytes) {
-    utf8_checker utf8;
-    if (utf8.take(bytes) && utf8.is_complete()) return true;
+    if (store::is_utf8(bytes)) return true;
     const auto ascii = std::count_if(bytes.begin(), bytes.end(), [](char c) {
         return (c >= ' ' && c <= '~') || white_space.find(c) != npos;
     });

@@ -2,11 +2,11 @@
 
 #include "auth/digest.hpp"
 #include "base/ascii.hpp"
+#include "base/split.hpp"
 #include "base/text_file.hpp"
 #include "store/common/encoding.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <cstdint>
 #include <stdexcept>
 
@@ -132,13 +132,11 @@ void read_line(std::string_view line, webhook_secrets& all) {
 }
 
 bool is_in_time(std::string_view timestamp, std::chrono::system_clock::time_point now) {
-    std::int64_t seconds = 0;
-    const auto* const end = timestamp.data() + timestamp.size();
-    const auto read = std::from_chars(timestamp.data(), end, seconds);
-    if (read.ec != std::errc{} || read.ptr != end) return false;
+    const auto seconds = parse_integer<std::int64_t>(timestamp);
+    if (!seconds) return false;
     const auto today = std::chrono::duration_cast<std::chrono::seconds>(now.time_since_epoch());
     const auto tolerance = std::chrono::seconds{webhook_tolerance}.count();
-    return seconds >= today.count() - tolerance && seconds <= today.count() + tolerance;
+    return *seconds >= today.count() - tolerance && *seconds <= today.count() + tolerance;
 }
 
 std::vector<std::string_view> list_items(std::string_view header, std::string_view separator) {
@@ -173,9 +171,7 @@ std::span<const webhook_scheme> webhook_schemes() noexcept {
 webhook_secrets read_webhook_secrets(std::string_view file) {
     webhook_secrets all;
     for (std::size_t number = 1; !file.empty(); ++number) {
-        const auto end = std::min(file.find('\n'), file.size());
-        const auto line = trimmed(file.substr(0, end), blanks);
-        file.remove_prefix(std::min(end + 1, file.size()));
+        const auto line = trimmed(take_part(file, '\n'), blanks);
         if (line.empty() || line.front() == '#') continue;
         try {
             read_line(line, all);

@@ -3,6 +3,8 @@
 // (RFC 9110, 5.6). Pure; any thread.
 
 #include <algorithm>
+#include <charconv>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -30,6 +32,17 @@ constexpr bool is_letter_or_digit(char c) noexcept {
     return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9');
 }
 
+/// True if each character is a letter, a digit or one of `marks`, and for the empty text.
+constexpr bool is_alphanumeric_or(std::string_view marks, std::string_view text) noexcept {
+    return std::all_of(text.begin(), text.end(), [marks](char c) {
+        return is_letter_or_digit(c) || marks.find(c) != std::string_view::npos;
+    });
+}
+
+constexpr bool is_ascii(char c) noexcept {
+    return static_cast<unsigned char>(c) < 0x80;
+}
+
 constexpr bool is_control(char c) noexcept {
     return static_cast<unsigned char>(c) < 0x20 || c == 0x7f;
 }
@@ -41,12 +54,23 @@ constexpr int hex_value(char c) noexcept {
     return c >= 'a' && c <= 'f' ? c - 'a' + 10 : -1;
 }
 
+constexpr bool is_lower_hex(std::string_view text) noexcept {
+    return text.find_first_not_of("0123456789abcdef") == std::string_view::npos;
+}
+
+/// Returns nothing unless the whole text is a number that fits the type. Leading zeros are
+/// accepted; spaces and a plus sign are not.
+template <class Integer>
+[[nodiscard]] std::optional<Integer> parse_integer(std::string_view text, int base = 10) noexcept {
+    Integer value = 0;
+    const auto result = std::from_chars(text.data(), text.data() + text.size(), value, base);
+    if (result.ec != std::errc{} || result.ptr != text.data() + text.size()) return std::nullopt;
+    return value;
+}
+
 /// What the names of headers, cookies and media types are (RFC 9110, 5.6.2).
 constexpr bool is_token(std::string_view text) noexcept {
-    constexpr std::string_view marks = "!#$%&'*+-.^_`|~";
-    return !text.empty() && std::all_of(text.begin(), text.end(), [marks](char c) {
-        return is_letter_or_digit(c) || marks.find(c) != std::string_view::npos;
-    });
+    return !text.empty() && is_alphanumeric_or("!#$%&'*+-.^_`|~", text);
 }
 
 /// Without the spaces and tabs, or whatever `white` names, around it.

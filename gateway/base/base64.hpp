@@ -1,5 +1,6 @@
 #pragma once
-// Base64 (RFC 4648 section 4, padded), and what URLs and JWTs use (section 5). Any thread.
+// Base64 and base64url (RFC 4648, sections 4 and 5), on top of the codec in
+// store/common/encoding.hpp. Pure functions; any thread.
 
 #include <optional>
 #include <string>
@@ -9,11 +10,11 @@ namespace streamld {
 
 void append_base64(std::string& out, std::string_view bytes);
 
-/// Without padding, as JWTs have it.
+/// Writes no padding, as JWTs require.
 void append_base64url(std::string& out, std::string_view bytes);
 
-/// What append_base64url() writes. Empty where anything else stands there, also bits that no byte
-/// needs: a text has one spelling.
+/// Accepts only what append_base64url() writes, so that a token has exactly one spelling. It
+/// rejects padding, the standard alphabet, and unused bits that are not zero.
 [[nodiscard]] std::optional<std::string> decode_base64url(std::string_view text);
 
 } // namespace streamld

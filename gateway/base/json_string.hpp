@@ -1,11 +1,20 @@
 #pragma once
-// Writing JSON without building values: appends to a string that the caller owns. Any thread.
+// Writes and skips JSON text without building values. The caller owns the strings. Any thread.
 
 #include <cstdint>
 #include <string>
 #include <string_view>
 
 namespace streamld {
+
+/// The position after the string literal that starts at `at`, or the size if it is unterminated.
+constexpr std::size_t end_of_json_string(std::string_view text, std::size_t at) noexcept {
+    for (++at; at < text.size(); ++at) {
+        if (text[at] == '"') return at + 1;
+        if (text[at] == '\\') ++at;
+    }
+    return text.size();
+}
 
 /// Appends `text` as a JSON string with its quotes; control characters are escaped, everything else
 /// is kept.

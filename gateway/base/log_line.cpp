@@ -3,9 +3,8 @@
 #include "base/json_string.hpp"
 #include "base/printable.hpp"
 #include "base/utc_time.hpp"
-#include "base/utf8_checker.hpp"
+#include "base/utf8.hpp"
 
-#include <algorithm>
 #include <cstdio>
 
 namespace streamld::log {
@@ -72,27 +71,17 @@ std::string text_line(const entry& told) {
     return line;
 }
 
-/// JSON is UTF-8, and a log store refuses a line that is not: then each byte beyond ASCII is a `?`.
-std::string to_utf8(std::string_view text) {
-    std::string valid{text};
-    utf8_checker checker;
-    if (checker.take(text) && checker.is_complete()) return valid;
-    const auto is_beyond_ascii = [](char c) { return static_cast<unsigned char>(c) >= 0x80; };
-    std::replace_if(valid.begin(), valid.end(), is_beyond_ascii, '?');
-    return valid;
-}
-
 std::string json_line(const entry& told) {
     std::string line;
     json_object object{line};
     object.text("time", timestamp(told.at)).text("level", name_of(told.severity));
-    object.text("area", told.area).text("message", to_utf8(told.message));
+    object.text("area", told.area).text("message", to_valid_utf8(told.message));
     for (const field& each : told.fields) {
         if (each.name.empty()) continue;
         if (each.is_number) {
             object.raw(each.name, each.value);
         } else {
-            object.text(each.name, to_utf8(each.value));
+            object.text(each.name, to_valid_utf8(each.value));
         }
     }
     object.close();

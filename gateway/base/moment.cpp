@@ -1,5 +1,6 @@
 #include "base/moment.hpp"
 
+#include "base/ascii.hpp"
 #include "base/units.hpp"
 
 #include <algorithm>
@@ -115,12 +116,10 @@ std::optional<std::int64_t> read_age(std::string_view text, std::int64_t now) no
 }
 
 std::optional<std::int64_t> read_number(std::string_view text) noexcept {
-    std::int64_t number = 0;
-    const char* const end = text.data() + text.size();
-    const auto read = std::from_chars(text.data(), end, number);
-    if (read.ec != std::errc{} || read.ptr != end || number > latest_ms) return std::nullopt;
-    if (number != 0 && number < seconds_from) return std::nullopt;
-    return number < seconds_below ? number * second_ms : number;
+    const auto number = parse_integer<std::int64_t>(text);
+    if (!number || *number > latest_ms || (*number != 0 && *number < seconds_from))
+        return std::nullopt;
+    return *number < seconds_below ? *number * second_ms : *number;
 }
 
 } // namespace

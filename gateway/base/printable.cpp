@@ -1,6 +1,6 @@
 #include "base/printable.hpp"
 
-#include "base/utf8_checker.hpp"
+#include "base/utf8.hpp"
 
 #include <algorithm>
 #include <cstddef>
@@ -8,14 +8,6 @@
 namespace streamld {
 
 namespace {
-
-/// The size of the first character in bytes, or 0 if it is not valid UTF-8.
-std::size_t character_size(std::string_view text) noexcept {
-    utf8_checker checker;
-    for (std::size_t i = 0; i < text.size() && checker.take(text.substr(i, 1)); ++i)
-        if (checker.is_complete()) return i + 1;
-    return 0;
-}
 
 char32_t code_point_of(std::string_view character) noexcept {
     char32_t code = static_cast<unsigned char>(character.front());
@@ -40,7 +32,7 @@ void append_hex_escape(std::string& out, std::string_view prefix, char32_t code,
 /// Appends the first character of `text`, escaped if necessary. Returns the bytes consumed.
 std::size_t append_character(std::string& out, std::string_view text) {
     const auto first = static_cast<unsigned char>(text.front());
-    const std::size_t size = character_size(text);
+    const std::size_t size = utf8_character_size(text);
     if (size == 0 || first < 0x20) {
         append_hex_escape(out, "\\x", first, 2);
         return 1;

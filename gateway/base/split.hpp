@@ -2,6 +2,8 @@
 // Splits lists, queries and URLs into views of the original text. These functions do not validate,
 // decode or allocate, so they suit the request path. Pure functions; any thread.
 
+#include "base/ascii.hpp"
+
 #include <algorithm>
 #include <optional>
 #include <string_view>
@@ -35,6 +37,10 @@ struct url_parts {
     std::string_view scheme;
     std::string_view authority; // Everything up to the next slash.
     std::string_view path;      // The rest, starting with that slash.
+
+    [[nodiscard]] constexpr bool is_http() const noexcept {
+        return equals_ignoring_case(scheme, "http") || equals_ignoring_case(scheme, "https");
+    }
 };
 
 /// Splits `scheme://authority/path`. Returns nothing if the text has no `://`. Unlike Boost.URL, it
@@ -45,6 +51,12 @@ struct url_parts {
     const auto rest = url.substr(scheme_end + 3);
     const auto authority = rest.substr(0, rest.find('/'));
     return url_parts{url.substr(0, scheme_end), authority, rest.substr(authority.size())};
+}
+
+/// A slash after the authority counts as a path.
+[[nodiscard]] constexpr bool has_url_path(std::string_view url) noexcept {
+    const auto parts = split_url(url);
+    return parts && !parts->path.empty();
 }
 
 } // namespace streamld

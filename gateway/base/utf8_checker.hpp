@@ -1,7 +1,7 @@
 #pragma once
-// Is this UTF-8 (RFC 3629)? Asked piece by piece: a character may be cut by the end of one. Any
-// thread.
+// Applies store::is_utf8() to text that arrives in pieces, which can split a character. Any thread.
 
+#include <array>
 #include <cstdint>
 #include <string_view>
 
@@ -9,18 +9,18 @@ namespace streamld {
 
 class utf8_checker {
 public:
-    /// False where nothing that follows could make it right.
+    /// Returns false as soon as no further input could make the text valid.
     [[nodiscard]] bool take(std::string_view piece) noexcept;
 
-    /// Did the last character come whole?
-    [[nodiscard]] bool is_complete() const noexcept { return missing_ == 0; }
+    /// False if the text so far ends inside a character.
+    [[nodiscard]] bool is_complete() const noexcept { return pending_size_ == 0; }
 
 private:
-    [[nodiscard]] bool begin_character(unsigned char first) noexcept;
+    /// Checks the whole characters of `text`, and makes the rest pending.
+    [[nodiscard]] bool check(std::string_view text) noexcept;
 
-    std::uint8_t missing_ = 0; // Bytes of the character under way,
-    std::uint8_t least_ = 0;   // and what the next one may be.
-    std::uint8_t most_ = 0;
+    std::array<char, 4> pending_{};
+    std::uint8_t pending_size_ = 0;
 };
 
 } // namespace streamld

@@ -1,19 +1,12 @@
 #include "base/websocket_frame.hpp"
 
+#include "base/utf8.hpp"
+
 namespace streamld {
 
 namespace {
 
 constexpr std::size_t close_reason_bytes_max = 123;
-
-// Not cut inside a UTF-8 sequence.
-std::string_view short_reason(std::string_view reason) {
-    if (reason.size() <= close_reason_bytes_max) return reason;
-    auto end = close_reason_bytes_max;
-    while (end > 0 && (static_cast<unsigned char>(reason[end]) & 0xc0) == 0x80)
-        --end;
-    return reason.substr(0, end);
-}
 
 } // namespace
 
@@ -49,7 +42,7 @@ std::string pong_frame(std::string_view payload) {
 }
 
 std::string close_frame(std::uint16_t code, std::string_view reason) {
-    reason = short_reason(reason);
+    reason = truncate_utf8(reason, close_reason_bytes_max);
     std::string frame;
     frame.push_back('\x88'); // FIN, opcode close.
     frame.push_back(static_cast<char>(reason.size() + 2));

@@ -12,18 +12,12 @@ namespace streamld {
 
 namespace {
 
-bool is_letters_digits_or(std::string_view marks, std::string_view text) {
-    return std::ranges::all_of(text, [marks](char c) {
-        return is_letter_or_digit(c) || marks.find(c) != std::string_view::npos;
-    });
-}
-
 bool is_absolute_uri(std::string_view text) {
     const auto colon = text.find(':');
     if (colon == std::string_view::npos || text.find_first_not_of("?#", colon + 1) != colon + 1)
         return false;
     const char first = lower_case(text.front());
-    return first >= 'a' && first <= 'z' && is_letters_digits_or("+-.", text.substr(0, colon)) &&
+    return first >= 'a' && first <= 'z' && is_alphanumeric_or("+-.", text.substr(0, colon)) &&
            is_uri_reference(text);
 }
 
@@ -137,7 +131,7 @@ bool is_uri_reference(std::string_view text) {
         if (::inet_pton(AF_INET6, host.c_str(), &address) != 1) return false;
         rest.erase(close, 1).erase(open + 2, 1);
     }
-    return !rest.empty() && is_letters_digits_or("-._~:/?#@!$&'()*+,;=%", rest) &&
+    return !rest.empty() && is_alphanumeric_or("-._~:/?#@!$&'()*+,;=%", rest) &&
            std::ranges::count(rest, '#') <= 1 && percent_decode(rest, false);
 }
 

@@ -1,5 +1,7 @@
 #include "encoding/json_members.hpp"
 
+#include "base/json_string.hpp"
+
 #include <boost/json/parse.hpp>
 
 #include <algorithm>
@@ -11,20 +13,13 @@ namespace {
 
 constexpr std::string_view white = " \t\r\n";
 
-/// One past the end of the string literal that begins at `at`.
-std::size_t end_of_string(std::string_view text, std::size_t at) {
-    for (++at; text[at] != '"'; ++at)
-        if (text[at] == '\\') ++at;
-    return at + 1;
-}
-
 /// One past the end of the value that begins at `at`.
 std::size_t end_of_value(std::string_view text, std::size_t at) {
     int depth = 0;
     while (at < text.size()) {
         const char c = text[at];
         if (c == '"') {
-            at = end_of_string(text, at);
+            at = end_of_json_string(text, at);
         } else if (c == '{' || c == '[') {
             ++depth;
             ++at;
@@ -59,7 +54,7 @@ std::optional<std::vector<json_member>> read_members(std::string_view text, std:
     const auto skip = [text](std::size_t from) { return text.find_first_not_of(white, from); };
     std::size_t at = skip(text.find('{') + 1);
     while (text[at] != '}' && members.size() < count_max) {
-        const std::size_t name_end = end_of_string(text, at);
+        const std::size_t name_end = end_of_json_string(text, at);
         std::optional<std::string> name = string_value(text.substr(at, name_end - at));
         if (!name) return std::nullopt;
         const std::size_t value = skip(skip(name_end) + 1); // Over the colon.
@@ -106,15 +101,12 @@ std::vector<std::string_view> read_elements(std::string_view text, std::size_t c
 std::string blank_below_depth(std::string_view text, int depth) {
     std::string shallow(text);
     int level = 0;
-    bool is_in_string = false;
-    bool is_escaped = false;
-    for (char& c : shallow) {
-        const int level_before = level;
-        if (c == '"' && !is_escaped) is_in_string = !is_in_string;
-        is_escaped = is_in_string && !is_escaped && c == '\\';
-        if (!is_in_string && (c == '[' || c == '{')) ++level;
-        if (!is_in_string && (c == ']' || c == '}')) --level;
-        if (std::min(level, level_before) >= depth) c = ' ';
+    for (std::size_t at = 0, end = 0; at < text.size(); at = end) {
+        const char c = text[at];
+        end = c == '"' ? end_of_json_string(text, at) : at + 1;
+        if (c == ']' || c == '}') --level;
+        if (level >= depth) std::fill_n(&shallow[at], end - at, ' ');
+        if (c == '[' || c == '{') ++level;
     }
     return shallow;
 }

@@ -74,20 +74,13 @@ std::string checked_scheme(std::string_view text) {
 
 /// It gets into links, so it has only what a host and a port are made of.
 std::string checked_host(std::string_view text) {
-    const bool is_sound = std::all_of(text.begin(), text.end(), [](char c) {
-        return is_letter_or_digit(c) ||
-               std::string_view{"-._~:[]"}.find(c) != std::string_view::npos;
-    });
-    return is_sound ? std::string{text} : std::string{};
+    return is_alphanumeric_or("-._~:[]", text) ? std::string{text} : std::string{};
 }
 
 std::string checked_prefix(std::string_view text) {
     while (text.ends_with('/'))
         text.remove_suffix(1);
-    const bool is_sound = std::all_of(text.begin(), text.end(), [](char c) {
-        return is_letter_or_digit(c) ||
-               std::string_view{"/-._~%"}.find(c) != std::string_view::npos;
-    });
+    const bool is_sound = is_alphanumeric_or("/-._~%", text);
     // What begins with two slashes names another host.
     return is_sound && text.starts_with('/') && !text.starts_with("//") ? std::string{text}
                                                                         : std::string{};

@@ -2,6 +2,7 @@
 
 #include "base/ascii.hpp"
 #include "base/percent_encoding.hpp"
+#include "base/split.hpp"
 #include "net/detail/beast.hpp"
 
 #include <boost/asio/buffer.hpp>
@@ -9,7 +10,6 @@
 
 #include <algorithm>
 #include <arpa/inet.h>
-#include <charconv>
 #include <cstring>
 #include <limits>
 #include <utility>
@@ -172,34 +172,25 @@ std::optional<refusal> length_fault(const framing_headers& given, request& out) 
         out.has_body = true;
     }
     if (lengths > 0) {
-        const auto text = given.content_length.value;
-        std::uint64_t value = 0;
-        const auto [end, fault] = std::from_chars(text.data(), text.data() + text.size(), value);
-        if (fault != std::errc{} || end != text.data() + text.size()) {
-            return invalid(400, "Content-Length must be a single decimal number.");
-        }
-        out.content_length = value;
-        out.has_body = value > 0;
+        const auto length = parse_integer<std::uint64_t>(given.content_length.value);
+        if (!length) return invalid(400, "Content-Length must be a single decimal number.");
+        out.content_length = *length;
+        out.has_body = *length > 0;
     }
     return std::nullopt;
 }
 
 // RFC 3986, 3.2.2, without the comma: that is what a proxy makes of two Host headers.
 bool is_host_name(std::string_view name) {
-    constexpr std::string_view marks = ".-_~!$&'()*+;=%";
-    const auto is_allowed = [marks](char c) {
-        return is_letter_or_digit(c) || marks.find(c) != std::string_view::npos;
-    };
-    if (!std::ranges::all_of(name, is_allowed)) return false;
+    if (!is_alphanumeric_or(".-_~!$&'()*+;=%", name)) return false;
     return name.find('%') == std::string_view::npos || percent_decode(name, false);
 }
 
 // Some clients send the zone of a link-local address along.
 bool is_ipv6_address(std::string_view text) {
-    const std::string address{text.substr(0, text.find('%'))};
-    const auto zone = text.substr(std::min(address.size() + 1, text.size()));
+    const std::string address{take_part(text, '%')};
     in6_addr parsed{};
-    return ::inet_pton(AF_INET6, address.c_str(), &parsed) == 1 && is_host_name(zone);
+    return ::inet_pton(AF_INET6, address.c_str(), &parsed) == 1 && is_host_name(text);
 }
 
 /// A host that is not empty, perhaps with a port (RFC 9110, 4.2.1 and 7.2).
@@ -226,13 +217,9 @@ std::optional<refusal> host_fault(const framing_headers::header& host, int versi
 // "http://host/path" becomes "/path" with that host (RFC 9112, 3.2.2). The head is ours to rewrite.
 std::optional<refusal> target_fault(std::string& head, request& out) {
     if (out.target.starts_with('/') || (out.target == "*" && out.method == "OPTIONS")) return {};
-    const auto scheme_end = out.target.find("://");
-    const auto scheme = out.target.substr(0, scheme_end);
-    const bool is_absolute =
-        scheme_end != std::string_view::npos &&
-        (equals_ignoring_case(scheme, "http") || equals_ignoring_case(scheme, "https"));
-    if (!is_absolute) return invalid(400, "The request target must begin with a slash.");
-    const auto authority_start = scheme_end + 3;
+    const auto url = split_url(out.target);
+    if (!url || !url->is_http()) return invalid(400, "The request target must begin with a slash.");
+    const auto authority_start = url->scheme.size() + 3;
     const auto authority_end =
         std::min(out.target.find_first_of("/?#", authority_start), out.target.size());
     auto* const bytes = head.data() + (out.target.data() - head.data());

@@ -1,8 +1,9 @@
 #include "net/listen_address.hpp"
 
+#include "base/ascii.hpp"
+
 #include <boost/asio/ip/address.hpp>
 
-#include <charconv>
 #include <cstdint>
 #include <system_error>
 
@@ -11,14 +12,6 @@ namespace streamld::net {
 namespace {
 
 constexpr std::string_view unix_scheme = "unix:";
-
-std::optional<std::uint16_t> parse_port(std::string_view digits) {
-    std::uint16_t port = 0;
-    const char* const end = digits.data() + digits.size();
-    const auto read = std::from_chars(digits.data(), end, port);
-    if (digits.empty() || read.ptr != end || read.ec != std::errc{}) return std::nullopt;
-    return port;
-}
 
 } // namespace
 
@@ -39,7 +32,7 @@ std::optional<listen_address> parse_listen_address(std::string_view text) {
         host = host.substr(1, host.size() - 2);
     boost::system::error_code fault;
     const auto address = boost::asio::ip::make_address(host, fault);
-    const auto port = parse_port(text.substr(colon + 1));
+    const auto port = parse_integer<std::uint16_t>(text.substr(colon + 1));
     if (fault || !port) return std::nullopt;
     at.endpoint = boost::asio::ip::tcp::endpoint{address, *port};
     return at;

@@ -1,10 +1,11 @@
 #include "net/peer.hpp"
 
+#include "base/ascii.hpp"
+
 #include <boost/asio/ip/address_v4.hpp>
 #include <boost/asio/ip/address_v6.hpp>
 
 #include <algorithm>
-#include <charconv>
 #include <sys/socket.h>
 #include <system_error>
 
@@ -63,14 +64,12 @@ bool trusted_proxies::add(std::string_view text) {
     const auto address = asio::ip::make_address(text.substr(0, slash), fault);
     if (fault) return false;
     const unsigned bits_max = address.is_v4() ? 32 : 128;
-    unsigned bits = bits_max;
-    if (slash != std::string_view::npos) {
-        const char* const end = text.data() + text.size();
-        const auto read = std::from_chars(text.data() + slash + 1, end, bits);
-        if (read.ec != std::errc{} || read.ptr != end || bits > bits_max) return false;
-    }
+    const auto bits = slash == std::string_view::npos
+                          ? bits_max
+                          : parse_integer<unsigned>(text.substr(slash + 1));
+    if (!bits || *bits > bits_max) return false;
     texts_.emplace_back(text);
-    networks_.push_back({as_v6_bytes(address), 128 - bits_max + bits});
+    networks_.push_back({as_v6_bytes(address), 128 - bits_max + *bits});
     return true;
 }
 

@@ -1,7 +1,7 @@
 #include "net/websocket_handshake.hpp"
 
 #include "base/ascii.hpp"
-#include "base/base64.hpp"
+#include "store/common/encoding.hpp"
 
 #include <array>
 #include <openssl/sha.h>
@@ -10,17 +10,9 @@ namespace streamld::net {
 
 namespace {
 
-bool is_base64(char c) noexcept {
-    return is_letter_or_digit(c) || c == '+' || c == '/';
-}
-
 // 16 bytes in base64 (RFC 6455, 4.2.1).
 bool is_websocket_key(std::string_view key) noexcept {
-    if (key.size() != 24 || !key.ends_with("==")) return false;
-    for (const char c : key.substr(0, 22)) {
-        if (!is_base64(c)) return false;
-    }
-    return true;
+    return key.size() == 24 && key.ends_with("==") && is_alphanumeric_or("+/", key.substr(0, 22));
 }
 
 } // namespace
@@ -49,9 +41,7 @@ std::string websocket_accept(std::string_view key) {
     text += "258EAFA5-E914-47DA-95CA-C5AB0DC85B11";
     std::array<unsigned char, SHA_DIGEST_LENGTH> digest{};
     SHA1(reinterpret_cast<const unsigned char*>(text.data()), text.size(), digest.data());
-    std::string accept;
-    append_base64(accept, {reinterpret_cast<const char*>(digest.data()), digest.size()});
-    return accept;
+    return store::to_base64({reinterpret_cast<const char*>(digest.data()), digest.size()});
 }
 
 std::string

@@ -1,6 +1,7 @@
 #include "net/websocket_parser.hpp"
 
 #include "base/deflate.hpp"
+#include "store/common/json_text.hpp"
 
 #include <algorithm>
 #include <cstring>
@@ -214,8 +215,7 @@ void websocket_parser::judge_close() noexcept {
     if (control_.size() < 2) return refuse(protocol_error);
     const unsigned code =
         static_cast<unsigned char>(control_[0]) * 256U + static_cast<unsigned char>(control_[1]);
-    utf8_checker reason;
-    const bool is_text = reason.take(std::string_view{control_}.substr(2)) && reason.is_complete();
+    const bool is_text = store::is_utf8(std::string_view{control_}.substr(2));
     if (!is_close_code(code) || !is_text) refuse(protocol_error);
 }
 

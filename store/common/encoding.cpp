@@ -2,6 +2,7 @@
 
 #include "store/errors.hpp"
 
+#include <algorithm>
 #include <array>
 #include <openssl/evp.h>
 
@@ -21,6 +22,18 @@ const EVP_MD* algorithm() noexcept {
 
 const unsigned char* as_bytes(std::string_view text) {
     return reinterpret_cast<const unsigned char*>(text.data());
+}
+
+// Tokens are decoded on the request path, and a table is faster than find_first_not_of().
+bool has_only_base64_digits(std::string_view text) noexcept {
+    static constexpr auto digits = [] {
+        std::array<bool, 256> table{};
+        for (const char c :
+             std::string_view{"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/"})
+            table[static_cast<unsigned char>(c)] = true;
+        return table;
+    }();
+    return std::ranges::all_of(text, [](unsigned char c) { return digits[c]; });
 }
 
 } // namespace
@@ -69,13 +82,10 @@ std::string to_base64(std::string_view bytes) {
 
 std::optional<std::string> from_base64(std::string_view text) {
     // OpenSSL skips spaces at the ends, and decodes the padding as zeros.
-    constexpr std::string_view digits =
-        "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
     if (text.empty()) return std::string();
     const std::size_t end = text.find_last_not_of('=') + 1;
     const std::size_t padding = text.size() - end;
-    if (text.size() % 4 != 0 || padding > 2 ||
-        text.substr(0, end).find_first_not_of(digits) != std::string_view::npos)
+    if (text.size() % 4 != 0 || padding > 2 || !has_only_base64_digits(text.substr(0, end)))
         return std::nullopt;
     std::string bytes(text.size() / 4 * 3, '\0');
     const int size = EVP_DecodeBlock(

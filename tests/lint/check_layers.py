@@ -74,6 +74,9 @@ FENCED = {
 # What stands above the engines in store/, so that no arrow runs back up.
 ABOVE_ENGINES = {"store/open_store.hpp", "store/maintenance.hpp", "store/store.hpp"}
 
+# Pure text functions, which every layer may include.
+SHARED_TEXT = {"store/common/encoding.hpp", "store/common/json_text.hpp"}
+
 # The only ones that name a concrete engine.
 NAME_ENGINES = {"store/open_store.cpp", "store/maintenance.cpp"}
 
@@ -91,7 +94,7 @@ def project_fault(path, folder, target):
     included = folder_of(target if target.startswith("store/") else f"gateway/{target}")
     if included == "gateway" or "/" not in target:
         return "project includes start at a layer, like \"store/event.hpp\" or \"hub/cursor.hpp\""
-    if included == folder:
+    if included == folder or target in SHARED_TEXT:
         return None
     if re.match(r"store/(sqlite|postgres)", included) and not folder.startswith("store/"):
         return None if path in NAME_ENGINES else f"an engine is named only in {' and '.join(sorted(NAME_ENGINES))}"

@@ -4,6 +4,7 @@
 #include "api/http/problem.hpp"
 #include "base/ascii.hpp"
 #include "base/percent_encoding.hpp"
+#include "base/split.hpp"
 #include "store/event.hpp"
 
 #include <algorithm>
@@ -22,18 +23,10 @@ std::optional<std::string> bearer_token(const exchange& request) {
     if (!header) return std::nullopt;
     if (request.request().count("Authorization") > 1)
         throw problem(kind::invalid_request, "the request has more than one Authorization header");
-    const auto scheme_end = std::min(header->find(' '), header->size());
-    if (!equals_ignoring_case(header->substr(0, scheme_end), scheme)) return std::nullopt;
-    auto token = header->substr(scheme_end);
+    auto token = *header;
+    if (!equals_ignoring_case(take_part(token, ' '), scheme)) return std::nullopt;
     token.remove_prefix(std::min(token.find_first_not_of(' '), token.size()));
     return std::string(token);
-}
-
-/// Takes what stands before the next mark, and both from `rest`.
-std::string_view take_part(std::string_view& rest, char mark) {
-    const std::string_view part = rest.substr(0, rest.find(mark));
-    rest.remove_prefix(std::min(part.size() + 1, rest.size()));
-    return part;
 }
 
 /// The first one of that name: a browser sends the one with the closest path first. Many programs
@@ -118,9 +111,9 @@ bool has_allowed_host(const exchange& request) {
 std::optional<std::string> find_in_query(std::string_view query, std::string_view name) {
     std::optional<std::string> found;
     while (!query.empty()) {
-        std::string_view pair = take_part(query, '&');
-        if (percent_decode(take_part(pair, '='), true) != name) continue;
-        auto value = percent_decode(pair, true);
+        const auto pair = take_query_pair(query);
+        if (percent_decode(pair.name, true) != name) continue;
+        auto value = percent_decode(pair.value, true);
         if (found || !value)
             throw problem(
                 kind::invalid_parameter,
@@ -150,8 +143,7 @@ credential find_credential(const exchange& request) {
 bool is_for_one_caller(const exchange& request) {
     std::string_view query = request.raw_query();
     while (!query.empty()) {
-        std::string_view pair = take_part(query, '&');
-        const auto name = percent_decode(take_part(pair, '='), true);
+        const auto name = percent_decode(take_query_pair(query).name, true);
         if (name == "access_token" || name == "ticket") return true;
     }
     const settings& limits = request.shard.settings;

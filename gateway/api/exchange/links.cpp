@@ -1,18 +1,12 @@
 // exchange's links: where clients reach this server, seen from their side of any proxies.
 
 #include "api/exchange/exchange.hpp"
+#include "base/split.hpp"
 #include "net/forwarding.hpp"
 
 namespace streamld::api {
 
 namespace {
-
-/// Does the URL lead below the root of its host?
-bool has_path(std::string_view url) noexcept {
-    const auto scheme_end = url.find("://");
-    return scheme_end != std::string_view::npos &&
-           url.find('/', scheme_end + 3) != std::string_view::npos;
-}
 
 /// Handlers write links as `/streams/a`, wherever the server is.
 void lead_links_to(const std::string& base, std::string& headers) {
@@ -67,11 +61,11 @@ void exchange::add_common_headers(net::response& head) const {
     if (is_for_one_caller) keep_from_shared_caches(head.headers);
     const auto& limits = shard.settings;
     // Without either, the server is at the root of its host, where the links lead already.
-    if (!has_path(limits.public_url) &&
+    if (!has_url_path(limits.public_url) &&
         !(limits.public_url.empty() && limits.trusted_proxies.contains(from)))
         return;
     const std::string base = host_url();
-    if (has_path(base)) lead_links_to(base, head.headers);
+    if (has_url_path(base)) lead_links_to(base, head.headers);
 }
 
 } // namespace streamld::api

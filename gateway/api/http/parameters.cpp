@@ -1,8 +1,10 @@
 #include "api/http/parameters.hpp"
 
 #include "api/http/problem.hpp"
+#include "base/ascii.hpp"
 #include "base/moment.hpp"
 #include "base/percent_encoding.hpp"
+#include "base/split.hpp"
 
 #include <algorithm>
 
@@ -51,11 +53,9 @@ std::string unknown_name(std::string_view name, std::span<const std::string_view
 
 parameters::parameters(std::string_view query, std::span<const std::string_view> known) {
     while (!query.empty()) {
-        const auto pair = query.substr(0, query.find('&'));
-        query.remove_prefix(std::min(pair.size() + 1, query.size()));
-        if (pair.empty()) continue;
-        const auto equals = std::min(pair.find('='), pair.size());
-        auto name = decode_or_refuse(pair.substr(0, equals), "name");
+        const auto pair = take_query_pair(query);
+        if (pair.name.empty() && !pair.has_value) continue;
+        auto name = decode_or_refuse(pair.name, "name");
         if (is_ignored(name)) continue;
         if (std::find(known.begin(), known.end(), name) == known.end())
             throw problem(kind::invalid_parameter, unknown_name(name, known));
@@ -64,8 +64,8 @@ parameters::parameters(std::string_view query, std::span<const std::string_view>
                 kind::invalid_parameter,
                 "query parameter " + quote_input(name) + " appears more than once"
             );
-        const auto text = pair.substr(std::min(equals + 1, pair.size()));
-        auto value = name == "format" ? format_of(text) : decode_or_refuse(text, "value");
+        auto value =
+            name == "format" ? format_of(pair.value) : decode_or_refuse(pair.value, "value");
         pairs_.emplace_back(std::move(name), std::move(value));
     }
 }
@@ -91,15 +91,10 @@ bool parameters::flag(std::string_view name) const {
 }
 
 std::optional<store::offset_t> parse_offset(std::string_view digits) noexcept {
-    constexpr std::size_t digits_max = 16; // 2^53 - 1 has that many, so nothing overflows.
-    if (digits.empty() || digits.size() > digits_max) return std::nullopt;
-    if (digits.size() > 1 && digits.front() == '0') return std::nullopt;
-    store::offset_t value = 0;
-    for (const char c : digits) {
-        if (c < '0' || c > '9') return std::nullopt;
-        value = value * 10 + (c - '0');
-    }
-    if (value > store::offset_max) return std::nullopt;
+    if (digits.starts_with('-') || (digits.size() > 1 && digits.front() == '0'))
+        return std::nullopt;
+    const auto value = parse_integer<store::offset_t>(digits);
+    if (!value || *value > store::offset_max) return std::nullopt;
     return value;
 }
 

@@ -1,7 +1,7 @@
 #include "api/http/problem.hpp"
 
 #include "base/json_string.hpp"
-#include "store/common/json_text.hpp"
+#include "base/utf8.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -77,15 +77,6 @@ translation translate(store::errc code) noexcept {
     return {kind::internal, "an internal error occurred; the gateway's log has the details"};
 }
 
-/// Replaces what is not UTF-8, byte by byte; details may quote what a client sent.
-std::string as_utf8(std::string text) {
-    if (store::is_utf8(text)) return text;
-    std::replace_if(
-        text.begin(), text.end(), [](char c) { return static_cast<unsigned char>(c) >= 0x80; }, '?'
-    );
-    return text;
-}
-
 /// The store knows best what is wrong with a value; what to do about a state of affairs is said
 /// here.
 std::string detail_of(const store::error& fault) {
@@ -121,7 +112,7 @@ problem::problem(kind which, std::string detail)
     : problem(which, page_of(which).status, std::move(detail)) {}
 
 problem::problem(kind which, int status, std::string detail)
-    : which_(which), status_(status), detail_(as_utf8(std::move(detail))) {}
+    : which_(which), status_(status), detail_(to_valid_utf8(detail)) {}
 
 problem::problem(const store::error& fault)
     : problem(translate(fault.which()).which, detail_of(fault)) {

@@ -2,7 +2,6 @@
 
 #include "base/ascii.hpp"
 
-#include <algorithm>
 #include <array>
 #include <cstdint>
 #include <cstdio>
@@ -15,11 +14,7 @@ namespace {
 constexpr std::size_t id_bytes_max = 128;
 
 bool is_clean_id(std::string_view id) noexcept {
-    static constexpr std::string_view marks = "-_.:=+/@";
-    return !id.empty() && id.size() <= id_bytes_max &&
-           std::all_of(id.begin(), id.end(), [](char c) {
-               return is_letter_or_digit(c) || marks.find(c) != std::string_view::npos;
-           });
+    return !id.empty() && id.size() <= id_bytes_max && is_alphanumeric_or("-_.:=+/@", id);
 }
 
 std::string new_id() {
@@ -29,10 +24,6 @@ std::string new_id() {
         digits.data(), digits.size(), "%016llx", static_cast<unsigned long long>(random())
     );
     return digits.data();
-}
-
-bool is_lower_hex(std::string_view text) noexcept {
-    return text.find_first_not_of("0123456789abcdef") == std::string_view::npos;
 }
 
 } // namespace

@@ -8,6 +8,7 @@
 #include "api/exchange/handlers.hpp"
 #include "api/site/site.hpp"
 #include "base/json_string.hpp"
+#include "base/split.hpp"
 
 #include <boost/assert.hpp>
 
@@ -45,16 +46,13 @@ void fill_in(std::string& text, std::string_view name, std::string_view value) {
 /// A description that names this gateway as its clients reach it.
 net::response description(const exchange& request, std::string_view name) {
     const std::string url = request.host_url();
-    const std::string_view whole = url;
-    const auto scheme_end = whole.find("://");
-    const auto host = whole.substr(scheme_end + 3);
-    const auto host_end = std::min(host.find('/'), host.size());
-    const bool is_secure = whole.starts_with("https");
+    const auto parts = split_url(url).value();
+    const bool is_secure = url.starts_with("https");
 
     std::string text{document_text(name)};
-    fill_in(text, "url", whole);
-    fill_in(text, "host", host.substr(0, host_end));
-    fill_in(text, "path", host_end < host.size() ? host.substr(host_end) : "/");
+    fill_in(text, "url", url);
+    fill_in(text, "host", parts.authority);
+    fill_in(text, "path", parts.path.empty() ? "/" : parts.path);
     fill_in(text, "http", is_secure ? "https" : "http");
     fill_in(text, "ws", is_secure ? "wss" : "ws");
     return document("application/json", std::move(text));

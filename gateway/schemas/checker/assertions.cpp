@@ -1,5 +1,6 @@
 // The keywords that test an instance without applying subschemas.
 
+#include "base/utf8.hpp"
 #include "schemas/checker/formats.hpp"
 #include "schemas/checker/keywords.hpp"
 
@@ -117,8 +118,7 @@ std::size_t length_of(const json& value, work_budget& budget) {
     if (value.is_array()) return value.get_array().size();
     if (value.is_object()) return value.get_object().size();
     budget.spend(value.get_string().size() / 64);
-    const auto starts_code_point = [](unsigned char byte) { return (byte & 0xC0U) != 0x80U; };
-    return static_cast<std::size_t>(std::ranges::count_if(value.get_string(), starts_code_point));
+    return count_code_points(value.get_string());
 }
 
 template <boost::json::kind Kind>

@@ -1,6 +1,7 @@
 #include "schemas/checker/pattern_syntax.hpp"
 
 #include "base/ascii.hpp"
+#include "base/utf8.hpp"
 
 #include <charconv>
 #include <map>
@@ -105,7 +106,7 @@ private:
 
     std::string take_character() {
         std::string character = take(1);
-        while (!rest_.empty() && (static_cast<unsigned char>(rest_.front()) & 0xC0U) == 0x80U)
+        while (!rest_.empty() && is_utf8_continuation(rest_.front()))
             character += take(1);
         return character;
     }

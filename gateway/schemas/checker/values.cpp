@@ -1,6 +1,6 @@
 #include "schemas/checker/values.hpp"
 
-#include "store/common/json_text.hpp"
+#include "base/utf8.hpp"
 
 #include <boost/json/serialize.hpp>
 
@@ -91,9 +91,7 @@ std::string excerpt(const json& value) {
         return {digits.data(), std::to_chars(digits.begin(), digits.end(), *number).ptr};
     }
     const std::string whole = boost::json::serialize(value);
-    std::string text = whole.substr(0, excerpt_bytes_max);
-    while (!store::is_utf8(text))
-        text.pop_back();
+    const std::string text{truncate_utf8(whole, excerpt_bytes_max)};
     return text.size() < whole.size() ? text + "..." : text;
 }
 

@@ -68,7 +68,6 @@ std::string written_by(void (*append)(std::string&, std::string_view), std::stri
 
 void require_round_trips(std::string_view bytes) {
     const auto base64 = written_by(append_base64, bytes);
-    require(base64 == store::to_base64(bytes), "base64 is OpenSSL's");
     require(store::from_base64(base64) == bytes, "bytes survive base64");
     require(decode_base64url(written_by(append_base64url, bytes)) == bytes, "and base64url");
     require(percent_decode(percent_encode(bytes), true) == bytes, "and a URL");
@@ -89,7 +88,7 @@ bool try_names(std::string_view input) {
     for (auto bytes = arrival::in_pieces(input); is_text && bytes.bytes_left() > 0;)
         is_text = checker.take(bytes.next());
     is_text = is_text && checker.is_complete();
-    require(store::is_utf8(input) == is_text, "both checks of UTF-8 agree");
+    require(store::is_utf8(input) == is_text, "splitting the text changes nothing");
     const bool is_name = is_text && !input.empty() && input.size() <= 512 &&
                          !has_control_character(input) && input != "." && input != "..";
     require(store::is_valid_name(input) == is_name, "a name is what the protocol says");

@@ -52,4 +52,11 @@ BOOST_AUTO_TEST_CASE(a_quote_that_stays_open_takes_the_rest) {
     BOOST_TEST(rest.empty());
 }
 
+BOOST_AUTO_TEST_CASE(an_integer_fills_the_text_and_fits_its_type) {
+    BOOST_TEST(streamld::parse_integer<unsigned short>("065535").value() == 65535);
+    BOOST_TEST(streamld::parse_integer<int>("-ff", 16).value() == -255);
+    for (const char* text : {"", "65536", "-1", "+1", " 1", "1 ", "1.0", "0x1"})
+        BOOST_TEST(!streamld::parse_integer<unsigned short>(text).has_value(), text);
+}
+
 BOOST_AUTO_TEST_SUITE_END()
