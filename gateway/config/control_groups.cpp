@@ -1,6 +1,7 @@
 #include "config/control_groups.hpp"
 
-#include <algorithm>
+#include "base/split.hpp"
+
 #include <fstream>
 #include <string>
 
@@ -10,11 +11,8 @@ namespace {
 
 /// Is `name` one of the comma-separated `names`?
 bool is_among(std::string_view names, std::string_view name) {
-    while (!names.empty()) {
-        const std::string_view next = names.substr(0, names.find(','));
-        if (next == name) return true;
-        names.remove_prefix(std::min(next.size() + 1, names.size()));
-    }
+    while (!names.empty())
+        if (take_part(names, ',') == name) return true;
     return false;
 }
 

@@ -12,7 +12,6 @@
 #include <boost/program_options/options_description.hpp>
 #include <boost/program_options/parsers.hpp>
 
-#include <algorithm>
 #include <cstddef>
 #include <optional>
 #include <sstream>
@@ -88,9 +87,7 @@ file_line parse_line(std::string line) {
 bool is_like_a_name(const file_line& line) {
     constexpr std::size_t name_max = 32;
     const bool has_value = !line.value.empty() && line.value != "="; // As base64 ends.
-    return has_value && line.name.size() <= name_max && std::ranges::all_of(line.name, [](char c) {
-               return is_letter_or_digit(c) || c == '-' || c == '_';
-           });
+    return has_value && line.name.size() <= name_max && is_alphanumeric_or("-_", line.name);
 }
 
 class settings_file {

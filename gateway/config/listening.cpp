@@ -7,8 +7,6 @@
 
 #include <boost/algorithm/string/predicate.hpp>
 
-#include <algorithm>
-#include <charconv>
 #include <cstdio>
 #include <grp.h>
 #include <system_error>
@@ -27,11 +25,8 @@ std::string read_address(const std::string& text, std::vector<net::listen_addres
 
 /// Three digits, as chmod takes them.
 std::string read_mode(const std::string& text, mode_t& to) {
-    mode_t mode = 0;
-    const char* const end = text.data() + text.size();
-    const auto read = std::from_chars(text.data(), end, mode, 8);
-    if (read.ptr != end || read.ec != std::errc{} || mode == 0 || mode > 0777)
-        return "must be an octal mode such as 0660";
+    const auto mode = parse_integer<mode_t>(text, 8).value_or(0);
+    if (mode == 0 || mode > 0777) return "must be an octal mode such as 0660";
     to = mode;
     return {};
 }
@@ -44,10 +39,7 @@ std::string print_mode(mode_t mode) {
 
 std::string read_group(const std::string& text, std::optional<gid_t>& to) {
     if (text.empty()) return {};
-    gid_t number = 0;
-    const char* const end = text.data() + text.size();
-    const auto read = std::from_chars(text.data(), end, number);
-    if (read.ptr == end && read.ec == std::errc{}) {
+    if (const auto number = parse_integer<gid_t>(text)) {
         to = number;
         return {};
     }
@@ -87,9 +79,7 @@ std::string read_durable_path(const std::string& text, std::string& to) {
     std::string_view path = text;
     if (path.ends_with('/')) path.remove_suffix(1);
     if (!text.empty()) {
-        const bool is_plain = std::ranges::all_of(path, [](char c) {
-            return is_letter_or_digit(c) || c == '/' || c == '-' || c == '_';
-        });
+        const bool is_plain = is_alphanumeric_or("/-_", path);
         if (!is_plain || !path.starts_with('/') || text.find("//") != std::string::npos)
             return "must be a path such as /ds or /v1/stream";
         if (api::is_first_segment(path.substr(1, path.find('/', 1) - 1)))

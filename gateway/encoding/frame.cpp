@@ -5,6 +5,7 @@
 #include "base/deflate.hpp"
 #include "base/heap_bytes.hpp"
 #include "base/json_string.hpp"
+#include "base/utf8.hpp"
 #include "base/websocket_frame.hpp"
 #include "encoding/cloud_events.hpp"
 #include "encoding/linked_data.hpp"
@@ -34,13 +35,10 @@ bool is_published_text(const store::event_view& stored) {
 
 /// Replaces each byte that is not part of a UTF-8 character with U+FFFD.
 std::string replace_invalid_utf8(std::string_view bytes) {
-    constexpr std::size_t character_bytes_max = 4;
     std::string text;
     while (!bytes.empty()) {
-        std::size_t size = 1;
-        while (size <= character_bytes_max && !store::is_utf8(bytes.substr(0, size)))
-            ++size;
-        const bool is_character = size <= character_bytes_max;
+        const auto size = utf8_character_size(bytes);
+        const bool is_character = size > 0;
         text += is_character ? bytes.substr(0, size) : "\xEF\xBF\xBD";
         bytes.remove_prefix(is_character ? size : 1);
     }

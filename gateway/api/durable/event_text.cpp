@@ -3,23 +3,11 @@
 #include "api/durable/wire.hpp"
 #include "base/base64.hpp"
 #include "base/json_string.hpp"
-#include "base/utf8_checker.hpp"
-
-#include <algorithm>
+#include "base/utf8.hpp"
 
 namespace streamld::api::durable {
 
 namespace {
-
-/// Where a last character begins that is not whole; else the size.
-std::size_t end_of_whole_characters(std::string_view text) {
-    for (std::size_t bytes = 1; bytes <= std::min<std::size_t>(3, text.size()); ++bytes) {
-        utf8_checker checker;
-        const std::size_t from = text.size() - bytes;
-        if (checker.take(text.substr(from))) return checker.is_complete() ? text.size() : from;
-    }
-    return text.size();
-}
 
 /// Readers of this protocol expect no space behind the colon, but drop one if it is there.
 void append_text_lines(std::string& out, std::string_view text) {
@@ -45,7 +33,7 @@ std::string event_text::data(std::string_view frames) {
     } else {
         content_.add(frames);
         const auto text = content_.take();
-        const auto end = end_of_whole_characters(text);
+        const auto end = text.size() - incomplete_utf8_size(text);
         append_text_lines(out, std::string_view(text).substr(0, end));
         content_.add(std::string_view(text).substr(end));
     }

@@ -31,8 +31,7 @@ std::optional<stream_place> parse_place(std::string_view text) {
     const auto zeros = std::min(text.find_first_not_of('0'), number_digits - 1);
     const auto after = parse_offset(text.substr(zeros, number_digits - zeros));
     const auto epoch = text.substr(number_digits + 1);
-    if (!after || epoch.find_first_not_of("0123456789abcdef") != std::string_view::npos)
-        return std::nullopt;
+    if (!after || !is_lower_hex(epoch)) return std::nullopt;
     return stream_place{*after, std::string(epoch)};
 }
 

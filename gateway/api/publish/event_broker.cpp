@@ -2,16 +2,12 @@
 
 #include "base/ascii.hpp"
 
-#include <algorithm>
-
 namespace streamld::api {
 
 bool has_broker_origin(const net::request& head) {
     if (head.method != "POST" && head.method != "OPTIONS") return false;
     const std::string_view origin = head.find("Origin").value_or("");
-    return origin.find('.') != std::string_view::npos && std::ranges::all_of(origin, [](char c) {
-               return is_letter_or_digit(c) || c == '.' || c == '-';
-           });
+    return origin.find('.') != std::string_view::npos && is_alphanumeric_or(".-", origin);
 }
 
 bool prefers_reply(const net::request& head) {

@@ -4,11 +4,11 @@
 #include "api/http/problem.hpp"
 #include "api/publish/publication.hpp"
 #include "base/ascii.hpp"
+#include "base/split.hpp"
 #include "base/text_file.hpp"
 #include "encoding/json_members.hpp"
 #include "store/common/json_text.hpp"
 
-#include <algorithm>
 #include <optional>
 #include <utility>
 
@@ -139,9 +139,8 @@ read_lines(std::string_view body, publication& wanted, const settings& limits) {
     std::vector<store::new_event> events;
     const auto whole = without_byte_order_mark(body);
     for (std::size_t number = 1; !body.empty(); ++number) {
-        const auto end = std::min(body.find('\n'), body.size());
-        auto line = without_byte_order_mark(body.substr(0, end)); // Each file put together has one.
-        body.remove_prefix(std::min(end + 1, body.size()));
+        // Concatenated files can each have a byte-order mark.
+        auto line = without_byte_order_mark(take_part(body, '\n'));
         if (line.ends_with('\r')) line.remove_suffix(1);
         if (line.find_first_not_of(" \t\r") == std::string_view::npos) continue;
         const line_place place(number, whole);

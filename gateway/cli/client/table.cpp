@@ -1,6 +1,7 @@
 #include "cli/client/table.hpp"
 
 #include "base/printable.hpp"
+#include "base/utf8.hpp"
 
 #include <algorithm>
 #include <string_view>
@@ -10,13 +11,6 @@ namespace streamld::app {
 namespace {
 
 constexpr std::string_view column_gap = "  ";
-
-/// As a terminal counts: a character of UTF-8 begins with any byte but 10xxxxxx.
-std::size_t columns_of(std::string_view text) {
-    return static_cast<std::size_t>(std::ranges::count_if(text, [](char c) {
-        return (c & 0xc0) != 0x80;
-    }));
-}
 
 bool is_numbers(const table_rows& rows, std::size_t column) {
     return std::all_of(rows.begin() + 1, rows.end(), [column](const auto& row) {
@@ -31,11 +25,11 @@ std::string in_columns(const table_rows& rows) {
     for (std::size_t column = 0; column < rows.front().size(); ++column) {
         std::size_t width = 0;
         for (const auto& row : rows)
-            width = std::max(width, columns_of(printable(row[column])));
+            width = std::max(width, count_code_points(printable(row[column])));
         const bool is_flush_right = is_numbers(rows, column);
         for (std::size_t i = 0; i < rows.size(); ++i) {
             const std::string cell = printable(rows[i][column]);
-            const std::string space(width - columns_of(cell), ' ');
+            const std::string space(width - count_code_points(cell), ' ');
             if (column > 0) lines[i] += column_gap;
             lines[i] += is_flush_right ? space + cell : cell + space;
         }
