@@ -4,9 +4,9 @@
 #include "api/durable/handlers.hpp"
 #include "api/exchange/credential.hpp"
 #include "api/exchange/handlers.hpp"
-#include "api/exchange/streaming.hpp"
 #include "api/http/parameters.hpp"
 #include "api/http/problem.hpp"
+#include "api/live/live_responses.hpp"
 #include "base/percent_encoding.hpp"
 #include "store/event.hpp"
 

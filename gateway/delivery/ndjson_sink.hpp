@@ -2,7 +2,7 @@
 // A range of events, one EventEnvelope a line, in constant memory. At most `limit` of them. Single
 // thread.
 
-#include "delivery/outbox_outlet.hpp"
+#include "delivery/writer_sink.hpp"
 #include "net/http_stream.hpp"
 
 #include <cstdint>

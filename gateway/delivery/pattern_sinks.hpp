@@ -2,8 +2,8 @@
 // How each transport takes the items of a pattern (docs/reference/patterns.md). The items are ready
 // for the wire; a sink adds its few own words. Single thread.
 
-#include "delivery/outbox_outlet.hpp"
 #include "delivery/sse_response.hpp"
+#include "delivery/writer_sink.hpp"
 #include "hub/pattern/pattern_subscription.hpp"
 #include "net/stream_writer.hpp"
 #include "net/websocket_connection.hpp"

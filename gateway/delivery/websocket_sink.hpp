@@ -2,7 +2,7 @@
 // One subscription's way into a WebSocket: shared pre-framed events, and its own few words. Single
 // thread.
 
-#include "delivery/outbox_outlet.hpp"
+#include "delivery/writer_sink.hpp"
 #include "net/websocket_connection.hpp"
 
 #include <string>

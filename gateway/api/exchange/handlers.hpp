@@ -1,6 +1,6 @@
 #pragma once
 // The handlers that api/routes.cpp names; each noun and verb in a file of its own. Those that go on
-// answering are in api/exchange/streaming.hpp.
+// answering are in api/live/live_responses.hpp.
 
 #include "api/exchange/exchange.hpp"
 

@@ -4,8 +4,8 @@
 
 #include "api/exchange/answers.hpp"
 #include "api/exchange/client.hpp"
-#include "api/exchange/streaming.hpp"
 #include "api/live/event_stream_start.hpp"
+#include "api/live/live_responses.hpp"
 #include "api/read/event_stream_session.hpp"
 #include "api/read/gap_answer.hpp"
 #include "delivery/sse_response.hpp"

@@ -4,8 +4,8 @@
 
 #include "api/exchange/answers.hpp"
 #include "api/exchange/handlers.hpp"
-#include "api/exchange/streaming.hpp"
 #include "api/http/problem.hpp"
+#include "api/live/live_responses.hpp"
 #include "api/read/gap_answer.hpp"
 #include "api/read/located_start.hpp"
 #include "api/read/page.hpp"

@@ -3,8 +3,8 @@
 
 #include "api/exchange/access_watch.hpp"
 #include "api/exchange/client.hpp"
-#include "api/exchange/streaming.hpp"
 #include "api/http/problem.hpp"
+#include "api/live/live_responses.hpp"
 #include "api/read/gap_answer.hpp"
 #include "api/read/page.hpp"
 #include "api/read/subscribe_request.hpp"

@@ -2,8 +2,8 @@
 
 #include "api/exchange/answers.hpp"
 #include "api/exchange/client.hpp"
-#include "api/exchange/streaming.hpp"
 #include "api/live/event_stream_start.hpp"
+#include "api/live/live_responses.hpp"
 #include "api/live/pattern_start.hpp"
 #include "api/read/gap_answer.hpp"
 #include "api/services/live_readers.hpp"

@@ -2,8 +2,8 @@
 // (docs/reference/websocket.md).
 
 #include "api/exchange/client.hpp"
-#include "api/exchange/streaming.hpp"
 #include "api/http/problem.hpp"
+#include "api/live/live_responses.hpp"
 #include "api/websocket/websocket_session.hpp"
 #include "api/websocket/websocket_start.hpp"
 #include "auth/policy.hpp"
