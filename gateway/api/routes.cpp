@@ -6,7 +6,7 @@
 #include "api/exchange/handlers.hpp"
 #include "api/http/parameters.hpp"
 #include "api/http/problem.hpp"
-#include "api/live/live_responses.hpp"
+#include "api/read/subscribe_request.hpp"
 #include "base/percent_encoding.hpp"
 #include "store/event.hpp"
 
@@ -33,41 +33,24 @@ constexpr std::string_view prefix_names[] = {"prefix"};
 constexpr std::string_view schema_names[] = {"mode"};
 constexpr std::string_view prefix_schema_names[] = {"prefix", "mode"};
 constexpr std::string_view trim_names[] = {"through", "dry-run", "guard", "keep-latest"};
-constexpr std::string_view event_names[] = {
-    "after",
-    "latestThrough",
-    "last",
-    "since",
-    "from",
-    "consumer",
-    "key",
-    "epoch",
-    "limit",
-    "wait",
-    "format",
-    "id",
-    "gap",
-    "position",
-    "heartbeat",
-    "disconnect",
-    "lastEventId",
-    "Last-Event-ID"};
-constexpr std::string_view follow_names[] = {
-    "stream", "match", "prefix",   "limit",     "wait",       "latestThrough", "after",
-    "last",   "since", "from",     "consumer",  "key",        "epoch",         "format",
-    "id",     "gap",   "position", "heartbeat", "disconnect", "lastEventId",   "Last-Event-ID"};
-constexpr std::string_view replication_names[] = {
-    "stream",
-    "match",
-    "latestThrough",
-    "after",
-    "last",
-    "since",
-    "from",
-    "consumer",
-    "key",
-    "epoch",
-    "heartbeat"};
+const auto event_names = with_read_options(
+    {"limit",
+     "wait",
+     "format",
+     "id",
+     "gap",
+     "position",
+     "heartbeat",
+     "disconnect",
+     "lastEventId",
+     "Last-Event-ID"}
+);
+const auto follow_names = [] {
+    auto all = event_names;
+    all.insert(all.begin(), {"stream", "match", "prefix"});
+    return all;
+}();
+const auto replication_names = with_read_options({"stream", "match", "heartbeat"});
 constexpr std::string_view activity_names[] = {"from", "until", "steps"};
 constexpr std::string_view timed_names[] = {"events", "silence"};
 
@@ -87,7 +70,7 @@ constexpr representation payload_forms[] = {
     offer::event_stream, offer::ndjson, offer::json, offer::jsonld, offer::cloud_batch};
 constexpr representation named_forms[] = {offer::event_stream};
 
-constexpr route table[] = {
+const route table[] = {
     {"GET", "/", right::public_, {}, show_front_page},
     {"GET", "/assets/{file}", right::public_, {}, get_asset},
     {"GET", "/examples/{file}", right::public_, {}, get_example},

@@ -90,8 +90,8 @@ boost::asio::awaitable<void> run_session(
     const auto local = local_address(socket, from);
     auto owned = std::make_unique<net::http_connection>(std::move(socket), context);
     net::http_connection* const connection = owned.get();
-    std::unique_ptr<net::http_stream> http =
-        std::move(owned); // If a handler takes it, the loop ends.
+    // If a handler takes ownership, the loop ends.
+    std::unique_ptr<net::http_stream> http = std::move(owned);
     shard.connections.add(*connection);
     const bool is_surplus = shard.shared.limits.gate.is_crowded();
     if (shard.shared.is_draining) connection->serve_one_request();

@@ -10,7 +10,7 @@
 
 namespace streamld {
 
-class longpoll_sink final : public sink {
+class longpoll_sink final : public stream_sink {
 public:
     longpoll_sink(std::size_t limit, std::size_t bytes_max)
         : limit_(limit), bytes_max_(bytes_max) {}

@@ -11,19 +11,4 @@ void ndjson_sink::frames(const frame_slice& slice) {
     left_ -= taken;
 }
 
-net::response ndjson_head() {
-    net::response head{200};
-    head.set("Content-Type", "application/x-ndjson");
-    head.set("Cache-Control", "no-cache");
-    head.set("Vary", "Accept");
-    return head;
-}
-
-boost::asio::awaitable<void> end_ndjson(net::http_stream& connection, ending why) {
-    if (why == ending::finished)
-        co_await connection.end_stream();
-    else
-        connection.abort();
-}
-
 } // namespace streamld

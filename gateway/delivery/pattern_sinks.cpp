@@ -11,7 +11,7 @@ json_object place_message(
     std::string& out, std::string_view type, const feed_key& feed, const journal_position& at
 ) {
     json_object message{out};
-    if (feed.format.is_jsonld) message.text("@context", jsonld_context_url());
+    if (feed.format.is_jsonld()) message.text("@context", jsonld_context_url());
     return message.text("@type", type)
         .text("match", feed.pattern.text)
         .text("position", position_text(at));
@@ -20,7 +20,7 @@ json_object place_message(
 } // namespace
 
 std::size_t
-pattern_outbox_sink::items(const feed_block_ptr& block, std::size_t from, std::size_t to) {
+pattern_writer_sink::items(const feed_block_ptr& block, std::size_t from, std::size_t to) {
     out_.push(net::piece{block, block->bytes(from, to)});
     return to;
 }
@@ -42,7 +42,7 @@ void pattern_sse_sink::gap(store::verdict why) {
     if (!tells_gap_) return;
     out_.push_copy(
         "event: gap\ndata: " +
-        pattern_gap_json(feed_.pattern.text, why, {}, feed_.format.is_jsonld) + "\n\n"
+        pattern_gap_json(feed_.pattern.text, why, {}, feed_.format.is_jsonld()) + "\n\n"
     );
 }
 
@@ -55,7 +55,7 @@ void pattern_websocket_sink::say(std::string_view type, const journal_position& 
 
 void pattern_websocket_sink::gap(store::verdict why) {
     connection_.send_text(
-        pattern_gap_json(feed_.pattern.text, why, ref_json_, feed_.format.is_jsonld)
+        pattern_gap_json(feed_.pattern.text, why, ref_json_, feed_.format.is_jsonld())
     );
 }
 

@@ -15,21 +15,21 @@
 namespace streamld {
 
 /// The items alone, as NDJSON wants them.
-class pattern_outbox_sink : public outbox_outlet<pattern_sink> {
+class pattern_writer_sink : public writer_sink<pattern_sink> {
 public:
-    using outbox_outlet::outbox_outlet;
+    using writer_sink::writer_sink;
 
     std::size_t items(const feed_block_ptr& block, std::size_t from, std::size_t to) override;
 };
 
-class pattern_sse_sink final : public pattern_outbox_sink {
+class pattern_sse_sink final : public pattern_writer_sink {
 public:
     /// `feed` is used only while its subscription lives.
     pattern_sse_sink(
         net::stream_writer& out, const feed_key& feed, const sse_options& options
     ) noexcept
-        : pattern_outbox_sink(out), feed_(feed), form_(options.position),
-          tells_gap_(options.tells_gap) {}
+        : pattern_writer_sink(out), feed_(feed), form_(options.position),
+          tells_gap_(options.sends_gap_event()) {}
 
     void caught_up(const journal_position& at) override { say(at, true); }
 
@@ -45,16 +45,14 @@ private:
     bool tells_gap_;
 };
 
-class pattern_websocket_sink final : public pattern_outbox_sink {
+class pattern_websocket_sink final : public pattern_writer_sink {
 public:
     /// `feed` as above. Without a ref the client gets only items and a gap.
     pattern_websocket_sink(
         net::websocket_connection& connection, const feed_key& feed, std::string ref_json
     )
-        : pattern_outbox_sink(connection.out()), connection_(connection), feed_(feed),
+        : pattern_writer_sink(connection.out()), connection_(connection), feed_(feed),
           ref_json_(std::move(ref_json)) {}
-
-    [[nodiscard]] const std::string& ref_json() const noexcept { return ref_json_; }
 
     void caught_up(const journal_position& at) override { say("CaughtUp", at); }
 

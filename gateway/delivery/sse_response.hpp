@@ -1,76 +1,55 @@
 #pragma once
-// One text/event-stream response: its first block, its ids over one or several streams, heartbeats
-// and its last words. Owned by the session that answers; each of its streams writes through an
-// sse_sink (docs/reference/sse.md). Single thread.
+// The SSE messages for one or more named streams (docs/reference/sse.md). An event id holds the
+// positions in all of them, so the sinks of one response share an sse_response. Single thread.
 
-#include "base/watchdog.hpp"
-#include "hub/cursor.hpp"
-#include "hub/gap.hpp"
+#include "hub/hub.hpp"
 #include "hub/sink.hpp"
-#include "net/http_stream.hpp"
+#include "net/response.hpp"
+#include "net/stream_writer.hpp"
 
-#include <chrono>
-#include <cstddef>
-#include <deque>
+#include <memory>
 #include <string>
 #include <vector>
 
 namespace streamld {
 
-/// How a reader learns its place while there is no event to tell it.
+/// How a client learns its position when there is no event to carry it.
 enum class position_form {
     event, // From an event named `position`.
-    id,    // From an id without data: parsers store it, and hand out no event.
-    line,  // From an id in the block of the next event: some parsers hand out each block.
+    id,    // From an id without data. Parsers store it, and dispatch no event.
+    line,  // From an id in the block of the next event, because some parsers dispatch every block.
 };
 
 struct sse_options {
-    bool is_multiple = false;  // Ids are `a=41&b=7`, the position in all.
-    bool has_epoch_id = false; // `41.<epoch>`
-    bool is_filtered = false;  // By key: the position moves without events.
-    bool is_jsonld = false;
+    wire_format format;
     position_form position = position_form::event;
-    bool tells_gap = true;             // As an event, and an end, too. Else the response is cut.
-    bool has_heartbeat_event = false;  // Silence is broken by an event, not by a comment.
-    bool has_disconnect_event = false; // The last event says why the gateway ends the response.
-    bool tells_heads = false;          // With the first position.
-    bool is_snapshot_trimmed = false;  // In any of the streams. The first position reports it.
-    bool is_cloud_event = false;       // A frame may be several messages.
-    std::chrono::milliseconds heartbeat{15'000};
+    bool has_epoch_id = false;         // id=epoch
+    bool has_gap_event = false;        // gap=event. The first position then includes the heads.
+    bool has_heartbeat_event = false;  // heartbeat=event
+    bool has_disconnect_event = false; // disconnect=event
+    bool is_filtered = false;          // With a key filter, the position moves without events.
+    bool sends_retry = true;           // Durable Streams has no `retry:` lines.
+
+    /// If false, the client wants only data: it gets no `end` event, and a gap aborts the response.
+    [[nodiscard]] bool sends_gap_event() const noexcept {
+        return has_gap_event || position == position_form::event;
+    }
 };
 
-class sse_response {
+class sse_response : public std::enable_shared_from_this<sse_response> {
 public:
-    sse_response(net::http_stream& connection, watchdog& clock, const sse_options& options);
-    sse_response(const sse_response&) = delete;
-    sse_response& operator=(const sse_response&) = delete;
+    sse_response(net::stream_writer& out, const sse_options& options) noexcept
+        : out_(out), options_(options) {}
 
-    /// Before begin(), in the order in which ids name them. Returns its index.
-    std::size_t
-    add(std::string stream,
-        const store::stream_bounds& bounds,
-        offset_t start,
-        offset_t latest_through);
+    /// Returns the stream's sink. Ids list the streams in the order of these calls.
+    std::unique_ptr<sink> add(const std::string& stream, const opening& start);
 
-    /// Queues the headers and the first block: `retry:` and the named event `position`.
-    void begin(const net::response& head);
-
-    void frames(std::size_t index, const frame_slice& slice);
-    void moved(std::size_t index, offset_t scanned);
-    void overtaken(std::size_t index, offset_t horizon);
-    void passed_latest();
-    void caught_up();
-    void gap(const gap_signal& signal);
-    void ended(std::size_t index, offset_t head);
-
-    /// Where each stream stands, as far as was written.
-    [[nodiscard]] std::vector<reader_place> places() const;
-
-    [[nodiscard]] const sse_options& options() const noexcept { return options_; }
-
-    [[nodiscard]] net::stream_writer& out() noexcept { return out_; }
+    /// Queues the first position. Call it after the last add(), and before any sink is used.
+    void begin();
 
 private:
+    class stream_part;
+
     struct place {
         std::string stream;
         std::string encoded; // As it stands in an id over several streams.
@@ -80,74 +59,27 @@ private:
         offset_t head = 0; // When the response began, or a horizon that has passed it.
     };
 
-    void look(watchdog::clock::time_point now);
+    [[nodiscard]] bool is_multiple() const noexcept { return places_.size() > 1; }
+
+    void frames(std::size_t index, const frame_slice& slice);
+    void gap(const gap_signal& signal);
+    void ended(std::size_t index, offset_t head);
     void append_id(std::string& out, bool has_epochs) const;
     void append_position(std::string& out, bool has_heads) const;
     void append_position_data(std::string& out, bool has_heads) const;
     [[nodiscard]] std::string by_stream(offset_t place::*number) const;
-    bool tell_position();
     void push_position(bool has_heads = false);
-    void push(std::string_view text);
 
-    net::http_stream& connection_;
-    net::stream_writer& out_; // The connection's.
+    net::stream_writer& out_;
     sse_options options_;
+    bool has_moved_ = false;           // A cursor has moved since the last id was written.
+    bool is_snapshot_trimmed_ = false; // In any stream. Only the first position reports it.
     std::vector<place> places_;
-    bool has_moved_ = false; // Past events that the key left out, since the last id was written.
-    std::chrono::milliseconds silence_max_;
-    watchdog::member watch_;
 };
 
-/// One stream's way into the response.
-class sse_sink final : public sink {
-public:
-    sse_sink(sse_response& response, std::size_t index) noexcept
-        : response_(response), index_(index) {}
-
-    void watch(wakeup& waiting) override { response_.out().watch(waiting); }
-
-    void unwatch(wakeup& waiting) noexcept override { response_.out().unwatch(waiting); }
-
-    [[nodiscard]] bool is_ready() const noexcept override { return response_.out().is_ready(); }
-
-    [[nodiscard]] bool is_gone() const noexcept override { return response_.out().is_closed(); }
-
-    [[nodiscard]] ending why_gone() const noexcept override { return response_.out().why_closed(); }
-
-    void frames(const frame_slice& slice) override { response_.frames(index_, slice); }
-
-    void moved(offset_t scanned) override { response_.moved(index_, scanned); }
-
-    void overtaken(offset_t horizon) override { response_.overtaken(index_, horizon); }
-
-    void passed_latest() override { response_.passed_latest(); }
-
-    void caught_up(offset_t) override { response_.caught_up(); }
-
-    void gap(const gap_signal& signal) override { response_.gap(signal); }
-
-    void ended(offset_t head) override { response_.ended(index_, head); }
-
-private:
-    sse_response& response_;
-    std::size_t index_;
-};
-
-/// The headers of every event stream.
 [[nodiscard]] net::response event_stream_head();
 
-/// The last words of a response whose reader has ended, and its end.
-boost::asio::awaitable<void>
-end_event_stream(net::http_stream& connection, ending why, const sse_options& options);
-
-/// Ticks are coarse: the heartbeat goes out with the last one that is still in time.
-[[nodiscard]] std::chrono::milliseconds
-longest_silence(const sse_options& options, const watchdog& clock) noexcept;
-
-/// The event named `heartbeat`.
-[[nodiscard]] std::string heartbeat_event(bool is_jsonld);
-
-/// `retry:` in milliseconds, jittered so that clients do not return in one instant.
+/// A `retry:` line with a random number of milliseconds, so that clients do not reconnect together.
 [[nodiscard]] std::string retry_line(int least, int most);
 
 } // namespace streamld

@@ -17,8 +17,10 @@ void websocket_sink::caught_up(offset_t head) {
     say("CaughtUp", head);
 }
 
-void websocket_sink::tell_position() {
-    if (scanned_ > told_ && is_ready()) say("Position", scanned_);
+bool websocket_sink::report_position() {
+    if (ref_json_.empty() || scanned_ <= told_ || !is_ready()) return false;
+    say("Position", scanned_);
+    return true;
 }
 
 void websocket_sink::say(std::string_view type, offset_t cursor) {

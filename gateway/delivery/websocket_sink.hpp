@@ -10,7 +10,7 @@
 
 namespace streamld {
 
-class websocket_sink final : public outbox_outlet<sink> {
+class websocket_sink final : public writer_sink<stream_sink> {
 public:
     /// `ref_json`: the SubscriptionRequest's ref as JSON text; empty: it had none and gets neither
     /// CaughtUp nor Position.
@@ -20,12 +20,8 @@ public:
         std::string ref_json,
         bool is_jsonld
     )
-        : outbox_outlet(connection.out()), connection_(connection), is_jsonld_(is_jsonld),
+        : writer_sink(connection.out()), connection_(connection), is_jsonld_(is_jsonld),
           stream_(std::move(stream)), ref_json_(std::move(ref_json)) {}
-
-    [[nodiscard]] const std::string& stream() const noexcept { return stream_; }
-
-    [[nodiscard]] const std::string& ref_json() const noexcept { return ref_json_; }
 
     void frames(const frame_slice& slice) override;
 
@@ -35,10 +31,7 @@ public:
     void caught_up(offset_t head) override;
     void gap(const gap_signal& signal) override;
     void ended(offset_t head) override;
-
-    /// Says how far the log was read, if that is beyond what the client knows: so a reader of a
-    /// rare key keeps its place.
-    void tell_position();
+    bool report_position() override;
 
 private:
     void say(std::string_view type, offset_t cursor);

@@ -1,5 +1,5 @@
 #pragma once
-// The part of a sink that writes into a connection's outbox, and is as ready as that. Single
+// The part of a sink that writes into a stream_writer. Single
 // thread.
 
 #include "hub/sink.hpp"
@@ -7,11 +7,11 @@
 
 namespace streamld {
 
-/// `Sink` is the kind of outlet: `sink` or `pattern_sink`.
+/// `Sink` is `stream_sink` or `pattern_sink`.
 template <class Sink>
-class outbox_outlet : public Sink {
+class writer_sink : public Sink {
 public:
-    explicit outbox_outlet(net::stream_writer& out) noexcept : out_(out) {}
+    explicit writer_sink(net::stream_writer& out) noexcept : out_(out) {}
 
     void watch(wakeup& waiting) final { out_.watch(waiting); }
 

@@ -114,7 +114,7 @@ block_builder::block_builder(std::string_view stream, std::string_view epoch, wi
     : format_(format), block_(std::make_unique<frame_block>()) {
     block_->epoch_ = epoch;
     append_json_string(stream_json_, stream);
-    if (format.is_cloud_event) stream_ = stream;
+    if (format.is_cloud_event()) stream_ = stream;
 }
 
 std::size_t block_builder::bytes() const noexcept {
@@ -128,33 +128,35 @@ std::size_t block_builder::size() const noexcept {
 void block_builder::encode(
     std::string& out, const store::event_view& stored, std::string_view members
 ) {
-    if (format_.is_cloud_event) return append_cloud_frame(out, stored);
+    if (format_.is_cloud_event()) return append_cloud_frame(out, stored);
     const store::event_view event = store::as_published(stored);
     switch (format_.how) {
     case framing::sse:
+    case framing::sse_with_epoch:
         append_id(out, event.offset);
         [[fallthrough]];
     case framing::sse_bare:
-        if (format_.is_payload_alone && is_published_text(stored))
+        if (format_.content == event_format::payload && is_published_text(stored))
             append_text(out, event.payload);
         else
             append_data(out, event, members);
         out += '\n';
         break;
     case framing::websocket:
+    case framing::websocket_deflate:
         scratch_.clear();
         append_frame(scratch_, event, members);
         append_message(out, scratch_);
         break;
     case framing::line:
-        if (format_.is_payload_alone)
+        if (format_.content == event_format::payload)
             append_payload(out, event);
         else
             append_envelope(out, event, false);
         out += '\n';
         break;
     case framing::item:
-        append_envelope(out, event, format_.is_jsonld);
+        append_envelope(out, event, format_.is_jsonld());
         break;
     case framing::payload:
         out += event.payload;
@@ -176,7 +178,10 @@ void block_builder::add(const store::event_view& event) {
 void block_builder::append_id(std::string& out, offset_t sequence) const {
     out += "id: ";
     append_event_id(
-        out, sequence, latest_through_, format_.has_epoch_id ? epoch() : std::string_view{}
+        out,
+        sequence,
+        latest_through_,
+        format_.how == framing::sse_with_epoch ? epoch() : std::string_view{}
     );
     out += '\n';
 }
@@ -193,7 +198,7 @@ void block_builder::append_cloud_frame(std::string& out, const store::event_view
     append_cloud_events(frame, origin, stored, "\n\ndata: ");
     const std::size_t last = last_message_at(frame);
     out.append(frame, 0, last);
-    if (format_.how == framing::sse) append_id(out, stored.offset);
+    if (format_.how != framing::sse_bare) append_id(out, stored.offset);
     out.append(frame, last).append("\n\n");
 }
 
@@ -202,7 +207,7 @@ void block_builder::append_data(
     std::string& out, const store::event_view& event, std::string_view members
 ) {
     out += "data: ";
-    if (format_.is_payload_alone)
+    if (format_.content == event_format::payload)
         append_payload(out, event);
     else
         append_frame(out, event, members);
@@ -211,7 +216,7 @@ void block_builder::append_data(
 
 /// As a WebSocket message.
 void block_builder::append_message(std::string& out, std::string_view text) const {
-    if (format_.is_deflated && text.size() >= deflated_bytes_least) {
+    if (format_.how == framing::websocket_deflate && text.size() >= deflated_bytes_least) {
         const std::string shorter = deflate_message(text);
         if (shorter.size() < text.size()) {
             append_text_frame_header(out, shorter.size(), true);
@@ -227,7 +232,7 @@ void block_builder::append_frame(
     std::string& out, const store::event_view& event, std::string_view members
 ) {
     out += '{';
-    if (format_.is_jsonld) {
+    if (format_.is_jsonld()) {
         out += R"("@context":)";
         append_json_string(out, context_url);
         out += ',';
@@ -274,7 +279,7 @@ void block_builder::append_payload(std::string& out, const store::event_view& ev
         out += R"("})";
         return;
     }
-    const bool is_wrapped = format_.is_jsonld && !stands_as_linked_data(event);
+    const bool is_wrapped = format_.is_jsonld() && !stands_as_linked_data(event);
     if (is_wrapped) out += R"({"@type":"@json","@value":)";
     append_on_one_line(out, event.payload);
     if (is_wrapped) out += '}';
@@ -290,10 +295,8 @@ block_ptr block_builder::finish(std::chrono::steady_clock::time_point noticed_at
 }
 
 std::string envelope_json(std::string_view stream, const store::event_view& event, bool is_jsonld) {
-    wire_format format;
-    format.how = framing::item;
-    format.is_jsonld = is_jsonld;
-    block_builder builder{stream, {}, format};
+    const auto content = is_jsonld ? event_format::jsonld : event_format::envelope;
+    block_builder builder{stream, {}, {framing::item, content}};
     builder.add(event);
     return std::string{builder.frames().bytes(0, 1)};
 }

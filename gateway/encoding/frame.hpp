@@ -20,24 +20,35 @@ namespace streamld {
 using store::offset_t;
 
 enum class framing : std::uint8_t {
-    sse, // id: and data: lines and the blank line.
+    sse,            // id: and data: lines and the blank line.
+    sse_with_epoch, // The same with ids of the form `41.<epoch>`.
     // data: line and blank line. The sink writes the id, since one response has several streams.
     sse_bare,
-    websocket, // RFC 6455 text frame header and the ReplicationFrame.
-    line,      // One EventEnvelope and a line feed (NDJSON).
-    item,      // One EventEnvelope (the events of a page).
-    payload,   // The bytes that were published, and nothing else.
+    websocket,         // RFC 6455 text frame header and the ReplicationFrame.
+    websocket_deflate, // The same, compressed (RFC 7692) if that makes it shorter.
+    line,              // One EventEnvelope and a line feed (NDJSON).
+    item,              // One EventEnvelope (the events of a page).
+    payload,           // The bytes that were published, and nothing else.
 };
 
-/// How frames are written. Part of a tail's identity: one encoding per stream and format, whoever
-/// reads.
+/// What a frame contains.
+enum class event_format : std::uint8_t {
+    envelope,
+    jsonld,
+    payload,     // Only for SSE and NDJSON.
+    cloud_event, // Not for WebSocket. A frame can hold several CloudEvents.
+};
+
+/// An event is encoded once for each wire format that has a subscriber.
 struct wire_format {
     framing how = framing::websocket;
-    bool is_jsonld = false;
-    bool has_epoch_id = false;     // SSE ids of the form `41.<epoch>`.
-    bool is_deflated = false;      // WebSocket messages compressed (RFC 7692) where that pays.
-    bool is_payload_alone = false; // Event streams and NDJSON: without the envelope.
-    bool is_cloud_event = false;   // Not over WebSocket. A frame may hold several CloudEvents.
+    event_format content = event_format::envelope;
+
+    [[nodiscard]] bool is_jsonld() const noexcept { return content == event_format::jsonld; }
+
+    [[nodiscard]] bool is_cloud_event() const noexcept {
+        return content == event_format::cloud_event;
+    }
 
     friend constexpr auto operator<=>(const wire_format&, const wire_format&) = default;
 };
@@ -153,7 +164,7 @@ void append_event_id(
 /// reader who was cut off before it gets the frame again.
 [[nodiscard]] std::size_t last_message_at(std::string_view frame) noexcept;
 
-/// The absolute URL of the JSON-LD context, for formats with is_jsonld. Set once before any loop
+/// The absolute URL of the JSON-LD context, for event_format::jsonld. Set once before any loop
 /// runs.
 void set_jsonld_context_url(std::string url);
 [[nodiscard]] const std::string& jsonld_context_url() noexcept;

@@ -1,7 +1,6 @@
 #pragma once
-// How one transport takes what a subscription has to say. Nothing here waits: a sink queues into
-// its connection's outbox and says when it is ready for more. Implemented in delivery/. Single
-// thread.
+// A sink writes the output of one subscription in one protocol. It never waits: it queues the
+// output, and reports when it can take more. delivery/ has the implementations. Single thread.
 
 #include "base/wakeup.hpp"
 #include "encoding/frame.hpp"
@@ -10,35 +9,42 @@
 
 namespace streamld {
 
-/// What every subscription asks of its way out. As it stands here, it is one into memory.
-class outlet {
-public:
-    virtual ~outlet() = default;
+class stream_subscription;
 
-    /// `waiting` is notified when the sink becomes ready again or is gone; once per subscription,
-    /// for its life.
+/// The flow control of every sink. The defaults suit a sink that collects events in memory.
+class sink {
+public:
+    virtual ~sink() = default;
+
+    /// Until unwatch(), notifies `waiting` whenever the sink becomes ready or loses its client.
     virtual void watch(wakeup& /*waiting*/) {}
 
     virtual void unwatch(wakeup& /*waiting*/) noexcept {}
 
-    /// May frames be given now? One batch (bounded by the loop) is always taken whole.
+    /// False while the client is slow. The subscription then pauses, and nothing is queued for it.
     [[nodiscard]] virtual bool is_ready() const noexcept { return true; }
 
-    /// The peer left or is stuck; nothing reaches it any more.
+    /// The client has disconnected, or has read nothing for too long.
     [[nodiscard]] virtual bool is_gone() const noexcept { return false; }
 
-    /// Why, once it is gone.
     [[nodiscard]] virtual ending why_gone() const noexcept { return ending::client_left; }
 
-    /// False once the answer is complete (a long-poll that has its page).
+    /// False once the response is complete, such as a full page.
     [[nodiscard]] virtual bool wants_more() const noexcept { return true; }
 };
 
-class sink : public outlet {
+class stream_sink : public sink {
 public:
+    /// The first call. `source` is valid during all later ones.
+    virtual void opened(const stream_subscription& /*source*/) {}
+
     virtual void frames(const frame_slice& slice) = 0;
-    /// The cursor moved to `scanned`; also past events that the key filter left out.
-    virtual void moved(offset_t scanned) = 0;
+
+    /// The cursor has moved to `scanned`, possibly past events that the key filter omits.
+    virtual void moved(offset_t /*scanned*/) {}
+
+    /// See subscription::report_position().
+    virtual bool report_position() { return false; }
 
     /// Compaction has overtaken a table reader, whose table is complete only at `horizon`.
     virtual void overtaken(offset_t /*horizon*/) {}
@@ -46,12 +52,13 @@ public:
     /// A table reader has reached the end of its first phase, or of a compacted range.
     virtual void passed_latest() {}
 
-    /// First frame boundary at which the cursor is the head. At most once.
-    virtual void caught_up(offset_t head) = 0;
-    virtual void gap(const gap_signal& signal) = 0;
+    /// The cursor has reached the head for the first time.
+    virtual void caught_up(offset_t /*head*/) {}
 
-    /// The stream is closed, and `head`, its last event, was given or left out by the key. Last of
-    /// all calls.
+    /// The subscription cannot continue, and ends with ending::gap.
+    virtual void gap(const gap_signal& /*signal*/) {}
+
+    /// The stream is closed, and the cursor has reached its last event. No call follows.
     virtual void ended(offset_t /*head*/) {}
 };
 

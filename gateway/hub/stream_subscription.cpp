@@ -5,61 +5,33 @@
 
 namespace streamld {
 
-subscription::subscription(hub& owner, opening found, sink& to, subscription_options options)
-    : hub_(owner), tail_(std::move(found.tail)), sink_(to), options_(std::move(options)),
-      cursor_(found.after, options_.through, found.latest_through), began_at_(found.after),
-      wakeup_(owner.shard_turn()) {
+stream_subscription::stream_subscription(
+    hub& owner, opening found, stream_sink& to, subscription_options options
+)
+    : subscription(owner, to, options.by), tail_(std::move(found.tail)), sink_(to),
+      options_(std::move(options)), cursor_(found.after, options_.through, found.latest_through),
+      began_at_(found.after) {
     cursor_.expect_rows_through(found.bounds.head);
     if (options_.epoch.empty()) options_.epoch = std::move(found.bounds.epoch);
-    // A live event costs its readers a plain call each; the coroutine is resumed for the rest.
-    wakeup_.handle_first(
-        [](void* self) {
-            return static_cast<subscription*>(self)->follow_tail() == step::wait_for_more;
-        },
-        this
-    );
-    tail_->add_waiter(wakeup_);
-    sink_.watch(wakeup_);
-    hub_.shard_probes().reader_opened(options_.by);
+    tail_->add_waiter(wake());
+    sink_.opened(*this);
 }
 
-subscription::~subscription() {
-    count_end(stopped_.value_or(ending::shutdown));
-    sink_.unwatch(wakeup_);
-    tail_->remove_waiter(wakeup_);
+stream_subscription::~stream_subscription() {
+    tail_->remove_waiter(wake());
 }
 
-store::stream_bounds subscription::bounds() const {
+store::stream_bounds stream_subscription::bounds() const {
     return hub::known_bounds(*tail_);
 }
 
-void subscription::stop(ending why) noexcept {
-    if (!stopped_) stopped_ = why;
-    wakeup_.notify();
+std::int64_t stream_subscription::lag() const {
+    return std::max<offset_t>(0, bounds().head - position());
 }
 
-boost::asio::awaitable<ending> subscription::run() {
+boost::asio::awaitable<std::optional<ending>> stream_subscription::deliver() {
     for (;;) {
-        const std::optional<ending> ended = co_await advance();
-        if (ended) co_return *ended;
-        co_await wakeup_.wait();
-    }
-}
-
-boost::asio::awaitable<std::optional<ending>> subscription::advance() {
-    const std::optional<ending> ended = co_await deliver();
-    if (ended) count_end(*ended);
-    co_return ended;
-}
-
-void subscription::count_end(ending why) noexcept {
-    if (!has_ended_) hub_.shard_probes().reader_ended(options_.by, why);
-    has_ended_ = true;
-}
-
-boost::asio::awaitable<std::optional<ending>> subscription::deliver() {
-    for (;;) {
-        const step next = follow_tail();
+        const step next = send_cached();
         if (next == step::wait_for_more) co_return std::nullopt;
         if (next == step::finish) co_return why_over();
         if (next == step::end) co_return tell_end();
@@ -68,14 +40,10 @@ boost::asio::awaitable<std::optional<ending>> subscription::deliver() {
     }
 }
 
-/// Gives what the tail holds, and says what then stands in the way of more (never `send_frames`).
-/// Invariant: everything up to cursor_ was given to the sink (or left out by the key), nothing
-/// beyond it was. Each round looks anew at what may have changed meanwhile: the tail, the sink,
-/// stopped_.
-step subscription::follow_tail() {
+/// Invariant: the sink has received exactly the matching events up to cursor_.
+step stream_subscription::send_cached() {
     for (;;) {
-        if (stopped_ || sink_.is_gone() || !sink_.wants_more()) return step::finish;
-        if (!sink_.is_ready()) return step::wait_for_more;
+        if (const auto blocked = blocked_by_sink()) return *blocked;
         const step next = cursor_.next(tail_->view());
         if (next == step::send_frames) {
             send_from_tail();
@@ -92,12 +60,12 @@ step subscription::follow_tail() {
 
 /// The tail grows piece by piece where a commit is large. The head that the store told is never in
 /// the middle of one.
-bool subscription::is_whole_page() const noexcept {
-    return has_given_ && cursor_.position() >= tail_->bounds.head;
+bool stream_subscription::is_whole_page() const noexcept {
+    return has_delivered_ && cursor_.position() >= tail_->bounds.head;
 }
 
-/// Why follow_tail() said `finish`.
-ending subscription::why_over() const noexcept {
+/// Why send_cached() said `finish`.
+ending stream_subscription::why_over() const noexcept {
     if (stopped_) return *stopped_;
     if (sink_.is_gone()) return sink_.why_gone();
     const bool is_complete = !sink_.wants_more() || cursor_.position() >= cursor_.through() ||
@@ -105,12 +73,12 @@ ending subscription::why_over() const noexcept {
     return is_complete ? ending::finished : ending::shutdown;
 }
 
-ending subscription::tell_end() {
+ending stream_subscription::tell_end() {
     sink_.ended(cursor_.position());
     return ending::finished;
 }
 
-void subscription::send_from_tail() {
+void stream_subscription::send_from_tail() {
     const auto [block, from] = tail_->find(cursor_.position() + 1);
     const auto noticed = (*block)->noticed_at();
     give(*block, from);
@@ -120,7 +88,7 @@ void subscription::send_from_tail() {
 
 /// Gives the frames from index `from` on, up to `through`, in runs that the key lets pass. The
 /// tail keeps the block meanwhile, since a sink changes nothing in the hub.
-void subscription::give(const block_ptr& block, std::size_t from) {
+void stream_subscription::give(const block_ptr& block, std::size_t from) {
     std::size_t to = block->size();
     while (to > from && block->sequence(to - 1) > cursor_.through())
         --to;
@@ -142,18 +110,18 @@ void subscription::give(const block_ptr& block, std::size_t from) {
     }
     if (to > from) cursor_.advance(block->sequence(to - 1));
     sink_.moved(cursor_.position());
-    has_given_ |= given > 0;
+    has_delivered_ |= given > 0;
     hub_.shard_probes().delivered(options_.by, given);
 }
 
-void subscription::move_to(tail_lease successor) {
-    tail_->remove_waiter(wakeup_);
+void stream_subscription::move_to(tail_lease successor) {
+    tail_->remove_waiter(wake());
     tail_ = std::move(successor);
-    tail_->add_waiter(wakeup_);
+    tail_->add_waiter(wake());
 }
 
-boost::asio::awaitable<std::optional<ending>> subscription::take_page() {
-    if (!options_.is_read && hub_.limits().mirrored.state_of(stream()) == copy_state::diverged)
+boost::asio::awaitable<std::optional<ending>> stream_subscription::take_page() {
+    if (!options_.is_read && hub_.limits().mirrored.state_of(name()) == copy_state::diverged)
         co_return ending::store_failed;
     // A reader that began before its stream belongs to the log whose frames it has passed.
     if (options_.epoch.empty() && cursor_.position() != began_at_)
@@ -172,7 +140,7 @@ boost::asio::awaitable<std::optional<ending>> subscription::take_page() {
             const store::stream_bounds now = co_await hub_.look(tail.stream());
             if (now.epoch == options_.epoch) co_return std::nullopt;
             const offset_t known = std::max(cursor_.position(), cursor_.latest_through());
-            std::string epoch = co_await hub_.continued_epoch(stream(), options_.epoch, known);
+            std::string epoch = co_await hub_.continued_epoch(name(), options_.epoch, known);
             if (epoch != options_.epoch) {
                 options_.epoch = std::move(epoch);
                 co_return std::nullopt;
@@ -194,7 +162,7 @@ boost::asio::awaitable<std::optional<ending>> subscription::take_page() {
     co_return std::nullopt;
 }
 
-void subscription::give_page(const frame_page& page) {
+void stream_subscription::give_page(const frame_page& page) {
     // Up to here, a table reader skips events.
     const offset_t sparse_through =
         cursor_.reads_table() ? std::max(cursor_.latest_through(), page.bounds.horizon) : 0;
@@ -209,14 +177,14 @@ void subscription::give_page(const frame_page& page) {
 
 /// A subscription keeps its place while the store is away for a while; then, and a read at once, it
 /// is told to come back.
-boost::asio::awaitable<std::optional<ending>> subscription::wait_out(store::errc fault) {
+boost::asio::awaitable<std::optional<ending>> stream_subscription::wait_out(store::errc fault) {
     const auto pause = outage_.next_pause(fault, hub_.limits().outage_patience);
     if (!pause || options_.is_read || hub_.is_draining()) co_return ending::store_failed;
     co_await hub_.pause(*pause);
     co_return std::nullopt;
 }
 
-std::optional<store::verdict> subscription::lost_in(const frame_page& page) const {
+std::optional<store::verdict> stream_subscription::lost_in(const frame_page& page) const {
     const store::verdict now = cursor_.judge(options_.epoch, page.bounds);
     if (cursor_.has_compaction_gap(page.bounds)) return now;
     const bool may_skip = options_.is_read && cursor_.position() == began_at_;
@@ -225,7 +193,7 @@ std::optional<store::verdict> subscription::lost_in(const frame_page& page) cons
     return goes_on ? std::nullopt : std::optional{now};
 }
 
-ending subscription::tell_gap(store::verdict why, const store::stream_bounds& bounds) {
+ending stream_subscription::tell_gap(store::verdict why, const store::stream_bounds& bounds) {
     const gap_signal signal{tail_->stream(), why, bounds};
     sink_.gap(signal);
     hub_.shard_probes().gap_told(reason_of(signal));

@@ -1,20 +1,8 @@
 #pragma once
-// The only delivery loop: a cursor, a tail, a sink. Replay and live are one loop, so there is no
-// hand-over. A slow reader stays behind is_ready(); when it comes back the tail may have moved on
-// and the next step reads the store. Counts itself in the probes. Driven by one coroutine, or by a
-// resident that calls advance() when woken; single thread.
+// The delivery loop for one stream. Replay and live delivery are the same loop: it sends from the
+// stream's tail, and reads the store whenever the cursor is behind the tail. Single thread.
 
-#include "hub/cursor.hpp"
-#include "hub/hub.hpp"
-#include "hub/outage.hpp"
-#include "hub/sink.hpp"
-#include "metrics/probes.hpp"
-
-#include <boost/asio/awaitable.hpp>
-
-#include <chrono>
-#include <optional>
-#include <string>
+#include "hub/subscription.hpp"
 
 namespace streamld {
 
@@ -31,40 +19,32 @@ struct subscription_options {
     std::string epoch;
 };
 
-class subscription {
+class stream_subscription final : public subscription {
 public:
-    /// `found` has no gap.
-    subscription(hub& owner, opening found, sink& to, subscription_options options);
-    ~subscription();
-    subscription(const subscription&) = delete;
-    subscription& operator=(const subscription&) = delete;
+    /// `found` must have no gap.
+    stream_subscription(hub& owner, opening found, stream_sink& to, subscription_options options);
+    ~stream_subscription() override;
 
-    /// Delivers what there is. Empty: nothing is left but to wait for wake() and call again; what
-    /// the tail can give meanwhile is given without. Else why it ended; a gap was told to the sink.
-    boost::asio::awaitable<std::optional<ending>> advance();
+    bool report_position() override { return sink_.report_position(); }
 
-    /// Advances and waits until something ends it.
-    boost::asio::awaitable<ending> run();
+    [[nodiscard]] bool is_pattern() const noexcept override { return false; }
 
-    [[nodiscard]] wakeup& wake() noexcept { return wakeup_; }
+    [[nodiscard]] const std::string& name() const noexcept override { return tail_->stream(); }
 
-    /// Ends it soon with that reason. Any time; the first reason wins.
-    void stop(ending why) noexcept;
+    [[nodiscard]] const std::string& key() const noexcept override { return options_.key; }
+
+    [[nodiscard]] reader_place place() const override { return {name(), position()}; }
+
+    [[nodiscard]] std::int64_t lag() const override;
 
     [[nodiscard]] offset_t position() const noexcept { return cursor_.position(); }
-
-    [[nodiscard]] const std::string& stream() const noexcept { return tail_->stream(); }
-
-    /// Only events with this key are given; empty: every event.
-    [[nodiscard]] const std::string& key() const noexcept { return options_.key; }
 
     /// What this stream's log was known to hold at the last look.
     [[nodiscard]] store::stream_bounds bounds() const;
 
 private:
-    boost::asio::awaitable<std::optional<ending>> deliver();
-    void count_end(ending why) noexcept;
-    [[nodiscard]] step follow_tail();
+    boost::asio::awaitable<std::optional<ending>> deliver() override;
+    [[nodiscard]] step send_cached() override;
     [[nodiscard]] bool is_whole_page() const noexcept;
     [[nodiscard]] ending why_over() const noexcept;
     ending tell_end();
@@ -77,19 +57,13 @@ private:
     [[nodiscard]] std::optional<store::verdict> lost_in(const frame_page& page) const;
     ending tell_gap(store::verdict why, const store::stream_bounds& bounds);
 
-    hub& hub_;
     tail_lease tail_;
-    sink& sink_;
+    stream_sink& sink_;
     subscription_options options_;
     cursor cursor_;
     offset_t began_at_;
-    wakeup wakeup_;
-    std::optional<ending> stopped_;
 
     outage outage_;
-    bool was_caught_up_ = false;
-    bool has_given_ = false;
-    bool has_ended_ = false;
 };
 
 } // namespace streamld

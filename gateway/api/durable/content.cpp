@@ -104,10 +104,7 @@ make_append(const exchange& request, const content_type& type, std::string body)
 
 /// As a line every payload is JSON, also one that was published with another type.
 wire_format read_content::format() const noexcept {
-    wire_format format;
-    format.how = is_json_ ? framing::line : framing::payload;
-    format.is_payload_alone = is_json_;
-    return format;
+    return {is_json_ ? framing::line : framing::payload, event_format::payload};
 }
 
 std::string read_content::take() {

@@ -18,16 +18,13 @@ problem lost_place(store::verdict why, const store::stream_bounds& bounds) {
     return {kind::event_gone, reason + "; use offset=-1 to read from the oldest available event"};
 }
 
-boost::asio::awaitable<opening> open_live(exchange& request, const read_start& start) {
-    store::start_point point;
-    point.kind = store::start_kind::after;
-    point.value = start.after;
+boost::asio::awaitable<opened_read> open_live(exchange& request, const read_start& start) {
+    subscribe_request wanted{
+        request.names[0], {store::start_kind::after, start.after}, start.state.bounds.epoch};
     const auto format = read_content(start.state.type).format();
-    opening found = co_await request.shard.hub.open(
-        request.names[0], point, start.state.bounds.epoch, std::string(), format
-    );
-    if (found.gap) throw lost_place(found.gap->reason, found.gap->bounds);
-    co_return found;
+    opened_read opened = co_await open_read(request.shard, std::move(wanted), format);
+    if (const auto& gap = opened.stream.gap) throw lost_place(gap->reason, gap->bounds);
+    co_return opened;
 }
 
 } // namespace streamld::api::durable

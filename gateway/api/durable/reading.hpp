@@ -4,6 +4,7 @@
 
 #include "api/durable/stream_state.hpp"
 #include "api/exchange/exchange.hpp"
+#include "api/read/live_read.hpp"
 
 #include <chrono>
 #include <cstddef>
@@ -33,12 +34,12 @@ struct read_part {
 [[nodiscard]] problem lost_place(store::verdict why, const store::stream_bounds& bounds);
 
 /// Where a live read begins. Throws problem.
-boost::asio::awaitable<opening> open_live(exchange& request, const read_start& start);
+boost::asio::awaitable<opened_read> open_live(exchange& request, const read_start& start);
 
 /// The next events, or none when the time is over or the stream closed. Throws problem.
 boost::asio::awaitable<read_part> wait_for_part(exchange& request, const read_start& start);
 
 /// Hands the connection over to an event stream.
-void begin_event_stream(exchange& request, const read_start& start, opening found);
+void begin_event_stream(exchange& request, const read_start& start, opened_read opened);
 
 } // namespace streamld::api::durable

@@ -161,8 +161,8 @@ answer_t read_stream(exchange& request) {
     if (start.state.renewed_rule()) co_await renew_ttl(request);
 
     if (mode == read_mode::event_stream) {
-        opening found = co_await open_live(request, start);
-        begin_event_stream(request, start, std::move(found));
+        opened_read opened = co_await open_live(request, start);
+        begin_event_stream(request, start, std::move(opened));
         co_return std::nullopt;
     }
     read_part part;

@@ -4,30 +4,19 @@
 #include "api/exchange/exchange.hpp"
 #include "api/exchange/key_wait.hpp"
 #include "api/http/problem.hpp"
-#include "api/read/subscribe_request.hpp"
 #include "auth/authenticator.hpp"
 #include "auth/policy.hpp"
 
-#include <algorithm>
-#include <span>
 #include <utility>
 
 namespace streamld::api {
 
 namespace {
 
-bool names_one_of(std::string_view query, std::span<const std::string_view> names) {
-    return std::any_of(names.begin(), names.end(), [query](std::string_view name) {
-        const auto value = find_in_query(query, name);
-        return value && !value->empty();
-    });
-}
-
 /// A connection that says where it was goes on with its ticket; any other would be a second one. An
 /// event stream says it in the header, which a copied URL does not have.
 bool is_return(const exchange& request, ticket_rule rule) {
-    const auto query = request.raw_query();
-    if (rule == ticket_rule::websocket) return names_one_of(query, start_names);
+    if (rule != ticket_rule::event_stream) return rule == ticket_rule::resumed_websocket;
     const auto header = request.header("Last-Event-ID");
     return header && !header->empty();
 }
@@ -87,8 +76,10 @@ access by_token(const exchange& request, const credential& shown, ticket_rule ru
     if (auto allowed = request.shared.authenticator.identify(shown.text, &rejected))
         return access(std::move(allowed));
     wait_if_keys_are_pending(request, rejected);
+    const bool is_websocket =
+        rule == ticket_rule::websocket || rule == ticket_rule::resumed_websocket;
     // An old cookie must not keep out whoever will show a token in the first message.
-    if (shown.stands_in == credential::place::cookie && rule == ticket_rule::websocket) {
+    if (shown.stands_in == credential::place::cookie && is_websocket) {
         request.shard.client_log.refused_message(
             to_string(request.client()), "token rejected: " + rejected.reason
         );

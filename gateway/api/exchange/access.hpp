@@ -71,7 +71,7 @@ private:
 };
 
 /// Where a ticket is taken, and what then tells a connection that returns.
-enum class ticket_rule { never, event_stream, websocket };
+enum class ticket_rule { never, event_stream, websocket, resumed_websocket };
 
 /// Checks the credential that find_credential() finds. Throws problem for one that is not valid,
 /// or keys_pending, so call it before anything with a lasting effect.

@@ -1,6 +1,5 @@
 #pragma once
-// The handlers that api/routes.cpp names; each noun and verb in a file of its own. Those that go on
-// answering are in api/live/live_responses.hpp.
+// The handlers that api/routes.cpp names.
 
 #include "api/exchange/exchange.hpp"
 
@@ -12,7 +11,6 @@ answer_t get_overview(exchange& request);       // GET    /overview
 answer_t get_stream(exchange& request);         // GET    /streams/{s}
 answer_t create_stream(exchange& request);      // PUT    /streams/{s}
 answer_t publish_events(exchange& request);     // POST   /streams/{s}/events
-answer_t read_events(exchange& request);        // GET    /streams/{s}/events
 answer_t trim_events(exchange& request);        // DELETE /streams/{s}/events
 answer_t get_event(exchange& request);          // GET    /streams/{s}/events/{n}
 answer_t tell_activity(exchange& request);      // GET    /streams/{s}/activity
@@ -20,7 +18,6 @@ answer_t list_consumers(exchange& request);     // GET    /streams/{s}/consumers
 answer_t get_consumer(exchange& request);       // GET    /streams/{s}/consumers/{c}
 answer_t save_consumer(exchange& request);      // PUT    /streams/{s}/consumers/{c}
 answer_t forget_consumer(exchange& request);    // DELETE /streams/{s}/consumers/{c}
-answer_t follow_streams(exchange& request);     // GET    /events
 answer_t list_subscriptions(exchange& request); // GET    /subscriptions
 answer_t delete_stream(exchange& request);      // DELETE /streams/{s}
 answer_t list_rules(exchange& request);         // GET    /retention
@@ -31,6 +28,14 @@ answer_t list_schemas(exchange& request);       // GET /schemas
 answer_t get_schema(exchange& request);         // GET /streams/{s}/schema
 answer_t set_schema(exchange& request);         // PUT /streams/{s}/schema, /schemas
 answer_t remove_schema(exchange& request);      // DELETE /streams/{s}/schema, /schemas
+
+// api/live/
+answer_t read_events(exchange& request);    // GET  /streams/{s}/events
+answer_t follow_streams(exchange& request); // GET  /events
+answer_t answer_mirror(exchange& request);  // POST /streamld/mirror
+
+// api/websocket/
+answer_t answer_replication(exchange& request); // GET /replication
 
 // api/site/
 answer_t show_front_page(exchange& request);   // GET    /

@@ -1,81 +1,82 @@
-// live/ has the answers that go on: event streams, long-polls, NDJSON ranges and WebSockets.
-//
-// Server-sent events (docs/reference/sse.md): one stream, or several on one response.
+// Server-sent events of one stream, several streams or a pattern (docs/reference/sse.md).
 
 #include "api/exchange/answers.hpp"
-#include "api/exchange/client.hpp"
 #include "api/live/event_stream_start.hpp"
 #include "api/live/live_responses.hpp"
 #include "api/read/event_stream_session.hpp"
 #include "api/read/gap_answer.hpp"
-#include "delivery/sse_response.hpp"
+#include "delivery/pattern_sinks.hpp"
 
 #include <algorithm>
-#include <utility>
 
 namespace streamld::api {
 
 namespace {
 
-net::response head_of(const exchange& request) {
-    net::response head = event_stream_head();
-    add_addresses(request, head);
-    return head;
+bool is_at_end(const opened_read& read) {
+    return read.stream.bounds.is_closed && read.stream.after >= read.stream.bounds.head;
 }
 
-net::response
-refuse_start(const exchange& request, const event_stream_start& start, const gap_signal& gap) {
-    if (!start.tells_gap_as_event || request.is_head) return gap_answer(gap, false);
-    net::response head = head_of(request);
-    head.problem = "gap";
-    head.body = "event: gap\ndata: " + gap_json(gap, {}, start.is_jsonld) + "\n\n";
-    return head;
+void follow_pattern(event_stream_session& session, opened_read read, const sse_options& options) {
+    const pattern_opening& start = read.pattern;
+    auto output = std::make_unique<pattern_sse_sink>(session.out(), start.feed->key, options);
+    // At the head, the subscription itself reports the position at once.
+    if (start.from.place < start.head) output->moved(start.from);
+    session.subscribe(std::move(read), std::move(output));
 }
 
-/// A browser comes back by itself after the end that it was told of. Only this stops it for good.
-bool has_seen_the_end(const event_stream_start& start, const std::vector<opening>& openings) {
-    return start.is_return && std::ranges::all_of(openings, [](const opening& found) {
-               return found.bounds.is_closed && found.after >= found.bounds.head;
-           });
-}
-
-net::response nothing_more() {
-    net::response answer{204};
-    answer.set("Cache-Control", "no-store");
-    return answer;
+void follow_named(
+    event_stream_session& session, std::span<opened_read> reads, const sse_options& options
+) {
+    const auto response = std::make_shared<sse_response>(session.out(), options);
+    std::vector<std::unique_ptr<sink>> outputs;
+    for (const opened_read& read : reads)
+        outputs.push_back(response->add(read.request.stream, read.stream));
+    response->begin();
+    for (std::size_t i = 0; i < reads.size(); ++i)
+        session.subscribe(std::move(reads[i]), std::move(outputs[i]));
+    // This comes last, so that a client that has its response is already listed and counted.
+    session.out().flush();
 }
 
 } // namespace
 
-answer_t
-answer_event_stream(exchange& request, std::vector<std::string> streams, bool is_multiple) {
+answer_t answer_event_stream(exchange& request, std::vector<std::string> streams) {
     for (const std::string& stream : streams)
         request.rights.require(auth::right::subscribe, stream);
-    const event_stream_start start = read_event_stream_start(request, streams, is_multiple);
-    for (const subscribe_request& asked : start.requests)
-        request.rights.require_consumer(asked.stream, asked.start.consumer);
-    hub& shard_hub = request.shard.hub;
-    std::vector<opening> openings;
-    for (const subscribe_request& asked : start.requests) {
-        opening found = co_await open_subscription(shard_hub, asked, start.format(is_multiple));
-        if (found.gap) co_return refuse_start(request, start, *found.gap);
-        openings.push_back(std::move(found));
-    }
-    if (has_seen_the_end(start, openings)) co_return nothing_more();
-    if (request.is_head) co_return head_of(request);
-    request.rights.take_seat();
+    event_stream_start start = read_event_stream_start(request, streams);
+    for (const subscribe_request& wanted : start.requests)
+        request.rights.require_consumer(wanted.stream, wanted.start.consumer);
+    const sse_options& options = start.options;
+    net::response head = event_stream_head();
+    add_addresses(request, head);
 
-    sse_options options = start.options(is_multiple);
-    options.is_snapshot_trimmed = std::ranges::any_of(openings, &opening::is_snapshot_trimmed);
-    options.heartbeat = request.shard.settings.heartbeat;
-    live_client who = live_client_of(request, transport::sse);
-    net::response head = head_of(request);
-    request.add_common_headers(head);
-    auto session = std::make_unique<event_stream_session>(
-        request.shard, std::move(request.http), options, std::move(request.rights), std::move(who)
-    );
-    session->begin(head, start.requests, std::move(openings));
-    request.shard.sessions.keep("event stream", std::move(session));
+    std::vector<opened_read> reads;
+    for (subscribe_request& wanted : start.requests) {
+        opened_read read = co_await open_read(request.shard, std::move(wanted), options.format);
+        if (read.has_gap()) {
+            if (!options.has_gap_event || request.is_head)
+                co_return gap_response(read.gap_json(false), false);
+            head.problem = "gap";
+            head.body = "event: gap\ndata: " + read.gap_json(options.format.is_jsonld()) + "\n\n";
+            co_return head;
+        }
+        reads.push_back(std::move(read));
+    }
+    // A browser reconnects even after the `end` event. Only a 204 stops it.
+    if (start.is_reconnect && std::ranges::all_of(reads, is_at_end)) {
+        net::response no_content{204};
+        no_content.set("Cache-Control", "no-store");
+        co_return no_content;
+    }
+    if (request.is_head) co_return head;
+
+    request.rights.take_seat();
+    auto& session = event_stream_session::start(request, std::move(head), options);
+    if (streams.empty())
+        follow_pattern(session, std::move(reads.front()), options);
+    else
+        follow_named(session, reads, options);
     co_return std::nullopt;
 }
 

@@ -23,24 +23,36 @@ bool is_given(const parameters& query, std::string_view name, std::string_view v
     return true;
 }
 
-/// `format=`, and how the reader learns its place: by events, unless it wants nothing but data.
-void read_forms(const parameters& query, event_stream_start& start) {
-    const std::string* const format = query.find("format");
-    if (format != nullptr) {
-        start.is_jsonld = *format == "ld+json";
-        start.is_payload_alone = *format == "payload";
-        start.is_cloud_event = *format == "cloudevents";
-        if (!start.is_jsonld && !start.is_cloud_event && !start.is_payload_alone)
-            throw problem(
-                kind::invalid_parameter, "`format` must be ld+json, payload or cloudevents"
-            );
-    }
-    if (start.is_payload_alone) start.position = position_form::id;
-    const std::string* const position = query.find("position");
-    if (position == nullptr) return;
-    if (*position != "id" && *position != "none")
-        throw problem(kind::invalid_parameter, "`position` must be id or none");
-    start.position = *position == "id" ? position_form::id : position_form::line;
+event_format read_event_format(const std::string* name) {
+    if (name == nullptr) return event_format::envelope;
+    if (*name == "ld+json") return event_format::jsonld;
+    if (*name == "payload") return event_format::payload;
+    if (*name == "cloudevents") return event_format::cloud_event;
+    throw problem(kind::invalid_parameter, "`format` must be ld+json, payload or cloudevents");
+}
+
+position_form read_position_form(const std::string* name, event_format content) {
+    if (name == nullptr)
+        return content == event_format::payload ? position_form::id : position_form::event;
+    if (*name == "id") return position_form::id;
+    if (*name == "none") return position_form::line;
+    throw problem(kind::invalid_parameter, "`position` must be id or none");
+}
+
+sse_options read_sse_options(const parameters& query, bool is_single_stream) {
+    sse_options options;
+    options.has_gap_event = is_given(query, "gap", "event");
+    // A table is wrong once its stream was deleted, even if its reader has missed no event.
+    const std::string* const from = query.find("from");
+    options.has_epoch_id = is_given(query, "id", "epoch") || (from != nullptr && *from == "latest");
+    options.has_heartbeat_event = is_given(query, "heartbeat", "event");
+    options.has_disconnect_event = is_given(query, "disconnect", "event");
+    options.is_filtered = query.find("key") != nullptr;
+    options.format = {framing::sse_bare, read_event_format(query.find("format"))};
+    if (is_single_stream)
+        options.format.how = options.has_epoch_id ? framing::sse_with_epoch : framing::sse;
+    options.position = read_position_form(query.find("position"), options.format.content);
+    return options;
 }
 
 void start_at(subscribe_request& request, const event_id& id) {
@@ -52,10 +64,14 @@ void start_at(subscribe_request& request, const event_id& id) {
     if (!id.epoch.empty()) request.epoch = id.epoch;
 }
 
-void apply_last_event_id(event_stream_start& start, const std::string& text, bool is_multiple) {
+void apply_last_event_id(event_stream_start& start, const std::string& text) {
+    if (auto& pattern = start.requests.front().pattern) {
+        pattern->after = read_position("Last-Event-ID", text);
+        return;
+    }
     static constexpr const char* hint = "Last-Event-ID is not an id that the gateway sent; send "
                                         "the last id you received, or omit it";
-    if (!is_multiple) {
+    if (start.requests.size() == 1) {
         const auto id = parse_event_id(text);
         if (!id) throw problem(kind::invalid_cursor, hint);
         start_at(start.requests.front(), *id);
@@ -78,8 +94,6 @@ void apply_last_event_id(event_stream_start& start, const std::string& text, boo
     }
 }
 
-} // namespace
-
 /// Header over query: a browser refreshes only the header. Empty counts as absent.
 std::string last_event_id(const exchange& request) {
     if (request.request().count("Last-Event-ID") > 1)
@@ -96,6 +110,8 @@ std::string last_event_id(const exchange& request) {
     if (camel != nullptr) return *camel;
     return dashed != nullptr ? *dashed : std::string{};
 }
+
+} // namespace
 
 std::optional<event_id> parse_event_id(std::string_view text) {
     const std::size_t dot = text.find('.');
@@ -130,48 +146,11 @@ std::optional<std::map<std::string, event_id>> parse_event_ids(std::string_view 
     return ids;
 }
 
-wire_format event_stream_start::format(bool is_multiple) const {
-    wire_format how;
-    how.how = is_multiple ? framing::sse_bare : framing::sse;
-    how.is_jsonld = is_jsonld;
-    how.is_payload_alone = is_payload_alone;
-    how.is_cloud_event = is_cloud_event;
-    how.has_epoch_id = has_epoch_id && !is_multiple;
-    return how;
-}
-
-sse_options event_stream_start::options(bool is_multiple) const {
-    sse_options how;
-    how.is_multiple = is_multiple;
-    how.has_epoch_id = has_epoch_id;
-    how.is_filtered = !requests.front().key.empty();
-    how.is_jsonld = is_jsonld;
-    how.is_cloud_event = is_cloud_event;
-    how.position = position;
-    how.tells_gap = tells_gap_as_event || position == position_form::event;
-    how.has_heartbeat_event = has_heartbeat_event;
-    how.has_disconnect_event = has_disconnect_event;
-    how.tells_heads = tells_gap_as_event;
-    return how;
-}
-
-event_stream_start read_event_stream_form(const parameters& query) {
-    event_stream_start start;
-    start.tells_gap_as_event = is_given(query, "gap", "event");
-    // A table is wrong once its stream was deleted, even if its reader has missed no event.
-    const std::string* const from = query.find("from");
-    start.has_epoch_id = is_given(query, "id", "epoch") || (from != nullptr && *from == "latest");
-    start.has_heartbeat_event = is_given(query, "heartbeat", "event");
-    start.has_disconnect_event = is_given(query, "disconnect", "event");
-    read_forms(query, start);
-    return start;
-}
-
-event_stream_start read_event_stream_start(
-    const exchange& request, const std::vector<std::string>& streams, bool is_multiple
-) {
-    event_stream_start start = read_event_stream_form(request.query);
-    if (is_multiple && request.query.find("epoch") != nullptr)
+event_stream_start
+read_event_stream_start(const exchange& request, const std::vector<std::string>& streams) {
+    event_stream_start start{.options = read_sse_options(request.query, streams.size() == 1)};
+    if (streams.empty()) start.requests.push_back(read_pattern_subscription(request.query));
+    if (streams.size() > 1 && request.query.find("epoch") != nullptr)
         throw problem(
             kind::invalid_parameter,
             "`epoch` applies only to a single stream; with several streams, use id=epoch"
@@ -185,8 +164,8 @@ event_stream_start read_event_stream_start(
         );
     }
     const std::string id = last_event_id(request);
-    start.is_return = !id.empty();
-    if (start.is_return) apply_last_event_id(start, id, is_multiple);
+    start.is_reconnect = !id.empty();
+    if (start.is_reconnect) apply_last_event_id(start, id);
     return start;
 }
 

@@ -9,6 +9,7 @@
 #include "api/read/gap_answer.hpp"
 #include "api/read/located_start.hpp"
 #include "api/read/page.hpp"
+#include "api/read/stream_name.hpp"
 #include "api/read/subscribe_request.hpp"
 #include "encoding/frame.hpp"
 
@@ -65,11 +66,9 @@ wire_format page_format(const parameters& query, representation wanted) {
         );
     if (name != nullptr)
         wanted = *name == "ld+json" ? representation::jsonld : representation::cloud_batch;
-    wire_format format;
-    format.how = framing::item;
-    format.is_jsonld = wanted == representation::jsonld;
-    format.is_cloud_event = wanted == representation::cloud_batch;
-    return format;
+    if (wanted == representation::jsonld) return {framing::item, event_format::jsonld};
+    if (wanted == representation::cloud_batch) return {framing::item, event_format::cloud_event};
+    return {framing::item};
 }
 
 std::string
@@ -140,13 +139,12 @@ fetch_page(exchange& request, const subscribe_request& asked, cursor reader, std
 bool is_gap_reported(const cursor& reader, const store::stream_bounds& bounds, wire_format format) {
     if (reader.has_compaction_gap(bounds)) return true;
     // A batch has no `oldestAvailable` by which its reader could tell.
-    return format.is_cloud_event && !reader.is_among_latest() && reader.position() > 0 &&
+    return format.is_cloud_event() && !reader.is_among_latest() && reader.position() > 0 &&
            reader.judge({}, bounds) == store::verdict::trimmed;
 }
 
 answer_t read_page(exchange& request, wire_format format) {
-    const auto asked =
-        read_subscribe_request(request.names[0], request.query, store::start_kind::oldest);
+    const auto asked = requested_read(request, store::start_kind::oldest);
     page_facts facts;
     facts.limit = page_limit(request.query);
     facts.format = format;
@@ -161,11 +159,10 @@ answer_t read_page(exchange& request, wire_format format) {
     }
     require(page.bounds);
     facts.after = range.after.value_or(page.bounds.horizon);
-    if (auto refusal = refuse_foreign_epoch(request, asked, page.bounds, format.is_jsonld))
-        co_return std::move(*refusal);
     cursor reader = range.start();
-    if (is_gap_reported(reader, page.bounds, format))
-        co_return refuse_trimmed(request, asked.stream, page.bounds, format.is_jsonld);
+    const bool is_trimmed = is_gap_reported(reader, page.bounds, format);
+    if (const auto gap = find_gap(request, asked, page.bounds, is_trimmed))
+        co_return gap_response(gap_json(*gap, {}, format.is_jsonld()), format.is_jsonld());
     reader.extend_to_horizon(page.bounds);
     facts.bounds = page.bounds;
     facts.set_head(reader.through());
@@ -195,18 +192,23 @@ representation require_form(const exchange& request) {
 
 answer_t read_by_pattern(exchange& request) {
     const representation wanted = require_form(request);
-    if (wanted == representation::event_stream) return answer_pattern_event_stream(request);
+    if (wanted == representation::event_stream) return answer_event_stream(request, {});
     if (wanted != representation::ndjson)
-        return answer_pattern_page(request, page_format(request.query, wanted));
+        return answer_long_poll(request, page_format(request.query, wanted));
     refuse_names(
         request.query,
         never_in_pattern_ranges,
         "does not apply to an NDJSON range of a pattern; read pages instead"
     );
-    return answer_pattern_ndjson(request);
+    return answer_ndjson(request);
 }
 
 } // namespace
+
+subscribe_request requested_read(const exchange& request, store::start_kind when_absent) {
+    if (request.names.empty()) return read_pattern_subscription(request.query, when_absent);
+    return read_subscribe_request(request.names[0], request.query, when_absent);
+}
 
 answer_t read_events(exchange& request) {
     const representation wanted = require_form(request);
@@ -215,10 +217,9 @@ answer_t read_events(exchange& request) {
     if (is_page && request.query.find("wait") == nullptr) return read_page(request, format);
     // The others stay for a while.
     refuse_while_draining(request, "subscriptions");
-    if (is_page) return answer_long_poll(request, request.names[0], format);
-    if (wanted == representation::ndjson) return answer_ndjson(request, request.names[0]);
-    std::vector<std::string> streams(1, request.names[0]);
-    return answer_event_stream(request, std::move(streams), false);
+    if (is_page) return answer_long_poll(request, format);
+    if (wanted == representation::ndjson) return answer_ndjson(request);
+    return answer_event_stream(request, {request.names[0]});
 }
 
 answer_t follow_streams(exchange& request) {
@@ -244,8 +245,7 @@ answer_t follow_streams(exchange& request) {
                 std::to_string(request.shard.settings.subscriptions_per_connection_max)
         );
     }
-    const bool is_multiple = streams.size() > 1;
-    return answer_event_stream(request, std::move(streams), is_multiple);
+    return answer_event_stream(request, std::move(streams));
 }
 
 } // namespace streamld::api

@@ -1,37 +1,22 @@
 #pragma once
-// The answers that go on: event streams, long-polls, NDJSON ranges and WebSockets. The routing by
-// method, path and Accept is done before; each reads its own options from the exchange. They answer
-// by themselves if they return nothing.
+// The responses that events_read.cpp chooses from by the Accept header. Each serves both streams
+// and patterns.
 
 #include "api/exchange/exchange.hpp"
-
-#include <boost/asio/awaitable.hpp>
-
-#include <optional>
-#include <string>
-#include <vector>
+#include "api/read/subscribe_request.hpp"
 
 namespace streamld::api {
 
-/// text/event-stream of one stream (GET or HEAD /streams/{s}/events) or of several (`GET
-/// /events?stream=...`).
-answer_t answer_event_stream(exchange& request, std::vector<std::string> streams, bool is_multiple);
+/// Parses the read of the stream in the path, or else of the pattern in the query. Throws problem.
+[[nodiscard]] subscribe_request
+requested_read(const exchange& request, store::start_kind when_absent);
 
-/// A page that waits (`wait=`).
-answer_t answer_long_poll(exchange& request, std::string stream, wire_format format);
+/// `streams` is empty for a pattern.
+answer_t answer_event_stream(exchange& request, std::vector<std::string> streams);
 
-/// Every EventEnvelope of a range, one a line, with constant memory.
-answer_t answer_ndjson(exchange& request, std::string stream);
+/// Also serves the pages of a pattern that have no `wait`.
+answer_t answer_long_poll(exchange& request, wire_format format);
 
-/// The same for `GET /events` with `match` or `prefix`; the page also where it does not wait.
-answer_t answer_pattern_event_stream(exchange& request);
-answer_t answer_pattern_page(exchange& request, wire_format format);
-answer_t answer_pattern_ndjson(exchange& request);
-
-/// POST /streamld/mirror.
-answer_t answer_mirror(exchange& request);
-
-/// GET /replication.
-answer_t answer_replication(exchange& request);
+answer_t answer_ndjson(exchange& request);
 
 } // namespace streamld::api

@@ -1,122 +1,106 @@
-// A page that waits (docs/reference/http.md): a subscription whose answer is its first
-// events.
+// A page that waits for its first events (docs/reference/http.md).
 
-#include "api/exchange/access_watch.hpp"
-#include "api/exchange/client.hpp"
-#include "api/http/problem.hpp"
 #include "api/live/live_responses.hpp"
+#include "api/read/bounded_read.hpp"
 #include "api/read/gap_answer.hpp"
 #include "api/read/page.hpp"
-#include "api/read/subscribe_request.hpp"
-#include "api/services/live_readers.hpp"
 #include "delivery/longpoll_sink.hpp"
 #include "hub/stream_subscription.hpp"
-
-#include <utility>
 
 namespace streamld::api {
 
 namespace {
 
-// A loop that knows no ends asks again and again behind the last event.
+// Slows down a client that ignores `closed` and keeps polling after the last event.
 constexpr std::chrono::milliseconds pause_at_end{200};
 
-/// Where the wait began, and what the head was then.
-struct beginning {
-    explicit beginning(const opening& found) noexcept
-        : after(found.after), head(found.bounds.head), latest_through(found.latest_through),
-          is_at_end(found.bounds.is_closed && after >= head),
-          is_snapshot_trimmed(found.is_snapshot_trimmed) {}
-
-    store::offset_t after;
-    store::offset_t head;
-    std::optional<store::offset_t> latest_through;
-    bool is_at_end;
-    bool is_snapshot_trimmed;
+struct page_options {
+    wire_format format;
+    std::size_t limit = 0;
+    watchdog::clock::time_point deadline; // Of the wait.
 };
 
-page_facts facts_of(
-    const longpoll_sink& page,
-    store::stream_bounds bounds,
-    const subscribe_request& asked,
-    const beginning& start
-) {
-    page_facts facts;
-    facts.stream = asked.stream;
-    facts.bounds = std::move(bounds);
-    facts.after = start.after;
-    facts.latest_through = start.latest_through;
-    facts.is_snapshot_trimmed = start.is_snapshot_trimmed;
-    facts.last = page.last();
-    facts.count = page.count();
-    facts.scanned = std::max(start.after, page.scanned());
-    // The last events are those up to the head of that moment, whatever was published since.
-    const bool is_last = asked.start.kind == store::start_kind::last ||
-                         (asked.is_from_latest() && !asked.key.empty());
-    if (is_last && page.is_full()) facts.set_head(std::max(start.head, page.last()));
-    return facts;
+/// Events that arrive during the wait reveal neither a new stream's epoch nor that it has closed.
+boost::asio::awaitable<void> refresh_bounds(hub& shard_hub, page_facts& facts) {
+    if (!facts.bounds.exists) {
+        facts.bounds = co_await shard_hub.look(facts.stream);
+    } else if (facts.count > 0 && facts.last >= facts.bounds.head && !facts.bounds.is_closed) {
+        try {
+            store::stream_bounds current = co_await shard_hub.look(facts.stream);
+            if (current.epoch == facts.bounds.epoch) facts.bounds = std::move(current);
+        } catch (const store::error&) {
+            // The events can still be returned, and the next page reports the close.
+        }
+    }
 }
 
-/// Events that came during the wait do not tell that they are the stream's last ones.
-boost::asio::awaitable<store::stream_bounds>
-look_for_end(hub& shard_hub, std::string stream, store::stream_bounds known) {
-    try {
-        store::stream_bounds now = co_await shard_hub.look(std::move(stream));
-        if (now.epoch == known.epoch) known = std::move(now);
-    } catch (const store::error&) {
-        // The events are at hand; the next answer tells the end.
-    }
-    co_return known;
+answer_t poll_stream(exchange& request, opened_read opened, page_options options) {
+    const store::stream_bounds at_start = opened.stream.bounds;
+    const bool reads_last = opened.request.start.kind == store::start_kind::last ||
+                            (opened.request.is_from_latest() && !opened.request.key.empty());
+    page_facts facts{
+        .stream = opened.request.stream,
+        .after = opened.stream.after,
+        .limit = options.limit,
+        .latest_through = opened.stream.latest_through,
+        .is_snapshot_trimmed = opened.stream.is_snapshot_trimmed,
+        .format = options.format,
+    };
+    longpoll_sink page(options.limit, page_bytes_max);
+    bounded_read read(request, transport::longpoll, std::move(opened), page);
+    const auto has_timed_out = [&](watchdog::clock::time_point now) {
+        return now >= (page.is_waiting() ? options.deadline : options.deadline + page_reading_max);
+    };
+    co_await read.poll(has_timed_out);
+
+    const bool is_jsonld = options.format.is_jsonld();
+    if (page.told_gap())
+        co_return gap_response(gap_json(*page.told_gap(), {}, is_jsonld), is_jsonld);
+    facts.bounds = read.source<stream_subscription>().bounds();
+    facts.last = page.last();
+    facts.count = page.count();
+    facts.scanned = page.scanned();
+    co_await refresh_bounds(request.shard.hub, facts);
+    // The "last" events are those at the start of the read, whatever was published since.
+    if (reads_last && page.is_full()) facts.set_head(std::max(at_start.head, page.last()));
+    if (at_start.is_closed && facts.after >= at_start.head)
+        co_await request.shard.hub.pause(pause_at_end);
+    co_return page_response(request, facts, page.items());
+}
+
+answer_t poll_pattern(exchange& request, opened_read opened, page_options options) {
+    const journal_place start = opened.pattern.from.place;
+    pattern_page_sink page(options.limit, page_bytes_max, options.format.is_cloud_event());
+    bounded_read read(request, transport::longpoll, std::move(opened), page);
+    const auto& source = read.source<pattern_subscription>();
+    const auto has_timed_out = [&](watchdog::clock::time_point now) {
+        if (source.is_caught_up()) return now >= options.deadline;
+        // A page always makes progress, however slow the store is.
+        return now >= options.deadline + page_reading_max && source.position().place > start;
+    };
+    co_await read.poll(has_timed_out);
+
+    const bool is_jsonld = options.format.is_jsonld();
+    if (const auto gap = page.told_gap())
+        co_return gap_response(pattern_gap_json(source.name(), *gap, {}, is_jsonld), is_jsonld);
+    co_return pattern_page_response(request, source, page, options.format);
 }
 
 } // namespace
 
-answer_t answer_long_poll(exchange& request, std::string stream, wire_format format) {
-    const std::chrono::seconds wait = read_wait(request.query);
-    const subscribe_request asked =
-        read_subscribe_request(std::move(stream), request.query, store::start_kind::live);
+answer_t answer_long_poll(exchange& request, wire_format format) {
+    const bool waits = request.query.find("wait") != nullptr;
+    const auto wait = waits ? read_wait(request.query) : std::chrono::seconds(0);
+    auto wanted =
+        requested_read(request, waits ? store::start_kind::live : store::start_kind::oldest);
     const std::size_t limit = page_limit(request.query);
-    opening found = co_await open_subscription(request.shard.hub, asked, format);
-    if (found.gap) co_return gap_answer(*found.gap, format.is_jsonld);
-    const beginning start{found};
-    const live_client who = live_client_of(request, transport::longpoll);
-    longpoll_sink page{limit, page_bytes_max};
-    subscription_options options;
-    options.key = asked.key;
-    options.epoch = asked.epoch;
-    options.is_page = true;
-    options.by = transport::longpoll;
-    subscription reader{request.shard.hub, std::move(found), page, std::move(options)};
-    const live_readers::entry listed{request.shard.readers, who, reader, asked.start.consumer};
-    const auto until = std::chrono::steady_clock::now() + wait;
-    const watchdog::member alarm{
-        request.shard.watchdog, [&reader, &page, until](watchdog::clock::time_point now) {
-            const auto end = page.is_waiting() ? until : until + page_reading_max;
-            if (now >= end) reader.stop(ending::finished);
-        }};
-    const access_watch guard{
-        request.shard.watchdog, request.rights, [&reader](ending over) { reader.stop(over); }};
-    const ending why = co_await reader.run();
-    request.shard.client_log.ended(who, why, {{asked.stream, reader.position()}});
-    request.rights.require_current();
-    if (why == ending::store_failed)
-        throw problem(
-            kind::store_unavailable, "the store cannot be read at the moment; retry later"
-        );
-    if (page.told_gap()) co_return gap_answer(*page.told_gap(), format.is_jsonld);
-    store::stream_bounds bounds = reader.bounds();
-    const bool is_at_head = page.count() > 0 && page.last() >= bounds.head;
-    if (!bounds.exists) {
-        // It did not when the wait began; the events alone do not tell the epoch.
-        bounds = co_await request.shard.hub.look(asked.stream);
-    } else if (is_at_head && !bounds.is_closed) {
-        bounds = co_await look_for_end(request.shard.hub, asked.stream, std::move(bounds));
-    }
-    if (start.is_at_end) co_await request.shard.hub.pause(pause_at_end);
-    page_facts facts = facts_of(page, std::move(bounds), asked, start);
-    facts.limit = limit;
-    facts.format = format;
-    co_return page_response(request, facts, page.items());
+    opened_read opened = co_await open_read(request.shard, std::move(wanted), format);
+    if (opened.has_gap())
+        co_return gap_response(opened.gap_json(format.is_jsonld()), format.is_jsonld());
+    opened.extent = waits ? read_extent::first_events : read_extent::to_head;
+    const auto poll = opened.request.pattern ? poll_pattern : poll_stream;
+    auto polling = poll(request, std::move(opened), {format, limit, watchdog::clock::now() + wait});
+    co_return co_await std::move(polling);
 }
 
 } // namespace streamld::api

@@ -2,8 +2,8 @@
 // It waits as a long-poll does.
 
 #include "api/exchange/answers.hpp"
+#include "api/exchange/handlers.hpp"
 #include "api/http/problem.hpp"
-#include "api/live/live_responses.hpp"
 #include "hub/pattern/journal_watch.hpp"
 #include "mirror/answering.hpp"
 #include "mirror/status.hpp"

@@ -1,19 +1,15 @@
-// A whole range as NDJSON: one EventEnvelope a line, chunked, so that a cut is visible.
+// A range of events as NDJSON, in constant memory. It ends at the head that the request found.
 
-#include "api/exchange/access_watch.hpp"
-#include "api/exchange/client.hpp"
 #include "api/http/problem.hpp"
 #include "api/live/live_responses.hpp"
+#include "api/read/bounded_read.hpp"
 #include "api/read/gap_answer.hpp"
 #include "api/read/located_start.hpp"
-#include "api/read/subscribe_request.hpp"
-#include "api/services/live_readers.hpp"
+#include "api/read/page.hpp"
 #include "delivery/ndjson_sink.hpp"
-#include "hub/stream_subscription.hpp"
+#include "delivery/pattern_sinks.hpp"
 
-#include <algorithm>
 #include <limits>
-#include <utility>
 
 namespace streamld::api {
 
@@ -28,50 +24,63 @@ std::uint64_t line_limit(const parameters& query) {
     return static_cast<std::uint64_t>(*lines);
 }
 
-} // namespace
+wire_format line_format(const parameters& query) {
+    const std::string* const name = query.find("format");
+    if (name != nullptr && *name == "payload") return {framing::line, event_format::payload};
+    if (name != nullptr && *name == "cloudevents")
+        return {framing::line, event_format::cloud_event};
+    return {framing::line};
+}
 
-answer_t answer_ndjson(exchange& request, std::string stream) {
-    const subscribe_request asked =
-        read_subscribe_request(std::move(stream), request.query, store::start_kind::oldest);
-    const std::uint64_t limit = line_limit(request.query);
-    // Read afresh: the range goes to the head at the time of the request, whoever published.
-    located_start start = co_await locate_start(request, asked);
+/// Unlike a subscription, a range needs an existing stream, and skips events that were trimmed
+/// before it starts. It asks the store for the head, because the hub may not know other publishers'
+/// commits.
+boost::asio::awaitable<opened_read>
+open_range(exchange& request, subscribe_request wanted, wire_format format) {
+    const located_start start = co_await locate_start(request, wanted);
     if (!start.bounds.exists)
         throw problem(
             kind::unknown_stream,
             "the stream does not exist; it was never created, or it was deleted"
         );
-    if (auto refusal = refuse_foreign_epoch(request, asked, start.bounds, false))
-        co_return std::move(*refusal);
     const cursor first{start.after, start.bounds.head, start.latest_through};
-    if (first.has_compaction_gap(start.bounds))
-        co_return refuse_trimmed(request, asked.stream, start.bounds, false);
-    if (request.is_head) co_return ndjson_head();
-    wire_format format;
-    format.how = framing::line;
-    const std::string* const form = request.query.find("format");
-    format.is_payload_alone = form != nullptr && *form == "payload";
-    format.is_cloud_event = form != nullptr && *form == "cloudevents";
-    opening found =
-        request.shard.hub.open_at(asked.stream, start.after, std::move(start.bounds), format);
+    opening found;
+    found.gap = find_gap(request, wanted, start.bounds, first.has_compaction_gap(start.bounds));
+    if (!found.gap && !request.is_head)
+        found = request.shard.hub.open_at(wanted.stream, start.after, start.bounds, format);
     found.latest_through = start.latest_through;
-    const live_client who = live_client_of(request, transport::ndjson);
-    ndjson_sink lines{request.http->out(), limit};
-    subscription_options options;
-    options.key = asked.key;
-    options.through = found.bounds.head;
-    options.is_read = true;
-    options.by = transport::ndjson;
-    subscription reader{request.shard.hub, std::move(found), lines, std::move(options)};
-    const live_readers::entry listed{request.shard.readers, who, reader, asked.start.consumer};
-    net::response head = ndjson_head();
-    request.add_common_headers(head);
-    request.http->begin_stream(std::move(head), true);
-    const access_watch guard{
-        request.shard.watchdog, request.rights, [&reader](ending over) { reader.stop(over); }};
-    const ending why = co_await reader.run();
-    request.shard.client_log.ended(who, why, {{asked.stream, reader.position()}});
-    co_await end_ndjson(*request.http, why);
+    opened_read opened{std::move(wanted), std::move(found)};
+    co_return opened;
+}
+
+} // namespace
+
+answer_t answer_ndjson(exchange& request) {
+    const subscribe_request wanted = requested_read(request, store::start_kind::oldest);
+    const std::uint64_t limit = line_limit(request.query);
+    const wire_format format = line_format(request.query);
+    auto opens = wanted.pattern ? open_read(request.shard, wanted, format)
+                                : open_range(request, wanted, format);
+    opened_read opened = co_await std::move(opens);
+    if (opened.has_gap()) co_return gap_response(opened.gap_json(false), false);
+    opened.extent = read_extent::to_head;
+
+    net::response head{200};
+    head.set("Content-Type", "application/x-ndjson");
+    head.set("Cache-Control", "no-cache");
+    head.set("Vary", "Accept");
+    std::unique_ptr<sink> lines;
+    if (wanted.pattern) {
+        const journal_position& from = opened.pattern.from;
+        const journal_position next{from.epoch, opened.pattern.head, 0, from.origins};
+        head.set("Link", next_pattern_link(request.query, next, format));
+        lines = std::make_unique<pattern_writer_sink>(request.http->out());
+    } else {
+        lines = std::make_unique<ndjson_sink>(request.http->out(), limit);
+    }
+    if (request.is_head) co_return head;
+    bounded_read read(request, transport::ndjson, std::move(opened), *lines);
+    co_await read.stream(std::move(head));
     co_return std::nullopt;
 }
 

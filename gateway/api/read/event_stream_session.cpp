@@ -1,114 +1,113 @@
 #include "api/read/event_stream_session.hpp"
 
+#include "api/exchange/client.hpp"
+#include "base/ascii.hpp"
 #include "base/job_log.hpp"
+#include "base/json_string.hpp"
 
 #include <boost/asio/this_coro.hpp>
 
-#include <exception>
-#include <utility>
+#include <algorithm>
 
 namespace streamld::api {
 
-/// One stream of the response.
-class event_stream_session::reader final : public resident {
-public:
-    reader(
-        event_stream_session& session,
-        std::size_t index,
-        opening found,
-        subscription_options options,
-        const std::string& consumer
-    )
-        : session_(session), to_(session.response_, index),
-          from_(session.hub_, std::move(found), to_, std::move(options)),
-          listed_(session.all_readers_, session.who_, from_, consumer) {}
+namespace {
 
-    ~reader() override { std::erase(session_.readers_, this); }
-
-    reader(const reader&) = delete;
-    reader& operator=(const reader&) = delete;
-
-    boost::asio::awaitable<bool> work() override {
-        std::optional<ending> ended;
-        std::exception_ptr fault;
-        try {
-            ended = co_await from_.advance();
-        } catch (...) {
-            fault = std::current_exception();
-        }
-        if (fault) {
-            session_.end(ending::store_failed);
-            std::rethrow_exception(fault);
-        }
-        if (ended) session_.end_reader(*ended);
-        co_return !ended;
-    }
-
-    [[nodiscard]] wakeup& wake() noexcept override { return from_.wake(); }
-
-    void cancel() noexcept override { stop(ending::shutdown); }
-
-    void stop(ending why) noexcept { from_.stop(why); }
-
-private:
-    event_stream_session& session_;
-    sse_sink to_;
-    subscription from_;
-    live_readers::entry listed_;
-};
-
-event_stream_session::event_stream_session(
-    shard_services& shard,
-    std::unique_ptr<net::http_stream> connection,
-    const sse_options& options,
-    access rights,
-    live_client who
-)
-    : hub_(shard.hub), clients_(shard.client_log), all_readers_(shard.readers),
-      who_(std::move(who)), connection_(std::move(connection)),
-      response_(*connection_, shard.watchdog, options),
-      streams_(shard.turn, log::failed_jobs_of("api")), reader_ended_(shard.turn) {
-    if (options.has_disconnect_event) connection_->on_stall([this] { end(ending::stuck); });
-    if (shard.shared.authenticator.is_open()) return;
-    watch_ = std::make_unique<access_watch>(
-        shard.watchdog, std::move(rights), [this](ending why) { end(why); }, &access::why_disconnect
-    );
+std::string control_event(std::string_view type, bool is_jsonld, std::string_view reason = {}) {
+    std::string block = "event: " + lower_case(type) + "\ndata: ";
+    json_object data{block};
+    if (is_jsonld) data.text("@context", jsonld_context_url());
+    data.text("@type", type);
+    if (!reason.empty()) data.text("reason", reason);
+    data.close();
+    return block + "\n\n";
 }
 
-void event_stream_session::begin(
-    const net::response& head,
-    const std::vector<subscribe_request>& asked,
-    std::vector<opening> found
-) {
-    for (std::size_t i = 0; i < found.size(); ++i)
-        response_.add(
-            asked[i].stream, found[i].bounds, found[i].after, found[i].latest_through.value_or(0)
-        );
-    open_streams_ = found.size();
-    response_.begin(head);
-    for (std::size_t i = 0; i < found.size(); ++i) {
-        subscription_options options;
-        options.key = asked[i].key;
-        options.epoch = asked[i].epoch;
-        options.by = transport::sse;
-        auto one = std::make_unique<reader>(
-            *this, i, std::move(found[i]), std::move(options), asked[i].start.consumer
-        );
-        readers_.push_back(one.get());
-        streams_.keep("sse stream", std::move(one));
+/// Empty if the client has left, or if another event has explained the end.
+std::string_view disconnect_reason(ending why) noexcept {
+    switch (why) {
+    case ending::expired:
+        return "token-expired";
+    case ending::replaced:
+        return "ticket-reused";
+    case ending::reconfigured:
+        return "grants-changed";
+    case ending::stuck:
+        return "too-slow";
+    case ending::shutdown:
+        return "shutdown";
+    case ending::store_failed:
+        return "store-unavailable";
+    default:
+        return {};
     }
-    // Only now: a client that has its answer is listed and counted, whichever shard it asks next.
-    response_.out().flush();
+}
+
+/// The watchdog's ticks are coarse, so the heartbeat is sent at the last tick that is still in
+/// time.
+std::chrono::milliseconds longest_silence(const shard_services& shard) noexcept {
+    const auto interval = shard.settings.heartbeat;
+    return std::max(interval - shard.watchdog.period(), interval / 2);
+}
+
+} // namespace
+
+event_stream_session::event_stream_session(exchange& request, const sse_options& options)
+    : log_(request.shard.client_log), client_(live_client_of(request, transport::sse)),
+      rights_(std::move(request.rights)), http_(std::move(request.http)), options_(options),
+      silence_max_(longest_silence(request.shard)),
+      tasks_(request.shard.turn, log::failed_jobs_of("api")),
+      subscriptions_(
+          request.shard,
+          client_,
+          tasks_,
+          [this](const auto& ended, ending why) { read_ended(ended, why); }
+      ),
+      wakeup_(request.shard.turn),
+      timer_(request.shard.watchdog, [this](watchdog::clock::time_point now) { tick(now); }) {
+    if (options.has_disconnect_event) http_->on_stall([this] { end(ending::stuck); });
+}
+
+event_stream_session&
+event_stream_session::start(exchange& request, net::response head, const sse_options& options) {
+    request.add_common_headers(head);
+    std::unique_ptr<event_stream_session> owned(new event_stream_session(request, options));
+    event_stream_session& session = *owned;
+    session.http_->begin_stream(std::move(head), false);
+    if (options.sends_retry) session.out().push_copy(retry_line(1500, 2500));
+    request.shard.sessions.keep("event stream", std::move(owned));
+    return session;
+}
+
+void event_stream_session::subscribe(opened_read opened, std::unique_ptr<sink> output) {
+    ++open_reads_;
+    subscriptions_.add(std::move(opened), std::move(output));
+}
+
+void event_stream_session::tick(watchdog::clock::time_point now) {
+    if (const auto why = rights_.why_disconnect()) end(*why);
+    if (floor<std::chrono::milliseconds>(now - client_.since) >= duration_max_)
+        end(ending::finished);
+    if (ended_ || !out().is_ready() || now - out().last_push() < silence_max_) return;
+    const bool has_sent_position = subscriptions_.report_positions();
+    if (options_.has_heartbeat_event)
+        out().push_copy(control_event("Heartbeat", options_.format.is_jsonld()));
+    else if (!has_sent_position)
+        out().push(net::piece{nullptr, ":\n"});
+}
+
+void event_stream_session::read_ended(const subscription_set::entry& ended, ending why) {
+    last_positions_.resize(std::max(last_positions_.size(), ended.number + 1));
+    last_positions_[ended.number] = ended.read.source().place();
+    if (why != ending::finished) end(why);
+    // work() decides whether this was the last read, because the handler may still be adding reads.
+    --open_reads_;
+    wakeup_.notify();
 }
 
 void event_stream_session::end(ending why) noexcept {
     if (!ended_) ended_ = why;
-    reader_ended_.notify();
-}
-
-void event_stream_session::end_reader(ending why) noexcept {
-    const bool has_stream_ended = why == ending::finished;
-    if (!has_stream_ended || --open_streams_ == 0) end(why);
+    wakeup_.notify();
 }
 
 void event_stream_session::cancel() noexcept {
@@ -117,20 +116,35 @@ void event_stream_session::cancel() noexcept {
 }
 
 boost::asio::awaitable<bool> event_stream_session::work() {
+    if (open_reads_ == 0 && !last_positions_.empty()) end(ending::finished);
     if (!ended_) co_return true;
-    for (reader* const one : readers_)
-        one->stop(*ended_);
-    // The readers refer to this session: a cancelled one waits for them, too.
+    subscriptions_.stop_all(*ended_);
+    // The reads refer to this session, so it waits for them even if it is cancelled.
     co_await boost::asio::this_coro::throw_if_cancelled(false);
-    const bool was_cancelled = co_await streams_.join_though_cancelled();
-    clients_.ended(who_, *ended_, response_.places());
+    const bool was_cancelled = co_await tasks_.join_though_cancelled();
+    log_.ended(client_, *ended_, last_positions_);
     if (is_cancelled_ || was_cancelled) {
-        connection_->abort();
+        http_->abort();
         co_return false;
     }
     co_await boost::asio::this_coro::throw_if_cancelled(true);
-    co_await end_event_stream(*connection_, *ended_, response_.options());
+    co_await finish_response(*ended_);
     co_return false;
+}
+
+boost::asio::awaitable<void> event_stream_session::finish_response(ending why) {
+    if (why == ending::gap && !options_.sends_gap_event()) {
+        // The client sees a network error, and learns of the gap when it reconnects.
+        co_await out().drained();
+        http_->abort();
+        co_return;
+    }
+    const bool is_temporary = why == ending::shutdown || why == ending::store_failed;
+    if (is_temporary && options_.sends_retry) out().push_copy(retry_line(1000, 10'000) + "\n");
+    const std::string_view reason = disconnect_reason(why);
+    if (options_.has_disconnect_event && !reason.empty())
+        out().push_copy(control_event("Disconnect", options_.format.is_jsonld(), reason));
+    co_await http_->end_stream();
 }
 
 } // namespace streamld::api

@@ -1,68 +1,55 @@
 #pragma once
-// One text/event-stream response from its first block to its end, over one stream or several. It
-// ends with the last stream that ends; whatever else ends one reader takes the others with it.
-// Lives in the shard's nursery, its readers in its own. Single thread.
+// Runs every SSE response: its heartbeats, token expiry, log line and last events. The handler only
+// supplies the reads and their sinks. The response ends when all of its streams have closed, or
+// when one read ends for another reason. The shard's nursery owns the session. Single thread.
 
-#include "api/exchange/access_watch.hpp"
 #include "api/exchange/exchange.hpp"
-#include "api/read/subscribe_request.hpp"
-#include "api/services/live_readers.hpp"
+#include "api/read/subscription_set.hpp"
 #include "delivery/sse_response.hpp"
-#include "hub/stream_subscription.hpp"
-
-#include <boost/asio/awaitable.hpp>
-
-#include <memory>
-#include <optional>
-#include <vector>
 
 namespace streamld::api {
 
 class event_stream_session final : public resident {
 public:
-    event_stream_session(
-        shard_services& shard,
-        std::unique_ptr<net::http_stream> connection,
-        const sse_options& options,
-        access rights,
-        live_client who
-    );
-    event_stream_session(const event_stream_session&) = delete;
-    event_stream_session& operator=(const event_stream_session&) = delete;
+    /// Takes over the request's HTTP stream and rights, and queues the headers. The handler must
+    /// call subscribe() before it suspends or returns. The reference is valid only until then.
+    static event_stream_session&
+    start(exchange& request, net::response head, const sse_options& options);
 
-    /// Says where each stream stands and follows it from there. One opening a request.
-    void begin(
-        const net::response& head,
-        const std::vector<subscribe_request>& asked,
-        std::vector<opening> found
-    );
+    [[nodiscard]] net::stream_writer& out() noexcept { return http_->out(); }
 
-    /// Nothing, until a reader has ended.
-    boost::asio::awaitable<bool> work() override;
+    void subscribe(opened_read opened, std::unique_ptr<sink> output);
 
-    [[nodiscard]] wakeup& wake() noexcept override { return reader_ended_; }
-
-    void cancel() noexcept override;
+    void end_after(std::chrono::milliseconds duration) noexcept { duration_max_ = duration; }
 
 private:
-    class reader;
+    event_stream_session(exchange& request, const sse_options& options);
 
+    boost::asio::awaitable<bool> work() override;
+
+    [[nodiscard]] wakeup& wake() noexcept override { return wakeup_; }
+
+    void cancel() noexcept override;
+    void tick(watchdog::clock::time_point now);
+    void read_ended(const subscription_set::entry& ended, ending why);
     void end(ending why) noexcept;
-    void end_reader(ending why) noexcept;
+    boost::asio::awaitable<void> finish_response(ending why);
 
-    hub& hub_;
-    client_log& clients_;
-    live_readers& all_readers_;
-    live_client who_;
-    std::unique_ptr<net::http_stream> connection_;
-    sse_response response_;
-    std::vector<reader*> readers_; // The nursery's.
-    std::size_t open_streams_ = 0; // Whose end was not told.
-    nursery streams_;
-    wakeup reader_ended_;
+    api::client_log& log_;
+    live_client client_;
+    access rights_;
+    std::unique_ptr<net::http_stream> http_;
+    sse_options options_;
+    std::chrono::milliseconds silence_max_;
+    std::chrono::milliseconds duration_max_ = std::chrono::milliseconds::max();
+    nursery tasks_;
+    subscription_set subscriptions_;
+    std::size_t open_reads_ = 0;
+    std::vector<reader_place> last_positions_; // For the log, in the order of subscribe().
     std::optional<ending> ended_;
     bool is_cancelled_ = false;
-    std::unique_ptr<access_watch> watch_; // None on an open gateway.
+    wakeup wakeup_;
+    watchdog::member timer_;
 };
 
 } // namespace streamld::api

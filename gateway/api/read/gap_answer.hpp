@@ -1,33 +1,20 @@
 #pragma once
-// The 409 of a start that is not resolvable: the GapSignal itself, never cached.
+// The 409 response to a read that has a gap.
 
 #include "api/exchange/exchange.hpp"
 #include "api/read/subscribe_request.hpp"
-#include "hub/gap.hpp"
-#include "net/response.hpp"
-
-#include <optional>
 
 namespace streamld::api {
 
-[[nodiscard]] net::response gap_answer(const gap_signal& gap, bool is_jsonld);
-[[nodiscard]] net::response
-gap_answer(const pattern_request& asked, store::verdict why, bool is_jsonld);
+[[nodiscard]] net::response gap_response(std::string signal_json, bool is_jsonld);
 
-/// Counts the gap of a page or range whose next events were trimmed, and returns its response.
-[[nodiscard]] net::response refuse_trimmed(
+/// Finds and counts the gap of a page or range, which read the store without the hub. They have a
+/// gap if the request names another epoch, or if `is_trimmed`.
+[[nodiscard]] std::optional<gap_signal> find_gap(
     const exchange& request,
-    const std::string& stream,
+    const subscribe_request& wanted,
     const store::stream_bounds& bounds,
-    bool is_jsonld
-);
-
-/// The same if the read names an epoch that is not the stream's. Otherwise returns nothing.
-[[nodiscard]] std::optional<net::response> refuse_foreign_epoch(
-    const exchange& request,
-    const subscribe_request& asked,
-    const store::stream_bounds& bounds,
-    bool is_jsonld
+    bool is_trimmed
 );
 
 } // namespace streamld::api

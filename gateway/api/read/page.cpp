@@ -15,6 +15,25 @@ namespace {
 
 constexpr store::offset_t wait_seconds_max = 60;
 
+/// A long-poll of CloudEvents continues by links, so they must repeat its `wait`.
+std::string lasting_wait(const parameters& query, wire_format format) {
+    const std::string* const wait = query.find("wait");
+    return format.is_cloud_event() && wait != nullptr ? "&wait=" + *wait : "";
+}
+
+void add_page_headers(net::response& answer, wire_format format) {
+    if (format.is_cloud_event()) {
+        answer.set("Content-Type", cloud_batch_type);
+    } else if (format.is_jsonld()) {
+        answer.set("Content-Type", "application/ld+json");
+    } else {
+        answer.set("Content-Type", "application/json");
+        answer.set("Link", context_link);
+    }
+    answer.set("Vary", "Accept");
+    answer.set("Cache-Control", "no-cache");
+}
+
 /// The same read, one page on. It names the epoch, so that nobody pages on in another log.
 std::string next_link(const exchange& request, const page_facts& facts, store::offset_t next) {
     std::string link =
@@ -63,19 +82,14 @@ std::chrono::seconds read_wait(const parameters& query) {
     return std::chrono::seconds{*seconds};
 }
 
-std::string lasting_wait(const parameters& query, wire_format format) {
-    const std::string* const wait = query.find("wait");
-    return format.is_cloud_event && wait != nullptr ? "&wait=" + *wait : "";
-}
-
 net::response page_response(exchange& request, const page_facts& facts, std::string_view items) {
     const bool is_full = facts.count > 0 && facts.count >= facts.limit;
     const auto next = is_full ? facts.last : std::max(facts.after, facts.scanned);
-    if (facts.format.is_cloud_event) return cloud_batch_response(request, facts, items, next);
+    if (facts.format.is_cloud_event()) return cloud_batch_response(request, facts, items, next);
     net::response answer;
     answer.body.reserve(items.size() + 512);
     json_object body(answer.body);
-    if (facts.format.is_jsonld)
+    if (facts.format.is_jsonld())
         body.text("@context", jsonld_context_url()).text("@type", "EventPage");
     body.text("stream", facts.stream);
     if (facts.bounds.exists) body.text("epoch", facts.bounds.epoch);
@@ -99,17 +113,36 @@ net::response page_response(exchange& request, const page_facts& facts, std::str
     return answer;
 }
 
-void add_page_headers(net::response& answer, wire_format format) {
-    if (format.is_cloud_event) {
-        answer.set("Content-Type", cloud_batch_type);
-    } else if (format.is_jsonld) {
-        answer.set("Content-Type", "application/ld+json");
+std::string
+next_pattern_link(const parameters& query, const journal_position& next, wire_format format) {
+    std::string link = "</events?after=" + position_text(next);
+    for (const std::string name : {"match", "prefix", "limit", "key", "format"})
+        if (const auto* value = query.find(name)) link += '&' + name + '=' + percent_encode(*value);
+    return link + lasting_wait(query, format) + ">; rel=\"next\"";
+}
+
+net::response pattern_page_response(
+    exchange& request,
+    const pattern_subscription& reader,
+    const pattern_page_sink& page,
+    wire_format format
+) {
+    net::response answer;
+    const std::string next = position_text(reader.position());
+    if (format.is_cloud_event()) {
+        answer.body = page.events();
+        set_exposed(request, answer, "StreamLD-Next", next);
     } else {
-        answer.set("Content-Type", "application/json");
-        answer.set("Link", context_link);
+        json_object body(answer.body);
+        if (format.is_jsonld()) body.text("@context", jsonld_context_url());
+        body.text("@type", "PatternPage").text("match", reader.name());
+        body.raw("events", page.events()).raw("signals", page.signals());
+        body.text("next", next).boolean("caughtUp", reader.is_caught_up()).close();
     }
-    answer.set("Vary", "Accept");
-    answer.set("Cache-Control", "no-cache");
+    if (!reader.is_caught_up() || !lasting_wait(request.query, format).empty())
+        answer.set("Link", next_pattern_link(request.query, reader.position(), format));
+    add_page_headers(answer, format);
+    return answer;
 }
 
 } // namespace streamld::api

@@ -2,6 +2,7 @@
 // The JSON page of events (docs/reference/http.md), for plain reads and long-polls alike.
 
 #include "api/exchange/exchange.hpp"
+#include "delivery/pattern_sinks.hpp"
 #include "net/response.hpp"
 #include "store/cursor_verdict.hpp"
 
@@ -45,14 +46,18 @@ struct page_facts {
 /// `wait=` of a long-poll. Throws problem invalid-parameter.
 [[nodiscard]] std::chrono::seconds read_wait(const parameters& query);
 
-/// `&wait=S` for the link of a long-poll of CloudEvents, whose reader goes on by links. Else empty.
-[[nodiscard]] std::string lasting_wait(const parameters& query, wire_format format);
+/// The Link header that continues the read of a pattern at `next`.
+[[nodiscard]] std::string
+next_pattern_link(const parameters& query, const journal_position& next, wire_format format);
 
-/// Content-Type, the Link to the context, Vary and Cache-Control.
-void add_page_headers(net::response& answer, wire_format format);
+[[nodiscard]] net::response pattern_page_response(
+    exchange& request,
+    const pattern_subscription& reader,
+    const pattern_page_sink& page,
+    wire_format format
+);
 
-/// `items`: the events joined by commas (format `item`). With those headers, and the Link
-/// to the next page.
+/// `items` has the events, separated by commas.
 [[nodiscard]] net::response
 page_response(exchange& request, const page_facts& facts, std::string_view items);
 

@@ -1,55 +1,73 @@
 #pragma once
-// Three doors (header, query, WebSocket message), one struct, one set of rules.
+// What a client wants to read, and where it starts. Every transport parses its query or message
+// with these functions. They are pure, and throw problem for invalid input.
 
 #include "api/http/parameters.hpp"
-#include "api/read/pattern_request.hpp"
-#include "hub/hub.hpp"
+#include "base/name_pattern.hpp"
+#include "hub/pattern/journal_position.hpp"
 #include "store/engine.hpp"
 
-#include <array>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 
 namespace streamld::api {
 
-/// The parameters and members that say where a reader begins. Any two contradict each other.
-inline constexpr std::array<std::string_view, 5> start_names{
-    "after", "last", "since", "from", "consumer"};
+struct pattern_request {
+    name_pattern names;
+    std::optional<journal_position> after; // If empty, the read starts at the head.
+};
 
 struct subscribe_request {
     std::string stream;
     store::start_point start;
-    std::string epoch; // Empty: none named.
-    std::string key;   // Empty: all.
+    std::string epoch; // Empty if the client has named none.
     // Set for a table reader; see cursor. offset_max stands for from=latest.
     std::optional<store::offset_t> latest_through;
-    std::optional<pattern_request> pattern; // In place of all the above, but for the key.
+    std::optional<pattern_request> pattern; // Replaces all of the above.
+    std::string key;                        // Empty for all keys.
 
     [[nodiscard]] bool is_from_latest() const noexcept {
         return latest_through == store::offset_max;
     }
+
+    [[nodiscard]] const std::string& name() const noexcept {
+        return pattern ? pattern->names.text : stream;
+    }
 };
 
-/// 16 lower-case hexadecimal digits.
-[[nodiscard]] bool is_epoch(std::string_view text) noexcept;
+/// A query parameter of every read, and a field of a WebSocket's SubscriptionRequest.
+struct read_option {
+    std::string_view name;
+    void (*parse)(const std::string& text, subscribe_request& into);
+    bool is_start = false;  // A request can have only one start option.
+    bool is_number = false; // In a WebSocket message. The other options are strings.
+    bool supports_patterns = false;
+};
 
-/// Reads start_names, `latestThrough`, `key` and `epoch` (two starts: invalid-parameter; a bad
-/// `after`: invalid-cursor; a bad name or empty key: invalid-name). `when_absent`: what no start
-/// option means (live for a subscription, oldest for a read).
+/// To add an option such as `since` to all transports, add it to this table in
+/// subscribe_request.cpp.
+[[nodiscard]] std::span<const read_option> read_options() noexcept;
+
+/// The names in `others`, followed by those of read_options().
+[[nodiscard]] std::vector<std::string_view> with_read_options(std::vector<std::string_view> others);
+
+/// `when_absent` applies if there is no start option: `live` or `oldest`.
 [[nodiscard]] subscribe_request
 read_subscribe_request(std::string stream, const parameters& query, store::start_kind when_absent);
 
-/// The same for `match` or `prefix`, with `after` and `key`. Throws problem.
-[[nodiscard]] subscribe_request read_pattern_subscription(const parameters& query);
+[[nodiscard]] bool names_pattern(const parameters& query) noexcept;
 
-/// Where a subscription to one stream begins. Throws store::error.
-boost::asio::awaitable<opening>
-open_subscription(hub& shard_hub, const subscribe_request& asked, wire_format format);
+/// The same for a query with `match` or `prefix`.
+[[nodiscard]] subscribe_request read_pattern_subscription(
+    const parameters& query, store::start_kind when_absent = store::start_kind::live
+);
 
-/// A name outside a path: this server's own /streams/ URL with one more segment names that stream;
-/// any other string is the name as it stands. Throws problem invalid-name.
-[[nodiscard]] std::string
-resolve_stream_name(std::string_view text, std::string_view host, std::string_view public_url);
+/// Parses a pattern's position. `name` is the parameter or header, for the error message.
+[[nodiscard]] journal_position read_position(std::string_view name, std::string_view text);
+
+/// True for 16 lowercase hexadecimal digits.
+[[nodiscard]] bool is_epoch(std::string_view text) noexcept;
 
 } // namespace streamld::api

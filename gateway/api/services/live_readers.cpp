@@ -2,7 +2,6 @@
 
 #include "auth/policy.hpp"
 #include "base/json_string.hpp"
-#include "hub/pattern/pattern_subscription.hpp"
 
 #include <boost/asio/post.hpp>
 #include <boost/asio/this_coro.hpp>
@@ -18,22 +17,13 @@ namespace {
 // Between two chances for others: about a tenth of a millisecond.
 constexpr int looks_a_step = 100;
 
-void add_place(json_object& to, const subscription& reader) {
-    const offset_t cursor = reader.position();
-    to.text("stream", reader.stream()).number("cursor", cursor);
-    to.number("lag", std::max<offset_t>(0, reader.bounds().head - cursor));
-}
-
-/// With the members of the other, too, for programs that know no patterns.
-void add_place(json_object& to, const pattern_subscription& reader) {
-    to.text("stream", reader.pattern()).text("match", reader.pattern());
-    to.number("cursor", reader.position().place.entry).number("lag", reader.lag());
-}
-
 } // namespace
 
 live_readers::entry::entry(
-    live_readers& owner, const live_client& who, any_reader reader, const std::string& consumer
+    live_readers& owner,
+    const live_client& who,
+    const subscription& reader,
+    const std::string& consumer
 )
     : number_(owner.numbers_.fetch_add(1, std::memory_order_relaxed) + 1),
       since_(std::time(nullptr)), who_(who), reader_(reader),
@@ -41,19 +31,13 @@ live_readers::entry::entry(
     owner.entries_.push_back(*this); // A shard's numbers only grow.
 }
 
-const std::string& live_readers::entry::stream() const {
-    const auto* const by_pattern = std::get_if<const pattern_subscription*>(&reader_);
-    return by_pattern ? (*by_pattern)->pattern() : std::get<const subscription*>(reader_)->stream();
-}
-
 bool live_readers::entry::is_wanted(const reader_query& asked) const {
-    const bool by_pattern = std::holds_alternative<const pattern_subscription*>(reader_);
     const bool is_named =
         asked.streams.empty() || std::ranges::any_of(asked.streams, [&](const std::string& name) {
-            return by_pattern ? covers(stream(), name) : stream() == name;
+            return reader_.is_pattern() ? covers(reader_.name(), name) : reader_.name() == name;
         });
     return is_named && (asked.allowed == nullptr ||
-                        auth::decide(asked.allowed.get(), auth::right::admin, stream()) ==
+                        auth::decide(asked.allowed.get(), auth::right::admin, reader_.name()) ==
                             auth::decision::allowed);
 }
 
@@ -62,15 +46,17 @@ std::string live_readers::entry::to_json(const auth::grant* asker) const {
     json_object object(text);
 
     object.number("id", static_cast<std::int64_t>(number_)).text("transport", name_of(who_.by));
-    std::visit([&object](const auto* reader) { add_place(object, *reader); }, reader_);
+    object.text("stream", reader_.name()); // Also for a pattern, because older clients expect it.
+    if (reader_.is_pattern()) object.text("match", reader_.name());
+    object.number("cursor", reader_.place().cursor).number("lag", reader_.lag());
     object.number("since", since_).text("client", who_.address);
     if (who_.token && !who_.token->subject.empty()) object.text("subject", who_.token->subject);
     const bool is_consumer_known =
-        consumer_ && (asker == nullptr ||
-                      auth::may_use_consumer(*asker, auth::right::admin, stream(), *consumer_));
+        consumer_ &&
+        (asker == nullptr ||
+         auth::may_use_consumer(*asker, auth::right::admin, reader_.name(), *consumer_));
     if (is_consumer_known) object.text("consumer", *consumer_);
-    const std::string key = std::visit([](const auto* reader) { return reader->key(); }, reader_);
-    if (!key.empty()) object.text("key", key);
+    if (!reader_.key().empty()) object.text("key", reader_.key());
     object.close();
     return text;
 }

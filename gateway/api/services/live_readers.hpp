@@ -5,7 +5,7 @@
 
 #include "api/services/client_log.hpp"
 #include "auth/grant.hpp"
-#include "hub/stream_subscription.hpp"
+#include "hub/subscription.hpp"
 
 #include <boost/asio/awaitable.hpp>
 #include <boost/intrusive/set.hpp>
@@ -16,13 +16,7 @@
 #include <ctime>
 #include <memory>
 #include <string>
-#include <variant>
 #include <vector>
-
-namespace streamld {
-
-class pattern_subscription;
-} // namespace streamld
 
 namespace streamld::api {
 
@@ -57,34 +51,20 @@ public:
             const live_client& who,
             const subscription& reader,
             const std::string& consumer
-        )
-            : entry(owner, who, &reader, consumer) {}
-
-        entry(live_readers& owner, const live_client& who, const pattern_subscription& reader)
-            : entry(owner, who, &reader, {}) {}
-
+        );
         entry(const entry&) = delete;
         entry& operator=(const entry&) = delete;
 
     private:
         friend class live_readers;
-        using any_reader = std::variant<const subscription*, const pattern_subscription*>;
 
-        entry(
-            live_readers& owner,
-            const live_client& who,
-            any_reader reader,
-            const std::string& consumer
-        );
-        /// The name of the stream, or the pattern.
-        [[nodiscard]] const std::string& stream() const;
         [[nodiscard]] bool is_wanted(const reader_query& asked) const;
         [[nodiscard]] std::string to_json(const auth::grant* asker) const;
 
         const std::uint64_t number_;
         const std::time_t since_;
         const live_client& who_;
-        const any_reader reader_;
+        const subscription& reader_;
         const std::unique_ptr<const std::string> consumer_; // Null for most.
     };
 

@@ -3,7 +3,7 @@
 #include "api/exchange/answers.hpp"
 #include "api/exchange/handlers.hpp"
 #include "api/http/problem.hpp"
-#include "api/read/subscribe_request.hpp"
+#include "api/read/stream_name.hpp"
 #include "api/services/live_readers.hpp"
 #include "base/json_string.hpp"
 

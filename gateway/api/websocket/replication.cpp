@@ -2,8 +2,9 @@
 // (docs/reference/websocket.md).
 
 #include "api/exchange/client.hpp"
+#include "api/exchange/handlers.hpp"
 #include "api/http/problem.hpp"
-#include "api/live/live_responses.hpp"
+#include "api/read/stream_name.hpp"
 #include "api/websocket/websocket_session.hpp"
 #include "api/websocket/websocket_start.hpp"
 #include "auth/policy.hpp"
@@ -35,10 +36,10 @@ std::string choose_subprotocol(const net::request& head) {
     return {};
 }
 
-bool names_a_start(const parameters& query) {
-    const auto is_given = [&query](std::string_view name) { return query.find(name) != nullptr; };
-    return std::ranges::any_of(start_names, is_given) || is_given("key") || is_given("epoch") ||
-           is_given("latestThrough");
+bool has_read_option(const parameters& query, bool only_starts) {
+    return std::ranges::any_of(read_options(), [&](const read_option& option) {
+        return (option.is_start || !only_starts) && query.find(option.name) != nullptr;
+    });
 }
 
 std::vector<subscribe_request> read_queries(const exchange& request, const own_names& names) {
@@ -61,7 +62,7 @@ std::vector<subscribe_request> read_queries(const exchange& request, const own_n
             read_subscribe_request(std::move(stream), request.query, store::start_kind::live)
         );
     }
-    if (asked.empty() && names_a_start(request.query))
+    if (asked.empty() && has_read_option(request.query, false))
         throw problem(kind::invalid_parameter, "a start option such as `after` requires `stream`");
     return asked;
 }
@@ -123,8 +124,10 @@ answer_t answer_replication(exchange& request) {
     std::vector<subscribe_request> asked = read_queries(request, names);
     const bool tells_heartbeats = wants_heartbeats(request.query);
     if (const auto fault = net::upgrade_fault(request.request())) co_return refuse_upgrade(*fault);
+    const bool resumes = has_read_option(request.query, true);
     // Without a credential it is asked for in the first message.
-    access rights = identify(request, ticket_rule::websocket);
+    access rights =
+        identify(request, resumes ? ticket_rule::resumed_websocket : ticket_rule::websocket);
     if (rights.is_anonymous() && !covers_all(rights, asked)) rights = access(nullptr);
     if (rights.is_known())
         for (const subscribe_request& one : asked) {

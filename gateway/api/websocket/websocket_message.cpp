@@ -2,6 +2,7 @@
 
 #include "api/http/json_fault.hpp"
 #include "api/publish/publication.hpp"
+#include "api/read/stream_name.hpp"
 #include "base/ascii.hpp"
 #include "base/text_file.hpp"
 #include "store/common/json_text.hpp"
@@ -14,17 +15,7 @@ namespace streamld::api {
 
 namespace {
 
-constexpr std::string_view subscription_members[] = {
-    "stream",
-    "after",
-    "last",
-    "since",
-    "from",
-    "consumer",
-    "epoch",
-    "key",
-    "latestThrough",
-    "match"};
+const auto subscription_members = with_read_options({"stream", "match"});
 constexpr std::string_view unsubscribe_members[] = {"stream", "match"};
 constexpr std::string_view publish_members[] = {
     "stream",
@@ -45,7 +36,7 @@ constexpr int message_depth_max = store::json_depth_max + 1;
 // Bounds the memory for the members of a message, and for its types.
 constexpr std::size_t message_members_max = 1000;
 
-constexpr message_form forms[] = {
+const message_form forms[] = {
     {"SubscriptionRequest", subscription_members},
     {"Unsubscribe", unsubscribe_members},
     {"Publish", publish_members},
@@ -244,10 +235,12 @@ subscribe_request websocket_message::to_subscribe_request(const own_names& names
     check_members();
     // The same rules as a query's: numbers are given as their digits, the rest as text.
     std::vector<std::pair<std::string, std::string>> options;
-    for (const std::string_view name : {"after", "last", "latestThrough"}) {
+    for (const read_option& option : read_options()) {
+        const std::string_view name = option.name;
         const auto raw = find(name);
         if (!raw) continue;
-        if (has_pattern() && raw->starts_with('"')) { // A position.
+        const bool is_position = has_pattern() && raw->starts_with('"');
+        if (!option.is_number || is_position) {
             options.emplace_back(name, text(name));
             continue;
         }
@@ -259,8 +252,7 @@ subscribe_request websocket_message::to_subscribe_request(const own_names& names
             );
         options.emplace_back(name, *raw);
     }
-    for (const std::string_view name :
-         {"since", "from", "consumer", "epoch", "key", "match", "stream"})
+    for (const std::string_view name : {"match", "stream"})
         if (auto value = optional_text(name)) options.emplace_back(name, std::move(*value));
     const parameters query{std::move(options)};
     if (has_pattern()) return read_pattern_subscription(query);

@@ -8,6 +8,8 @@
 #include "api/websocket/websocket_answers.hpp"
 #include "auth/policy.hpp"
 #include "base/job_log.hpp"
+#include "delivery/pattern_sinks.hpp"
+#include "delivery/websocket_sink.hpp"
 
 #include <boost/asio/this_coro.hpp>
 
@@ -27,6 +29,7 @@ constexpr std::size_t first_message_bytes_max = 32 * 1024; // A token, from a cl
 constexpr net::close_cause unsupported_data{1003, ending::protocol_error};
 constexpr net::close_cause service_restart{1012, ending::shutdown};
 constexpr net::close_cause grants_changed{1012, ending::reconfigured};
+constexpr net::close_cause try_again_later{1013, ending::store_failed};
 constexpr net::close_cause token_wanted{4401, ending::unauthorized};
 constexpr net::close_cause token_expired{4401, ending::expired};
 
@@ -55,9 +58,14 @@ websocket_session::websocket_session(
 )
     : shard_(shard), who_(std::move(who)), connection_(std::move(connection)),
       rights_(std::move(rights)), names_(std::move(names)), asked_(std::move(asked)),
-      subscriptions_(shard, who_, *connection_, jobs_, is_jsonld),
-      jobs_(shard.turn, log::failed_jobs_of("api")), is_jsonld_(is_jsonld),
-      heartbeat_at_(watchdog::clock::now() + shard.settings.heartbeat),
+      jobs_(shard.turn, log::failed_jobs_of("api")),
+      subscriptions_(
+          shard,
+          who_,
+          jobs_,
+          [this](const auto& ended, ending why) { subscription_ended(ended.read.source(), why); }
+      ),
+      is_jsonld_(is_jsonld), heartbeat_at_(watchdog::clock::now() + shard.settings.heartbeat),
       watch_(shard.watchdog, [this](watchdog::clock::time_point now) { look(now); }) {}
 
 std::size_t
@@ -103,8 +111,10 @@ boost::asio::awaitable<bool> websocket_session::serve() {
 /// The jobs refer to this session: a cancelled one waits for them, too.
 boost::asio::awaitable<void> websocket_session::end(std::exception_ptr fault) {
     const ending why = connection_->out().why_closed();
-    shard_.client_log.ended(who_, is_cancelled_ ? ending::shutdown : why, subscriptions_.places());
-    subscriptions_.end_all(why);
+    for (const auto* entry : subscriptions_.entries())
+        last_positions_.push_back(entry->read.source().place());
+    shard_.client_log.ended(who_, is_cancelled_ ? ending::shutdown : why, last_positions_);
+    subscriptions_.stop_all(why);
     co_await boost::asio::this_coro::throw_if_cancelled(false);
     const bool was_cancelled = co_await jobs_.join_though_cancelled();
     const bool is_cancelled = is_cancelled_ || was_cancelled;
@@ -119,14 +129,25 @@ boost::asio::awaitable<void> websocket_session::end(std::exception_ptr fault) {
 
 // The handshake is answered, so a fault is told in a message.
 void websocket_session::begin(websocket_start start) {
-    const std::string no_ref;
-    for (opened_subscription& one : start.subscriptions) {
-        if (one.fault)
-            send(one.fault->to_message(no_ref));
+    for (auto& result : start.subscriptions) {
+        if (const auto* rejection = std::get_if<problem>(&result))
+            send(rejection->to_message({}));
         else
-            follow(std::move(one), no_ref);
+            follow(std::get<opened_read>(std::move(result)), {});
     }
-    if (start.is_store_away) close_without_log(*connection_);
+    if (start.has_store_failed) close_after_store_failure();
+}
+
+void websocket_session::close_after_store_failure() {
+    connection_->start_close(try_again_later, "the store cannot be read at the moment");
+}
+
+void websocket_session::subscription_ended(const subscription& ended, ending why) {
+    constexpr std::size_t logged_positions_max = 100;
+    if (why == ending::store_failed) close_after_store_failure();
+    const bool ends_connection = why == ending::store_failed || why == ending::shutdown;
+    if (ends_connection && last_positions_.size() < logged_positions_max)
+        last_positions_.push_back(ended.place());
 }
 
 /// False while a client does not read the answers to what it asked: its next message is not
@@ -213,56 +234,61 @@ boost::asio::awaitable<void> websocket_session::authenticate(const websocket_mes
 
 /// The Error carries the subscription's own ref, by which a client knows which one is over.
 void websocket_session::end_uncovered() {
-    for (const auto& one : subscriptions_.end_uncovered(rights_)) {
+    subscriptions_.remove_if(ending::expired, [this](const subscription_set::entry& entry) {
+        const subscription& source = entry.read.source();
+        if (rights_.may(auth::right::subscribe, source.is_pattern() ? "" : source.name()))
+            return false;
         const problem ended(
             kind::forbidden,
-            "the new token lacks the `subscribe` permission for " + quote_input(one.stream)
+            "the new token lacks the `subscribe` permission for " + quote_input(source.name())
         );
-        send(ended.to_message(one.ref_json));
-    }
+        send(ended.to_message(entry.ref_json));
+        return true;
+    });
+}
+
+void websocket_session::end_subscription(const subscribe_request& named, ending why) {
+    subscriptions_.remove_if(why, [&named](const subscription_set::entry& entry) {
+        const subscription& source = entry.read.source();
+        return source.is_pattern() == named.pattern.has_value() && source.name() == named.name();
+    });
 }
 
 boost::asio::awaitable<void>
 websocket_session::subscribe(subscribe_request asked, std::string ref_json) {
     rights_.require(auth::right::subscribe, asked.stream);
     rights_.require_consumer(asked.stream, asked.start.consumer);
-    subscriptions_.end(asked, ending::replaced);
-    if (subscriptions_.count() >= shard_.settings.subscriptions_per_connection_max)
+    end_subscription(asked, ending::replaced);
+    if (subscriptions_.entries().size() >= shard_.settings.subscriptions_per_connection_max)
         throw shard_.shared.limits.refuse(limit::subscriptions, shard_.counters);
     const wire_format how = format();
-    opened_subscription one{std::move(asked)};
-    co_await one.open(shard_, how);
-    follow(std::move(one), std::move(ref_json));
+    opened_read opened = co_await open_read(shard_, std::move(asked), how);
+    follow(std::move(opened), ref_json);
 }
 
 wire_format websocket_session::format() const noexcept {
     return websocket_format(is_jsonld_, connection_->is_deflating());
 }
 
-/// Gives the stream's events from there on, or the GapSignal.
-void websocket_session::follow(opened_subscription opened, std::string ref_json) {
-    const subscribe_request& asked = opened.asked;
-    if (asked.pattern)
-        return follow_pattern(asked, std::move(opened.found_pattern), std::move(ref_json));
-    opening& found = opened.found;
-    if (found.gap) return send(gap_json(*found.gap, ref_json));
-    if (!ref_json.empty()) send(subscribed_answer(asked.stream, found, ref_json));
-    subscriptions_.begin(asked, std::move(found), std::move(ref_json));
-}
-
-void websocket_session::follow_pattern(
-    const subscribe_request& asked, pattern_opening found, std::string ref_json
-) {
-    const std::string& pattern = asked.pattern->names.text;
-    if (found.verdict != store::verdict::resolvable)
-        return send(pattern_gap_json(pattern, found.verdict, ref_json));
-    if (!ref_json.empty()) send(pattern_subscribed_answer(pattern, found.from, ref_json));
-    subscriptions_.begin(asked, std::move(found), std::move(ref_json));
+void websocket_session::follow(opened_read opened, const std::string& ref_json) {
+    if (opened.has_gap()) return send(opened.gap_json(false, ref_json));
+    const std::string& name = opened.request.name();
+    std::unique_ptr<sink> output;
+    if (opened.request.pattern) {
+        if (!ref_json.empty()) send(pattern_subscribed_answer(name, opened.pattern.from, ref_json));
+        output = std::make_unique<pattern_websocket_sink>(
+            *connection_, opened.pattern.feed->key, ref_json
+        );
+    } else {
+        if (!ref_json.empty()) send(subscribed_answer(name, opened.stream, ref_json));
+        output = std::make_unique<websocket_sink>(*connection_, name, ref_json, is_jsonld_);
+    }
+    subscriptions_.add(std::move(opened), std::move(output), ref_json);
 }
 
 void websocket_session::unsubscribe(const websocket_message& message) {
     const subscribe_request named = message.to_subscribe_request(*names_);
-    subscriptions_.end(named, ending::client_left);
+    end_subscription(named, ending::client_left);
     if (message.ref_json().empty()) return;
     if (named.pattern)
         send(pattern_unsubscribed_answer(named.pattern->names.text, message.ref_json()));
@@ -329,7 +355,7 @@ void websocket_session::look_at_rights(watchdog::clock::time_point now) {
     }
     const std::optional<ending> why = rights_.why_disconnect();
     if (!why) return;
-    subscriptions_.end_all(*why);
+    subscriptions_.stop_all(*why);
     if (why == ending::reconfigured)
         return connection_->start_close(grants_changed, "the gateway's grants have changed");
     const bool is_expired = why == ending::expired;
@@ -342,7 +368,7 @@ void websocket_session::look_at_rights(watchdog::clock::time_point now) {
 
 void websocket_session::beat(watchdog::clock::time_point now) {
     heartbeat_at_ = now + shard_.settings.heartbeat;
-    subscriptions_.tell_positions();
+    subscriptions_.report_positions();
     if (tells_heartbeats_ && rights_.is_known() && connection_->out().is_ready())
         send(heartbeat_message);
 }

@@ -4,9 +4,9 @@
 // in the shard's nursery, its readers in its own. Single thread.
 
 #include "api/exchange/exchange.hpp"
+#include "api/read/subscription_set.hpp"
 #include "api/websocket/websocket_message.hpp"
 #include "api/websocket/websocket_start.hpp"
-#include "api/websocket/websocket_subscriptions.hpp"
 #include "base/nursery.hpp"
 #include "net/websocket_connection.hpp"
 
@@ -67,9 +67,10 @@ private:
     boost::asio::awaitable<void> dispatch(const websocket_message& message);
     boost::asio::awaitable<void> subscribe(subscribe_request asked, std::string ref_json);
     boost::asio::awaitable<void> save_offset(const websocket_message& message);
-    void follow(opened_subscription opened, std::string ref_json);
-    void
-    follow_pattern(const subscribe_request& asked, pattern_opening found, std::string ref_json);
+    void follow(opened_read opened, const std::string& ref_json);
+    void end_subscription(const subscribe_request& named, ending why);
+    void subscription_ended(const subscription& ended, ending why);
+    void close_after_store_failure();
     boost::asio::awaitable<void> authenticate(const websocket_message& message);
     void end_uncovered();
     boost::asio::awaitable<void> begin_publish(const websocket_message& message);
@@ -87,8 +88,9 @@ private:
     const std::shared_ptr<const own_names> names_;
     std::uint64_t client_ = 0;
     std::vector<subscribe_request> asked_; // They wait for a token.
-    websocket_subscriptions subscriptions_;
     nursery jobs_;
+    subscription_set subscriptions_;
+    std::vector<reader_place> last_positions_; // For the log.
     std::size_t publishes_under_way_ = 0;
     std::unique_ptr<wakeup> publish_done_; // For a publish that waits until there are fewer.
     std::size_t answer_bytes_ = 0;         // Pushed since the way out was last ready.

@@ -1,47 +1,35 @@
 #include "api/websocket/websocket_start.hpp"
 
-#include "api/live/pattern_start.hpp"
-
 namespace streamld::api {
-
-boost::asio::awaitable<void> opened_subscription::open(shard_services& shard, wire_format format) {
-    if (asked.pattern)
-        found_pattern = co_await open_pattern(shard, asked, format);
-    else
-        found = co_await open_subscription(shard.hub, asked, format);
-}
 
 boost::asio::awaitable<websocket_start> open_subscriptions(
     shard_services& shard,
     const access& rights,
-    std::vector<subscribe_request> asked,
+    std::vector<subscribe_request> requests,
     wire_format format
 ) {
     websocket_start start;
-    for (subscribe_request& wanted : asked) {
-        opened_subscription& one = start.subscriptions.emplace_back(std::move(wanted));
-        const subscribe_request& from = one.asked;
+    for (subscribe_request& request : requests) {
         try {
-            rights.require(auth::right::subscribe, from.stream);
-            rights.require_consumer(from.stream, from.start.consumer);
-            co_await one.open(shard, format);
-        } catch (const problem& refused) {
-            one.fault = refused; // The others may begin all the same.
-        } catch (const store::error& refused) {
-            one.fault.emplace(refused);
-            start.is_store_away = true;
+            rights.require(auth::right::subscribe, request.stream);
+            rights.require_consumer(request.stream, request.start.consumer);
+            opened_read opened = co_await open_read(shard, std::move(request), format);
+            start.subscriptions.emplace_back(std::move(opened));
+        } catch (const problem& rejection) {
+            start.subscriptions.emplace_back(rejection);
+        } catch (const store::error& failure) {
+            start.subscriptions.emplace_back(problem(failure));
+            start.has_store_failed = true;
+            break;
         }
-        if (start.is_store_away) break;
     }
     co_return start;
 }
 
 wire_format websocket_format(bool is_jsonld, bool is_deflated) noexcept {
-    wire_format format;
-    format.how = framing::websocket;
-    format.is_jsonld = is_jsonld;
-    format.is_deflated = is_deflated;
-    return format;
+    return {
+        is_deflated ? framing::websocket_deflate : framing::websocket,
+        is_jsonld ? event_format::jsonld : event_format::envelope};
 }
 
 } // namespace streamld::api

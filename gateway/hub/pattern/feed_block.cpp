@@ -62,9 +62,9 @@ void feed_block::add_events(
         const std::string position = position_text(at);
         const std::size_t begin = bytes_.size();
         const bool has_id = feed.format.how == framing::sse_bare;
-        if (has_id && !feed.format.is_cloud_event) bytes_.append("id: ").append(position) += '\n';
+        if (has_id && !feed.format.is_cloud_event()) bytes_.append("id: ").append(position) += '\n';
         builder.encode(bytes_, event, feed_members(feed, position));
-        if (has_id && feed.format.is_cloud_event) {
+        if (has_id && feed.format.is_cloud_event()) {
             const std::size_t last = last_message_at(std::string_view{bytes_}.substr(begin));
             bytes_.insert(begin + last, "id: " + position + '\n');
         }
@@ -82,15 +82,16 @@ void feed_block::add_signal(
 ) {
     const framing how = feed.format.how;
     const std::string position = position_text(at);
-    std::string json = signal_json(kind, piece, feed.format.is_jsonld && how != framing::item);
+    std::string json = signal_json(kind, piece, feed.format.is_jsonld() && how != framing::item);
     json.insert(json.size() - 1, feed_members(feed, position));
     const std::string name = kind == item_kind::ended ? "end" : "gap";
     if (how == framing::sse_bare) {
         bytes_ += "event: " + name + "\nid: " + position + "\ndata: " + json + "\n\n";
-    } else if (feed.format.is_cloud_event) {
+    } else if (feed.format.is_cloud_event()) {
         bytes_ += cloud_signal(piece.entry.stream, name, position, json);
     } else {
-        if (how == framing::websocket) append_text_frame_header(bytes_, json.size());
+        if (how == framing::websocket || how == framing::websocket_deflate)
+            append_text_frame_header(bytes_, json.size());
         bytes_ += json;
         if (how == framing::line) bytes_ += '\n';
     }

@@ -8,55 +8,32 @@ namespace streamld {
 pattern_subscription::pattern_subscription(
     hub& owner, pattern_opening found, pattern_sink& to, pattern_options options
 )
-    : hub_(owner), feed_(std::move(found.feed)), sink_(to), options_(std::move(options)),
-      position_(std::move(found.from)), head_(found.head), through_{store::offset_max},
-      told_(position_.place), wakeup_(owner.shard_turn()),
-      among_waiters_(feed_->waiters.insert(feed_->waiters.end(), &wakeup_)) {
-    if (options_.extent == pattern_extent::to_the_head) through_ = head_;
-    wakeup_.handle_first(
-        [](void* self) {
-            return static_cast<pattern_subscription*>(self)->follow_feed() == step::wait_for_more;
-        },
-        this
-    );
-    sink_.watch(wakeup_);
-    hub_.shard_probes().reader_opened(options_.by);
+    : subscription(owner, to, options.by), feed_(std::move(found.feed)), sink_(to),
+      options_(std::move(options)), position_(std::move(found.from)),
+      head_(found.head), through_{store::offset_max}, told_(position_.place),
+      among_waiters_(feed_->waiters.insert(feed_->waiters.end(), &wake())) {
+    if (options_.extent == read_extent::to_head) through_ = head_;
 }
 
 pattern_subscription::~pattern_subscription() {
-    hub_.shard_probes().reader_ended(options_.by, stopped_.value_or(ending::shutdown));
-    sink_.unwatch(wakeup_);
     feed_->waiters.erase(among_waiters_);
 }
 
-void pattern_subscription::stop(ending why) noexcept {
-    if (!stopped_) stopped_ = why;
-    wakeup_.notify();
-}
-
-void pattern_subscription::ask_for_position() noexcept {
+bool pattern_subscription::report_position() {
     is_position_asked_ = true;
-    wakeup_.notify();
+    wake().notify();
+    return false;
 }
 
-std::int64_t pattern_subscription::lag() const noexcept {
+std::int64_t pattern_subscription::lag() const {
     journal_place newest = std::max(head_, feed_->begin.value_or(head_));
     if (!feed_->blocks.empty())
         newest = std::max(newest, feed_->blocks.back()->items().back().place);
     return std::max<std::int64_t>(0, newest.entry - position_.place.entry);
 }
 
-boost::asio::awaitable<ending> pattern_subscription::run() {
-    std::optional<ending> ended = co_await advance();
-    while (!ended) {
-        co_await wakeup_.wait();
-        ended = co_await advance();
-    }
-    co_return *ended;
-}
-
-boost::asio::awaitable<std::optional<ending>> pattern_subscription::advance() {
-    for (step next = follow_feed(); next != step::finish; next = follow_feed()) {
+boost::asio::awaitable<std::optional<ending>> pattern_subscription::deliver() {
+    for (step next = send_cached(); next != step::finish; next = send_cached()) {
         if (next == step::wait_for_more) co_return std::nullopt;
         co_await take_page();
     }
@@ -64,16 +41,14 @@ boost::asio::awaitable<std::optional<ending>> pattern_subscription::advance() {
     co_return stopped_;
 }
 
-/// Gives what the feed holds, and says what then stands in the way of more. Invariant: everything
-/// up to position_ was given to the sink or left out, nothing beyond it was.
-step pattern_subscription::follow_feed() {
+/// Invariant: the sink has received exactly the matching items up to position_.
+step pattern_subscription::send_cached() {
     for (;;) {
-        if (stopped_ || sink_.is_gone() || !sink_.wants_more()) return step::finish;
-        if (!sink_.is_ready()) return step::wait_for_more;
+        if (const auto blocked = blocked_by_sink()) return *blocked;
         if (position_.place < through_ && is_in_feed() && give_from_feed()) continue;
         tell_place();
         if (position_.place >= through_ || hub_.is_draining()) return step::finish;
-        if (is_caught_up() && has_given_ && options_.extent == pattern_extent::first_items)
+        if (is_caught_up() && has_delivered_ && options_.extent == read_extent::first_events)
             return step::finish;
         return is_caught_up() && is_in_feed() ? step::wait_for_more : step::read_page;
     }
@@ -129,7 +104,7 @@ bool pattern_subscription::passes(const feed_item& item) const {
 
 void pattern_subscription::count(const feed_item& given) noexcept {
     told_ = position_.place = given.place;
-    has_given_ = true;
+    has_delivered_ = true;
     probes& counters = hub_.shard_probes();
     if (given.kind == item_kind::event) counters.delivered(options_.by, 1);
     if (given.kind == item_kind::trimmed) counters.gap_told(gap_reason::trimmed);
@@ -151,7 +126,7 @@ void pattern_subscription::tell_place() {
     told_ = position_.place;
 }
 
-/// Why follow_feed() said `finish`.
+/// Why send_cached() said `finish`.
 ending pattern_subscription::why_over() const noexcept {
     if (stopped_) return *stopped_;
     if (sink_.is_gone()) return sink_.why_gone();
@@ -171,7 +146,7 @@ boost::asio::awaitable<void> pattern_subscription::take_page() {
     if (stopped_) co_return;
     if (fault) {
         const auto pause = outage_.next_pause(*fault, hub_.limits().outage_patience);
-        if (!pause || options_.extent != pattern_extent::endless) stopped_ = ending::store_failed;
+        if (!pause || options_.extent != read_extent::endless) stopped_ = ending::store_failed;
         if (!stopped_) co_await hub_.pause(*pause);
         co_return;
     }

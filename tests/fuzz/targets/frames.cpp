@@ -79,17 +79,22 @@ bool try_frames(std::string_view input) {
     event.payload = input;
     if (!store::can_be_stored(store::copy_event(event))) return false;
     require_envelope_of(store::as_published(event), frame_of(event, {.how = framing::line}));
-    const auto text = websocket_text_of(frame_of(event, {.is_jsonld = true, .is_deflated = true}));
+    const auto text =
+        websocket_text_of(frame_of(event, {framing::websocket_deflate, event_format::jsonld}));
     require(is_json(text), "a message is JSON", text);
     require(
-        text == sse_data_of(frame_of(event, {.how = framing::sse, .is_jsonld = true})),
+        text ==
+            sse_data_of(frame_of(event, {.how = framing::sse, .content = event_format::jsonld})),
         "both transports carry the same"
     );
     require(
-        !sse_data_of(frame_of(event, {.how = framing::sse, .is_payload_alone = true})).empty(),
+        !sse_data_of(frame_of(event, {.how = framing::sse, .content = event_format::payload}))
+             .empty(),
         "a payload alone arrives"
     );
-    require_cloud_events(frame_of(event, {.how = framing::line, .is_cloud_event = true}));
+    require_cloud_events(
+        frame_of(event, {.how = framing::line, .content = event_format::cloud_event})
+    );
     return true;
 }
 

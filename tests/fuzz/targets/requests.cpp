@@ -3,6 +3,7 @@
 #include "api/http/problem.hpp"
 #include "api/publish/cloud_binding.hpp"
 #include "api/publish/publication.hpp"
+#include "api/read/stream_name.hpp"
 #include "api/read/subscribe_request.hpp"
 #include "api/websocket/websocket_message.hpp"
 #include "base/percent_encoding.hpp"

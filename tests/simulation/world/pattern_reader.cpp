@@ -39,17 +39,16 @@ pattern_options pattern_reader::begin(const pattern_opening& found, choices how)
     room_ = std::numeric_limits<std::size_t>::max();
     connection_.is_endless = !how.is_one_in(4);
     if (!connection_.is_endless) {
-        options.extent =
-            how.is_one_in(2) ? pattern_extent::to_the_head : pattern_extent::first_items;
+        options.extent = how.is_one_in(2) ? read_extent::to_head : read_extent::first_events;
         room_ = 1 + how.below(12);
     }
-    is_answer_due_ = options.extent == pattern_extent::to_the_head;
+    is_answer_due_ = options.extent == read_extent::to_head;
     return options;
 }
 
 bool pattern_reader::ask_position() {
     if (!connection_.waiting) return false;
-    subscription_->ask_for_position();
+    subscription_->report_position();
     return true;
 }
 

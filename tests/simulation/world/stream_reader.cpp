@@ -21,7 +21,7 @@ boost::asio::awaitable<ending> stream_reader::subscribe(shard& at, choices how) 
         co_return ending::gap;
     }
     const subscription_options options = begin(found, asked);
-    subscription reading(at.shard_hub, std::move(found), *this, options);
+    stream_subscription reading(at.shard_hub, std::move(found), *this, options);
     subscription_ = &reading;
     const ending why = co_await reading.run();
     if (options.is_read && why == ending::finished) {

@@ -8,7 +8,7 @@
 
 namespace streamld::simulation {
 
-class stream_reader final : public reader, connected_sink<sink> {
+class stream_reader final : public reader, connected_sink<stream_sink> {
 public:
     stream_reader(
         trace& seen,

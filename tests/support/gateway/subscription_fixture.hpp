@@ -22,7 +22,7 @@
 namespace streamld::tests {
 
 /// Notes what it is given; can be made slow.
-class noting_sink final : public sink {
+class noting_sink final : public stream_sink {
 public:
     std::vector<offset_t> got;
     std::set<std::string> epochs; // Of the logs that these are of.
@@ -81,7 +81,7 @@ private:
 struct reading {
     noting_sink to;
     std::optional<opening> found;
-    std::optional<subscription> from;
+    std::optional<stream_subscription> from;
     std::optional<ending> ended;
     std::string fault;
     std::string epoch; // That the opening found.

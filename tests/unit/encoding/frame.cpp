@@ -30,7 +30,7 @@ event_view json_event(streamld::offset_t offset, std::string_view payload) {
 wire_format format_of(framing how, bool is_jsonld = false) {
     wire_format format;
     format.how = how;
-    format.is_jsonld = is_jsonld;
+    if (is_jsonld) format.content = streamld::event_format::jsonld;
     return format;
 }
 
@@ -70,14 +70,14 @@ BOOST_AUTO_TEST_CASE(an_event_on_a_stream_is_one_block_with_an_id_and_one_line_o
 
 BOOST_AUTO_TEST_CASE(an_id_can_carry_the_epoch) {
     wire_format format = format_of(framing::sse);
-    format.has_epoch_id = true;
+    format.how = framing::sse_with_epoch;
 
     BOOST_TEST(encode(format, json_event(7, "1")).starts_with("id: 7.0123456789abcdef\n"));
 }
 
 BOOST_AUTO_TEST_CASE(a_payload_can_stand_alone) {
     wire_format format = format_of(framing::sse);
-    format.is_payload_alone = true;
+    format.content = streamld::event_format::payload;
     event_view text = json_event(8, "<p>\r\n\n  a</p>\n");
     text.content_type = "text/html";
     event_view bytes = json_event(9, "\xff");
@@ -190,8 +190,7 @@ BOOST_AUTO_TEST_CASE(each_frame_keeps_its_key) {
 }
 
 BOOST_AUTO_TEST_CASE(a_message_is_compressed_where_that_makes_it_shorter) {
-    wire_format deflated = format_of(framing::websocket);
-    deflated.is_deflated = true;
+    wire_format deflated = format_of(framing::websocket_deflate);
     const event_view small = json_event(1, "1");
     const std::string payload = '"' + std::string(1000, 'x') + '"';
     const event_view large = json_event(2, payload);

@@ -1,6 +1,7 @@
 #include "api/read/subscribe_request.hpp"
 
 #include "api/http/problem.hpp"
+#include "api/read/stream_name.hpp"
 
 #include <boost/test/unit_test.hpp>
 

@@ -1,0 +1,42 @@
+#include "api/read/bounded_read.hpp"
+
+#include "api/exchange/client.hpp"
+#include "api/http/problem.hpp"
+
+namespace streamld::api {
+
+bounded_read::bounded_read(exchange& request, transport by, opened_read opened, sink& output)
+    : request_(request), client_(live_client_of(request, by)),
+      read_(request.shard, client_, std::move(opened), output) {}
+
+boost::asio::awaitable<void> bounded_read::poll(timeout_check has_timed_out) {
+    has_timed_out_ = std::move(has_timed_out);
+    const ending why = co_await run();
+    request_.rights.require_current();
+    if (why == ending::store_failed)
+        throw problem(
+            kind::store_unavailable, "the store cannot be read at the moment; retry later"
+        );
+}
+
+boost::asio::awaitable<void> bounded_read::stream(net::response head) {
+    request_.add_common_headers(head);
+    request_.http->begin_stream(std::move(head), true);
+    const ending why = co_await run();
+    if (why == ending::finished)
+        co_await request_.http->end_stream();
+    else
+        request_.http->abort();
+}
+
+boost::asio::awaitable<ending> bounded_read::run() {
+    const watchdog::member timer(request_.shard.watchdog, [this](watchdog::clock::time_point now) {
+        if (has_timed_out_ && has_timed_out_(now)) read_.source().stop(ending::finished);
+        if (const auto expiry = request_.rights.over()) read_.source().stop(*expiry);
+    });
+    const ending why = co_await read_.source().run();
+    request_.shard.client_log.ended(client_, why, {read_.source().place()});
+    co_return why;
+}
+
+} // namespace streamld::api

@@ -1,0 +1,39 @@
+#pragma once
+// Runs a read that ends before its handler returns: a long-poll or an NDJSON range. It stops the
+// read when the token expires, and logs its end. Single thread.
+
+#include "api/exchange/exchange.hpp"
+#include "api/read/live_read.hpp"
+
+namespace streamld::api {
+
+class bounded_read {
+public:
+    using timeout_check = std::function<bool(watchdog::clock::time_point now)>;
+
+    /// `request` and `output` must outlive the read.
+    bounded_read(exchange& request, transport by, opened_read opened, sink& output);
+
+    /// Fills the sink until the read ends or `has_timed_out`. Throws problem if the token has
+    /// expired or the store has failed.
+    boost::asio::awaitable<void> poll(timeout_check has_timed_out);
+
+    /// Streams the response. If the read is incomplete, it aborts the response, so the client can
+    /// tell.
+    boost::asio::awaitable<void> stream(net::response head);
+
+    template <class Subscription>
+    [[nodiscard]] const Subscription& source() const {
+        return dynamic_cast<const Subscription&>(read_.source());
+    }
+
+private:
+    boost::asio::awaitable<ending> run();
+
+    exchange& request_;
+    live_client client_;
+    live_read read_;
+    timeout_check has_timed_out_;
+};
+
+} // namespace streamld::api

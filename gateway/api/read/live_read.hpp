@@ -1,0 +1,44 @@
+#pragma once
+// Starts a read of a stream or pattern, for every transport and protocol. open_read() finds the
+// start, and a live_read connects it to a sink. A bounded_read or a subscription_set then runs it.
+// Single thread.
+
+#include "api/read/subscribe_request.hpp"
+#include "api/services/services.hpp"
+#include "hub/subscription.hpp"
+
+namespace streamld::api {
+
+struct opened_read {
+    subscribe_request request;
+    opening stream;          // Unused for a pattern.
+    pattern_opening pattern; // Unused for a stream.
+    read_extent extent = read_extent::endless;
+
+    [[nodiscard]] bool has_gap() const noexcept {
+        return stream.gap || pattern.verdict != store::verdict::resolvable;
+    }
+
+    [[nodiscard]] std::string gap_json(bool is_jsonld, std::string_view ref_json = {}) const;
+};
+
+/// The read will miss no event that is published after this call. Throws store::error.
+boost::asio::awaitable<opened_read>
+open_read(shard_services& shard, subscribe_request request, wire_format format);
+
+/// A subscription that is listed in GET /subscriptions.
+class live_read {
+public:
+    /// `opened` must have no gap, and `output` must be a stream_sink or pattern_sink to match it.
+    /// `client` and `output` must outlive the read. A pattern follows changes of the client's
+    /// token.
+    live_read(shard_services& shard, const live_client& client, opened_read opened, sink& output);
+
+    [[nodiscard]] subscription& source() const noexcept { return *source_; }
+
+private:
+    std::unique_ptr<subscription> source_;
+    live_readers::entry listing_;
+};
+
+} // namespace streamld::api
