@@ -2,6 +2,7 @@
 
 #include "api/http/problem.hpp"
 #include "base/percent_encoding.hpp"
+#include "base/split.hpp"
 
 #include <algorithm>
 #include <set>
@@ -134,12 +135,9 @@ std::optional<event_id> parse_event_id(std::string_view text) {
 std::optional<std::map<std::string, event_id>> parse_event_ids(std::string_view text) {
     std::map<std::string, event_id> ids;
     while (!text.empty()) {
-        const std::string_view one = text.substr(0, text.find('&'));
-        text.remove_prefix(std::min(text.size(), one.size() + 1));
-        const std::size_t equals = one.find('=');
-        if (equals == std::string_view::npos) return std::nullopt;
-        auto name = percent_decode(one.substr(0, equals), true);
-        auto id = parse_event_id(one.substr(equals + 1));
+        const query_pair pair = take_query_pair(text);
+        auto name = percent_decode(pair.name, true);
+        auto id = parse_event_id(pair.value);
         if (!name || !id || !ids.emplace(std::move(*name), std::move(*id)).second)
             return std::nullopt;
     }
