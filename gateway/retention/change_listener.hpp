@@ -2,7 +2,7 @@
 // Stands between the store and the fanout, and notes for the keeper which streams have changed.
 // One per process; called from the store's threads.
 
-#include "retention/rule_book.hpp"
+#include "retention/rule_registry.hpp"
 #include "store/engine.hpp"
 
 namespace streamld::retention {

@@ -9,7 +9,7 @@
 #include "base/turn.hpp"
 #include "retention/agenda.hpp"
 #include "retention/lookout.hpp"
-#include "retention/rule_book.hpp"
+#include "retention/rule_registry.hpp"
 #include "retention/survey.hpp"
 #include "store/engine.hpp"
 #include "store/errors.hpp"

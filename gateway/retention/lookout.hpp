@@ -4,8 +4,8 @@
 // are read again and again. Calls throw store::error, and lose nothing by it. The keeper's.
 
 #include "retention/agenda.hpp"
-#include "retention/rule_book.hpp"
 #include "retention/rule_page.hpp"
+#include "retention/rule_registry.hpp"
 #include "retention/rule_table.hpp"
 #include "store/engine.hpp"
 

@@ -2,7 +2,7 @@
 // Predicts what a new or removed retention rule would delete now. It uses the keeper's rule table
 // and survey, so that the prediction agrees with what the keeper does. It only reads. Any thread.
 
-#include "retention/rule_book.hpp"
+#include "retention/rule_registry.hpp"
 #include "store/engine.hpp"
 
 #include <boost/asio/awaitable.hpp>

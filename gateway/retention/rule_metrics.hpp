@@ -2,7 +2,7 @@
 // What /metrics says of rules. Those for single streams come and go with their streams, so only
 // those for prefixes have a label. Any thread.
 
-#include "retention/rule_book.hpp"
+#include "retention/rule_registry.hpp"
 
 #include <functional>
 #include <string>

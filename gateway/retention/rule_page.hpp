@@ -1,7 +1,7 @@
 #pragma once
 // The store's rules, a page at a time. Any thread.
 
-#include "retention/rule_book.hpp"
+#include "retention/rule_registry.hpp"
 #include "retention/rule_table.hpp"
 #include "store/engine.hpp"
 

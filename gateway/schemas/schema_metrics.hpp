@@ -1,7 +1,7 @@
 #pragma once
 // What /metrics says of schemas. It names none; GET /schemas has the count of each. Any thread.
 
-#include "schemas/schema_book.hpp"
+#include "schemas/schema_registry.hpp"
 
 namespace streamld::schemas {
 

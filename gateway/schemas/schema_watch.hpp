@@ -4,7 +4,7 @@
 
 #include "base/nursery.hpp"
 #include "base/turn.hpp"
-#include "schemas/schema_book.hpp"
+#include "schemas/schema_registry.hpp"
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/steady_timer.hpp>

@@ -2,13 +2,13 @@
 // What serves: the store, the shards, and what the shards share. Belongs to the main thread, which
 // calls everything here; each shard has a thread of its own.
 
-#include "api/durable/append_lines.hpp"
+#include "api/durable/append_queues.hpp"
 #include "config/config.hpp"
 #include "metrics/exposition.hpp"
 #include "net/tls_identity.hpp"
 #include "retention/change_listener.hpp"
 #include "retention/keeper.hpp"
-#include "retention/rule_book.hpp"
+#include "retention/rule_registry.hpp"
 #include "schemas/schema_watch.hpp"
 #include "server/drain.hpp"
 #include "server/key_refresher.hpp"

@@ -3,7 +3,7 @@
 #include "api/durable/appending.hpp"
 #include "api/durable/handlers.hpp"
 #include "api/http/headers.hpp"
-#include "api/publish/schema_check.hpp"
+#include "api/publish/validate_and_publish.hpp"
 
 #include <chrono>
 #include <utility>

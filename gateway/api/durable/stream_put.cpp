@@ -4,10 +4,10 @@
 #include "api/durable/stream_state.hpp"
 #include "api/durable/wire.hpp"
 #include "api/http/headers.hpp"
-#include "api/publish/schema_check.hpp"
+#include "api/publish/validate_and_publish.hpp"
 #include "base/moment.hpp"
-#include "retention/rule_book.hpp"
 #include "retention/rule_page.hpp"
+#include "retention/rule_registry.hpp"
 
 #include <utility>
 

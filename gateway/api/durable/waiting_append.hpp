@@ -2,8 +2,8 @@
 // An append in its line. Its session owns it together with whoever serves it, who may be on another
 // shard: that one reads the order and writes the answer, and the session looks only once woken.
 
-#include "api/durable/append_lines.hpp"
 #include "api/durable/append_plan.hpp"
+#include "api/durable/append_queues.hpp"
 #include "base/wakeup.hpp"
 
 #include <boost/asio/any_io_executor.hpp>

@@ -7,7 +7,7 @@
 #include "api/publish/cloud_binding.hpp"
 #include "api/publish/event_broker.hpp"
 #include "api/publish/publication.hpp"
-#include "api/publish/schema_check.hpp"
+#include "api/publish/validate_and_publish.hpp"
 #include "api/publish/webhook.hpp"
 #include "base/json_string.hpp"
 #include "base/percent_encoding.hpp"

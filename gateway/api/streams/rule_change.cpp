@@ -5,7 +5,7 @@
 #include "api/exchange/handlers.hpp"
 #include "api/streams/rule_json.hpp"
 #include "api/streams/rule_preview.hpp"
-#include "api/streams/rule_scope.hpp"
+#include "api/streams/rule_requests.hpp"
 
 #include <utility>
 

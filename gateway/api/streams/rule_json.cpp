@@ -2,7 +2,7 @@
 
 #include "api/http/parameters.hpp"
 #include "api/http/problem.hpp"
-#include "api/streams/rule_scope.hpp"
+#include "api/streams/rule_requests.hpp"
 #include "base/json_string.hpp"
 #include "base/text_file.hpp"
 #include "encoding/json_members.hpp"

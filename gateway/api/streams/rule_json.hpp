@@ -1,7 +1,7 @@
 #pragma once
 // A rule of retention as clients write and read it (docs/operations/retention.md). Any thread.
 
-#include "retention/rule_book.hpp"
+#include "retention/rule_registry.hpp"
 
 #include <string>
 #include <string_view>

@@ -5,7 +5,7 @@
 #include "api/exchange/handlers.hpp"
 #include "api/exchange/unused_body.hpp"
 #include "base/percent_encoding.hpp"
-#include "retention/rule_book.hpp"
+#include "retention/rule_registry.hpp"
 #include "store/common/refusals.hpp"
 
 namespace streamld::api {

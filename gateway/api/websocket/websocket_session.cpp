@@ -4,7 +4,7 @@
 #include "api/exchange/client.hpp"
 #include "api/exchange/key_wait.hpp"
 #include "api/http/problem.hpp"
-#include "api/publish/schema_check.hpp"
+#include "api/publish/validate_and_publish.hpp"
 #include "api/websocket/websocket_answers.hpp"
 #include "auth/policy.hpp"
 #include "base/job_log.hpp"

@@ -2,10 +2,10 @@
 // A request as the door sees it: its head was read from a connection, nothing was judged yet. For
 // plain calls of what stands between a head and its handler.
 
-#include "api/durable/append_lines.hpp"
+#include "api/durable/append_queues.hpp"
 #include "api/exchange/exchange.hpp"
-#include "retention/rule_book.hpp"
-#include "schemas/schema_book.hpp"
+#include "retention/rule_registry.hpp"
+#include "schemas/schema_registry.hpp"
 #include "support/gateway/loopback.hpp"
 #include "support/gateway/scripted_engine.hpp"
 #include "support/gateway/shard_loop.hpp"

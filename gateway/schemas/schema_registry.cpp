@@ -1,4 +1,4 @@
-#include "schemas/schema_book.hpp"
+#include "schemas/schema_registry.hpp"
 
 #include "base/log.hpp"
 

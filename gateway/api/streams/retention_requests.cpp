@@ -4,7 +4,7 @@
 #include "api/exchange/handlers.hpp"
 #include "api/http/problem.hpp"
 #include "api/streams/rule_json.hpp"
-#include "api/streams/rule_scope.hpp"
+#include "api/streams/rule_requests.hpp"
 #include "auth/covered_names.hpp"
 #include "auth/policy.hpp"
 #include "base/json_string.hpp"

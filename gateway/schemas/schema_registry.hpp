@@ -3,7 +3,7 @@
 // otherwise that of the longest prefix. For the same scope, the store's schema has priority.
 // One per process; any thread.
 
-#include "schemas/held_schema.hpp"
+#include "schemas/compiled_rule.hpp"
 #include "schemas/settings.hpp"
 
 #include <map>

@@ -1,4 +1,4 @@
-#include "api/durable/append_lines.hpp"
+#include "api/durable/append_queues.hpp"
 
 #include "api/durable/waiting_append.hpp"
 

@@ -1,4 +1,4 @@
-#include "retention/rule_book.hpp"
+#include "retention/rule_registry.hpp"
 
 #include <utility>
 

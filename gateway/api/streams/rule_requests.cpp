@@ -1,4 +1,4 @@
-#include "api/streams/rule_scope.hpp"
+#include "api/streams/rule_requests.hpp"
 
 #include "api/exchange/answers.hpp"
 #include "api/http/problem.hpp"

@@ -1,4 +1,4 @@
-#include "schemas/held_schema.hpp"
+#include "schemas/compiled_rule.hpp"
 
 #include "base/text_file.hpp"
 #include "store/attributed.hpp"

@@ -1,6 +1,6 @@
 // When the schema book reads all schemas of the store, and when it reads only one.
 
-#include "schemas/schema_book.hpp"
+#include "schemas/schema_registry.hpp"
 
 #include "support/plain_sqlite.hpp"
 #include "support/store_fixture.hpp"
@@ -38,7 +38,7 @@ struct book_fixture {
 
 } // namespace
 
-BOOST_FIXTURE_TEST_SUITE(schemas_schema_book, book_fixture)
+BOOST_FIXTURE_TEST_SUITE(schemas_schema_registry, book_fixture)
 
 BOOST_AUTO_TEST_CASE(local_changes_do_not_read_other_schemas) {
     set("replaced", "true");

@@ -1,7 +1,7 @@
-#include "api/publish/schema_check.hpp"
+#include "api/publish/validate_and_publish.hpp"
 
 #include "base/json_string.hpp"
-#include "schemas/schema_book.hpp"
+#include "schemas/schema_registry.hpp"
 
 namespace streamld::api {
 
