@@ -9,13 +9,13 @@ namespace streamld::retention {
 
 class change_listener final : public store::store_observer {
 public:
-    change_listener(store::store_observer& readers, rule_book& book) noexcept
-        : readers_(readers), book_(book) {}
+    change_listener(store::store_observer& readers, rule_registry& registry) noexcept
+        : readers_(readers), registry_(registry) {}
 
     void committed(std::span<const committed_append> appends) noexcept override {
         readers_.committed(appends);
         for (const auto& each : appends)
-            book_.note_change(each.stream);
+            registry_.note_change(each.stream);
     }
 
     [[nodiscard]] bool is_followed(std::string_view stream) noexcept override {
@@ -24,18 +24,18 @@ public:
 
     void grown(std::vector<grown_stream> streams) noexcept override {
         for (const auto& each : streams)
-            book_.note_change(each.stream);
+            registry_.note_change(each.stream);
         readers_.grown(std::move(streams));
     }
 
     void look_at_all() noexcept override {
         readers_.look_at_all();
-        book_.note_unknown_changes();
+        registry_.note_unknown_changes();
     }
 
     void restored() noexcept override {
         readers_.restored();
-        book_.note_unknown_changes();
+        registry_.note_unknown_changes();
     }
 
     void trouble(boost::system::error_code code, std::string_view what) noexcept override {
@@ -46,7 +46,7 @@ public:
 
 private:
     store::store_observer& readers_;
-    rule_book& book_;
+    rule_registry& registry_;
 };
 
 } // namespace streamld::retention

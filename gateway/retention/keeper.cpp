@@ -29,11 +29,11 @@ keeper::keeper(
     boost::asio::io_context& loop,
     store::engine& engine,
     fanout& readers,
-    rule_book& book,
+    rule_registry& registry,
     std::size_t calls_max
 )
-    : engine_(engine), readers_(readers), book_(book), calls_max_(calls_max),
-      lookout_(engine, book, due_), round_end_(loop), turn_(loop),
+    : engine_(engine), readers_(readers), registry_(registry), calls_max_(calls_max),
+      lookout_(engine, registry, due_), round_end_(loop), turn_(loop),
       rounds_(turn_, log::failed_jobs_of("retention")),
       workers_(turn_, log::failed_jobs_of("retention")) {}
 
@@ -54,7 +54,7 @@ boost::asio::awaitable<void> keeper::run() {
     for (int failed_rounds = 0; !is_stopped_;) {
         round_end_.expires_after(round_time);
         try {
-            if (book_.configured()->is_applied) co_await make_round();
+            if (registry_.configured()->is_applied) co_await make_round();
             failed_rounds = 0;
         } catch (const store::error& fault) {
             count_failure(fault, ++failed_rounds);
@@ -98,7 +98,7 @@ bool keeper::has_work() const noexcept {
 
 void keeper::count_failure(const store::error& fault, int in_a_row) {
     ++failures_;
-    const bool has_rules = lookout_.has_rules() || !book_.configured()->rules.empty();
+    const bool has_rules = lookout_.has_rules() || !registry_.configured()->rules.empty();
     if (has_rules && in_a_row > quiet_failures_max)
         warning_.happened(
             "retention", "cannot apply a retention rule, will retry: " + fault.detail()
@@ -107,7 +107,7 @@ void keeper::count_failure(const store::error& fault, int in_a_row) {
 
 void keeper::report() {
     const auto& rules = lookout_.rules();
-    book_.report({
+    registry_.report({
         .stream_rules = rules.size(false),
         .prefix_rules = rules.size(true),
         .first_prefix_rules = rules.list(true, labelled_rules_max),

@@ -39,7 +39,7 @@ public:
         boost::asio::io_context& loop,
         store::engine& engine,
         fanout& readers,
-        rule_book& book,
+        rule_registry& registry,
         std::size_t calls_max
     );
 
@@ -89,7 +89,7 @@ private:
 
     store::engine& engine_;
     fanout& readers_;
-    rule_book& book_;
+    rule_registry& registry_;
     const std::size_t calls_max_;
     agenda due_;
     lookout lookout_;

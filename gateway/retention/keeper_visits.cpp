@@ -132,7 +132,7 @@ boost::asio::awaitable<void> keeper::trim(visit& one) {
     const auto outcome = co_await engine_.trim(std::move(wanted), call_deadline());
     if (rule.keep_latest) one.notes.known.record_purge(now_, outcome.info.bounds.horizon);
     readers_.trimmed(one.stream.stream, outcome.info.bounds.horizon);
-    book_.count(one.by, {outcome.removed, 0});
+    registry_.count(one.by, {outcome.removed, 0});
 }
 
 boost::asio::awaitable<void> keeper::expire(visit& one) {
@@ -143,7 +143,7 @@ boost::asio::awaitable<void> keeper::expire(visit& one) {
     wanted.guard_consumers = one.by.rule.guard_consumers;
     const auto gone = co_await engine_.delete_stream(std::move(wanted), call_deadline());
     one.notes = {};
-    book_.count(one.by, {gone.bounds.head - gone.bounds.horizon, 1});
+    registry_.count(one.by, {gone.bounds.head - gone.bounds.horizon, 1});
     log::write(log::level::debug, "retention", "stream expired", {{"stream", gone.stream}});
 }
 

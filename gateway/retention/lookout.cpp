@@ -20,8 +20,8 @@ boost::asio::awaitable<void> lookout::catch_up(std::int64_t now) {
     co_await refresh_common_rules();
     co_await refresh_some_own_rules();
     // Before the streams of a first rule are looked at, so that no change falls between.
-    book_.want_changes(has_rules());
-    const changed_streams changed = book_.take_changes();
+    registry_.want_changes(has_rules());
+    const changed_streams changed = registry_.take_changes();
     for (const auto& stream : changed.names)
         if (rules_.rule_for(stream)) due_.add(stream, now_);
     if (!changed.is_incomplete) co_return;
@@ -33,7 +33,7 @@ boost::asio::awaitable<void> lookout::catch_up(std::int64_t now) {
 boost::asio::awaitable<void> lookout::refresh_common_rules() {
     const rule_page page = co_await read_prefix_rules(engine_, call_deadline());
     take(source::store, page.range, page.rules);
-    const auto before = std::exchange(configured_, book_.configured());
+    const auto before = std::exchange(configured_, registry_.configured());
     if (before == configured_) co_return;
     for (const bool of_prefixes : {true, false})
         take(source::configuration, {of_prefixes}, configured_->rules);
@@ -60,7 +60,7 @@ void lookout::take(
     source from, const scope_range& range, std::span<const store::retention_rule> rules
 ) {
     for (const auto& change : rules_.replace(from, range, rules)) {
-        if (change.is_removed) book_.forget(change.scope, from);
+        if (change.is_removed) registry_.forget(change.scope, from);
         look_at(change.scope); // Where one rule is gone, another may hold.
     }
 }

@@ -28,8 +28,8 @@ namespace streamld::retention {
 
 class lookout {
 public:
-    lookout(store::engine& engine, rule_book& book, agenda& due) noexcept
-        : engine_(engine), book_(book), due_(due) {}
+    lookout(store::engine& engine, rule_registry& registry, agenda& due) noexcept
+        : engine_(engine), registry_(registry), due_(due) {}
 
     /// Once a round: takes the rules and changes that have come since the last one.
     boost::asio::awaitable<void> catch_up(std::int64_t now);
@@ -65,7 +65,7 @@ private:
     void look_at(const store::retention_scope& scope);
 
     store::engine& engine_;
-    rule_book& book_;
+    rule_registry& registry_;
     agenda& due_;
     std::int64_t now_ = 0; // When the round began.
     rule_table rules_;

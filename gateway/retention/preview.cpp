@@ -44,13 +44,13 @@ boost::asio::awaitable<std::vector<store::stream_info>> read_scope(
 /// The rules of `streams`, which are sorted and not empty, as they would be after the change.
 boost::asio::awaitable<rule_table> read_changed_rules(
     store::engine& engine,
-    const rule_book& book,
+    const rule_registry& registry,
     const proposed_change& change,
     const std::vector<store::stream_info>& streams,
     store::deadline_t deadline
 ) {
     rule_table rules;
-    const auto configured = book.configured();
+    const auto configured = registry.configured();
     for (const bool of_prefixes : {true, false})
         rules.replace(source::configuration, {of_prefixes}, configured->rules);
     const rule_page prefixes = co_await read_prefix_rules(engine, deadline);
@@ -144,8 +144,9 @@ boost::asio::awaitable<bool> has_keyed_events(
 
 } // namespace
 
-boost::asio::awaitable<std::optional<std::string>>
-find_unprotected_table(store::engine& engine, const rule_book& book, proposed_change change) {
+boost::asio::awaitable<std::optional<std::string>> find_unprotected_table(
+    store::engine& engine, const rule_registry& registry, proposed_change change
+) {
     if (change.rule && !can_delete_rows(*change.rule)) co_return std::nullopt;
     const auto start = std::chrono::steady_clock::now();
     const store::deadline_t deadline = start + preview_page_time;
@@ -154,7 +155,7 @@ find_unprotected_table(store::engine& engine, const rule_book& book, proposed_ch
         const auto streams = co_await read_scope(engine, change.scope, from_first, deadline);
         if (streams.empty()) co_return std::nullopt;
         const rule_table rules =
-            co_await read_changed_rules(engine, book, change, streams, deadline);
+            co_await read_changed_rules(engine, registry, change, streams, deadline);
         for (const store::stream_info& stream : streams) {
             if (std::chrono::steady_clock::now() > start + warning_search_time) break;
             const auto applied = rules.rule_for(stream.stream);
@@ -171,7 +172,7 @@ find_unprotected_table(store::engine& engine, const rule_book& book, proposed_ch
 }
 
 boost::asio::awaitable<preview_page> preview_change(
-    store::engine& engine, const rule_book& book, proposed_change change, std::string after
+    store::engine& engine, const rule_registry& registry, proposed_change change, std::string after
 ) {
     const auto start = std::chrono::steady_clock::now();
     const store::deadline_t deadline = start + preview_timeout;
@@ -179,7 +180,8 @@ boost::asio::awaitable<preview_page> preview_change(
     preview_page page;
     if (streams.empty()) co_return page;
 
-    const rule_table rules = co_await read_changed_rules(engine, book, change, streams, deadline);
+    const rule_table rules =
+        co_await read_changed_rules(engine, registry, change, streams, deadline);
     for (const store::stream_info& stream : streams) {
         const auto applied = rules.rule_for(stream.stream);
         if (applied && is_more_specific(applied->rule.scope, change.scope)) {

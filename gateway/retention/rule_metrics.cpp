@@ -39,11 +39,11 @@ void write_sums(metric_writer& out, const keeper_figures& figures, removals remo
 } // namespace
 
 std::string rule_metrics(
-    const rule_book& book, const std::function<bool(std::string_view prefix)>& is_visible
+    const rule_registry& registry, const std::function<bool(std::string_view prefix)>& is_visible
 ) {
     metric_writer out;
-    keeper_figures figures = book.figures();
-    write_sums(out, figures, book.removed_by_all());
+    keeper_figures figures = registry.figures();
+    write_sums(out, figures, registry.removed_by_all());
 
     auto& rules = figures.first_prefix_rules;
     std::erase_if(rules, [&](const auto& each) { return !is_visible(each.rule.scope.name); });
@@ -52,7 +52,7 @@ std::string rule_metrics(
         for (const auto& each : rules)
             out.sample(
                 label("rule", each.rule.scope.name + '*'),
-                std::to_string(book.removed_by(each).*what)
+                std::to_string(registry.removed_by(each).*what)
             );
     };
     out.family(

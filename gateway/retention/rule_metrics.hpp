@@ -10,7 +10,8 @@
 
 namespace streamld::retention {
 
-[[nodiscard]] std::string
-rule_metrics(const rule_book& book, const std::function<bool(std::string_view prefix)>& is_visible);
+[[nodiscard]] std::string rule_metrics(
+    const rule_registry& registry, const std::function<bool(std::string_view prefix)>& is_visible
+);
 
 } // namespace streamld::retention

@@ -37,12 +37,15 @@ read_own_rule(store::engine& engine, std::string stream, store::deadline_t deadl
     co_return page;
 }
 
-boost::asio::awaitable<std::optional<sourced_rule>> read_holding_rule(
-    store::engine& engine, const rule_book& book, std::string stream, store::deadline_t deadline
+boost::asio::awaitable<std::optional<sourced_rule>> read_effective_rule(
+    store::engine& engine,
+    const rule_registry& registry,
+    std::string stream,
+    store::deadline_t deadline
 ) {
     const auto own = co_await read_own_rule(engine, stream, deadline);
     const auto common = co_await read_prefix_rules(engine, deadline);
-    const auto configured = book.configured();
+    const auto configured = registry.configured();
     rule_table rules;
     for (const auto* const page : {&own, &common}) {
         rules.replace(source::store, page->range, page->rules);

@@ -34,8 +34,11 @@ boost::asio::awaitable<rule_page>
 read_own_rule(store::engine& engine, std::string stream, store::deadline_t deadline);
 
 /// The rule that holds for the stream now, of the store or of the configuration.
-boost::asio::awaitable<std::optional<sourced_rule>> read_holding_rule(
-    store::engine& engine, const rule_book& book, std::string stream, store::deadline_t deadline
+boost::asio::awaitable<std::optional<sourced_rule>> read_effective_rule(
+    store::engine& engine,
+    const rule_registry& registry,
+    std::string stream,
+    store::deadline_t deadline
 );
 
 } // namespace streamld::retention

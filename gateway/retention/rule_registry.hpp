@@ -38,7 +38,7 @@ struct keeper_figures {
     std::int64_t delay_ms = 0; // For how long the most overdue stream has waited.
 };
 
-class rule_book {
+class rule_registry {
 public:
     static constexpr std::size_t changed_names_max = 65'536;
 

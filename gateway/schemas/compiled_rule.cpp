@@ -18,41 +18,41 @@ std::int64_t steps_allowed(const store::append_request& publish) {
     return std::min<std::int64_t>(steps, 20'000'000);
 }
 
-std::vector<fault> faults_of_event(
-    const held_schema& held,
+std::vector<fault> validate_event(
+    const compiled_rule& schema,
     std::string_view type,
     std::string_view payload,
     std::int64_t& steps_left
 ) {
     if (type == store::tombstone_content_type && payload == "null") return {};
-    if (!held.usable) return {{"", "cannot be checked"}};
-    if (held.usable->takes_anything()) return {};
+    if (!schema.validator) return {{"", "cannot be checked"}};
+    if (schema.validator->takes_anything()) return {};
     if (!store::is_json_type(type)) return {{"", "must be published with a JSON content type"}};
-    return held.usable->check(payload, steps_left);
+    return schema.validator->check(payload, steps_left);
 }
 
 } // namespace
 
-held_schema::held_schema(store::schema_rule given, retention::source given_by)
+compiled_rule::compiled_rule(store::schema_rule given, retention::source given_by)
     : rule(std::move(given)), from(given_by) {
     try {
-        usable.emplace(without_byte_order_mark(rule.schema));
+        validator.emplace(without_byte_order_mark(rule.schema));
     } catch (const std::invalid_argument& wrong) {
-        why_unusable = wrong.what();
+        compile_error = wrong.what();
     }
 }
 
-publish_faults held_schema::check(const store::append_request& publish) const {
-    publish_faults found;
+validation_result compiled_rule::check(const store::append_request& publish) const {
+    validation_result found;
     std::int64_t steps_left = steps_allowed(publish);
     for (std::size_t i = 0; i < publish.events.size(); ++i) {
         const auto event = store::as_published(publish.content_type, publish.events[i].payload);
-        auto faults = faults_of_event(*this, event.content_type, event.payload, steps_left);
+        auto faults = validate_event(*this, event.content_type, event.payload, steps_left);
         if (!faults.empty()) ++found.events;
         for (fault& each : faults)
             if (found.first.size() < faults_max) found.first.emplace_back(i, std::move(each));
     }
-    if (found.events > 0) misfits += found.events;
+    if (found.events > 0) violations += found.events;
     return found;
 }
 

@@ -10,22 +10,22 @@
 
 namespace streamld::schemas {
 
-struct publish_faults {
+struct validation_result {
     std::size_t events = 0;                           // How many do not fit.
     std::vector<std::pair<std::size_t, fault>> first; // At most faults_max, by their event's index.
 };
 
-struct held_schema {
-    held_schema(store::schema_rule given, retention::source given_by);
+struct compiled_rule {
+    compiled_rule(store::schema_rule given, retention::source given_by);
 
     /// Counts them, too. Where the schema cannot be used, no event fits.
-    [[nodiscard]] publish_faults check(const store::append_request& publish) const;
+    [[nodiscard]] validation_result check(const store::append_request& publish) const;
 
     store::schema_rule rule;
     retention::source from;
-    std::optional<json_schema> usable; // SQL can store any text.
-    std::string why_unusable;
-    mutable std::atomic<std::uint64_t> misfits{0};
+    std::optional<json_schema> validator; // SQL can store any text.
+    std::string compile_error;
+    mutable std::atomic<std::uint64_t> violations{0};
 };
 
 } // namespace streamld::schemas

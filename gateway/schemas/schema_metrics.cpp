@@ -6,10 +6,10 @@
 
 namespace streamld::schemas {
 
-std::string schema_metrics(schema_book& book) {
-    const auto all = book.all();
+std::string schema_metrics(schema_registry& registry) {
+    const auto all = registry.all();
     const auto unusable =
-        std::ranges::count_if(all, [](const auto& each) { return !each->usable; });
+        std::ranges::count_if(all, [](const auto& each) { return !each->validator; });
     metric_writer out;
     out.gauge("schemas", "JSON Schemas that this gateway applies.", all.size());
     out.gauge(
@@ -22,8 +22,8 @@ std::string schema_metrics(schema_book& book) {
         "counter",
         "Events that failed validation against their stream's JSON Schema."
     );
-    out.sample(label("mode", "enforce"), book.misfits(true).load());
-    out.sample(label("mode", "count"), book.misfits(false).load());
+    out.sample(label("mode", "enforce"), registry.violations(true).load());
+    out.sample(label("mode", "count"), registry.violations(false).load());
     return out.take();
 }
 

@@ -5,6 +5,6 @@
 
 namespace streamld::schemas {
 
-[[nodiscard]] std::string schema_metrics(schema_book& book);
+[[nodiscard]] std::string schema_metrics(schema_registry& registry);
 
 } // namespace streamld::schemas

@@ -24,7 +24,7 @@ private:
 
 } // namespace
 
-void schema_book::table::update(scope_key scope, entry changed) {
+void schema_registry::table::update(scope_key scope, entry changed) {
     if (const auto old = entries.extract(scope)) *version -= old.mapped().stamp;
     if (!changed.schema) return;
     *version += changed.stamp;
@@ -32,41 +32,42 @@ void schema_book::table::update(scope_key scope, entry changed) {
     entries.emplace(scope, std::move(changed));
 }
 
-/// An unchanged rule is not compiled again, and keeps its count of misfits.
-held_ptr schema_book::compile(store::schema_rule rule, retention::source from) const {
+/// An unchanged rule is not compiled again, and keeps its count of violations.
+schema_ptr schema_registry::compile(store::schema_rule rule, retention::source from) const {
     {
         const std::shared_lock lock{mutex_};
         const auto& known = (from == retention::source::store ? stored_ : configured_).entries;
         const auto old = known.find({!rule.scope.is_prefix, rule.scope.name});
         if (old != known.end() && old->second.schema->rule == rule) return old->second.schema;
     }
-    auto held = std::make_shared<const held_schema>(std::move(rule), from);
-    const auto& scope = held->rule.scope;
-    if (!held->usable)
+    auto schema = std::make_shared<const compiled_rule>(std::move(rule), from);
+    const auto& scope = schema->rule.scope;
+    if (!schema->validator)
         log::write(
             log::level::error,
             "schemas",
             "a schema cannot be used",
-            {{scope.is_prefix ? "prefix" : "stream", scope.name}, {"reason", held->why_unusable}}
+            {{scope.is_prefix ? "prefix" : "stream", scope.name}, {"reason", schema->compile_error}}
         );
-    return held;
+    return schema;
 }
 
-schema_book::table schema_book::load(store::schema_rules read, retention::source from) const {
+schema_registry::table
+schema_registry::load(store::schema_rules read, retention::source from) const {
     table loaded;
     loaded.version = read.version;
     read.stamps.resize(read.rules.size());
     for (std::size_t i = 0; i < read.rules.size(); ++i) {
-        const auto held = compile(std::move(read.rules[i]), from);
-        const auto& scope = held->rule.scope;
+        const auto schema = compile(std::move(read.rules[i]), from);
+        const auto& scope = schema->rule.scope;
         loaded.entries.emplace(
-            scope_key{!scope.is_prefix, scope.name}, entry{held, read.stamps[i]}
+            scope_key{!scope.is_prefix, scope.name}, entry{schema, read.stamps[i]}
         );
     }
     return loaded;
 }
 
-void schema_book::configure(const std::vector<schema_file>& files) {
+void schema_registry::configure(const std::vector<schema_file>& files) {
     store::schema_rules read;
     for (const auto& file : files)
         read.rules.push_back(file.rule);
@@ -77,7 +78,7 @@ void schema_book::configure(const std::vector<schema_file>& files) {
 }
 
 boost::asio::awaitable<void>
-schema_book::refresh(store::engine& engine, store::deadline_t deadline) {
+schema_registry::refresh(store::engine& engine, store::deadline_t deadline) {
     const auto ticket = ++tickets_;
     const auto known_version = stored_version();
     auto changed = co_await engine.schemas(known_version, deadline);
@@ -96,14 +97,14 @@ schema_book::refresh(store::engine& engine, store::deadline_t deadline) {
 }
 
 boost::asio::awaitable<void>
-schema_book::set(store::engine& engine, store::schema_rule rule, store::deadline_t deadline) {
+schema_registry::set(store::engine& engine, store::schema_rule rule, store::deadline_t deadline) {
     const counted_scope change(changes_in_progress_);
     const auto scope = rule.scope;
     co_await engine.set_schema(std::move(rule), deadline);
     co_await refresh_scope(engine, scope, deadline);
 }
 
-boost::asio::awaitable<void> schema_book::remove(
+boost::asio::awaitable<void> schema_registry::remove(
     store::engine& engine, store::retention_scope scope, store::deadline_t deadline
 ) {
     const counted_scope change(changes_in_progress_);
@@ -113,7 +114,7 @@ boost::asio::awaitable<void> schema_book::remove(
 
 // The version remains the sum of the stamps in the table. So the next refresh() reads all schemas
 // only if another process has changed one.
-boost::asio::awaitable<void> schema_book::refresh_scope(
+boost::asio::awaitable<void> schema_registry::refresh_scope(
     store::engine& engine, store::retention_scope scope, store::deadline_t deadline
 ) {
     const auto ticket = ++tickets_;
@@ -135,16 +136,16 @@ boost::asio::awaitable<void> schema_book::refresh_scope(
     note_change();
 }
 
-std::optional<std::int64_t> schema_book::stored_version() const {
+std::optional<std::int64_t> schema_registry::stored_version() const {
     const std::shared_lock lock{mutex_};
     return stored_.version;
 }
 
-void schema_book::note_change() {
+void schema_registry::note_change() {
     may_have_any_ = !stored_.version || !stored_.entries.empty() || !configured_.entries.empty();
 }
 
-held_ptr schema_book::schema_for(std::string_view stream) const {
+schema_ptr schema_registry::schema_for(std::string_view stream) const {
     const std::shared_lock lock{mutex_};
     if (!stored_.version)
         throw store::error(store::errc::unavailable, "the schemas have not been loaded yet");
@@ -157,12 +158,12 @@ held_ptr schema_book::schema_for(std::string_view stream) const {
     }
 }
 
-std::vector<held_ptr> schema_book::all() const {
+std::vector<schema_ptr> schema_registry::all() const {
     std::shared_lock lock{mutex_};
     auto entries = stored_.entries;
     entries.insert(configured_.entries.begin(), configured_.entries.end());
     lock.unlock();
-    std::vector<held_ptr> list;
+    std::vector<schema_ptr> list;
     list.reserve(entries.size());
     for (const auto& each : entries)
         list.push_back(each.second.schema);

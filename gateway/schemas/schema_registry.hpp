@@ -11,16 +11,16 @@
 
 namespace streamld::schemas {
 
-using held_ptr = std::shared_ptr<const held_schema>;
+using schema_ptr = std::shared_ptr<const compiled_rule>;
 
-class schema_book {
+class schema_registry {
 public:
     void configure(const std::vector<schema_file>& files);
 
     /// Applies every change that the store had at the time of the call. Throws store::error.
     boost::asio::awaitable<void> refresh(store::engine& engine, store::deadline_t deadline);
 
-    /// These change the store and the book, at a cost that does not depend on the number of
+    /// These change the store and the registry, at a cost that does not depend on the number of
     /// schemas. They throw store::error.
     boost::asio::awaitable<void>
     set(store::engine& engine, store::schema_rule rule, store::deadline_t deadline);
@@ -34,14 +34,14 @@ public:
     [[nodiscard]] bool may_have_any() const noexcept { return may_have_any_; }
 
     /// Null: none. Throws store::error until the store's have been read once.
-    [[nodiscard]] held_ptr schema_for(std::string_view stream) const;
+    [[nodiscard]] schema_ptr schema_for(std::string_view stream) const;
 
     /// For each scope the one that holds: prefixes first, in byte order.
-    [[nodiscard]] std::vector<held_ptr> all() const;
+    [[nodiscard]] std::vector<schema_ptr> all() const;
 
     /// Events that did not fit, of schemas that are enforced or of those that only count.
-    [[nodiscard]] std::atomic<std::uint64_t>& misfits(bool of_enforced) noexcept {
-        return of_enforced ? refused_ : counted_;
+    [[nodiscard]] std::atomic<std::uint64_t>& violations(bool of_enforced) noexcept {
+        return of_enforced ? rejected_ : counted_;
     }
 
 private:
@@ -49,7 +49,7 @@ private:
     using scope_key = std::pair<bool, std::string_view>;
 
     struct entry {
-        held_ptr schema; // Null if the schema was removed.
+        schema_ptr schema; // Null if the schema was removed.
         std::int64_t stamp = 0;
     };
 
@@ -69,12 +69,12 @@ private:
     boost::asio::awaitable<void>
     refresh_scope(store::engine& engine, store::retention_scope scope, store::deadline_t deadline);
     [[nodiscard]] table load(store::schema_rules read, retention::source from) const;
-    [[nodiscard]] held_ptr compile(store::schema_rule rule, retention::source from) const;
+    [[nodiscard]] schema_ptr compile(store::schema_rule rule, retention::source from) const;
     [[nodiscard]] std::optional<std::int64_t> stored_version() const;
     void note_change();
 
     std::atomic<bool> may_have_any_{true};
-    std::atomic<std::uint64_t> refused_{0};
+    std::atomic<std::uint64_t> rejected_{0};
     std::atomic<std::uint64_t> counted_{0};
     std::atomic<int> changes_in_progress_{0};
     // Versions have no order. So each refresh takes a ticket before it reads the store, and if

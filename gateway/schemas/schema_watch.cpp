@@ -16,8 +16,10 @@ constexpr int quiet_failures_max = 10; // The store tells of a short outage by i
 
 } // namespace
 
-schema_watch::schema_watch(boost::asio::io_context& loop, store::engine& engine, schema_book& book)
-    : loop_(loop), engine_(engine), book_(book), pause_(loop), turn_(loop),
+schema_watch::schema_watch(
+    boost::asio::io_context& loop, store::engine& engine, schema_registry& registry
+)
+    : loop_(loop), engine_(engine), registry_(registry), pause_(loop), turn_(loop),
       jobs_(turn_, log::failed_jobs_of("schemas")) {}
 
 void schema_watch::start() {
@@ -33,13 +35,13 @@ void schema_watch::stop() {
 
 boost::asio::awaitable<void> schema_watch::run() {
     for (int failures = 0; !is_stopped_;) {
-        // A local change that is stored but not yet in the book would cause a full reload.
-        for (int i = 0; i < change_pauses_max && book_.is_changing() && !is_stopped_; ++i) {
+        // A local change that is stored but not yet in the registry would cause a full reload.
+        for (int i = 0; i < change_pauses_max && registry_.is_changing() && !is_stopped_; ++i) {
             pause_.expires_after(change_pause);
             co_await pause_.async_wait(nothrow);
         }
         try {
-            co_await book_.refresh(engine_, std::chrono::steady_clock::now() + watch_patience);
+            co_await registry_.refresh(engine_, std::chrono::steady_clock::now() + watch_patience);
             failures = 0;
         } catch (const std::exception& failed) {
             if (++failures == quiet_failures_max)

@@ -1,6 +1,6 @@
 #pragma once
-// Brings what other gateways and SQL do to the store's schemas into the book, each second. One per
-// process, on the main thread.
+// Brings what other gateways and SQL do to the store's schemas into the registry, each second. One
+// per process, on the main thread.
 
 #include "base/nursery.hpp"
 #include "base/turn.hpp"
@@ -13,7 +13,7 @@ namespace streamld::schemas {
 
 class schema_watch {
 public:
-    schema_watch(boost::asio::io_context& loop, store::engine& engine, schema_book& book);
+    schema_watch(boost::asio::io_context& loop, store::engine& engine, schema_registry& registry);
 
     /// Runs the loop, which must not run yet, until the store has answered or failed once.
     void start();
@@ -27,7 +27,7 @@ private:
 
     boost::asio::io_context& loop_;
     store::engine& engine_;
-    schema_book& book_;
+    schema_registry& registry_;
     boost::asio::steady_timer pause_;
     turn turn_;
     nursery jobs_;

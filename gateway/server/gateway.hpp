@@ -80,15 +80,15 @@ private:
     const std::unique_ptr<net::tls_identity> identity_; // Null: ports speak plain HTTP.
     auth::authenticator who_;
     key_refresher keys_{who_};
-    retention::rule_book rules_;
+    retention::rule_registry rules_;
     fanout fanout_;
     retention::change_listener listener_{fanout_, rules_};
     const std::unique_ptr<store::engine> engine_;
     retention::keeper keeper_;
     const std::unique_ptr<mirror_thread> mirror_; // Null: it is none.
     api::watched_streams watched_;
-    api::durable::append_lines appends_;
-    schemas::schema_book schemas_;
+    api::durable::append_queues appends_;
+    schemas::schema_registry schemas_;
     schemas::schema_watch schema_watch_;
     api::shared_services services_;
     shard_list shards_;

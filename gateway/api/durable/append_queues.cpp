@@ -22,14 +22,14 @@ void wake(const waiting_ptr& one) {
     });
 }
 
-bool append_lines::join(const std::string& stream, waiting_ptr one) {
+bool append_queues::join(const std::string& stream, waiting_ptr one) {
     const std::lock_guard lock(mutex_);
     auto& line = lines_[stream];
     line.push_back(std::move(one));
     return line.size() == 1;
 }
 
-std::vector<waiting_ptr> append_lines::take(const std::string& stream) {
+std::vector<waiting_ptr> append_queues::take(const std::string& stream) {
     const std::lock_guard lock(mutex_);
     auto& line = lines_.at(stream);
     std::vector<waiting_ptr> taken;
@@ -45,7 +45,7 @@ std::vector<waiting_ptr> append_lines::take(const std::string& stream) {
     return taken;
 }
 
-void append_lines::leave(const std::string& stream, const waiting_ptr& one) {
+void append_queues::leave(const std::string& stream, const waiting_ptr& one) {
     const std::lock_guard lock(mutex_);
     const auto found = lines_.find(stream);
     if (found == lines_.end()) return;

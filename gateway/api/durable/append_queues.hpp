@@ -17,7 +17,7 @@ namespace streamld::api::durable {
 struct waiting_append;
 using waiting_ptr = std::shared_ptr<waiting_append>;
 
-class append_lines {
+class append_queues {
 public:
     /// True: it is the first. Else it is woken once it is the first, or has been served.
     [[nodiscard]] bool join(const std::string& stream, waiting_ptr one);

@@ -118,7 +118,7 @@ boost::asio::awaitable<void> serve_line(exchange& request) {
 
 } // namespace
 
-boost::asio::awaitable<net::response> append_in_line(exchange& request, append_order order) {
+boost::asio::awaitable<net::response> submit_append(exchange& request, append_order order) {
     const auto& waiting = request.shared.limits.waiting;
     if (waiting.now >= waiting.most) co_return store_refusal(store::errc::busy);
     const auto deadline = request.deadline();

@@ -7,6 +7,6 @@
 namespace streamld::api::durable {
 
 /// Returns once what the answer says is durable. Refusals are answers, too.
-boost::asio::awaitable<net::response> append_in_line(exchange& request, append_order order);
+boost::asio::awaitable<net::response> submit_append(exchange& request, append_order order);
 
 } // namespace streamld::api::durable

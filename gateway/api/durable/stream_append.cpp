@@ -58,9 +58,9 @@ answer_t post_append(exchange& request) {
     if (order.append.events.empty() && !order.append.closes)
         throw problem(kind::invalid_payload, "the body contains nothing to append");
 
-    order.refusal = judge_by_schema(request.shard, order.append);
+    order.refusal = validate_payloads(request.shard, order.append);
     const auto began = std::chrono::steady_clock::now();
-    auto answer = co_await append_in_line(request, std::move(order));
+    auto answer = co_await submit_append(request, std::move(order));
     if (answer.problem.empty())
         request.shard.counters.publish_took(std::chrono::steady_clock::now() - began);
     else

@@ -85,14 +85,14 @@ net::response confirm(const stream_state& state, const stream_wish& wish) {
 
 boost::asio::awaitable<net::response>
 make_stream(exchange& request, const stream_wish& wish, const store::append_request& first) {
-    if (const auto refusal = judge_by_schema(request.shard, first)) throw *refusal;
+    if (const auto refusal = validate_payloads(request.shard, first)) throw *refusal;
     store::amend_request making;
     making.append = first;
     making.attributes[type_attribute] = wish.type.text;
     if (wish.ttl) making.attributes[ttl_attribute] = std::to_string(*wish.ttl);
     if (wish.ttl || wish.expires_at) {
         // A stream's own rule replaces all others, and a TTL must not lift the operator's limits.
-        const auto holding = co_await retention::read_holding_rule(
+        const auto holding = co_await retention::read_effective_rule(
             request.shared.engine,
             request.shared.retention_rules,
             request.names[0],

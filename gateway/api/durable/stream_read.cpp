@@ -141,7 +141,7 @@ net::response part_answer(const exchange& request, const read_start& start, read
 /// In the line, many readers are one write. Where that fails they may read all the same.
 boost::asio::awaitable<void> renew_ttl(exchange& request) {
     append_order nothing;
-    co_await append_in_line(request, std::move(nothing));
+    co_await submit_append(request, std::move(nothing));
 }
 
 } // namespace

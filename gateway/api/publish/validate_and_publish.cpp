@@ -8,7 +8,7 @@ namespace streamld::api {
 namespace {
 
 problem violation_of(
-    const schemas::publish_faults& found,
+    const schemas::validation_result& found,
     const store::append_request& publish,
     std::span<const std::size_t> last_lines
 ) {
@@ -33,19 +33,20 @@ problem violation_of(
 
 } // namespace
 
-std::unique_ptr<problem> judge_by_schema(
+std::unique_ptr<problem> validate_payloads(
     shard_services& shard,
     const store::append_request& publish,
     std::span<const std::size_t> last_lines
 ) {
     if (!shard.shared.schema_rules.may_have_any()) return nullptr;
-    const auto held = shard.shared.schema_rules.schema_for(publish.stream);
-    if (!held) return nullptr;
-    const auto found = held->check(publish);
+    const auto schema = shard.shared.schema_rules.schema_for(publish.stream);
+    if (!schema) return nullptr;
+    const auto found = schema->check(publish);
     if (found.events == 0) return nullptr;
-    shard.shared.schema_rules.misfits(held->rule.is_enforced) += found.events;
-    if (!held->rule.is_enforced) return nullptr;
-    if (held->usable) return std::make_unique<problem>(violation_of(found, publish, last_lines));
+    shard.shared.schema_rules.violations(schema->rule.is_enforced) += found.events;
+    if (!schema->rule.is_enforced) return nullptr;
+    if (schema->validator)
+        return std::make_unique<problem>(violation_of(found, publish, last_lines));
     // The fault is not the publisher's, who should keep the event.
     return std::make_unique<problem>(
         kind::store_unavailable,

@@ -9,7 +9,7 @@
 namespace streamld::api {
 
 /// Null if it may be stored. `last_lines`: see publication. Throws store::error.
-[[nodiscard]] std::unique_ptr<problem> judge_by_schema(
+[[nodiscard]] std::unique_ptr<problem> validate_payloads(
     shard_services& shard,
     const store::append_request& publish,
     std::span<const std::size_t> last_lines = {}

@@ -25,17 +25,17 @@ class status;
 }
 
 namespace streamld::retention {
-class rule_book;
+class rule_registry;
 }
 
 namespace streamld::schemas {
-class schema_book;
+class schema_registry;
 }
 
 namespace streamld::api {
 
 namespace durable {
-class append_lines;
+class append_queues;
 }
 
 struct shard_services;
@@ -45,9 +45,9 @@ struct shared_services {
     store::engine& engine;
     streamld::fanout& fanout;
     auth::authenticator& authenticator;
-    retention::rule_book& retention_rules;
-    schemas::schema_book& schema_rules;
-    durable::append_lines& appends;
+    retention::rule_registry& retention_rules;
+    schemas::schema_registry& schema_rules;
+    durable::append_queues& appends;
     watched_streams& watched;
     const mirror::status* mirroring = nullptr; // Null unless the gateway is a mirror.
     std::function<std::string()> metrics_text; // Renders /metrics.

@@ -96,7 +96,7 @@ answer_t publish_events(exchange& request) {
     if (!wanted.condition.is_settled())
         wanted.request.expected_head =
             co_await choose_expected_head(request, std::move(wanted.condition));
-    const auto refusal = judge_by_schema(request.shard, wanted.request, wanted.last_lines);
+    const auto refusal = validate_payloads(request.shard, wanted.request, wanted.last_lines);
     try {
         auto storing = refusal ? replay_or_refuse(request.shard, wanted.request, *refusal)
                                : request.shard.publisher.publish(std::move(wanted.request));

@@ -61,7 +61,7 @@ trim_or_refuse(exchange& request, const store::trim_request& wanted) {
 
 /// A manual trim keeps tombstones for as long as the stream's rule does.
 boost::asio::awaitable<std::int64_t> read_tombstone_age(exchange& request) {
-    const auto applied = co_await retention::read_holding_rule(
+    const auto applied = co_await retention::read_effective_rule(
         request.shared.engine, request.shared.retention_rules, request.names[0], request.deadline()
     );
     if (!applied) co_return store::default_tombstone_age;

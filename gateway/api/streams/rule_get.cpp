@@ -11,7 +11,7 @@ namespace streamld::api {
 
 answer_t get_rule(exchange& request) {
     const auto& stream = request.names[0];
-    const auto holding = co_await retention::read_holding_rule(
+    const auto holding = co_await retention::read_effective_rule(
         request.shared.engine, request.shared.retention_rules, stream, request.deadline()
     );
 

@@ -91,7 +91,7 @@ store::retention_rule read_rule(store::retention_scope scope, std::string_view b
 void append_rule(
     std::string& out,
     const retention::sourced_rule& which,
-    const retention::rule_book& book,
+    const retention::rule_registry& registry,
     std::string_view warnings
 ) {
     const auto& rule = which.rule;
@@ -103,7 +103,7 @@ void append_rule(
         if (rule.*flag.value) object.boolean(flag.member, true);
     if (!warnings.empty()) object.raw("warnings", warnings);
 
-    const auto removed = book.removed_by(which);
+    const auto removed = registry.removed_by(which);
     std::string sums;
     json_object(sums).number("events", removed.events).number("streams", removed.streams).close();
     object.text("source", retention::name_of(which.from)).raw("removed", sums).close();

@@ -15,7 +15,7 @@ namespace streamld::api {
 void append_rule(
     std::string& out,
     const retention::sourced_rule& which,
-    const retention::rule_book& book,
+    const retention::rule_registry& registry,
     std::string_view warnings = {}
 );
 

@@ -25,18 +25,18 @@ std::string json_array_of(const std::vector<std::string>& texts) {
     return list + ']';
 }
 
-void append_schema(std::string& out, const schemas::held_schema& held) {
+void append_schema(std::string& out, const schemas::compiled_rule& schema) {
     json_object object(out);
-    object.text(scope_member(held.rule.scope), held.rule.scope.name)
-        .text("mode", held.rule.is_enforced ? "enforce" : "count")
-        .text("source", retention::name_of(held.from))
-        .number("misfits", static_cast<std::int64_t>(held.misfits));
-    if (held.usable)
-        object.raw("schema", without_byte_order_mark(held.rule.schema));
+    object.text(scope_member(schema.rule.scope), schema.rule.scope.name)
+        .text("mode", schema.rule.is_enforced ? "enforce" : "count")
+        .text("source", retention::name_of(schema.from))
+        .number("misfits", static_cast<std::int64_t>(schema.violations));
+    if (schema.validator)
+        object.raw("schema", without_byte_order_mark(schema.rule.schema));
     else
-        object.text("fault", held.why_unusable);
-    if (held.usable && !held.usable->warnings().empty())
-        object.raw("warnings", json_array_of(held.usable->warnings()));
+        object.text("fault", schema.compile_error);
+    if (schema.validator && !schema.validator->warnings().empty())
+        object.raw("warnings", json_array_of(schema.validator->warnings()));
     object.close();
 }
 
@@ -60,9 +60,9 @@ answer_t set_schema(exchange& request) {
     refuse_conditions(request.request());
     co_await read_body(request, store::schema_bytes_max);
     rule.schema = without_byte_order_mark(request.http->body());
-    const schemas::held_schema tried(rule, retention::source::store);
-    if (!tried.usable)
-        throw problem(kind::invalid_payload, "the schema cannot be used: " + tried.why_unusable);
+    const schemas::compiled_rule tried(rule, retention::source::store);
+    if (!tried.validator)
+        throw problem(kind::invalid_payload, "the schema cannot be used: " + tried.compile_error);
     co_await request.shared.schema_rules.set(
         request.shared.engine, std::move(rule), request.deadline()
     );
@@ -82,8 +82,8 @@ answer_t remove_schema(exchange& request) {
 answer_t get_schema(exchange& request) {
     co_await refresh_schemas(request);
     auto answer = json_answer(200);
-    if (const auto held = request.shared.schema_rules.schema_for(request.names[0]))
-        append_schema(answer.body, *held);
+    if (const auto schema = request.shared.schema_rules.schema_for(request.names[0]))
+        append_schema(answer.body, *schema);
     else
         json_object(answer.body).text("stream", request.names[0]).close();
     co_return answer;
@@ -94,13 +94,13 @@ answer_t list_schemas(exchange& request) {
     co_await refresh_schemas(request);
     std::string page;
     bool has_more = false;
-    for (const auto& held : request.shared.schema_rules.all()) {
-        const auto& scope = held->rule.scope;
+    for (const auto& schema : request.shared.schema_rules.all()) {
+        const auto& scope = schema->rule.scope;
         if (place_in_list(scope) <= list.after || !may_change(request.rights, scope)) continue;
         has_more = list.limit == 0 || page.size() >= schema_page_bytes;
         if (has_more) break;
         if (!page.empty()) page += ',';
-        append_schema(page, *held);
+        append_schema(page, *schema);
         list.after = place_in_list(scope);
         --list.limit;
     }

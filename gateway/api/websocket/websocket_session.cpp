@@ -331,7 +331,7 @@ websocket_session::publish(store::append_request request, std::string ref_json) 
     const bool closes = request.closes;
     std::optional<problem> fault;
     try {
-        const auto refusal = judge_by_schema(shard_, request);
+        const auto refusal = validate_payloads(shard_, request);
         auto storing = refusal ? replay_or_refuse(shard_, request, *refusal)
                                : shard_.publisher.publish(std::move(request));
         const store::append_outcome stored = co_await std::move(storing);

@@ -62,9 +62,9 @@ private:
         std::make_unique<net::http_connection>(std::move(peers_.server), context_);
     const std::string address_ = "127.0.0.1:8080";
     api::watched_streams watched_{engine_, {}};
-    api::durable::append_lines appends_;
-    schemas::schema_book schemas_;
-    retention::rule_book rules_;
+    api::durable::append_queues appends_;
+    schemas::schema_registry schemas_;
+    retention::rule_registry rules_;
     api::shared_services shared_{engine_, group_, who_, rules_, schemas_, appends_, watched_};
     api::shard_services services_{shared_, shard_.loop, {}, {}};
 

@@ -1,4 +1,4 @@
-// When the schema book reads all schemas of the store, and when it reads only one.
+// When the schema registry reads all schemas of the store, and when it reads only one.
 
 #include "schemas/schema_registry.hpp"
 
@@ -11,40 +11,40 @@ namespace {
 using streamld::tests::in_time;
 
 /// The stream "old" has the schema `false`. Its row is then changed to `true` without a new stamp,
-/// so the book has the new text only after it has read all schemas again.
-struct book_fixture {
-    book_fixture() {
+/// so the registry has the new text only after it has read all schemas again.
+struct registry_fixture {
+    registry_fixture() {
         refresh();
         set("old", "false");
         sql.run("UPDATE streamld_schema_rule SET schema = 'true'");
     }
 
-    void refresh() { store.loop.await(book.refresh(store.engine(), in_time())); }
+    void refresh() { store.loop.await(registry.refresh(store.engine(), in_time())); }
 
     void set(const std::string& stream, const std::string& schema) {
-        store.loop.await(book.set(store.engine(), {{stream, false}, schema}, in_time()));
+        store.loop.await(registry.set(store.engine(), {{stream, false}, schema}, in_time()));
     }
 
     [[nodiscard]] std::string schema_for(std::string_view stream) const {
-        const auto held = book.schema_for(stream);
-        return held ? held->rule.schema : "none";
+        const auto schema = registry.schema_for(stream);
+        return schema ? schema->rule.schema : "none";
     }
 
     streamld::tests::temp_dir folder;
     streamld::tests::store_fixture store{"sqlite:" + folder.file("a.db")};
     streamld::tests::plain_sqlite sql{folder.file("a.db")};
-    streamld::schemas::schema_book book;
+    streamld::schemas::schema_registry registry;
 };
 
 } // namespace
 
-BOOST_FIXTURE_TEST_SUITE(schemas_schema_registry, book_fixture)
+BOOST_FIXTURE_TEST_SUITE(schemas_schema_registry, registry_fixture)
 
 BOOST_AUTO_TEST_CASE(local_changes_do_not_read_other_schemas) {
     set("replaced", "true");
     set("replaced", "{}");
     set("removed", "true");
-    store.loop.await(book.remove(store.engine(), {"removed", false}, in_time()));
+    store.loop.await(registry.remove(store.engine(), {"removed", false}, in_time()));
     refresh();
 
     BOOST_TEST(schema_for("replaced") == "{}");
