@@ -7,7 +7,7 @@ from graphlib import TopologicalSorter
 from sources import ROOT, cpp_files, finish
 
 HUB = {"hub", "hub/pattern", "encoding", "metrics", "base", "store"}
-BELOW_API = HUB | {"delivery", "mirror", "retention", "schemas", "schemas/checker", "auth", "net"}
+BELOW_API = HUB | {"delivery", "mirror", "rules", "retention", "schemas", "schemas/checker", "auth", "net"}
 EXCHANGE = BELOW_API | {"api/http", "api/services", "api/exchange"}
 BELOW_HANDLERS = EXCHANGE | {"api/publish", "api/read"}
 HANDLERS = {"api/streams", "api/live", "api/websocket", "api/site", "api/durable"}
@@ -28,11 +28,12 @@ LAYERS = {
     "gateway/hub": {"encoding", "metrics", "base", "store"},
     "gateway/hub/pattern": HUB,
     "gateway/auth": {"base", "store"},
-    "gateway/retention": HUB,
+    "gateway/rules": {"store"},
+    "gateway/retention": HUB | {"rules"},
     "gateway/mirror": HUB | {"http_client"},
     "gateway/delivery": HUB | {"net"},
     "gateway/schemas/checker": {"base", "store"},
-    "gateway/schemas": {"schemas/checker", "retention", "metrics", "base", "store"},
+    "gateway/schemas": {"schemas/checker", "rules", "metrics", "base", "store"},
     "gateway/api/http": BELOW_API,
     "gateway/api/services": BELOW_API | {"api/http"},
     "gateway/api/exchange": EXCHANGE,
