@@ -6,7 +6,7 @@
 #include "retention/agenda.hpp"
 #include "retention/rule_page.hpp"
 #include "retention/rule_registry.hpp"
-#include "retention/rule_table.hpp"
+#include "rules/table.hpp"
 #include "store/engine.hpp"
 
 #include <boost/asio/awaitable.hpp>

@@ -2,7 +2,7 @@
 // The store's rules, a page at a time. Any thread.
 
 #include "retention/rule_registry.hpp"
-#include "retention/rule_table.hpp"
+#include "rules/table.hpp"
 #include "store/engine.hpp"
 
 #include <boost/asio/awaitable.hpp>

@@ -1,4 +1,4 @@
-#include "retention/rule_table.hpp"
+#include "rules/table.hpp"
 
 #include "config/rule_text.hpp"
 
@@ -32,7 +32,7 @@ struct written_rules {
 
 } // namespace
 
-BOOST_FIXTURE_TEST_SUITE(retention_rule_table, written_rules)
+BOOST_FIXTURE_TEST_SUITE(rules_table, written_rules)
 
 BOOST_AUTO_TEST_CASE(the_narrowest_rule_holds_and_of_equals_the_stores) {
     put(source::store, {true}, {"a*?count=1", "ab*?count=2", "abcd*?count=3"});

@@ -1,4 +1,4 @@
-#include "retention/rule_table.hpp"
+#include "rules/table.hpp"
 
 #include <algorithm>
 #include <iterator>
