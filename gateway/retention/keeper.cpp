@@ -110,7 +110,7 @@ void keeper::report() {
     registry_.report({
         .stream_rules = rules.size(false),
         .prefix_rules = rules.size(true),
-        .first_prefix_rules = rules.list(true, labelled_rules_max),
+        .first_prefix_rules = rules.list(std::min(rules.size(true), labelled_rules_max)),
         .failures = failures_,
         .delay_ms = std::max<std::int64_t>(0, now_ - due_.next_at()),
     });

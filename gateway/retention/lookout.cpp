@@ -25,9 +25,8 @@ boost::asio::awaitable<void> lookout::catch_up(std::int64_t now) {
     for (const auto& stream : changed.names)
         if (rules_.rule_for(stream)) due_.add(stream, now_);
     if (!changed.is_incomplete) co_return;
-    for (const bool of_prefixes : {true, false})
-        for (const auto& each : rules_.list(of_prefixes, rules_.size(of_prefixes)))
-            look_at(each.rule.scope);
+    for (const auto& each : rules_.list())
+        look_at(each.rule.scope);
 }
 
 boost::asio::awaitable<void> lookout::refresh_common_rules() {

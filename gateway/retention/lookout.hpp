@@ -4,9 +4,9 @@
 // are read again and again. Calls throw store::error, and lose nothing by it. The keeper's.
 
 #include "retention/agenda.hpp"
+#include "retention/rule.hpp"
 #include "retention/rule_page.hpp"
 #include "retention/rule_registry.hpp"
-#include "rules/table.hpp"
 #include "store/engine.hpp"
 
 #include <boost/asio/awaitable.hpp>
@@ -40,7 +40,7 @@ public:
 
     [[nodiscard]] const rule_table& rules() const noexcept { return rules_; }
 
-    [[nodiscard]] bool has_rules() const { return rules_.size(true) + rules_.size(false) > 0; }
+    [[nodiscard]] bool has_rules() const { return !rules_.is_empty(); }
 
     [[nodiscard]] bool is_scanning() const noexcept { return !scans_.empty(); }
 

@@ -64,8 +64,7 @@ boost::asio::awaitable<rule_table> read_changed_rules(
 
     std::vector<store::retention_rule> proposed;
     if (change.rule) proposed.push_back(*change.rule);
-    const auto& [name, is_prefix] = change.scope;
-    rules.replace(source::store, {is_prefix, name, name + '\0'}, proposed);
+    rules.replace(source::store, scope_range::only(change.scope), proposed);
     co_return rules;
 }
 

@@ -1,6 +1,7 @@
 #pragma once
-// A rule with where it comes from, and the names of its limits. Values; any thread.
+// The table of retention rules, and the names of a rule's fields. Values; any thread.
 
+#include "rules/table.hpp"
 #include "store/retention.hpp"
 
 #include <array>
@@ -10,18 +11,10 @@
 
 namespace streamld::retention {
 
-enum class source : std::uint8_t { store, configuration };
-
-[[nodiscard]] constexpr std::string_view name_of(source from) noexcept {
-    return from == source::store ? "store" : "configuration";
-}
-
-struct sourced_rule {
-    store::retention_rule rule;
-    source from = source::store;
-
-    friend bool operator==(const sourced_rule&, const sourced_rule&) = default;
-};
+using rules::scope_range;
+using rules::source;
+using rule_table = rules::table<store::retention_rule>;
+using sourced_rule = rules::sourced<store::retention_rule>;
 
 enum class unit { events, seconds, bytes, moment };
 

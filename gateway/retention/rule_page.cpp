@@ -31,7 +31,7 @@ read_prefix_rules(store::engine& engine, store::deadline_t deadline) {
 boost::asio::awaitable<rule_page>
 read_own_rule(store::engine& engine, std::string stream, store::deadline_t deadline) {
     rule_page page;
-    page.range = {false, stream, stream + '\0'};
+    page.range = scope_range::only({stream, false});
     page.rules = co_await engine.rules(false, stream, 1, deadline);
     if (!page.rules.empty() && page.rules.front().scope.name != stream) page.rules.clear();
     co_return page;

@@ -1,8 +1,8 @@
 #pragma once
 // The store's rules, a page at a time. Any thread.
 
+#include "retention/rule.hpp"
 #include "retention/rule_registry.hpp"
-#include "rules/table.hpp"
 #include "store/engine.hpp"
 
 #include <boost/asio/awaitable.hpp>
@@ -33,7 +33,7 @@ read_prefix_rules(store::engine& engine, store::deadline_t deadline);
 boost::asio::awaitable<rule_page>
 read_own_rule(store::engine& engine, std::string stream, store::deadline_t deadline);
 
-/// The rule that holds for the stream now, of the store or of the configuration.
+/// Returns the stored or configured rule that currently applies to the stream.
 boost::asio::awaitable<std::optional<sourced_rule>> read_effective_rule(
     store::engine& engine,
     const rule_registry& registry,

@@ -10,7 +10,7 @@ namespace streamld::schemas {
 
 namespace {
 
-/// A check holds up its shard, so its work stays in proportion to what was sent.
+/// Validation blocks the shard, so its work is limited in proportion to the size of the request.
 std::int64_t steps_allowed(const store::append_request& publish) {
     std::int64_t steps = 250'000;
     for (const auto& event : publish.events)
@@ -33,12 +33,12 @@ std::vector<fault> validate_event(
 
 } // namespace
 
-compiled_rule::compiled_rule(store::schema_rule given, retention::source given_by)
-    : rule(std::move(given)), from(given_by) {
+compiled_rule::compiled_rule(store::schema_rule given, rules::source origin)
+    : rule(std::move(given)), from(origin) {
     try {
         validator.emplace(without_byte_order_mark(rule.schema));
-    } catch (const std::invalid_argument& wrong) {
-        compile_error = wrong.what();
+    } catch (const std::invalid_argument& error) {
+        compile_error = error.what();
     }
 }
 

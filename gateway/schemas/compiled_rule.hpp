@@ -1,7 +1,7 @@
 #pragma once
-// A rule with its schema ready for use, and what it finds in a publish. Any thread.
+// A schema rule with its compiled validator, which checks the events of a publish. Any thread.
 
-#include "retention/rule.hpp"
+#include "rules/table.hpp"
 #include "schemas/checker/json_schema.hpp"
 #include "store/engine.hpp"
 
@@ -11,19 +11,19 @@
 namespace streamld::schemas {
 
 struct validation_result {
-    std::size_t events = 0;                           // How many do not fit.
-    std::vector<std::pair<std::size_t, fault>> first; // At most faults_max, by their event's index.
+    std::size_t events = 0;                           // The number of invalid events.
+    std::vector<std::pair<std::size_t, fault>> first; // Event index and error; at most faults_max.
 };
 
 struct compiled_rule {
-    compiled_rule(store::schema_rule given, retention::source given_by);
+    compiled_rule(store::schema_rule given, rules::source origin);
 
-    /// Counts them, too. Where the schema cannot be used, no event fits.
+    /// Adds invalid events to `violations`. Without a validator, only tombstones are valid.
     [[nodiscard]] validation_result check(const store::append_request& publish) const;
 
     store::schema_rule rule;
-    retention::source from;
-    std::optional<json_schema> validator; // SQL can store any text.
+    rules::source from;
+    std::optional<json_schema> validator; // Absent if compilation failed; SQL can store any text.
     std::string compile_error;
     mutable std::atomic<std::uint64_t> violations{0};
 };

@@ -24,21 +24,22 @@ private:
 
 } // namespace
 
-void schema_registry::table::update(scope_key scope, entry changed) {
-    if (const auto old = entries.extract(scope)) *version -= old.mapped().stamp;
-    if (!changed.schema) return;
-    *version += changed.stamp;
-    scope.second = changed.schema->rule.scope.name;
-    entries.emplace(scope, std::move(changed));
+/// Replaces or removes one stored schema, and adjusts the version. The caller holds the lock.
+void schema_registry::update_stored(const store::retention_scope& scope, const entry& found) {
+    const entry* const old = table_.find(rules::source::store, scope.is_prefix, scope.name);
+    if (old != nullptr) *version_ -= old->stamp;
+    *version_ += found.stamp;
+    table_.replace(
+        rules::source::store, rules::scope_range::only(scope), {&found, found.schema ? 1U : 0U}
+    );
 }
 
 /// An unchanged rule is not compiled again, and keeps its count of violations.
-schema_ptr schema_registry::compile(store::schema_rule rule, retention::source from) const {
+schema_ptr schema_registry::compile(store::schema_rule rule, rules::source from) const {
     {
         const std::shared_lock lock{mutex_};
-        const auto& known = (from == retention::source::store ? stored_ : configured_).entries;
-        const auto old = known.find({!rule.scope.is_prefix, rule.scope.name});
-        if (old != known.end() && old->second.schema->rule == rule) return old->second.schema;
+        const entry* const old = table_.find(from, rule.scope.is_prefix, rule.scope.name);
+        if (old != nullptr && old->schema->rule == rule) return old->schema;
     }
     auto schema = std::make_shared<const compiled_rule>(std::move(rule), from);
     const auto& scope = schema->rule.scope;
@@ -52,18 +53,14 @@ schema_ptr schema_registry::compile(store::schema_rule rule, retention::source f
     return schema;
 }
 
-schema_registry::table
-schema_registry::load(store::schema_rules read, retention::source from) const {
+schema_registry::table schema_registry::load(store::schema_rules read, rules::source from) const {
+    std::vector<entry> entries(read.rules.size());
+    read.stamps.resize(entries.size());
+    for (std::size_t i = 0; i < entries.size(); ++i)
+        entries[i] = {compile(std::move(read.rules[i]), from), read.stamps[i]};
     table loaded;
-    loaded.version = read.version;
-    read.stamps.resize(read.rules.size());
-    for (std::size_t i = 0; i < read.rules.size(); ++i) {
-        const auto schema = compile(std::move(read.rules[i]), from);
-        const auto& scope = schema->rule.scope;
-        loaded.entries.emplace(
-            scope_key{!scope.is_prefix, scope.name}, entry{schema, read.stamps[i]}
-        );
-    }
+    for (const bool of_prefixes : {true, false})
+        loaded.replace(from, {of_prefixes}, entries);
     return loaded;
 }
 
@@ -71,9 +68,9 @@ void schema_registry::configure(const std::vector<schema_file>& files) {
     store::schema_rules read;
     for (const auto& file : files)
         read.rules.push_back(file.rule);
-    auto loaded = load(std::move(read), retention::source::configuration);
+    auto loaded = load(std::move(read), rules::source::configuration);
     const std::lock_guard lock{mutex_};
-    std::swap(configured_, loaded);
+    table_.swap(rules::source::configuration, loaded);
     note_change();
 }
 
@@ -82,17 +79,19 @@ schema_registry::refresh(store::engine& engine, store::deadline_t deadline) {
     const auto ticket = ++tickets_;
     const auto known_version = stored_version();
     auto changed = co_await engine.schemas(known_version, deadline);
+    const std::int64_t version = changed ? changed->version : 0;
     table loaded; // Declared before the lock, so that the old table is freed after unlocking.
-    if (changed) loaded = load(std::move(*changed), retention::source::store);
+    if (changed) loaded = load(std::move(*changed), rules::source::store);
 
     const std::lock_guard lock{mutex_};
     if (ticket < full_refresh_ticket_) co_return;
     full_refresh_ticket_ = ticket;
     std::erase_if(scope_refreshes_, [&](const auto& each) { return each.second.ticket < ticket; });
     if (!changed) co_return;
-    std::swap(stored_, loaded);
+    table_.swap(rules::source::store, loaded);
+    version_ = version;
     for (const auto& [scope, newer] : scope_refreshes_)
-        stored_.update(scope, newer.found);
+        update_stored({scope.first, scope.second}, newer.found);
     note_change();
 }
 
@@ -125,48 +124,39 @@ boost::asio::awaitable<void> schema_registry::refresh_scope(
     }
     entry found;
     if (!read->rules.empty())
-        found = {compile(std::move(read->rules.front()), retention::source::store), read->version};
+        found = {compile(std::move(read->rules.front()), rules::source::store), read->version};
 
     const std::lock_guard lock{mutex_};
     if (ticket < full_refresh_ticket_) co_return;
-    scope_refresh& newest = scope_refreshes_[{!scope.is_prefix, scope.name}];
+    scope_refresh& newest = scope_refreshes_[{scope.name, scope.is_prefix}];
     if (ticket < newest.ticket) co_return;
     newest = {ticket, found};
-    stored_.update({!scope.is_prefix, scope.name}, std::move(found));
+    update_stored(scope, found);
     note_change();
 }
 
 std::optional<std::int64_t> schema_registry::stored_version() const {
     const std::shared_lock lock{mutex_};
-    return stored_.version;
+    return version_;
 }
 
 void schema_registry::note_change() {
-    may_have_any_ = !stored_.version || !stored_.entries.empty() || !configured_.entries.empty();
+    may_have_any_ = !version_ || !table_.is_empty();
 }
 
 schema_ptr schema_registry::schema_for(std::string_view stream) const {
     const std::shared_lock lock{mutex_};
-    if (!stored_.version)
+    if (!version_)
         throw store::error(store::errc::unavailable, "the schemas have not been loaded yet");
-    for (scope_key at{true, stream};; at.first = false) {
-        for (const table* const each : {&stored_, &configured_})
-            if (const auto found = each->entries.find(at); found != each->entries.end())
-                return found->second.schema;
-        if (at.second.empty()) return nullptr;
-        if (!at.first) at.second.remove_suffix(1);
-    }
+    auto found = table_.rule_for(stream);
+    return found ? std::move(found->rule.schema) : nullptr;
 }
 
 std::vector<schema_ptr> schema_registry::all() const {
-    std::shared_lock lock{mutex_};
-    auto entries = stored_.entries;
-    entries.insert(configured_.entries.begin(), configured_.entries.end());
-    lock.unlock();
+    const std::shared_lock lock{mutex_};
     std::vector<schema_ptr> list;
-    list.reserve(entries.size());
-    for (const auto& each : entries)
-        list.push_back(each.second.schema);
+    for (auto& each : table_.list())
+        list.push_back(std::move(each.rule.schema));
     return list;
 }
 

@@ -1,8 +1,8 @@
 #pragma once
-// The schemas of the store and of the configuration, and which one applies to a stream: its own,
-// otherwise that of the longest prefix. For the same scope, the store's schema has priority.
-// One per process; any thread.
+// The compiled schemas of the store and of the configuration, cached so that a publish does not
+// have to query the store. One per process; any thread.
 
+#include "rules/table.hpp"
 #include "schemas/compiled_rule.hpp"
 #include "schemas/settings.hpp"
 
@@ -30,47 +30,43 @@ public:
     /// True during set() and remove(). A refresh() would then probably read all schemas.
     [[nodiscard]] bool is_changing() const noexcept { return changes_in_progress_ > 0; }
 
-    /// False while it is known that there are none; then a publish costs no more than this.
+    /// False if there are known to be no schemas. A publish then skips the lookup and its lock.
     [[nodiscard]] bool may_have_any() const noexcept { return may_have_any_; }
 
-    /// Null: none. Throws store::error until the store's have been read once.
+    /// Returns null if no schema applies. Throws store::error until the first refresh succeeds.
     [[nodiscard]] schema_ptr schema_for(std::string_view stream) const;
 
-    /// For each scope the one that holds: prefixes first, in byte order.
+    /// Returns the effective schema of each scope: prefixes first, in byte order.
     [[nodiscard]] std::vector<schema_ptr> all() const;
 
-    /// Events that did not fit, of schemas that are enforced or of those that only count.
+    /// The number of invalid events under schemas in mode `enforce`, or in mode `count`.
     [[nodiscard]] std::atomic<std::uint64_t>& violations(bool of_enforced) noexcept {
         return of_enforced ? rejected_ : counted_;
     }
 
 private:
-    /// Whether the scope is a single stream, and its name, which is a view into the schema's rule.
-    using scope_key = std::pair<bool, std::string_view>;
-
     struct entry {
-        schema_ptr schema; // Null if the schema was removed.
-        std::int64_t stamp = 0;
+        schema_ptr schema;
+        std::int64_t stamp = 0; // See store::schema_rules.
+
+        [[nodiscard]] const store::retention_scope& scope() const { return schema->rule.scope; }
+
+        friend bool operator==(const entry&, const entry&) = default;
     };
 
-    struct table {
-        /// Replaces or removes one entry, and adjusts the version by the difference of the stamps.
-        void update(scope_key scope, entry changed);
-
-        std::optional<std::int64_t> version; // Absent until the store has been read.
-        std::map<scope_key, entry> entries;
-    };
+    using table = rules::table<entry>;
 
     struct scope_refresh {
         std::uint64_t ticket = 0;
-        entry found;
+        entry found; // Without a schema if it was removed.
     };
 
     boost::asio::awaitable<void>
     refresh_scope(store::engine& engine, store::retention_scope scope, store::deadline_t deadline);
-    [[nodiscard]] table load(store::schema_rules read, retention::source from) const;
-    [[nodiscard]] schema_ptr compile(store::schema_rule rule, retention::source from) const;
+    [[nodiscard]] table load(store::schema_rules read, rules::source from) const;
+    [[nodiscard]] schema_ptr compile(store::schema_rule rule, rules::source from) const;
     [[nodiscard]] std::optional<std::int64_t> stored_version() const;
+    void update_stored(const store::retention_scope& scope, const entry& found);
     void note_change();
 
     std::atomic<bool> may_have_any_{true};
@@ -82,9 +78,9 @@ private:
     std::atomic<std::uint64_t> tickets_{0};
     mutable std::shared_mutex mutex_;       // Guards the members below.
     std::uint64_t full_refresh_ticket_ = 0; // Of the last refresh() that was applied.
-    std::map<std::pair<bool, std::string>, scope_refresh> scope_refreshes_; // With higher tickets.
-    table stored_;
-    table configured_;
+    std::map<std::pair<std::string, bool>, scope_refresh> scope_refreshes_; // With higher tickets.
+    std::optional<std::int64_t> version_; // Absent until the store has been read.
+    table table_;
 };
 
 } // namespace streamld::schemas

@@ -45,7 +45,7 @@ boost::asio::awaitable<void> collect_rules(
         retention::rule_table rules;
         rules.replace(retention::source::store, page.range, page.rules);
         rules.replace(retention::source::configuration, page.range, configured->rules);
-        for (auto& each : rules.list(of_prefixes, rules.size(of_prefixes))) {
+        for (auto& each : rules.list()) {
             const auto& scope = each.rule.scope;
             if (is_within(scope.name) && place_in_list(scope) > to.after &&
                 may_change(request.rights, scope))

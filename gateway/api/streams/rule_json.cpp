@@ -106,7 +106,7 @@ void append_rule(
     const auto removed = registry.removed_by(which);
     std::string sums;
     json_object(sums).number("events", removed.events).number("streams", removed.streams).close();
-    object.text("source", retention::name_of(which.from)).raw("removed", sums).close();
+    object.text("source", rules::name_of(which.from)).raw("removed", sums).close();
 }
 
 } // namespace streamld::api

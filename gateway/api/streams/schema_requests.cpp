@@ -29,7 +29,7 @@ void append_schema(std::string& out, const schemas::compiled_rule& schema) {
     json_object object(out);
     object.text(scope_member(schema.rule.scope), schema.rule.scope.name)
         .text("mode", schema.rule.is_enforced ? "enforce" : "count")
-        .text("source", retention::name_of(schema.from))
+        .text("source", rules::name_of(schema.from))
         .number("misfits", static_cast<std::int64_t>(schema.violations));
     if (schema.validator)
         object.raw("schema", without_byte_order_mark(schema.rule.schema));
@@ -60,7 +60,7 @@ answer_t set_schema(exchange& request) {
     refuse_conditions(request.request());
     co_await read_body(request, store::schema_bytes_max);
     rule.schema = without_byte_order_mark(request.http->body());
-    const schemas::compiled_rule tried(rule, retention::source::store);
+    const schemas::compiled_rule tried(rule, rules::source::store);
     if (!tried.validator)
         throw problem(kind::invalid_payload, "the schema cannot be used: " + tried.compile_error);
     co_await request.shared.schema_rules.set(

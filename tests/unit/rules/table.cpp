@@ -4,8 +4,8 @@
 
 #include <boost/test/unit_test.hpp>
 
-using streamld::retention::scope_range;
-using streamld::retention::source;
+using streamld::rules::scope_range;
+using streamld::rules::source;
 
 namespace {
 
@@ -27,7 +27,7 @@ struct written_rules {
         return found ? streamld::app::rule_text(found->rule) : "";
     }
 
-    streamld::retention::rule_table table;
+    streamld::rules::table<streamld::store::retention_rule> table;
 };
 
 } // namespace
@@ -57,6 +57,31 @@ BOOST_AUTO_TEST_CASE(a_page_replaces_its_own_range_alone) {
 
     BOOST_TEST(changes == "-b+c+e-f");
     BOOST_TEST(table.size(false) == 5U);
+}
+
+BOOST_AUTO_TEST_CASE(the_list_merges_both_sources_and_starts_with_the_prefixes) {
+    put(source::store, {true}, {"c*?count=1", "e*?count=2"});
+    put(source::configuration, {true}, {"b*?count=3", "c*?count=4", "d*?count=5", "f*?count=6"});
+    put(source::store, {false}, {"a?count=7"});
+
+    const std::string expected = "315267";
+    for (std::size_t limit = 0; limit <= expected.size() + 1; ++limit) {
+        std::string counts;
+        for (const auto& each : table.list(limit))
+            counts += std::to_string(each.rule.count.value());
+        BOOST_TEST(counts == expected.substr(0, limit));
+    }
+}
+
+BOOST_AUTO_TEST_CASE(a_swap_keeps_the_rules_of_the_other_source) {
+    put(source::store, {true}, {"a*?count=1"});
+    put(source::store, {false}, {"a?count=2"});
+    put(source::configuration, {true}, {"a*?count=3"});
+
+    decltype(table) empty;
+    table.swap(source::store, empty);
+
+    BOOST_TEST(rule_for("a") == "a*?count=3");
 }
 
 BOOST_AUTO_TEST_SUITE_END()
