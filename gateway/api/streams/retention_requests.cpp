@@ -1,9 +1,10 @@
-// GET /retention
+// /streams/{s}/retention and /retention. These requests read the rules directly from the store.
 
 #include "api/exchange/answers.hpp"
+#include "api/exchange/conditions.hpp"
 #include "api/exchange/handlers.hpp"
-#include "api/http/problem.hpp"
 #include "api/streams/rule_json.hpp"
+#include "api/streams/rule_preview.hpp"
 #include "api/streams/rule_requests.hpp"
 #include "auth/covered_names.hpp"
 #include "auth/policy.hpp"
@@ -17,39 +18,33 @@ namespace streamld::api {
 
 namespace {
 
-struct rule_listing : scope_listing {
-    std::vector<retention::sourced_rule> found;
+constexpr std::size_t rule_bytes_max = 4096;
 
-    [[nodiscard]] bool has_more() const noexcept { return found.size() > limit; }
-};
-
-/// Where the rules are that the token may change, so that it does not read through all others.
+/// Returns the names that the token may administer, so that a list can skip all other rules.
 std::vector<auth::name_range> administered_names(const access& rights) {
     if (!rights.allowed()) return {{"", true}};
     return auth::covered_names(rights.allowed()->patterns(&auth::permissions::publish), "", "");
 }
 
-boost::asio::awaitable<void> collect_rules(
-    exchange& request, bool of_prefixes, const auth::name_range& names, rule_listing& to
-) {
+boost::asio::awaitable<void>
+collect_rules(exchange& request, bool of_prefixes, const auth::name_range& names, rule_list& list) {
     const auto is_within = [&names](const std::string& name) {
         return names.is_prefix ? name.starts_with(names.text) : name == names.text;
     };
     const auto deadline = request.deadline();
     const auto configured = request.shared.retention_rules.configured();
     std::optional<std::string> from = names.text;
-    if (of_prefixes == to.from.is_prefix) from = std::max(names.text, to.from.name);
-    while (from && is_within(*from) && !to.has_more()) {
+    if (of_prefixes == list.start().is_prefix) from = std::max(names.text, list.start().name);
+    while (from && is_within(*from) && !list.has_more()) {
         const auto page =
             co_await retention::read_rule_page(request.shared.engine, of_prefixes, *from, deadline);
         retention::rule_table rules;
         rules.replace(retention::source::store, page.range, page.rules);
         rules.replace(retention::source::configuration, page.range, configured->rules);
-        for (auto& each : rules.list()) {
-            const auto& scope = each.rule.scope;
-            if (is_within(scope.name) && place_in_list(scope) > to.after &&
-                may_change(request.rights, scope))
-                to.found.push_back(std::move(each));
+        for (const auto& each : rules.list()) {
+            if (!is_within(each.rule.scope.name)) break;
+            if (auto* const out = list.offer(each.rule.scope))
+                append_rule(*out, each, request.shared.retention_rules);
         }
         from = page.range.before;
     }
@@ -57,28 +52,63 @@ boost::asio::awaitable<void> collect_rules(
 
 } // namespace
 
+answer_t set_rule(exchange& request) {
+    auto scope = settable_scope(request);
+    refuse_conditions(request.request());
+    co_await read_body(request, rule_bytes_max);
+    retention::sourced_rule wanted;
+    wanted.rule = read_rule(std::move(scope), request.http->body());
+    const retention::proposed_change change{wanted.rule.scope, wanted.rule};
+    if (is_rule_preview(request)) co_return co_await preview_rule_change(request, change);
+    // This comes first, because the rule may delete the keyed events at once.
+    const std::string warnings = co_await rule_warnings(request, change);
+    store::retention_rule to_store = wanted.rule;
+    co_await request.shared.engine.set_rule(std::move(to_store), request.deadline());
+
+    auto response = json_answer(200);
+    append_rule(response.body, wanted, request.shared.retention_rules, warnings);
+    co_return response;
+}
+
+answer_t remove_rule(exchange& request) {
+    auto scope = granted_scope(request);
+    refuse_conditions(request.request());
+    if (is_rule_preview(request)) {
+        retention::proposed_change change{std::move(scope), std::nullopt};
+        co_return co_await preview_rule_change(request, std::move(change));
+    }
+    co_await request.shared.engine.remove_rule(std::move(scope), request.deadline());
+    co_return net::response(204);
+}
+
+answer_t get_rule(exchange& request) {
+    const auto& stream = request.names[0];
+    const auto effective = co_await retention::read_effective_rule(
+        request.shared.engine, request.shared.retention_rules, stream, request.deadline()
+    );
+
+    auto response = json_answer(200);
+    if (!effective) {
+        json_object(response.body).text("stream", stream).close();
+        co_return response;
+    }
+    // The warnings concern only this stream, even if the rule is for a prefix.
+    retention::proposed_change as_own_rule{{stream, false}, effective->rule};
+    as_own_rule.rule->scope = as_own_rule.scope;
+    const std::string warnings = co_await rule_warnings(request, as_own_rule);
+    append_rule(response.body, *effective, request.shared.retention_rules, warnings);
+    co_return response;
+}
+
 answer_t list_rules(exchange& request) {
-    rule_listing list{read_listing(request.query), {}};
+    rule_list list(request);
     const auto ranges = administered_names(request.rights);
     for (const auto& names : ranges)
-        if (list.from.is_prefix && names.is_prefix)
+        if (list.start().is_prefix && names.is_prefix)
             co_await collect_rules(request, true, names, list);
     for (const auto& names : ranges)
         co_await collect_rules(request, false, names, list);
-    const bool has_more = list.has_more();
-    if (has_more) list.found.resize(list.limit);
-
-    std::string rules = "[";
-    for (const auto& each : list.found) {
-        if (rules.size() > 1) rules += ',';
-        append_rule(rules, each, request.shared.retention_rules);
-    }
-    auto answer = json_answer(200);
-    json_object body(answer.body);
-    body.raw("rules", rules + ']');
-    if (has_more) body.text("next", place_in_list(list.found.back().rule.scope));
-    body.close();
-    co_return answer;
+    co_return list.to_response();
 }
 
 } // namespace streamld::api

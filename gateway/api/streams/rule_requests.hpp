@@ -1,29 +1,52 @@
 #pragma once
-// Which streams a request about rules of retention or about schemas means, and whether it may.
-// On the session's shard; throws problem.
+// The request handling that retention rules and schemas share: the scope of a request, its
+// authorization, and paged lists. Runs on the session's shard. Invalid requests throw problem.
 
 #include "api/exchange/exchange.hpp"
+#include "store/retention.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
 
 namespace streamld::api {
 
-/// Admission has judged the right to a stream, but not that to a prefix.
+/// Returns the stream in the path, which admission has authorized, or authorizes `?prefix=`.
 [[nodiscard]] store::retention_scope granted_scope(const exchange& request);
-/// The same, for a new rule.
+/// Like granted_scope(), but also rejects a prefix that looks like a pattern.
 [[nodiscard]] store::retention_scope settable_scope(const exchange& request);
-[[nodiscard]] bool may_change(const access& rights, const store::retention_scope& scope);
 
-/// "stream" or "prefix".
+/// Returns the JSON member that names the scope: "stream" or "prefix".
 [[nodiscard]] std::string_view scope_member(const store::retention_scope& scope) noexcept;
 
-/// Lists are in the byte order of these: prefixes first.
-[[nodiscard]] std::string place_in_list(const store::retention_scope& scope);
+/// Builds the page of a rule list that `after` and `limit` select. Rules must be offered in the
+/// order of rules::table::list().
+class rule_list {
+public:
+    /// The page also ends when its size reaches `bytes_max`.
+    explicit rule_list(const exchange& request, std::size_t bytes_max = SIZE_MAX);
 
-struct scope_listing {
-    std::string after;                     // A place in the list; empty before the first.
-    store::retention_scope from{"", true}; // The same as a scope.
-    std::size_t limit = 0;
+    /// Returns the buffer to which the caller must append the rule's JSON. Returns null if the rule
+    /// belongs to another page or the token may not administer it.
+    [[nodiscard]] std::string* offer(const store::retention_scope& scope);
+
+    /// Rules before this scope need not be offered.
+    [[nodiscard]] const store::retention_scope& start() const noexcept { return start_; }
+
+    /// True if a rule of the next page has been offered, so that the caller can stop.
+    [[nodiscard]] bool has_more() const noexcept { return has_more_; }
+
+    [[nodiscard]] net::response to_response() const;
+
+private:
+    const access& rights_;
+    std::size_t rules_left_;
+    std::size_t bytes_max_;
+    store::retention_scope start_{"", true};
+    std::string cursor_; // Identifies the last rule that was listed; initially `after`.
+    std::string json_;
+    bool has_more_ = false;
 };
-
-[[nodiscard]] scope_listing read_listing(const parameters& query);
 
 } // namespace streamld::api

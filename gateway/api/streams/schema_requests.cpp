@@ -60,16 +60,18 @@ answer_t set_schema(exchange& request) {
     refuse_conditions(request.request());
     co_await read_body(request, store::schema_bytes_max);
     rule.schema = without_byte_order_mark(request.http->body());
-    const schemas::compiled_rule tried(rule, rules::source::store);
-    if (!tried.validator)
-        throw problem(kind::invalid_payload, "the schema cannot be used: " + tried.compile_error);
+    const schemas::compiled_rule compiled(rule, rules::source::store);
+    if (!compiled.validator)
+        throw problem(
+            kind::invalid_payload, "the schema cannot be used: " + compiled.compile_error
+        );
     co_await request.shared.schema_rules.set(
         request.shared.engine, std::move(rule), request.deadline()
     );
 
-    auto answer = json_answer(200);
-    append_schema(answer.body, tried);
-    co_return answer;
+    auto response = json_answer(200);
+    append_schema(response.body, compiled);
+    co_return response;
 }
 
 answer_t remove_schema(exchange& request) {
@@ -81,35 +83,20 @@ answer_t remove_schema(exchange& request) {
 
 answer_t get_schema(exchange& request) {
     co_await refresh_schemas(request);
-    auto answer = json_answer(200);
+    auto response = json_answer(200);
     if (const auto schema = request.shared.schema_rules.schema_for(request.names[0]))
-        append_schema(answer.body, *schema);
+        append_schema(response.body, *schema);
     else
-        json_object(answer.body).text("stream", request.names[0]).close();
-    co_return answer;
+        json_object(response.body).text("stream", request.names[0]).close();
+    co_return response;
 }
 
 answer_t list_schemas(exchange& request) {
-    auto list = read_listing(request.query);
+    rule_list list(request, schema_page_bytes);
     co_await refresh_schemas(request);
-    std::string page;
-    bool has_more = false;
-    for (const auto& schema : request.shared.schema_rules.all()) {
-        const auto& scope = schema->rule.scope;
-        if (place_in_list(scope) <= list.after || !may_change(request.rights, scope)) continue;
-        has_more = list.limit == 0 || page.size() >= schema_page_bytes;
-        if (has_more) break;
-        if (!page.empty()) page += ',';
-        append_schema(page, *schema);
-        list.after = place_in_list(scope);
-        --list.limit;
-    }
-    auto answer = json_answer(200);
-    json_object body(answer.body);
-    body.raw("rules", '[' + page + ']');
-    if (has_more) body.text("next", list.after);
-    body.close();
-    co_return answer;
+    for (const auto& schema : request.shared.schema_rules.all())
+        if (auto* const out = list.offer(schema->rule.scope)) append_schema(*out, *schema);
+    co_return list.to_response();
 }
 
 } // namespace streamld::api
