@@ -4,41 +4,56 @@
 
 namespace streamld {
 
-namespace {
+publisher::slot::slot(publisher& owner) noexcept
+    : owner_(owner), number_(owner.waiting_.now.fetch_add(1, std::memory_order_relaxed) + 1) {}
 
-/// Among those that wait, until it ends.
-struct place_in_line {
-    explicit place_in_line(std::atomic<std::size_t>& line) noexcept
-        : waiting(line), number(line.fetch_add(1, std::memory_order_relaxed) + 1) {}
+publisher::slot::~slot() {
+    owner_.waiting_.now.fetch_sub(1, std::memory_order_relaxed);
+}
 
-    place_in_line(const place_in_line&) = delete;
-    place_in_line& operator=(const place_in_line&) = delete;
+bool publisher::slot::exceeds_limit() const noexcept {
+    return number_ > owner_.waiting_.most.load(std::memory_order_relaxed);
+}
 
-    ~place_in_line() { waiting.fetch_sub(1, std::memory_order_relaxed); }
-
-    std::atomic<std::size_t>& waiting;
-    const std::size_t number;
-};
-
-} // namespace
+void publisher::slot::record(bool is_accepted) const {
+    if (is_accepted)
+        owner_.probes_.publish_took(std::chrono::steady_clock::now() - began_);
+    else
+        owner_.probes_.publish_refused();
+}
 
 boost::asio::awaitable<store::append_outcome> publisher::publish(store::append_request request) {
     if (is_draining_) throw store::error{store::errc::closed, "the gateway is shutting down"};
-    const auto began = std::chrono::steady_clock::now();
     const std::size_t events = request.events.size();
-    const place_in_line place{waiting_.now};
+    const slot waiting(*this);
     try {
-        if (place.number > waiting_.most.load(std::memory_order_relaxed))
+        if (waiting.exceeds_limit())
             throw store::error{store::errc::busy, "too many publishes are waiting"};
-        const store::append_outcome outcome =
-            co_await engine_.append(std::move(request), began + publish_timeout_);
+        // A call of append() would cost each publish another coroutine frame.
+        const auto outcome = co_await engine_.append(std::move(request), waiting.deadline());
         if (!outcome.replayed) probes_.published(events);
-        probes_.publish_took(std::chrono::steady_clock::now() - began);
+        waiting.record(true);
         co_return outcome;
     } catch (const store::error&) {
-        probes_.publish_refused();
+        waiting.record(false);
         throw;
     }
+}
+
+boost::asio::awaitable<store::append_outcome>
+publisher::append(store::append_request request, store::deadline_t deadline) {
+    const std::size_t events = request.events.size();
+    const auto outcome = co_await engine_.append(std::move(request), deadline);
+    if (!outcome.replayed) probes_.published(events);
+    co_return outcome;
+}
+
+boost::asio::awaitable<store::stream_info>
+publisher::amend(store::amend_request request, store::deadline_t deadline) {
+    const std::size_t events = request.append.events.size();
+    auto info = co_await engine_.amend(std::move(request), deadline);
+    probes_.published(events);
+    co_return info;
 }
 
 } // namespace streamld

@@ -1,6 +1,7 @@
 #pragma once
-// A shard's door for publishes: counted, timed, shut while the gateway drains. The engine's writer
-// makes many of them one commit. Single thread.
+// Writes the events of all publishing protocols to the store. It applies --max-waiting-publishes
+// and maintains the publish metrics. The engine groups concurrent writes into one commit. One per
+// shard; only the shard's thread can use it.
 
 #include "metrics/probes.hpp"
 #include "store/engine.hpp"
@@ -13,7 +14,7 @@
 
 namespace streamld {
 
-/// How many publishes of all shards wait for their commit, and may.
+/// The number of publishes that wait for their commit on all shards, and its limit.
 struct waiting_publishes {
     std::atomic<std::size_t> now{0};
     std::atomic<std::size_t> most{16'384};
@@ -21,6 +22,30 @@ struct waiting_publishes {
 
 class publisher {
 public:
+    /// Counts one request as waiting for as long as the slot exists.
+    class slot {
+    public:
+        explicit slot(publisher& owner) noexcept;
+        slot(const slot&) = delete;
+        slot& operator=(const slot&) = delete;
+        ~slot();
+
+        /// If true, the caller must reject the request with errc::busy.
+        [[nodiscard]] bool exceeds_limit() const noexcept;
+
+        [[nodiscard]] store::deadline_t deadline() const {
+            return began_ + owner_.publish_timeout_;
+        }
+
+        /// Records the latency of an accepted publish, or counts a rejected one.
+        void record(bool is_accepted) const;
+
+    private:
+        publisher& owner_;
+        std::size_t number_;
+        std::chrono::steady_clock::time_point began_ = std::chrono::steady_clock::now();
+    };
+
     publisher(
         store::engine& log,
         probes& counters,
@@ -31,9 +56,16 @@ public:
         : engine_(log), probes_(counters), waiting_(waiting), is_draining_(is_draining),
           publish_timeout_(publish_timeout) {}
 
-    /// Returns once durable. Throws store::error; `closed` while draining, `busy` where too many
-    /// wait.
+    /// Takes a slot, and returns when the events are durable. Throws store::error, including
+    /// `closed` during shutdown and `busy` if too many publishes are waiting.
     boost::asio::awaitable<store::append_outcome> publish(store::append_request request);
+
+    /// These store and count events without taking a slot. Durable Streams combines requests into
+    /// one write and retries it, so its requests hold their own slots. They throw store::error.
+    boost::asio::awaitable<store::append_outcome>
+    append(store::append_request request, store::deadline_t deadline);
+    boost::asio::awaitable<store::stream_info>
+    amend(store::amend_request request, store::deadline_t deadline);
 
 private:
     store::engine& engine_;

@@ -24,38 +24,38 @@ void wake(const waiting_ptr& one) {
 
 bool append_queues::join(const std::string& stream, waiting_ptr one) {
     const std::lock_guard lock(mutex_);
-    auto& line = lines_[stream];
-    line.push_back(std::move(one));
-    return line.size() == 1;
+    auto& queue = queues_[stream];
+    queue.push_back(std::move(one));
+    return queue.size() == 1;
 }
 
 std::vector<waiting_ptr> append_queues::take(const std::string& stream) {
     const std::lock_guard lock(mutex_);
-    auto& line = lines_.at(stream);
+    auto& queue = queues_.at(stream);
     std::vector<waiting_ptr> taken;
     std::size_t events = 0;
     std::size_t bytes = 0;
-    for (const auto& one : line) {
+    for (const auto& one : queue) {
         events += one->order.append.events.size();
         bytes += one->payload_bytes;
         if (!taken.empty() && (events > commit_events_max || bytes > commit_bytes_max)) break;
         taken.push_back(one);
     }
-    line.erase(line.begin() + 1, line.begin() + std::ssize(taken));
+    queue.erase(queue.begin() + 1, queue.begin() + std::ssize(taken));
     return taken;
 }
 
 void append_queues::leave(const std::string& stream, const waiting_ptr& one) {
     const std::lock_guard lock(mutex_);
-    const auto found = lines_.find(stream);
-    if (found == lines_.end()) return;
-    auto& line = found->second;
-    const bool was_first = line.front() == one;
-    std::erase(line, one);
-    if (line.empty())
-        lines_.erase(found);
+    const auto found = queues_.find(stream);
+    if (found == queues_.end()) return;
+    auto& queue = found->second;
+    const bool was_first = queue.front() == one;
+    std::erase(queue, one);
+    if (queue.empty())
+        queues_.erase(found);
     else if (was_first)
-        wake(line.front());
+        wake(queue.front());
 }
 
 } // namespace streamld::api::durable

@@ -1,7 +1,7 @@
 #pragma once
-// For each stream the appends that wait, of all shards. An append is judged by the stream's state,
-// and stored only if that is still the same; side by side they would undo each other's work. So the
-// first of a line judges and stores all that wait behind it, in one commit. Any thread; outlives
+// The waiting appends of all shards, in one queue per stream. An append is stored only if the
+// stream has not changed since it was checked, so concurrent appends would force each other to
+// retry. Instead, the first in a queue stores the others with its own commit. Any thread; outlives
 // the shards.
 
 #include <cstddef>
@@ -19,19 +19,19 @@ using waiting_ptr = std::shared_ptr<waiting_append>;
 
 class append_queues {
 public:
-    /// True: it is the first. Else it is woken once it is the first, or has been served.
+    /// Returns true if the append is first. Otherwise it is woken when it is first or finished.
     [[nodiscard]] bool join(const std::string& stream, waiting_ptr one);
 
-    /// For the first: itself and as many as fit into a commit. Those leave the line, and the first
-    /// has to wake them.
+    /// Returns the first append and as many others as fit into a commit. The others leave the
+    /// queue, and the caller must wake them.
     [[nodiscard]] std::vector<waiting_ptr> take(const std::string& stream);
 
-    /// Also for one that was taken.
+    /// Does nothing if take() has already removed the append.
     void leave(const std::string& stream, const waiting_ptr& one);
 
 private:
     std::mutex mutex_;
-    std::map<std::string, std::deque<waiting_ptr>> lines_; // None is empty.
+    std::map<std::string, std::deque<waiting_ptr>> queues_; // None is empty.
 };
 
 } // namespace streamld::api::durable

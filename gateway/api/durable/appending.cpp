@@ -1,9 +1,11 @@
 #include "api/durable/appending.hpp"
 
 #include "api/durable/waiting_append.hpp"
+#include "hub/publisher.hpp"
 
 #include <boost/asio/this_coro.hpp>
 
+#include <chrono>
 #include <exception>
 #include <set>
 #include <utility>
@@ -12,26 +14,24 @@ namespace streamld::api::durable {
 
 namespace {
 
-/// In its line, and among the publishes that wait, for as long as it lives.
-class line_place {
+/// Keeps an append in its stream's queue for as long as the entry exists.
+class queue_entry {
 public:
-    line_place(exchange& request, waiting_ptr one)
+    queue_entry(exchange& request, waiting_ptr one)
         : request_(request), one_(std::move(one)), bell_(request.shard.turn) {
         one_->bell = &bell_;
         if (request_.shared.appends.join(request_.names[0], one_)) bell_.notify();
-        ++request_.shared.limits.waiting.now;
     }
 
-    line_place(const line_place&) = delete;
-    line_place& operator=(const line_place&) = delete;
+    queue_entry(const queue_entry&) = delete;
+    queue_entry& operator=(const queue_entry&) = delete;
 
-    ~line_place() {
-        --request_.shared.limits.waiting.now;
+    ~queue_entry() {
         one_->bell = nullptr;
         request_.shared.appends.leave(request_.names[0], one_);
     }
 
-    /// Until it is the first or has its answer. The deadlines of those before it bound this.
+    /// Waits until the append is first or has a response. Earlier deadlines bound the wait.
     boost::asio::awaitable<void> wait() { return bell_.wait(); }
 
 private:
@@ -40,7 +40,7 @@ private:
     wakeup bell_;
 };
 
-net::response store_refusal(store::errc why) {
+net::response store_error_response(store::errc why) {
     return problem(store::error(why)).to_response();
 }
 
@@ -51,28 +51,16 @@ std::vector<std::string> attributes_named_by(const std::vector<waiting_ptr>& gro
     return {names.begin(), names.end()};
 }
 
-/// Returns the new head. A plain publish shares its commit with those of other streams. It knows
-/// no epoch, but an expected head above 0 keeps it from making a deleted stream again.
-boost::asio::awaitable<store::offset_t>
-store_change(shard_services& shard, store::amend_request change, store::deadline_t deadline) {
-    const auto events = change.append.events.size();
-    store::offset_t head = 0;
-    if (change.attributes.empty() && !change.rule && change.append.expected_head > 0) {
-        const auto outcome =
-            co_await shard.shared.engine.append(std::move(change.append), deadline);
-        head = outcome.last;
-    } else {
-        const auto info = co_await shard.shared.engine.amend(std::move(change), deadline);
-        head = info.bounds.head;
-    }
-    shard.counters.published(events);
-    co_return head;
+/// A plain append is faster, because it shares its commit with other streams. It cannot check the
+/// epoch, but an expected head above 0 prevents it from recreating a deleted stream.
+bool is_plain_append(const store::amend_request& change) {
+    return change.attributes.empty() && !change.rule && change.append.expected_head > 0;
 }
 
-/// Writers outside the line (other gateways, the other rooms, SQL) may come between the look and
-/// the commit. Nothing is stored then, and all is judged again.
+/// Another gateway, protocol or SQL client can write between the lookup and the commit. The commit
+/// then stores nothing, and the group is checked again.
 boost::asio::awaitable<std::vector<net::response>>
-judge_and_store(exchange& request, const std::vector<waiting_ptr>& group) {
+check_and_store(exchange& request, const std::vector<waiting_ptr>& group) {
     bool was_overtaken = false;
     for (const auto deadline = request.deadline();; require_time_left(deadline)) {
         const auto state = co_await look_up(request, attributes_named_by(group));
@@ -86,51 +74,60 @@ judge_and_store(exchange& request, const std::vector<waiting_ptr>& group) {
         auto change = plan.take_change();
         if (takes_any_head) change.append.expected_head.reset();
         try {
-            const auto head = co_await store_change(request.shard, std::move(change), deadline);
-            co_return plan.take_answers(head);
-        } catch (const store::error& fault) {
-            was_overtaken = fault.which() == store::errc::precondition ||
-                            fault.which() == store::errc::stream_closed;
+            auto& writer = request.shard.publisher;
+            if (is_plain_append(change)) {
+                const auto outcome = co_await writer.append(std::move(change.append), deadline);
+                co_return plan.take_answers(outcome.last);
+            }
+            const auto info = co_await writer.amend(std::move(change), deadline);
+            co_return plan.take_answers(info.bounds.head);
+        } catch (const store::error& error) {
+            was_overtaken = error.which() == store::errc::precondition ||
+                            error.which() == store::errc::stream_closed;
             if (!was_overtaken) throw;
         }
     }
 }
 
-/// Whatever happens to the first, each of those that it has taken gets an answer.
-boost::asio::awaitable<void> serve_line(exchange& request) {
+/// Stores the appends at the front of the queue. Each gets a response, even after an exception.
+boost::asio::awaitable<void> commit_group(exchange& request) {
     const auto group = request.shared.appends.take(request.names[0]);
-    std::vector<net::response> answers;
-    std::exception_ptr own_fault;
+    std::vector<net::response> responses;
+    std::exception_ptr unexpected;
     try {
-        answers = co_await judge_and_store(request, group);
-    } catch (const store::error& fault) {
-        answers.assign(group.size(), problem(fault).to_response());
+        responses = co_await check_and_store(request, group);
+    } catch (const store::error& error) {
+        responses.assign(group.size(), problem(error).to_response());
     } catch (...) {
-        own_fault = std::current_exception();
-        answers.assign(group.size(), store_refusal(store::errc::unavailable));
+        unexpected = std::current_exception();
+        responses.assign(group.size(), store_error_response(store::errc::unavailable));
     }
     for (std::size_t i = 0; i < group.size(); ++i) {
-        group[i]->answer = std::move(answers[i]);
+        group[i]->answer = std::move(responses[i]);
         if (i > 0) wake(group[i]);
     }
-    if (own_fault) std::rethrow_exception(own_fault);
+    if (unexpected) std::rethrow_exception(unexpected);
 }
 
 } // namespace
 
 boost::asio::awaitable<net::response> submit_append(exchange& request, append_order order) {
-    const auto& waiting = request.shared.limits.waiting;
-    if (waiting.now >= waiting.most) co_return store_refusal(store::errc::busy);
-    const auto deadline = request.deadline();
+    const publisher::slot slot(request.shard.publisher);
+    // A read that renews the TTL also waits here, but the metrics do not count it as a publish.
+    const bool is_publish = !order.append.events.empty() || order.append.closes;
     const auto own = std::make_shared<waiting_append>();
     own->order = std::move(order);
     for (const auto& event : own->order.append.events)
         own->payload_bytes += event.payload.size();
     own->home = co_await boost::asio::this_coro::executor;
-    line_place place(request, own);
-    co_await place.wait();
-    if (!own->answer && std::chrono::steady_clock::now() < deadline) co_await serve_line(request);
-    if (!own->answer) co_return store_refusal(store::errc::busy);
+    if (!slot.exceeds_limit()) {
+        queue_entry entry(request, own);
+        co_await entry.wait();
+        if (!own->answer && std::chrono::steady_clock::now() < slot.deadline())
+            co_await commit_group(request);
+    }
+    if (!own->answer) own->answer = store_error_response(store::errc::busy);
+    if (is_publish) slot.record(own->answer->problem.empty());
     co_return std::move(*own->answer);
 }
 

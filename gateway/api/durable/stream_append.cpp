@@ -5,7 +5,6 @@
 #include "api/http/headers.hpp"
 #include "api/publish/validate_and_publish.hpp"
 
-#include <chrono>
 #include <utility>
 
 namespace streamld::api::durable {
@@ -59,13 +58,8 @@ answer_t post_append(exchange& request) {
         throw problem(kind::invalid_payload, "the body contains nothing to append");
 
     order.refusal = validate_payloads(request.shard, order.append);
-    const auto began = std::chrono::steady_clock::now();
-    auto answer = co_await submit_append(request, std::move(order));
-    if (answer.problem.empty())
-        request.shard.counters.publish_took(std::chrono::steady_clock::now() - began);
-    else
-        request.shard.counters.publish_refused();
-    co_return answer;
+    auto response = co_await submit_append(request, std::move(order));
+    co_return response;
 }
 
 } // namespace streamld::api::durable

@@ -101,8 +101,7 @@ make_stream(exchange& request, const stream_wish& wish, const store::append_requ
         making.rule = holding ? holding->rule : store::retention_rule();
         making.rule->expire_at = wish.ttl ? expiry_after(*wish.ttl) : *wish.expires_at;
     }
-    const auto made = co_await request.shared.engine.amend(std::move(making), request.deadline());
-    request.shard.counters.published(first.events.size());
+    const auto made = co_await request.shard.publisher.amend(std::move(making), request.deadline());
     auto answer = answer_at_head(201, made.bounds);
     answer.set("Content-Type", wish.type.text);
     answer.set("Location", request.host_url().append(request.path()));

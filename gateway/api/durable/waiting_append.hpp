@@ -1,6 +1,7 @@
 #pragma once
-// An append in its line. Its session owns it together with whoever serves it, who may be on another
-// shard: that one reads the order and writes the answer, and the session looks only once woken.
+// An append in its queue. Its session owns it together with whoever serves it, who may be on
+// another shard: that one reads the order and writes the answer, and the session looks only once
+// woken.
 
 #include "api/durable/append_plan.hpp"
 #include "api/durable/append_queues.hpp"
