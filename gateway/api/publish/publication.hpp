@@ -1,6 +1,6 @@
 #pragma once
-// What a publish's head and body mean, before anything is stored (docs/reference/events.md).
-// Pure; any thread. Everything here throws problem.
+// Parses and validates the headers and body of an HTTP publish (docs/reference/events.md). The next
+// step is validate_and_publish.hpp. Pure; any thread. Invalid input throws problem.
 
 #include "api/exchange/conditions.hpp"
 #include "api/http/negotiation.hpp"

@@ -3,6 +3,9 @@
 #include "base/json_string.hpp"
 #include "schemas/schema_registry.hpp"
 
+#include <string>
+#include <utility>
+
 namespace streamld::api {
 
 namespace {
@@ -31,6 +34,24 @@ problem violation_of(
     return problem(kind::schema_violation, detail).with_errors(errors + ']');
 }
 
+/// A retry of a publish that was stored before the schema changed must get its original outcome.
+boost::asio::awaitable<store::append_outcome>
+replay_or_reject(shard_services& shard, store::append_request publish, problem rejection) {
+    if (publish.idempotency_key.empty()) {
+        shard.counters.publish_refused();
+        throw rejection;
+    }
+    // The store detects a retry before it compares heads. With this head, it stores nothing new.
+    publish.expected_head = store::offset_max;
+    try {
+        const auto earlier = co_await shard.publisher.publish(std::move(publish));
+        co_return earlier;
+    } catch (const store::error& error) {
+        if (error.which() != store::errc::precondition) throw;
+    }
+    throw rejection;
+}
+
 } // namespace
 
 std::unique_ptr<problem> validate_payloads(
@@ -47,28 +68,20 @@ std::unique_ptr<problem> validate_payloads(
     if (!schema->rule.is_enforced) return nullptr;
     if (schema->validator)
         return std::make_unique<problem>(violation_of(found, publish, last_lines));
-    // The fault is not the publisher's, who should keep the event.
+    // The client is not at fault, so it gets an error that it can retry.
     return std::make_unique<problem>(
         kind::store_unavailable,
         "the stream's schema cannot be used; ask the operator to replace it"
     );
 }
 
-boost::asio::awaitable<store::append_outcome>
-replay_or_refuse(shard_services& shard, store::append_request& publish, const problem& refusal) {
-    if (publish.idempotency_key.empty()) {
-        shard.counters.publish_refused();
-        throw refusal;
-    }
-    // A store knows a repeat before it compares heads, and no event can follow this head.
-    publish.expected_head = store::offset_max;
-    try {
-        const auto earlier = co_await shard.publisher.publish(std::move(publish));
-        co_return earlier;
-    } catch (const store::error& fault) {
-        if (fault.which() != store::errc::precondition) throw;
-    }
-    throw refusal;
+// This is not a coroutine, so that a valid publish needs only the publisher's frame.
+boost::asio::awaitable<store::append_outcome> validate_and_publish(
+    shard_services& shard, store::append_request&& publish, std::span<const std::size_t> last_lines
+) {
+    if (const auto rejection = validate_payloads(shard, publish, last_lines))
+        return replay_or_reject(shard, std::move(publish), *rejection);
+    return shard.publisher.publish(std::move(publish));
 }
 
 } // namespace streamld::api

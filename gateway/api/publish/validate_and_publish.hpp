@@ -1,23 +1,37 @@
 #pragma once
-// What every way of publishing asks of the stream's JSON Schema. On the session's shard.
+// Validates a publish and passes it to hub/publisher. Runs on the session's shard.
+//
+// A publish is validated in three steps. Its protocol checks syntax and sizes while parsing it:
+// publication.hpp for HTTP, api/websocket/websocket_message.hpp or api/durable/content.hpp. This
+// file applies the stream's JSON Schema. The store then checks the idempotency key, the expected
+// head and that the stream is open, in the transaction that writes the events.
 
-#include "api/exchange/exchange.hpp"
 #include "api/http/problem.hpp"
+#include "api/services/services.hpp"
+#include "store/engine.hpp"
 
+#include <boost/asio/awaitable.hpp>
+
+#include <cstddef>
+#include <memory>
 #include <span>
 
 namespace streamld::api {
 
-/// Null if it may be stored. `last_lines`: see publication. Throws store::error.
+/// Completes when the events are durable. Both the call and the wait can throw problem or
+/// store::error. `last_lines` gives the line numbers for errors in a batch; see publication.
+boost::asio::awaitable<store::append_outcome> validate_and_publish(
+    shard_services& shard,
+    store::append_request&& publish,
+    std::span<const std::size_t> last_lines = {}
+);
+
+/// Returns the schema's rejection, or null if the events may be stored. Durable Streams calls this
+/// directly, because it detects retries itself. Throws store::error.
 [[nodiscard]] std::unique_ptr<problem> validate_payloads(
     shard_services& shard,
     const store::append_request& publish,
     std::span<const std::size_t> last_lines = {}
 );
-
-/// The first answer again, if this publish was stored before the schema came: its sender must not
-/// believe that it was not. Else throws `refusal`, or store::error.
-boost::asio::awaitable<store::append_outcome>
-replay_or_refuse(shard_services& shard, store::append_request& publish, const problem& refusal);
 
 } // namespace streamld::api

@@ -96,11 +96,10 @@ answer_t publish_events(exchange& request) {
     if (!wanted.condition.is_settled())
         wanted.request.expected_head =
             co_await choose_expected_head(request, std::move(wanted.condition));
-    const auto refusal = validate_payloads(request.shard, wanted.request, wanted.last_lines);
     try {
-        auto storing = refusal ? replay_or_refuse(request.shard, wanted.request, *refusal)
-                               : request.shard.publisher.publish(std::move(wanted.request));
-        const auto outcome = co_await std::move(storing);
+        const auto outcome = co_await validate_and_publish(
+            request.shard, std::move(wanted.request), wanted.last_lines
+        );
         co_return published(request.names[0], form, outcome);
     } catch (const store::error& fault) {
         // The delivery is stored already, and an error would only make the sender retry for days.

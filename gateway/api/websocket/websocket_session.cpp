@@ -331,10 +331,7 @@ websocket_session::publish(store::append_request request, std::string ref_json) 
     const bool closes = request.closes;
     std::optional<problem> fault;
     try {
-        const auto refusal = validate_payloads(shard_, request);
-        auto storing = refusal ? replay_or_refuse(shard_, request, *refusal)
-                               : shard_.publisher.publish(std::move(request));
-        const store::append_outcome stored = co_await std::move(storing);
+        const auto stored = co_await validate_and_publish(shard_, std::move(request));
         if (!ref_json.empty()) send(published_answer(stream, stored, closes, ref_json));
     } catch (const problem& refused) {
         fault = refused;
