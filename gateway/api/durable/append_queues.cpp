@@ -1,7 +1,5 @@
 #include "api/durable/append_queues.hpp"
 
-#include "api/durable/waiting_append.hpp"
-
 #include <boost/asio/post.hpp>
 
 #include <utility>

@@ -4,18 +4,35 @@
 // retry. Instead, the first in a queue stores the others with its own commit. Any thread; outlives
 // the shards.
 
+#include "api/durable/append_plan.hpp"
+#include "base/wakeup.hpp"
+
+#include <boost/asio/any_io_executor.hpp>
+
 #include <cstddef>
 #include <deque>
 #include <map>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <vector>
 
 namespace streamld::api::durable {
 
-struct waiting_append;
+/// The session that commits the group, possibly on another shard, reads `order` and writes
+/// `answer`. The waiting session reads `answer` only after it was woken.
+struct waiting_append {
+    append_order order;
+    std::size_t payload_bytes = 0;
+    std::optional<net::response> answer;
+    boost::asio::any_io_executor home;
+    wakeup* bell = nullptr; // Used only on `home`; null after the session has left.
+};
+
 using waiting_ptr = std::shared_ptr<waiting_append>;
+
+void wake(const waiting_ptr& one);
 
 class append_queues {
 public:

@@ -1,6 +1,6 @@
 #include "api/durable/appending.hpp"
 
-#include "api/durable/waiting_append.hpp"
+#include "api/durable/append_queues.hpp"
 #include "hub/publisher.hpp"
 
 #include <boost/asio/this_coro.hpp>
