@@ -249,7 +249,7 @@ streamld_sources(streamld_gateway -O2 gateway base metrics net encoding hub hub/
 streamld_sources(streamld_gateway -O2 gateway/api . http services exchange publish read live websocket)
 streamld_sources(streamld_gateway -O1 gateway api/streams api/durable auth mirror schemas schemas/checker)
 streamld_sources(streamld_gateway -Og gateway config server retention http_client api/site)
-streamld_sources(streamld_gateway -Og gateway/cli . client doctor store)
+streamld_sources(streamld_gateway -Og gateway/cli . common client doctor store)
 streamld_list_bundled_libraries(streamld_gateway)
 streamld_files(streamld_gateway document_files gateway/api/site/documents)
 # What web/build.mjs has made. Without npm there is nothing, and the table is empty.

@@ -3,9 +3,9 @@
 #include "base/nearest_word.hpp"
 #include "base/printable.hpp"
 #include "cli/client/command.hpp"
-#include "cli/command.hpp"
+#include "cli/common/command.hpp"
+#include "cli/common/standard_streams.hpp"
 #include "cli/doctor/doctor.hpp"
-#include "cli/standard_streams.hpp"
 #include "cli/store/command.hpp"
 #include "store/open_store.hpp"
 

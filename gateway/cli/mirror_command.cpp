@@ -1,6 +1,6 @@
 // streamld mirror: `streamld serve` in the words of a mirror.
 
-#include "cli/command.hpp"
+#include "cli/common/command.hpp"
 
 #include <iostream>
 #include <vector>

@@ -1,7 +1,7 @@
 // serve, check and health: the commands that read the settings of a gateway.
 
 #include "auth/credentials.hpp"
-#include "cli/command.hpp"
+#include "cli/common/command.hpp"
 #include "cli/health.hpp"
 #include "config/config.hpp"
 #include "config/help.hpp"

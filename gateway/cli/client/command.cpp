@@ -7,7 +7,7 @@
 #include "cli/client/output.hpp"
 #include "cli/client/private_gateway.hpp"
 #include "cli/client/token.hpp"
-#include "cli/standard_streams.hpp"
+#include "cli/common/standard_streams.hpp"
 
 #include <boost/program_options.hpp>
 

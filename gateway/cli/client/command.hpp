@@ -2,7 +2,7 @@
 // What the commands of daily work have in common: `streamld NAME WORD... [options]`. Each has a
 // file of its own here and talks to a running gateway.
 
-#include "cli/command.hpp"
+#include "cli/common/command.hpp"
 #include "http_client/connection.hpp"
 
 #include <boost/program_options/options_description.hpp>

@@ -2,7 +2,7 @@
 
 #include "base/ascii.hpp"
 #include "base/text_file.hpp"
-#include "cli/stop_signal.hpp"
+#include "cli/common/stop_signal.hpp"
 
 #include <algorithm>
 #include <array>

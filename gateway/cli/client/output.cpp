@@ -1,6 +1,6 @@
 #include "cli/client/output.hpp"
 
-#include "cli/standard_streams.hpp"
+#include "cli/common/standard_streams.hpp"
 
 #include <cstdlib>
 #include <iostream>

@@ -1,6 +1,6 @@
 #pragma once
 // Standard output of commands that print much or go on for long: whole lines, few system calls, and
-// an end when nobody reads any more. It writes through cli/standard_streams.hpp. One thread.
+// an end when nobody reads any more. It writes through cli/common/standard_streams.hpp. One thread.
 
 #include <string>
 #include <string_view>

@@ -4,9 +4,9 @@
 #include "cli/client/answer.hpp"
 #include "cli/client/input_diagnosis.hpp"
 #include "cli/client/line_batches.hpp"
-#include "cli/stop_signal.hpp"
+#include "cli/common/progress_line.hpp"
+#include "cli/common/stop_signal.hpp"
 #include "cli/store/command.hpp"
-#include "cli/store/progress_line.hpp"
 
 #include <charconv>
 #include <iostream>

@@ -1,7 +1,7 @@
 #include "cli/client/retry.hpp"
 
 #include "cli/client/answer.hpp"
-#include "cli/stop_signal.hpp"
+#include "cli/common/stop_signal.hpp"
 
 #include <algorithm>
 #include <iostream>

@@ -5,7 +5,7 @@
 #include "cli/client/event_text.hpp"
 #include "cli/client/output.hpp"
 #include "cli/client/retry.hpp"
-#include "cli/stop_signal.hpp"
+#include "cli/common/stop_signal.hpp"
 #include "http_client/event_stream.hpp"
 #include "store/common/epoch.hpp"
 

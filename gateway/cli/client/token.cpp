@@ -8,7 +8,7 @@
 #include "base/units.hpp"
 #include "cli/client/command.hpp"
 #include "cli/client/grant_words.hpp"
-#include "cli/standard_streams.hpp"
+#include "cli/common/standard_streams.hpp"
 #include "store/common/secret.hpp"
 
 #include <boost/json/object.hpp>

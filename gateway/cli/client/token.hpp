@@ -1,7 +1,7 @@
 #pragma once
 // `streamld token make | sign | explain`. Returns the exit status.
 
-#include "cli/command.hpp"
+#include "cli/common/command.hpp"
 
 #include <string>
 

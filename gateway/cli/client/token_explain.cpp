@@ -5,7 +5,7 @@
 #include "base/utc_time.hpp"
 #include "cli/client/grant_words.hpp"
 #include "cli/client/token.hpp"
-#include "cli/standard_streams.hpp"
+#include "cli/common/standard_streams.hpp"
 #include "config/config.hpp"
 #include "server/key_fetcher.hpp"
 

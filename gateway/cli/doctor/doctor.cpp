@@ -1,9 +1,9 @@
 #include "cli/doctor/doctor.hpp"
 
 #include "cli/arguments.hpp"
+#include "cli/common/standard_streams.hpp"
 #include "cli/doctor/checks.hpp"
 #include "cli/doctor/report.hpp"
-#include "cli/standard_streams.hpp"
 #include "http_client/connection.hpp"
 
 #include <boost/program_options/errors.hpp>

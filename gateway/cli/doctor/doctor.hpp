@@ -2,7 +2,7 @@
 // `streamld doctor URL`: does a gateway work through the proxy before it, and if not, which line
 // mends that?
 
-#include "cli/command.hpp"
+#include "cli/common/command.hpp"
 
 namespace streamld::app {
 

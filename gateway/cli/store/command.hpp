@@ -3,7 +3,7 @@
 // of its own here with its words; the work itself is in store/maintenance.hpp. Exit status 0; 1 for
 // the store; 2 for the words.
 
-#include "cli/command.hpp"
+#include "cli/common/command.hpp"
 
 #include <boost/program_options/options_description.hpp>
 #include <boost/program_options/variables_map.hpp>

@@ -1,6 +1,6 @@
-#include "cli/standard_streams.hpp"
+#include "cli/common/progress_line.hpp"
+#include "cli/common/standard_streams.hpp"
 #include "cli/store/command.hpp"
-#include "cli/store/progress_line.hpp"
 #include "store/maintenance.hpp"
 
 #include <boost/program_options/value_semantic.hpp>

@@ -1,5 +1,5 @@
+#include "cli/common/progress_line.hpp"
 #include "cli/store/command.hpp"
-#include "cli/store/progress_line.hpp"
 #include "store/maintenance.hpp"
 
 #include <boost/program_options/value_semantic.hpp>

@@ -1,6 +1,6 @@
 #include "base/printable.hpp"
+#include "cli/common/progress_line.hpp"
 #include "cli/store/command.hpp"
-#include "cli/store/progress_line.hpp"
 #include "store/maintenance.hpp"
 #include "store/open_store.hpp"
 

@@ -1,11 +1,11 @@
-#include "cli/store/progress_line.hpp"
+#include "cli/common/progress_line.hpp"
 
 #include <boost/test/unit_test.hpp>
 
 using streamld::app::counting_time;
 using namespace std::chrono_literals;
 
-BOOST_AUTO_TEST_SUITE(cli_store_progress_line)
+BOOST_AUTO_TEST_SUITE(cli_common_progress_line)
 
 BOOST_AUTO_TEST_CASE(the_rate_leaves_out_what_comes_before_the_first_piece) {
     counting_time time;

@@ -1,5 +1,5 @@
 #include "cli/arguments.hpp"
-#include "cli/command.hpp"
+#include "cli/common/command.hpp"
 #include "store/open_store.hpp"
 
 #include <boost/program_options.hpp>

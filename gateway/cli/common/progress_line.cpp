@@ -1,7 +1,7 @@
-#include "cli/store/progress_line.hpp"
+#include "cli/common/progress_line.hpp"
 
-#include "cli/standard_streams.hpp"
-#include "cli/stop_signal.hpp"
+#include "cli/common/standard_streams.hpp"
+#include "cli/common/stop_signal.hpp"
 
 #include <algorithm>
 #include <array>

@@ -1,4 +1,4 @@
-#include "cli/stop_signal.hpp"
+#include "cli/common/stop_signal.hpp"
 
 #include <csignal>
 #include <initializer_list>

@@ -1,7 +1,7 @@
-#include "cli/standard_streams.hpp"
+#include "cli/common/standard_streams.hpp"
 
 #include "base/printable.hpp"
-#include "cli/stop_signal.hpp"
+#include "cli/common/stop_signal.hpp"
 
 #include <cerrno>
 #include <cstddef>
