@@ -30,12 +30,12 @@ std::string ask_in_the_clear(const Endpoint& at, std::chrono::milliseconds timeo
 std::string ask_over_tls(const std::string& url, std::chrono::milliseconds timeout) {
     try {
         // Its certificate is for the name that clients know.
-        remote::connection gateway{{.url = url, .is_anyone_trusted = true}};
-        const remote::response answer =
+        http_client::connection gateway{{.url = url, .is_anyone_trusted = true}};
+        const http_client::response answer =
             gateway.send({.path = "/healthz", .connect_timeout = timeout, .silence_max = timeout});
         return answer.status == 200 ? ""
                                     : "the response has status " + std::to_string(answer.status);
-    } catch (const remote::no_answer& fault) {
+    } catch (const http_client::no_answer& fault) {
         return fault.what();
     }
 }

@@ -132,7 +132,7 @@ void check_mirror(const given_values& given, config_result& result) {
     try {
         if (!settings.token_file.empty())
             static_cast<void>(
-                remote::token_in(settings.token_file, place_of(given, "mirror-token-file"))
+                http_client::token_in(settings.token_file, place_of(given, "mirror-token-file"))
             );
     } catch (const std::invalid_argument& fault) {
         result.faults.emplace_back(fault.what());

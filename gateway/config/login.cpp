@@ -21,7 +21,7 @@ std::string read_any_text(const std::string& text, std::string& to) {
 
 std::string key_url_error(const std::string& url) {
     try {
-        static_cast<void>(remote::secure_url(url));
+        static_cast<void>(http_client::secure_url(url));
         return {};
     } catch (const std::invalid_argument& error) {
         return error.what();

@@ -10,7 +10,7 @@ namespace {
 std::string read_upstream(const std::string& text, std::string& to) {
     to = text;
     try {
-        if (!text.empty()) static_cast<void>(upstream_at(text));
+        if (!text.empty()) static_cast<void>(mirror::upstream_at(text));
         return {};
     } catch (const std::invalid_argument& fault) {
         return std::string("must be the URL of a gateway: ") + fault.what();

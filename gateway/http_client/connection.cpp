@@ -12,7 +12,7 @@
 #include <new>
 #include <stdexcept>
 
-namespace streamld::app::remote {
+namespace streamld::http_client {
 
 namespace {
 
@@ -297,4 +297,4 @@ response connection::stream(const request& what, const take_bytes& take) {
     return perform(what, &take);
 }
 
-} // namespace streamld::app::remote
+} // namespace streamld::http_client

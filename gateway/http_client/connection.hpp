@@ -15,7 +15,7 @@
 #include <utility>
 #include <vector>
 
-namespace streamld::app::remote {
+namespace streamld::http_client {
 
 struct request {
     std::string method = "GET";
@@ -107,4 +107,4 @@ private:
     std::unique_ptr<void, void (*)(void*)> curl_; // A CURL*.
 };
 
-} // namespace streamld::app::remote
+} // namespace streamld::http_client

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-namespace streamld::app::remote {
+namespace streamld::http_client {
 
 void event_stream::add(std::string_view bytes) {
     while (!bytes.empty()) {
@@ -37,4 +37,4 @@ void event_stream::add_line(std::string_view line) {
     }
 }
 
-} // namespace streamld::app::remote
+} // namespace streamld::http_client

@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-namespace streamld::app::remote {
+namespace streamld::http_client {
 
 struct stream_message {
     std::string name = "message";
@@ -30,4 +30,4 @@ private:
     bool has_data_ = false;
 };
 
-} // namespace streamld::app::remote
+} // namespace streamld::http_client

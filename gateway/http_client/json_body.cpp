@@ -5,7 +5,7 @@
 
 #include <utility>
 
-namespace streamld::app::remote {
+namespace streamld::http_client {
 
 std::optional<boost::json::object> object_in(const response& answer) {
     boost::system::error_code fault;
@@ -23,4 +23,4 @@ std::string detail_in(const response& answer) {
     return std::string{std::string_view{detail->get_string()}};
 }
 
-} // namespace streamld::app::remote
+} // namespace streamld::http_client

@@ -8,7 +8,7 @@
 #include <optional>
 #include <string>
 
-namespace streamld::app::remote {
+namespace streamld::http_client {
 
 /// Nothing: it is no JSON object.
 [[nodiscard]] std::optional<boost::json::object> object_in(const response& answer);
@@ -16,4 +16,4 @@ namespace streamld::app::remote {
 /// What a problem document (RFC 9457) says to people; empty if it is none.
 [[nodiscard]] std::string detail_in(const response& answer);
 
-} // namespace streamld::app::remote
+} // namespace streamld::http_client

@@ -8,7 +8,7 @@
 #include <memory>
 #include <stdexcept>
 
-namespace streamld::app::remote {
+namespace streamld::http_client {
 
 namespace {
 
@@ -48,4 +48,4 @@ std::string secure_url(const std::string& reference, const std::string& origin) 
     return url_part(url.get(), CURLUPART_URL);
 }
 
-} // namespace streamld::app::remote
+} // namespace streamld::http_client

@@ -4,11 +4,11 @@
 
 #include <string>
 
-namespace streamld::app::remote {
+namespace streamld::http_client {
 
 /// Returns `reference` as an absolute URL. `origin` is the URL whose response contained the
 /// reference, if any; HTTPS never leads to HTTP. Throws std::invalid_argument, whose text continues
 /// a sentence about the URL and does not repeat it.
 [[nodiscard]] std::string secure_url(const std::string& reference, const std::string& origin = {});
 
-} // namespace streamld::app::remote
+} // namespace streamld::http_client

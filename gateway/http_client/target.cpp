@@ -14,7 +14,7 @@
 #include <stdexcept>
 #include <system_error>
 
-namespace streamld::app::remote {
+namespace streamld::http_client {
 
 namespace {
 
@@ -50,10 +50,10 @@ std::string text_option(const boost::program_options::variables_map& options, co
 
 /// Where a gateway with this machine's settings listens: those of the file and the environment.
 target gateway_beside() {
-    const config_result settings = read_settings({});
+    const app::config_result settings = app::read_settings({});
     if (!settings.faults.empty()) throw std::invalid_argument(settings.faults.front());
     const bool is_secure = !settings.value.tls.certificate.empty();
-    target found = target_at(url_of(settings.value.listen.front(), is_secure));
+    target found = target_at(app::url_of(settings.value.listen.front(), is_secure));
     found.is_anyone_trusted = is_secure; // Its certificate is for the name that clients know.
     return found;
 }
@@ -129,4 +129,4 @@ target read_target(const boost::program_options::variables_map& options) {
     return found;
 }
 
-} // namespace streamld::app::remote
+} // namespace streamld::http_client

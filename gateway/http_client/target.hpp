@@ -8,7 +8,7 @@
 #include <string>
 #include <string_view>
 
-namespace streamld::app::remote {
+namespace streamld::http_client {
 
 struct target {
     std::string url = "http://127.0.0.1:8080"; // Without a slash at its end; may have a path.
@@ -40,4 +40,4 @@ extern const std::string_view target_help;
 /// std::invalid_argument.
 [[nodiscard]] target target_at(std::string_view url);
 
-} // namespace streamld::app::remote
+} // namespace streamld::http_client

@@ -5,13 +5,13 @@
 #include "mirror/messages.hpp"
 #include "mirror/settings.hpp"
 
-namespace streamld::app {
+namespace streamld::mirror {
 
 /// A gateway's URL, or that of its WebSocket. Throws std::invalid_argument.
-[[nodiscard]] remote::target upstream_at(std::string url);
+[[nodiscard]] http_client::target upstream_at(std::string url);
 
 /// With the token that the file has now. Throws std::invalid_argument.
-[[nodiscard]] remote::target upstream_of(const mirror::settings& settings);
+[[nodiscard]] http_client::target upstream_of(const mirror::settings& settings);
 
 /// The connection broke or fell silent after it was established.
 struct broken_link : std::runtime_error {
@@ -28,11 +28,11 @@ struct transfer_watch {
 
 /// Throws broken_link or another std::runtime_error with a message for the operator, also if it was
 /// stopped.
-[[nodiscard]] mirror::answer ask_upstream(
-    remote::connection& upstream,
-    const mirror::question& asked,
+[[nodiscard]] answer ask_upstream(
+    http_client::connection& upstream,
+    const question& asked,
     std::chrono::milliseconds timeout,
     const transfer_watch& watch
 );
 
-} // namespace streamld::app
+} // namespace streamld::mirror

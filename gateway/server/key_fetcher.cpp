@@ -20,22 +20,22 @@ constexpr int redirects_max = 3;
 std::string
 next_url(const std::string& reference, const std::string& origin, const std::string& what) {
     try {
-        return remote::secure_url(reference, origin);
+        return http_client::secure_url(reference, origin);
     } catch (const std::invalid_argument& error) {
         throw std::invalid_argument(what + ' ' + error.what());
     }
 }
 
 /// Follows redirects by updating `url`, which therefore also names the source of an error.
-remote::response
+http_client::response
 download(std::string& url, const std::string& ca_file, const std::function<bool()>& is_stopped) {
-    const remote::request request{
+    const http_client::request request{
         .headers = {"Accept: application/json", "User-Agent: streamld/" STREAMLD_VERSION},
         .is_stopped = is_stopped,
         .body_bytes_max = document_bytes_max};
     for (int redirects = 0; redirects <= redirects_max; ++redirects) {
-        remote::response response =
-            remote::connection({.url = url, .ca_file = ca_file}).send(request);
+        http_client::response response =
+            http_client::connection({.url = url, .ca_file = ca_file}).send(request);
         if (response.body.size() > document_bytes_max)
             throw std::runtime_error("the response is larger than 1 MiB");
         if (!response.is_whole) throw std::runtime_error("no complete response within 10 seconds");
@@ -64,7 +64,7 @@ key_fetcher::result key_fetcher::fetch(const std::stop_token& stop) {
             rediscover_at_ = clock::now() + discovery_lifetime;
         }
         if (location.is_issuer) url = jwks_url_;
-        const remote::response response = download(url, location.ca_file, is_stopped);
+        const http_client::response response = download(url, location.ca_file, is_stopped);
         auth::remote_keys::key_list keys = keys_->current().keys;
         if (!keys || response.body != last_body_) {
             keys = std::make_shared<const std::vector<auth::jwt_key>>(
@@ -77,9 +77,9 @@ key_fetcher::result key_fetcher::fetch(const std::stop_token& stop) {
             auth::refresh_interval(response.header("cache-control"), response.header("age"));
         keys_->record_success(std::move(keys));
         return outcome;
-    } catch (const remote::no_answer& error) {
+    } catch (const http_client::no_answer& error) {
         outcome.error = error.cause();
-        if (error.why() == remote::trouble::untrusted)
+        if (error.why() == http_client::trouble::untrusted)
             outcome.error += "; to trust a private certificate authority, set --jwt-ca";
     } catch (const std::exception& error) {
         outcome.error = error.what();

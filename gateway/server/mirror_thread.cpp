@@ -40,7 +40,7 @@ mirror_thread::mirror_thread(const config& settings, mirror::store_links links)
     : settings_(settings.mirror), status_(settings.hub.mirrored.patterns), here_(std::move(links)),
       copier_(here_, status_, settings.hub.mirrored.patterns, settings_.survey),
       token_check_(settings.hub.mirrored.patterns, !settings_.token_file.empty()),
-      upstream_(std::in_place, upstream_of(settings_)) {}
+      upstream_(std::in_place, mirror::upstream_of(settings_)) {}
 
 void mirror_thread::start() {
     thread_ = std::jthread([this](const std::stop_token& stop) { run(stop); });
@@ -67,7 +67,7 @@ void mirror_thread::run(const std::stop_token& stop) {
             }
             here_.disconnect();
             recover("this gateway's store: " + fault.detail(), false, stop);
-        } catch (const broken_link& fault) {
+        } catch (const mirror::broken_link& fault) {
             recover(fault.what(), !fault.received->empty(), stop);
         } catch (const std::exception& fault) {
             recover(fault.what(), false, stop);
@@ -92,15 +92,15 @@ void mirror_thread::copy_once(const std::stop_token& stop) {
 }
 
 mirror::answer mirror_thread::ask(const mirror::question& asked, const std::stop_token& stop) {
-    if (!upstream_) upstream_.emplace(upstream_of(settings_));
-    transfer_watch watch;
+    if (!upstream_) upstream_.emplace(mirror::upstream_of(settings_));
+    mirror::transfer_watch watch;
     watch.is_stopped = [&stop] { return stop.stop_requested(); };
     watch.on_received = [this](std::size_t bytes) {
         if (bytes > idle_answer_bytes_max) status_.is_receiving = true;
     };
     try {
-        return ask_upstream(*upstream_, asked, settings_.timeout, watch);
-    } catch (const broken_link& fault) {
+        return mirror::ask_upstream(*upstream_, asked, settings_.timeout, watch);
+    } catch (const mirror::broken_link& fault) {
         salvage(*fault.received);
         throw;
     }

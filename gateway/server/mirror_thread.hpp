@@ -37,7 +37,7 @@ private:
     mirror::local_store here_;
     mirror::copier copier_;
     mirror::token_check token_check_;
-    std::optional<remote::connection> upstream_;
+    std::optional<http_client::connection> upstream_;
     int failures_ = 0;              // In a row.
     bool is_link_unstable_ = false; // The last failure cut an answer.
     std::string told_cause_;

@@ -19,7 +19,7 @@ std::string slug_of(const boost::json::object& problem) {
 }
 
 /// The command's own text for errors whose detail is about HTTP. Empty for the others.
-std::string text_for_slug(const boost::json::object& problem, const remote::target& from) {
+std::string text_for_slug(const boost::json::object& problem, const http_client::target& from) {
     const std::string slug = slug_of(problem);
     const boost::json::value* const head = problem.if_contains("head");
     if (slug == "precondition-failed" && head != nullptr && head->is_int64())
@@ -38,9 +38,11 @@ std::string text_for_slug(const boost::json::object& problem, const remote::targ
 }
 
 std::string explain_refusal(
-    const remote::response& answer, const boost::json::object& problem, const remote::target& from
+    const http_client::response& answer,
+    const boost::json::object& problem,
+    const http_client::target& from
 ) {
-    const std::string detail = printable(remote::detail_in(answer));
+    const std::string detail = printable(http_client::detail_in(answer));
     if (answer.status == 401 && answer.header("www-authenticate").starts_with("Basic"))
         return "a proxy at " + from.name() +
                " requires a user name and password; use a URL that bypasses its login";
@@ -89,21 +91,22 @@ bool is_temporary(int status) noexcept {
     return status == 425 || status == 429 || (status >= 502 && status <= 504);
 }
 
-void require_success(const remote::response& answer, const remote::target& from) {
+void require_success(const http_client::response& answer, const http_client::target& from) {
     if (answer.is_success()) return;
-    const auto problem = remote::object_in(answer).value_or(boost::json::object{});
+    const auto problem = http_client::object_in(answer).value_or(boost::json::object{});
     throw refusal(answer.status, explain_refusal(answer, problem, from), slug_of(problem));
 }
 
-boost::json::object object_of(const remote::response& answer, const remote::target& from) {
+boost::json::object
+object_of(const http_client::response& answer, const http_client::target& from) {
     require_success(answer, from);
-    auto read = remote::object_in(answer);
+    auto read = http_client::object_in(answer);
     if (!read)
         throw refusal(answer.status, from.name() + " is not a streamld gateway; check the URL");
     return std::move(*read);
 }
 
-boost::json::object ask(remote::connection& gateway, const remote::request& what) {
+boost::json::object ask(http_client::connection& gateway, const http_client::request& what) {
     return object_of(gateway.send(what), gateway.where());
 }
 

@@ -37,14 +37,15 @@ private:
 [[nodiscard]] bool is_temporary(int status) noexcept;
 
 /// Throws refusal, unless it is a success.
-void require_success(const remote::response& answer, const remote::target& from);
+void require_success(const http_client::response& answer, const http_client::target& from);
 
 /// The JSON object of a success. Throws refusal.
 [[nodiscard]] boost::json::object
-object_of(const remote::response& answer, const remote::target& from);
+object_of(const http_client::response& answer, const http_client::target& from);
 
-/// Sends it, too. Also throws remote::no_answer.
-[[nodiscard]] boost::json::object ask(remote::connection& gateway, const remote::request& what);
+/// Sends it, too. Also throws http_client::no_answer.
+[[nodiscard]] boost::json::object
+ask(http_client::connection& gateway, const http_client::request& what);
 
 /// "/streams/NAME" and what follows.
 [[nodiscard]] std::string stream_path(std::string_view stream, std::string_view rest = "");

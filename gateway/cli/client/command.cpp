@@ -28,7 +28,7 @@ daily_words read_daily_words(const daily_command& command, command_arguments arg
     options::options_description known;
     known.add_options()("help", options::bool_switch());
     if (command.needs_gateway) {
-        remote::add_target_options(known);
+        http_client::add_target_options(known);
         known.add_options()("store", options::value<std::string>());
     }
     if (command.add_options != nullptr) command.add_options(known);
@@ -76,7 +76,7 @@ bool is_for_programs(const daily_words& read) {
 void print_help(const daily_command& command) {
     std::cout << command.help;
     if (command.needs_gateway)
-        std::cout << "\nconnection options:\n" << remote::target_help << store_help;
+        std::cout << "\nconnection options:\n" << http_client::target_help << store_help;
 }
 
 } // namespace
@@ -96,9 +96,9 @@ std::optional<std::int64_t> daily_words::number(const char* option) const {
     return read;
 }
 
-remote::target daily_words::gateway() const {
+http_client::target daily_words::gateway() const {
     try {
-        return remote::read_target(options);
+        return http_client::read_target(options);
     } catch (const std::invalid_argument& fault) {
         throw wrong_call(fault.what());
     }

@@ -42,7 +42,7 @@ struct daily_words {
     [[nodiscard]] std::optional<std::int64_t> number(const char* option) const;
 
     /// The gateway that the options name. Throws wrong_call.
-    [[nodiscard]] remote::target gateway() const;
+    [[nodiscard]] http_client::target gateway() const;
 };
 
 struct daily_command {

@@ -51,8 +51,8 @@ void print_consumers(const boost::json::array& consumers, bool is_json) {
     out.flush();
 }
 
-void list(remote::connection& gateway, const daily_words& words) {
-    remote::request all;
+void list(http_client::connection& gateway, const daily_words& words) {
+    http_client::request all;
     all.path = stream_path(words.words.front(), "/consumers");
     print_consumers(ask(gateway, all).at("consumers").as_array(), words.has("json"));
 }
@@ -60,7 +60,9 @@ void list(remote::connection& gateway, const daily_words& words) {
 /// One consumer's resource.
 class saved_place {
 public:
-    saved_place(remote::connection& gateway, const std::string& stream, const std::string& consumer)
+    saved_place(
+        http_client::connection& gateway, const std::string& stream, const std::string& consumer
+    )
         : gateway_(gateway), consumer_(consumer),
           path_(stream_path(stream, "/consumers/" + percent_encode(consumer))) {}
 
@@ -77,7 +79,7 @@ public:
             );
         // A save never moves a place back, so that a late one does no harm.
         if (offset < now.at("offset").as_int64()) forget();
-        remote::request save = request("PUT");
+        http_client::request save = request("PUT");
         save.headers = {"Content-Type: application/json"};
         save.body = "{\"offset\":" + std::to_string(offset) + "}";
         const std::int64_t saved = ask(gateway_, save).at("offset").as_int64();
@@ -89,14 +91,14 @@ public:
     }
 
 private:
-    [[nodiscard]] remote::request request(const char* method) const {
-        remote::request one;
+    [[nodiscard]] http_client::request request(const char* method) const {
+        http_client::request one;
         one.method = method;
         one.path = path_;
         return one;
     }
 
-    remote::connection& gateway_;
+    http_client::connection& gateway_;
     std::string consumer_;
     std::string path_;
 };
@@ -107,7 +109,7 @@ int run_consumers(const daily_words& words) {
     if (offset && words.has("delete")) throw wrong_call("use either --reset or --delete, not both");
     if (is_change && words.words.size() < 2)
         throw wrong_call("the consumer name is missing; give it after the stream name");
-    remote::connection gateway(words.gateway());
+    http_client::connection gateway(words.gateway());
     if (words.words.size() < 2) {
         list(gateway, words);
         return exit_done;

@@ -32,16 +32,18 @@ constexpr std::string_view delete_help =
 
 /// Only a trim's dry run reports kept events. Returns false if the gateway refuses the dry run, so
 /// that the rest of the preview does not require the permission to trim.
-bool has_kept_events(remote::connection& gateway, const std::string& stream, std::int64_t head) {
-    remote::request trim;
+bool has_kept_events(
+    http_client::connection& gateway, const std::string& stream, std::int64_t head
+) {
+    http_client::request trim;
     trim.method = "DELETE";
     trim.path = stream_path(stream, "/events?dry-run=true&through=") + std::to_string(head);
-    const remote::response answer = gateway.send(trim);
+    const http_client::response answer = gateway.send(trim);
     return answer.status == 200 && object_of(answer, gateway.where()).contains("removesKept");
 }
 
-void tell_what_would_go(remote::connection& gateway, const std::string& stream) {
-    remote::request about;
+void tell_what_would_go(http_client::connection& gateway, const std::string& stream) {
+    http_client::request about;
     about.path = stream_path(stream);
     const boost::json::object info = ask(gateway, about);
     const std::int64_t events = info.at("count").as_int64();
@@ -61,16 +63,16 @@ void tell_what_would_go(remote::connection& gateway, const std::string& stream) 
 }
 
 int run_delete(const daily_words& words) {
-    remote::connection gateway(words.gateway());
+    http_client::connection gateway(words.gateway());
     const std::string& stream = words.words.front();
     if (!words.has("yes")) {
         tell_what_would_go(gateway, stream);
         return exit_done;
     }
-    remote::request deletion;
+    http_client::request deletion;
     deletion.method = "DELETE";
     deletion.path = stream_path(stream, words.has("even-unhandled") ? "" : "?guard=consumers");
-    const remote::response answer = gateway.send(deletion);
+    const http_client::response answer = gateway.send(deletion);
     if (answer.status == 409)
         throw refusal(
             409,

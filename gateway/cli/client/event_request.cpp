@@ -47,7 +47,8 @@ daily_command event_command(
     return command;
 }
 
-remote::request request_events(const daily_words& words, bool is_first, query_parameters others) {
+http_client::request
+request_events(const daily_words& words, bool is_first, query_parameters others) {
     others.emplace_back("key", words.text("key"));
     if (is_first)
         for (const char* const beginning : {"after", "last", "since", "consumer"})
@@ -55,14 +56,14 @@ remote::request request_events(const daily_words& words, bool is_first, query_pa
     if (is_first && words.has("latest")) others.emplace_back("from", "latest");
     const bool is_pattern = words.options.count("match") > 0 && words.has("match");
     if (is_pattern) others.emplace_back("match", words.words.front());
-    remote::request asked;
+    http_client::request asked;
     asked.path = is_pattern ? "/events" : stream_path(words.words.front(), "/events");
     asked.path += query_of(others);
     return asked;
 }
 
-std::int64_t fetch_saved_offset(remote::connection& gateway, const daily_words& words) {
-    remote::request status;
+std::int64_t fetch_saved_offset(http_client::connection& gateway, const daily_words& words) {
+    http_client::request status;
     status.path =
         stream_path(words.words.front(), "/consumers/" + percent_encode(words.text("consumer")));
     return ask(gateway, status).at("offset").as_int64();

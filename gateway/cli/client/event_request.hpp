@@ -24,12 +24,12 @@ void add_event_options(boost::program_options::options_description& to);
 
 /// Asks for the events that the options choose. Where to begin they say the first time only: then
 /// the command knows its place, and has it in `others` or in a header.
-[[nodiscard]] remote::request
+[[nodiscard]] http_client::request
 request_events(const daily_words& words, bool is_first, query_parameters others);
 
 /// Fetches the saved offset of the consumer that --consumer names.
 [[nodiscard]] std::int64_t
-fetch_saved_offset(remote::connection& gateway, const daily_words& words);
+fetch_saved_offset(http_client::connection& gateway, const daily_words& words);
 
 /// The sequence number before the oldest available event, from a stream description or a GapSignal.
 [[nodiscard]] std::int64_t trimmed_through(const boost::json::object& bounds);

@@ -116,7 +116,7 @@ private:
         } catch (const refusal& fault) {
             if (fault.slug() == "idempotency-conflict") return false;
             throw std::runtime_error(describe_refusal(fault, count));
-        } catch (const remote::no_answer& fault) {
+        } catch (const http_client::no_answer& fault) {
             throw std::runtime_error(line_range(count) + fault.what());
         }
         stored_events_ += count;

@@ -39,7 +39,7 @@ published_range range_in(const boost::json::object& answer) {
 
 } // namespace
 
-publisher::publisher(remote::target to, publish_wish wish)
+publisher::publisher(http_client::target to, publish_wish wish)
     : gateway_(std::move(to)), wish_(std::move(wish)), tries_(publish_patience) {
     if (wish_.idempotency_key.empty()) wish_.idempotency_key = new_idempotency_key();
 }
@@ -69,7 +69,7 @@ published_range publisher::publish(single_event body, std::string_view part, boo
     if (!body.payload.empty() && (body.is_snapshot || wish_.is_snapshot))
         query.emplace_back("snapshot", "true");
     if (body.content_type.empty()) body.content_type = store::default_content_type;
-    remote::request what;
+    http_client::request what;
     what.method = "POST";
     what.path = stream_path(wish_.stream, "/events") + query_of(query);
     what.headers = {"Content-Type: " + body.content_type};

@@ -31,7 +31,7 @@ struct published_range {
 
 class publisher {
 public:
-    publisher(remote::target to, publish_wish wish);
+    publisher(http_client::target to, publish_wish wish);
 
     /// Which command finds out what was stored: one with the same key.
     [[nodiscard]] const std::string& idempotency_key() const noexcept {
@@ -39,7 +39,7 @@ public:
     }
 
     /// `part` tells requests of one command apart, and is the same when the command is repeated.
-    /// Empty: there is one only. Throws refusal and remote::no_answer.
+    /// Empty: there is one only. Throws refusal and http_client::no_answer.
     published_range publish_event(std::string payload, std::string_view part, bool is_last = true);
     /// An event with its own content type, key and flags.
     published_range publish_single(single_event event, std::string_view part);
@@ -53,7 +53,7 @@ public:
 private:
     published_range publish(single_event body, std::string_view part, bool closes);
 
-    remote::connection gateway_;
+    http_client::connection gateway_;
     publish_wish wish_;
     retry tries_;
 };

@@ -71,7 +71,7 @@ public:
 
 private:
     boost::json::object describe_stream() {
-        remote::request about;
+        http_client::request about;
         about.path = stream_path(words_.words.front());
         return ask(gateway_, about);
     }
@@ -81,7 +81,7 @@ private:
         const auto take = [this](std::string_view bytes) { return take_bytes(bytes); };
         try {
             if (std::exchange(is_retry_, true)) look_for_trim();
-            const remote::response answer = gateway_.stream(next_request(), take);
+            const http_client::response answer = gateway_.stream(next_request(), take);
             if (answer.status == gap_status)
                 throw std::runtime_error(
                     "the stream was restored, or deleted and created again, while it was being read"
@@ -108,7 +108,7 @@ private:
     }
 
     bool is_gap_at_cursor() {
-        const remote::request poll = request_events(
+        const http_client::request poll = request_events(
             words_,
             false,
             {{"after", std::to_string(*cursor_)},
@@ -140,8 +140,8 @@ private:
         has_gap_ = true;
     }
 
-    [[nodiscard]] remote::request next_request() const {
-        remote::request next = request_events(
+    [[nodiscard]] http_client::request next_request() const {
+        http_client::request next = request_events(
             words_,
             !cursor_,
             {{"after", cursor_ ? std::to_string(*cursor_) : ""},
@@ -176,7 +176,7 @@ private:
     event_format format_;
     bool has_all_keys_;
     std::optional<std::int64_t> left_; // Of --limit.
-    remote::connection gateway_;
+    http_client::connection gateway_;
     output out_;
     retry tries_{read_patience};
     bool is_done_ = false;

@@ -116,8 +116,8 @@ int run_retention(const daily_words& words) {
         throw wrong_call(
             "--dry-run requires a limit such as --count 1000, or --keep-all or --remove"
         );
-    const remote::request change = change_request(kind, words, wanted);
-    remote::connection gateway(words.gateway());
+    const http_client::request change = change_request(kind, words, wanted);
+    http_client::connection gateway(words.gateway());
     print_retention_preview(gateway, change, words.has("json"));
     return exit_done;
 }

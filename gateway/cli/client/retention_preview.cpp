@@ -38,10 +38,11 @@ struct retention_preview {
     }
 };
 
-retention_preview fetch_preview(remote::connection& gateway, const remote::request& change) {
+retention_preview
+fetch_preview(http_client::connection& gateway, const http_client::request& change) {
     const bool has_query = change.path.find('?') != std::string::npos;
     const std::string first_page = change.path + (has_query ? '&' : '?') + "dry-run=true";
-    remote::request request = change;
+    http_client::request request = change;
     request.path = first_page;
     request.silence_max = std::chrono::seconds{60}; // Longer than the gateway's limit for a page.
     retention_preview preview;
@@ -118,7 +119,7 @@ std::string preview_text(const retention_preview& preview) {
 } // namespace
 
 void print_retention_preview(
-    remote::connection& gateway, const remote::request& change, bool is_json
+    http_client::connection& gateway, const http_client::request& change, bool is_json
 ) {
     const retention_preview preview = fetch_preview(gateway, change);
     output out;

@@ -5,9 +5,10 @@
 
 namespace streamld::app {
 
-/// `change` is the request that would set or remove the rule. Throws refusal and remote::no_answer.
+/// `change` is the request that would set or remove the rule. Throws refusal and
+/// http_client::no_answer.
 void print_retention_preview(
-    remote::connection& gateway, const remote::request& change, bool is_json
+    http_client::connection& gateway, const http_client::request& change, bool is_json
 );
 
 } // namespace streamld::app

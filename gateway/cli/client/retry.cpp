@@ -30,10 +30,10 @@ void retry::succeeded() {
 bool retry::is_worth_it(const std::exception& fault) const {
     if (const auto* const refused = dynamic_cast<const refusal*>(&fault))
         return is_temporary(refused->status());
-    const auto* const broken = dynamic_cast<const remote::no_answer*>(&fault);
+    const auto* const broken = dynamic_cast<const http_client::no_answer*>(&fault);
     if (broken == nullptr) return false;
     const bool was_there =
-        broken->why() == remote::trouble::cut || broken->why() == remote::trouble::silent;
+        broken->why() == http_client::trouble::cut || broken->why() == http_client::trouble::silent;
     return was_there || has_succeeded_;
 }
 

@@ -24,9 +24,9 @@ store::retention_scope named_scope(const daily_words& words, bool is_change) {
     }
 }
 
-remote::request
+http_client::request
 rule_request(const rule_kind& kind, const char* method, const store::retention_scope& scope) {
-    remote::request about;
+    http_client::request about;
     about.method = method;
     about.path = scope.is_prefix ? kind.path_of_all + ("?prefix=" + percent_encode(scope.name))
                                  : stream_path(scope.name, kind.path_below_stream);
@@ -35,7 +35,7 @@ rule_request(const rule_kind& kind, const char* method, const store::retention_s
 
 /// All, those that bear on streams with a prefix, or the one of a stream.
 boost::json::array fetch_rules(
-    remote::connection& gateway, const rule_kind& kind, const store::retention_scope& scope
+    http_client::connection& gateway, const rule_kind& kind, const store::retention_scope& scope
 ) {
     boost::json::array rules;
     if (!scope.is_prefix) {
@@ -44,7 +44,7 @@ boost::json::array fetch_rules(
         return rules;
     }
     for (std::string after;;) {
-        remote::request page;
+        http_client::request page;
         page.path = kind.path_of_all + query_of({{"after", after}, {"limit", "1000"}});
         const boost::json::object answer = ask(gateway, page);
         for (const boost::json::value& each : answer.at("rules").as_array()) {
@@ -73,12 +73,12 @@ store::retention_scope scope_in(const boost::json::object& answer) {
     return {std::string(answer.at(is_prefix ? "prefix" : "stream").as_string()), is_prefix};
 }
 
-remote::request change_request(
+http_client::request change_request(
     const rule_kind& kind, const daily_words& words, const std::optional<new_rule>& wanted
 ) {
     const auto scope = named_scope(words, true);
     if (!wanted) return rule_request(kind, "DELETE", scope);
-    remote::request change = rule_request(kind, "PUT", scope);
+    http_client::request change = rule_request(kind, "PUT", scope);
     if (!wanted->parameter.empty())
         change.path += (scope.is_prefix ? '&' : '?') + wanted->parameter;
     change.headers = {"Content-Type: application/json"};
@@ -90,7 +90,7 @@ int run_rule_command(
     const rule_kind& kind, const daily_words& words, const std::optional<new_rule>& wanted
 ) {
     const auto scope = named_scope(words, wanted || words.has("remove"));
-    remote::connection gateway(words.gateway());
+    http_client::connection gateway(words.gateway());
     boost::json::array rules;
     if (wanted) {
         rules.push_back(ask(gateway, change_request(kind, words, wanted)));

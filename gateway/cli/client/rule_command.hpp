@@ -21,7 +21,7 @@ struct new_rule {
 };
 
 /// The request that sets the wanted rule or, without one, removes the rule. Throws wrong_call.
-[[nodiscard]] remote::request change_request(
+[[nodiscard]] http_client::request change_request(
     const rule_kind& kind, const daily_words& words, const std::optional<new_rule>& wanted
 );
 

@@ -51,12 +51,12 @@ std::vector<std::string> row_of(const boost::json::object& stream) {
 }
 
 int run_streams(const daily_words& words) {
-    remote::connection gateway(words.gateway());
+    http_client::connection gateway(words.gateway());
     const std::string prefix = words.words.empty() ? "" : words.words.front();
     output out;
     table_rows rows{{"STREAM", "OLDEST", "NEWEST", "LAST EVENT"}};
     for (std::string after;;) {
-        remote::request page;
+        http_client::request page;
         page.path =
             "/streams" + query_of({{"prefix", prefix}, {"after", after}, {"limit", "1000"}});
         const boost::json::object answer = ask(gateway, page);

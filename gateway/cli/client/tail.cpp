@@ -74,14 +74,16 @@ private:
     /// Until the connection ends, which a gateway that shuts down does in order.
     void follow_on() {
         gap_.reset();
-        remote::event_stream parts([this](const remote::stream_message& one) { take(one); });
+        http_client::event_stream parts([this](const http_client::stream_message& one) {
+            take(one);
+        });
         const auto take_bytes = [this, &parts](std::string_view bytes) {
             parts.add(bytes);
             out_.flush();
             return left_ != 0 && !has_ended_;
         };
         try {
-            const remote::response answer = gateway_.stream(next_request(), take_bytes);
+            const http_client::response answer = gateway_.stream(next_request(), take_bytes);
             require_success(answer, gateway_.where());
             has_ended_ |= answer.status == 204; // The end was lost with the last connection.
             if (gap_)
@@ -93,17 +95,17 @@ private:
         }
     }
 
-    [[nodiscard]] remote::no_answer ended_early() const {
+    [[nodiscard]] http_client::no_answer ended_early() const {
         return {
-            remote::trouble::cut,
+            http_client::trouble::cut,
             "the gateway at " + gateway_.where().name() + " closed the connection"};
     }
 
-    [[nodiscard]] remote::request next_request() const {
+    [[nodiscard]] http_client::request next_request() const {
         const bool is_first = place_.empty();
         // With from=latest, the gateway resumes through a compacted range.
         const char* const from = !is_first && words_.has("latest") ? "latest" : "";
-        remote::request next =
+        http_client::request next =
             request_events(words_, is_first, {{"id", "epoch"}, {"gap", "event"}, {"from", from}});
         next.headers = {"Accept: text/event-stream"};
         if (!is_first) next.headers.push_back("Last-Event-ID: " + place_);
@@ -112,7 +114,7 @@ private:
         return next;
     }
 
-    void take(const remote::stream_message& one) {
+    void take(const http_client::stream_message& one) {
         if (left_ == 0) return; // The rest of what came with the last one.
         tries_.succeeded();
         if (one.name == "gap" && !is_pattern_) {
@@ -187,7 +189,7 @@ private:
     event_format format_;
     std::optional<std::int64_t> left_; // Of --limit.
     std::int64_t seen_;                // The cursor in the stream.
-    remote::connection gateway_;
+    http_client::connection gateway_;
     output out_;
     retry tries_{std::nullopt};
     std::string place_; // The id to go on behind; empty before the gateway has told one.

@@ -96,15 +96,15 @@ void print_trim(const boost::json::object& answer, bool is_done, bool keeps_late
 
 int run_trim(const daily_words& words) {
     const trim_bounds bounds = read_trim_bounds(words);
-    remote::connection gateway(words.gateway());
+    http_client::connection gateway(words.gateway());
     const std::string& stream = words.words.front();
-    remote::request about;
+    http_client::request about;
     about.path = stream_path(stream);
     const std::int64_t head = ask(gateway, about).at("head").as_int64();
     const bool is_done = words.has("yes");
     const bool is_guarded = is_done && !words.has("even-unhandled");
 
-    remote::request trim;
+    http_client::request trim;
     trim.method = "DELETE";
     trim.path = stream_path(stream, "/events") +
                 query_of({
@@ -113,7 +113,7 @@ int run_trim(const daily_words& words) {
                     {"guard", is_guarded ? "consumers" : ""},
                     {"keep-latest", words.has("keep-latest") ? "true" : ""},
                 });
-    const remote::response answer = gateway.send(trim);
+    const http_client::response answer = gateway.send(trim);
     if (answer.status == 409)
         throw refusal(
             409,

@@ -7,17 +7,17 @@
 
 namespace streamld::app::doctor {
 
-remote::request quick_question(std::string path) {
+http_client::request quick_question(std::string path) {
     constexpr std::chrono::seconds patience{4};
-    remote::request what;
+    http_client::request what;
     what.path = std::move(path);
     what.connect_timeout = patience;
     what.silence_max = patience;
     return what;
 }
 
-std::string refusal_text(const remote::response& answer) {
-    const std::string detail = remote::detail_in(answer);
+std::string refusal_text(const http_client::response& answer) {
+    const std::string detail = http_client::detail_in(answer);
     return std::to_string(answer.status) + (detail.empty() ? "" : ", ") + detail;
 }
 

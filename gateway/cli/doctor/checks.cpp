@@ -25,16 +25,17 @@ milliseconds since(steady::time_point begin) {
 // ---------------------------------------------------------------- event streams
 
 struct heard_events {
-    remote::response answer;
+    http_client::response answer;
     milliseconds spread{};  // From the first event to the last.
     milliseconds silence{}; // From the last event to the end.
     bool has_ended = false; // Its last event came; else it was cut off.
 };
 
 /// The gateway sends `events`, four a second, and after `silence` says that this is the end.
-heard_events
-listen_to_clock(const remote::target& at, int events, std::chrono::seconds silence, bool may_gzip) {
-    remote::request what = quick_question(
+heard_events listen_to_clock(
+    const http_client::target& at, int events, std::chrono::seconds silence, bool may_gzip
+) {
+    http_client::request what = quick_question(
         "/doctor/stream?events=" + std::to_string(events) +
         "&silence=" + std::to_string(silence.count())
     );
@@ -46,7 +47,7 @@ listen_to_clock(const remote::target& at, int events, std::chrono::seconds silen
     const auto begin = steady::now();
     milliseconds first{-1};
     milliseconds last{};
-    remote::connection link{at};
+    http_client::connection link{at};
     try {
         heard.answer = link.stream(what, [&](std::string_view bytes) {
             text += bytes;
@@ -56,9 +57,9 @@ listen_to_clock(const remote::target& at, int events, std::chrono::seconds silen
             if (first.count() < 0) first = last;
             return !heard.has_ended;
         });
-    } catch (const remote::no_answer& fault) {
+    } catch (const http_client::no_answer& fault) {
         // A proxy that gives up breaks the connection, or ends it as if all were said.
-        if (fault.why() != remote::trouble::cut) throw;
+        if (fault.why() != http_client::trouble::cut) throw;
         heard.answer.status = 200;
     }
     heard.spread = last - std::max(first, milliseconds{});
@@ -66,7 +67,7 @@ listen_to_clock(const remote::target& at, int events, std::chrono::seconds silen
     return heard;
 }
 
-finding refused_stream(const remote::response& answer) {
+finding refused_stream(const http_client::response& answer) {
     return {"", verdict::fault, "an SSE request failed with status " + refusal_text(answer)};
 }
 
@@ -120,7 +121,8 @@ finding check_compression(const patient& who) {
 // ---------------------------------------------------------------- others
 
 finding check_readiness(const patient& who) {
-    const remote::response answer = remote::connection{who.at}.send(quick_question("/readyz"));
+    const http_client::response answer =
+        http_client::connection{who.at}.send(quick_question("/readyz"));
     if (answer.status == 200) return {"", verdict::good, "the gateway can write to its store"};
     return {"", verdict::fault, "the gateway is not ready: " + refusal_text(answer)};
 }
@@ -128,7 +130,7 @@ finding check_readiness(const patient& who) {
 /// Only the handshake. Behind it nothing comes, so the connection is given up after a moment.
 finding check_websocket(const patient& who) {
     constexpr std::chrono::seconds patience{2};
-    remote::request what = quick_question("/replication");
+    http_client::request what = quick_question("/replication");
     what.headers = {
         "Connection: Upgrade",
         "Upgrade: websocket",
@@ -137,7 +139,7 @@ finding check_websocket(const patient& who) {
     const auto until = steady::now() + patience;
     what.is_stopped = [until] { return steady::now() >= until; };
     const auto nothing = [](std::string_view) { return false; };
-    const remote::response answer = remote::connection{who.at}.stream(what, nothing);
+    const http_client::response answer = http_client::connection{who.at}.stream(what, nothing);
     if (answer.status == 101) return {"", verdict::good, "WebSocket connections work"};
     return {
         "",
@@ -150,9 +152,9 @@ finding check_websocket(const patient& who) {
 /// What a page of this site would send with a publish. Gateways compare it with Host.
 finding check_origin(const patient& who) {
     const std::string& url = who.at.url;
-    remote::request what = quick_question("/doctor/echo");
+    http_client::request what = quick_question("/doctor/echo");
     what.headers = {"Origin: " + url.substr(0, url.find('/', url.find("://") + 3))};
-    const remote::response answer = remote::connection{who.at}.send(what);
+    const http_client::response answer = http_client::connection{who.at}.send(what);
     if (answer.status != 403) return {"", verdict::good, "web pages on this origin can publish"};
     return {
         "",
@@ -166,11 +168,11 @@ finding check_origin(const patient& who) {
 finding check_body_limit(const patient& who) {
     constexpr std::uint64_t megabyte = std::uint64_t{1} << 20;
     const std::string most = std::to_string((who.body_bytes_max + megabyte - 1) / megabyte);
-    remote::request what = quick_question("/doctor/echo");
+    http_client::request what = quick_question("/doctor/echo");
     what.method = "POST";
     what.announced_bytes = who.body_bytes_max;
     what.headers = {"Expect: 100-continue"};
-    const remote::response answer = remote::connection{who.at}.send(what);
+    const http_client::response answer = http_client::connection{who.at}.send(what);
     if (answer.status != 413)
         return {"", verdict::good, "request bodies of " + most + " MiB are accepted"};
     return {

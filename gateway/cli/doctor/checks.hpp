@@ -21,7 +21,7 @@ struct first_contact {
 };
 
 /// The way to the gateway: addresses, TLS, HTTP version.
-[[nodiscard]] first_contact reach(const remote::target& to);
+[[nodiscard]] first_contact reach(const http_client::target& to);
 
 /// What the gateway tells of itself and of a request as it arrived.
 struct introduction {
@@ -32,16 +32,16 @@ struct introduction {
 };
 
 /// Headers, clock, and whether the gateway lets us in.
-[[nodiscard]] introduction introduce(const remote::target& to, std::string_view proxy);
+[[nodiscard]] introduction introduce(const http_client::target& to, std::string_view proxy);
 
 struct patient {
-    remote::target at;
+    http_client::target at;
     std::string_view proxy;
     std::chrono::milliseconds heartbeat{};
     std::uint64_t body_bytes_max = 0;
 };
 
-/// Each is one question, answered within 18 s. `run` throws remote::no_answer.
+/// Each is one question, answered within 18 s. `run` throws http_client::no_answer.
 struct check {
     std::string_view name;
     finding (*run)(const patient& who);

@@ -21,7 +21,7 @@ constexpr std::chrono::seconds clock_difference_max{5};
 
 // ---------------------------------------------------------------- the way to the gateway
 
-finding judge_answer(const remote::response& answer, std::string_view proxy) {
+finding judge_answer(const http_client::response& answer, std::string_view proxy) {
     if (answer.status == 200)
         return {
             "gateway",
@@ -48,7 +48,7 @@ finding judge_answer(const remote::response& answer, std::string_view proxy) {
             "before it forwards a request"};
 }
 
-finding judge_http_version(const remote::target& to, bool is_http2, std::string_view proxy) {
+finding judge_http_version(const http_client::target& to, bool is_http2, std::string_view proxy) {
     static constexpr const char* six = "over HTTP/1.1, a browser opens at most six connections per "
                                        "site, so a seventh SSE connection has to wait";
     if (is_http2)
@@ -75,7 +75,7 @@ finding judge_http_version(const remote::target& to, bool is_http2, std::string_
 
 /// Certificates may live for years or for hours. One is late when less than a fifth of its time is
 /// left, at most two weeks.
-finding judge_certificate(const remote::certificate_time& valid) {
+finding judge_certificate(const http_client::certificate_time& valid) {
     const auto left = valid.until - system_clock::now();
     const auto late = std::min<system_clock::duration>(
         (valid.until - valid.from) / 5, std::chrono::hours{14 * 24}
@@ -103,7 +103,7 @@ struct echo {
 };
 
 /// Nothing, unless a gateway has let us in.
-std::optional<echo> read_echo(const remote::response& answer) {
+std::optional<echo> read_echo(const http_client::response& answer) {
     boost::system::error_code fault;
     const boost::json::value told = boost::json::parse(answer.body, fault);
     if (answer.status != 200 || fault || !told.is_object()) return std::nullopt;
@@ -166,8 +166,9 @@ finding judge_clock(system_clock::time_point theirs, system_clock::time_point ou
         {{"systemd", "on the machine whose clock is wrong", "timedatectl set-ntp true"}}};
 }
 
-finding
-judge_refusal(const remote::target& to, const remote::response& answer, std::string_view proxy) {
+finding judge_refusal(
+    const http_client::target& to, const http_client::response& answer, std::string_view proxy
+) {
     const bool has_token = !to.token.empty();
     const bool was_token_seen =
         answer.header("www-authenticate").find("invalid_token") != std::string_view::npos;
@@ -203,16 +204,16 @@ judge_refusal(const remote::target& to, const remote::response& answer, std::str
 
 } // namespace
 
-first_contact reach(const remote::target& to) {
-    remote::request what = quick_question("/healthz");
+first_contact reach(const http_client::target& to) {
+    http_client::request what = quick_question("/healthz");
     what.may_use_http2 = true;
     first_contact found;
-    remote::response answer;
+    http_client::response answer;
     try {
-        remote::connection link{to};
+        http_client::connection link{to};
         answer = link.send(what);
-    } catch (const remote::no_answer& fault) {
-        const bool is_tls = fault.why() == remote::trouble::untrusted;
+    } catch (const http_client::no_answer& fault) {
+        const bool is_tls = fault.why() == http_client::trouble::untrusted;
         found.findings.push_back({is_tls ? "certificate" : "gateway", verdict::fault, fault.what()}
         );
         return found;
@@ -226,14 +227,14 @@ first_contact reach(const remote::target& to) {
     return found;
 }
 
-introduction introduce(const remote::target& to, std::string_view proxy) {
-    remote::request what = quick_question("/doctor/echo");
+introduction introduce(const http_client::target& to, std::string_view proxy) {
+    http_client::request what = quick_question("/doctor/echo");
     for (const auto& [name, value, loss] : sent_headers)
         what.headers.push_back(name + ": " + value);
     if (to.token.empty()) what.headers.emplace_back("Authorization: Bearer streamld-doctor");
-    remote::connection link{to};
+    http_client::connection link{to};
     const auto asked_at = system_clock::now();
-    const remote::response answer = link.send(what);
+    const http_client::response answer = link.send(what);
     const auto answered_at = system_clock::now();
 
     introduction said;

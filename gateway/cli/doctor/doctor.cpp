@@ -61,7 +61,7 @@ doctor::finding finding_of(const doctor::check& one, const doctor::patient& who)
     doctor::finding found;
     try {
         found = one.run(who);
-    } catch (const remote::no_answer& fault) {
+    } catch (const http_client::no_answer& fault) {
         found.is = doctor::verdict::fault;
         found.text = fault.what();
     }
@@ -82,7 +82,7 @@ std::vector<doctor::finding> run_checks(const doctor::patient& who) {
     return findings;
 }
 
-examination examine(const remote::target& at) {
+examination examine(const http_client::target& at) {
     examination result;
     doctor::first_contact contact = doctor::reach(at);
     result.proxy = contact.proxy;
@@ -95,7 +95,7 @@ examination examine(const remote::target& at) {
     return result;
 }
 
-int examine_and_report(const remote::target& at, bool is_json) {
+int examine_and_report(const http_client::target& at, bool is_json) {
     if (::isatty(STDERR_FILENO) == 1)
         std::cerr << "Testing " << at.name() << "; this takes about 17 seconds ...\n";
     const examination result = examine(at);
@@ -115,7 +115,7 @@ int examine_and_report(const remote::target& at, bool is_json) {
 int run_doctor(command_arguments arguments) {
     try {
         boost::program_options::options_description known;
-        remote::add_target_options(known);
+        http_client::add_target_options(known);
         known.add_options()("json", boost::program_options::bool_switch());
         known.add_options()("help", boost::program_options::bool_switch());
         std::vector<std::string> words;
@@ -127,7 +127,7 @@ int run_doctor(command_arguments arguments) {
         if (words.size() + options.count("url") != 1)
             throw std::invalid_argument("give exactly one URL, such as https://events.example");
         if (!words.empty()) options.insert({"url", {words.front(), false}});
-        const remote::target at = remote::read_target(options);
+        const http_client::target at = http_client::read_target(options);
         return examine_and_report(at, options["json"].as<bool>());
     } catch (const std::logic_error& fault) { // Of the options, too.
         return refuse_call("doctor", fault.what());

@@ -31,19 +31,19 @@ url_parts split_url(std::string_view url) {
     return {origin, std::string{url.substr(path_start)}};
 }
 
-remote::response send_probe(const remote::target& to, std::string_view path) {
-    return remote::connection{to}.send(quick_question(std::string{path}));
+http_client::response send_probe(const http_client::target& to, std::string_view path) {
+    return http_client::connection{to}.send(quick_question(std::string{path}));
 }
 
 /// The text that reached /doctor/path, or nothing if that endpoint did not respond.
-std::optional<std::string> echoed_text(const remote::response& response) {
-    const auto body = remote::object_in(response);
+std::optional<std::string> echoed_text(const http_client::response& response) {
+    const auto body = http_client::object_in(response);
     const boost::json::value* const text = body ? body->if_contains("encodedText") : nullptr;
     if (response.status != 200 || text == nullptr || !text->is_string()) return std::nullopt;
     return percent_decode(text->get_string(), false);
 }
 
-finding untested(const std::string& subject, const remote::response& response) {
+finding untested(const std::string& subject, const http_client::response& response) {
     return {
         "",
         verdict::remark,
@@ -53,7 +53,7 @@ finding untested(const std::string& subject, const remote::response& response) {
 }
 
 /// The target of the Link with rel="self", which a proxy may have joined with links of its own.
-std::string_view self_link(const remote::response& response) {
+std::string_view self_link(const http_client::response& response) {
     for (const auto& [name, value] : response.headers) {
         const std::size_t end = value.find(">; rel=\"self\"");
         if (name != "link" || end == std::string::npos) continue;
@@ -64,13 +64,13 @@ std::string_view self_link(const remote::response& response) {
 }
 
 /// Another application may own the path, so the request has no token.
-bool reaches_a_gateway(remote::target to, const url_parts& link) {
+bool reaches_a_gateway(http_client::target to, const url_parts& link) {
     to.url = link.origin;
     to.token.clear();
     return echoed_text(send_probe(to, link.path)).has_value();
 }
 
-finding judge_link(const remote::target& at, const std::string& header, std::string_view url) {
+finding judge_link(const http_client::target& at, const std::string& header, std::string_view url) {
     if (url.empty())
         return {"", verdict::fault, "the proxy removes the " + header + " header from responses"};
     const url_parts base = split_url(at.url);
@@ -98,12 +98,12 @@ finding judge_link(const remote::target& at, const std::string& header, std::str
 }
 
 /// Says what the proxy did to the name. Empty if the name arrived unchanged.
-std::string name_damage(const std::string& name, const remote::response& response) {
+std::string name_damage(const std::string& name, const http_client::response& response) {
     const std::optional<std::string> arrived = echoed_text(response);
     if (arrived == name) return {};
     const std::string subject = "the stream name '" + name + "'";
     if (!arrived) {
-        const bool is_from_gateway = !remote::detail_in(response).empty();
+        const bool is_from_gateway = !http_client::detail_in(response).empty();
         const std::string result = subject + " gets status " + std::to_string(response.status);
         if (response.status != 404 || !is_from_gateway)
             return "the proxy rejects or changes " + percent_encode(name) + " in a path: " + result;
@@ -124,7 +124,7 @@ std::string name_damage(const std::string& name, const remote::response& respons
 } // namespace
 
 finding check_links(const patient& who) {
-    const remote::response response = send_probe(who.at, plain_probe);
+    const http_client::response response = send_probe(who.at, plain_probe);
     if (!echoed_text(response)) return untested("links", response);
     finding link = judge_link(who.at, "Link", self_link(response));
     finding location = judge_link(who.at, "Location", response.header("location"));
@@ -132,12 +132,12 @@ finding check_links(const patient& who) {
 }
 
 finding check_stream_names(const patient& who) {
-    const remote::response control = send_probe(who.at, plain_probe);
+    const http_client::response control = send_probe(who.at, plain_probe);
     if (!echoed_text(control)) return untested("stream names", control);
     const std::string prefix = split_url(who.at.url).path;
     const cause why = prefix.empty() ? cause::changed_path : cause::changed_prefixed_path;
     for (const std::string name : {"a/b", "a//b", "a%2Fb", "a?b#c d+e"}) {
-        const remote::response response =
+        const http_client::response response =
             send_probe(who.at, "/doctor/path/" + percent_encode(name));
         const std::string damage = name_damage(name, response);
         if (!damage.empty()) return {"", verdict::fault, damage, cures_of(why, who.proxy, prefix)};

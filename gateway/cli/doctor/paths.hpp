@@ -1,6 +1,7 @@
 #pragma once
 // The checks for a proxy that rewrites paths, as one that serves the gateway under a path prefix
-// must. They contact only the host that the user named. Any thread; they throw remote::no_answer.
+// must. They contact only the host that the user named. Any thread; they throw
+// http_client::no_answer.
 
 #include "cli/doctor/checks.hpp"
 

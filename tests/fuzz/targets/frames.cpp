@@ -23,8 +23,8 @@ std::string frame_of(const store::event_view& event, wire_format format) {
 /// What an event stream's reader gets of the event with the number 7.
 std::string sse_data_of(std::string_view frame) {
     require(!contains(frame, "\r"), "lines end in one way", frame);
-    std::vector<app::remote::stream_message> messages;
-    app::remote::event_stream([&](const auto& one) { messages.push_back(one); }).add(frame);
+    std::vector<http_client::stream_message> messages;
+    http_client::event_stream([&](const auto& one) { messages.push_back(one); }).add(frame);
     require(
         messages.size() == 1 && messages[0].id == "7" && messages[0].name == "message",
         "a payload cannot add fields or messages",

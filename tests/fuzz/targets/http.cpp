@@ -103,7 +103,7 @@ void require_chunks_of(const dechunked& got, std::string_view rest) {
 
 std::vector<std::string> stream_messages(arrival bytes) {
     std::vector<std::string> messages;
-    app::remote::event_stream reader([&](const auto& one) {
+    http_client::event_stream reader([&](const auto& one) {
         messages.push_back(one.name + '\n' + one.id + '\n' + one.data);
     });
     while (bytes.bytes_left() > 0)

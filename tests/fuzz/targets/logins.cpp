@@ -49,7 +49,7 @@ bool try_published_keys(std::string_view body) {
 bool try_metadata(std::string_view body) {
     const std::string issuer = "https://login.example";
     const auto url = unless_refused<std::invalid_argument>([&] {
-        return app::remote::secure_url(auth::read_jwks_uri(body, issuer), issuer);
+        return http_client::secure_url(auth::read_jwks_uri(body, issuer), issuer);
     });
     require(!url || url->starts_with("https://"), "HTTPS leads only to HTTPS", url.value_or(""));
     return url.has_value();
