@@ -1,11 +1,17 @@
+// The table of all commands. To add a command:
+//
+// 1. Write a function that returns its definition: in client/ if it calls a gateway (see
+//    client/close.cpp), or in store/ if it works on a store (see store/backup.cpp).
+// 2. Declare the function in that directory's command.hpp, and add it to all_commands() below.
+// 3. Run `./dev docs`, which generates the reference from the help text.
+
 #include "cli/commands.hpp"
 
 #include "base/nearest_word.hpp"
-#include "base/printable.hpp"
 #include "cli/client/command.hpp"
-#include "cli/common/command.hpp"
 #include "cli/common/standard_streams.hpp"
 #include "cli/doctor/doctor.hpp"
+#include "cli/serve_commands.hpp"
 #include "cli/store/command.hpp"
 #include "store/open_store.hpp"
 
@@ -25,9 +31,8 @@ struct command_group {
     std::vector<command> commands;
 };
 
-int run_version(command_arguments arguments) {
-    const auto is_help = [](std::string_view word) { return word == "--help" || word == "-h"; };
-    if (std::ranges::any_of(arguments, is_help))
+int run_version(const invocation& call) {
+    if (std::ranges::any_of(call.arguments, is_help_option))
         std::cout << "usage: streamld version\n\n"
                      "Prints the versions of streamld and of the libraries built into it.\n";
     else
@@ -38,21 +43,38 @@ int run_version(command_arguments arguments) {
 }
 
 command version_command() {
-    return {"version", "", "print the version (also --version or -V)", &run_version};
-}
-
-std::vector<command> commands_of_stores() {
-    std::vector<command> rows = store_commands();
-    rows.push_back(sql_command());
-    return rows;
+    return {
+        .name = "version",
+        .summary = "print the version (also --version or -V)",
+        .forwards_arguments = true,
+        .run = &run_version,
+    };
 }
 
 const std::vector<command_group>& all_commands() {
     static const std::vector<command_group> all{
         {"run a gateway",
          {serve_command(), mirror_command(), check_command(), health_command(), doctor_command()}},
-        {"work with a running gateway", daily_commands()},
-        {"maintain a store", commands_of_stores()},
+        {"work with a running gateway",
+         {publish_command(),
+          close_command(),
+          read_command(),
+          tail_command(),
+          streams_command(),
+          consumers_command(),
+          trim_command(),
+          delete_command(),
+          retention_command(),
+          schema_command(),
+          token_command()}},
+        {"maintain a store",
+         {backup_command(),
+          verify_command(),
+          restore_command(),
+          export_command(),
+          import_command(),
+          migrate_command(),
+          sql_command()}},
         {"other", {version_command()}}};
     return all;
 }
@@ -75,22 +97,22 @@ void print_usage(std::ostream& out) {
     for (const command_group& group : all_commands()) {
         out << "\n" << group.title << ":\n";
         for (const command& each : group.commands)
-            out << "  " << std::left << std::setw(name_columns) << each.name + " " + each.arguments
-                << each.summary << "\n";
+            out << "  " << std::left << std::setw(name_columns)
+                << std::string(each.name).append(" ").append(each.synopsis) << each.summary << "\n";
     }
     out << "\nexit status: 0 success, 1 failure, 2 invalid arguments or settings\n";
 }
 
-int refuse_unknown(const std::string& word) {
+int report_unknown_command(const std::string& word) {
     if (word.starts_with('-'))
-        return refuse_call(
+        return report_usage_error(
             "", "the first argument must be a command, as in: streamld serve " + word
         );
     std::vector<std::string> names;
     for (const command_group& group : all_commands())
         for (const command& each : group.commands)
-            names.push_back(each.name);
-    return refuse_call(
+            names.emplace_back(each.name);
+    return report_usage_error(
         "", "'" + word + "' is not a command" + did_you_mean(nearest_word(word, names))
     );
 }
@@ -98,30 +120,24 @@ int refuse_unknown(const std::string& word) {
 int dispatch(std::span<const char* const> arguments) {
     if (arguments.empty()) {
         print_usage(std::cerr);
-        return exit_wrong_call;
+        return exit_usage;
     }
     std::string name = arguments.front();
     if (name == "--version" || name == "-V") name = "version";
     if (name == "help" && arguments.size() > 1) { // `streamld help backup`
-        const command* const asked = find_command(arguments[1]);
+        const command* const topic = find_command(arguments[1]);
         const std::array<const char*, 1> help{"--help"};
-        return asked != nullptr ? asked->run(help) : refuse_unknown(arguments[1]);
+        return topic != nullptr ? execute(*topic, help) : report_unknown_command(arguments[1]);
     }
-    if (name == "help" || name == "--help" || name == "-h") {
+    if (name == "help" || is_help_option(name)) {
         print_usage(std::cout);
         return exit_done;
     }
     const command* const found = find_command(name);
-    return found != nullptr ? found->run(arguments.subspan(1)) : refuse_unknown(name);
+    return found != nullptr ? execute(*found, arguments.subspan(1)) : report_unknown_command(name);
 }
 
 } // namespace
-
-int refuse_call(std::string_view command, const std::string& fault) {
-    std::cerr << "streamld: " << printable(fault) << "\nstreamld: see streamld " << command
-              << (command.empty() ? "" : " ") << "--help\n";
-    return exit_wrong_call;
-}
 
 int run_command(std::span<const char* const> arguments) {
     install_standard_streams();

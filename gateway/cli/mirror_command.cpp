@@ -1,8 +1,7 @@
 // streamld mirror: `streamld serve` in the words of a mirror.
 
-#include "cli/common/command.hpp"
+#include "cli/serve_commands.hpp"
 
-#include <iostream>
 #include <vector>
 
 namespace streamld::app {
@@ -31,29 +30,32 @@ examples:
 exit status: 0 stopped by a signal, 1 failed to start, 2 invalid settings
 )";
 
-int run_mirror(command_arguments arguments) {
-    std::vector<std::string> words(arguments.begin(), arguments.end());
+int run_mirror(const invocation& call) {
+    std::vector<std::string> words(call.arguments.begin(), call.arguments.end());
     for (std::string& word : words) {
-        if (word == "--help" || word == "-h") {
-            std::cout << mirror_help;
-            return exit_done;
-        }
+        if (is_help_option(word)) return print_help(mirror_help);
         const std::string name = word.substr(0, word.find('='));
         if (name == "--stream" || name == "--token-file" || name == "--ca")
             word.insert(2, "mirror-");
     }
     if (words.empty() || words.front().empty() || words.front().starts_with('-'))
-        return refuse_call("mirror", "the first argument must be the URL of the upstream gateway");
+        throw usage_error("the first argument must be the URL of the upstream gateway");
     std::vector<const char*> options{"--mirror"};
     for (const std::string& word : words)
         options.push_back(word.c_str());
-    return serve_command().run(options);
+    return execute(serve_command(), options);
 }
 
 } // namespace
 
 command mirror_command() {
-    return {"mirror", "URL", "serve read-only copies of another gateway's streams", &run_mirror};
+    return {
+        .name = "mirror",
+        .synopsis = "URL",
+        .summary = "serve read-only copies of another gateway's streams",
+        .forwards_arguments = true,
+        .run = &run_mirror,
+    };
 }
 
 } // namespace streamld::app

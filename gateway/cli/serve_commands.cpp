@@ -1,18 +1,20 @@
-// serve, check and health: the commands that read the settings of a gateway.
+#include "cli/serve_commands.hpp"
 
 #include "auth/credentials.hpp"
-#include "cli/common/command.hpp"
-#include "cli/health.hpp"
 #include "config/config.hpp"
 #include "config/help.hpp"
+#include "http_client/connection.hpp"
 #include "server/app.hpp"
+#include "server/greeting.hpp"
 #include "server/key_fetcher.hpp"
 #include "store/errors.hpp"
 #include "store/maintenance.hpp"
 
+#include <cerrno>
 #include <iostream>
 #include <string>
 #include <string_view>
+#include <system_error>
 
 namespace streamld::app {
 
@@ -75,11 +77,11 @@ int report_faults(std::string_view command, const config_result& settings) {
     for (const std::string& fault : settings.faults)
         log::write_last_words(fault);
     log::write_last_words("see streamld " + std::string{command} + " --help");
-    return exit_wrong_call;
+    return exit_usage;
 }
 
-int run_serve(command_arguments arguments) {
-    const config_result settings = read_config(arguments);
+int run_serve(const invocation& call) {
+    const config_result settings = read_config(call.arguments);
     if (settings.wants_help) {
         std::cout << serve_introduction << settings_help() << serve_examples;
         return exit_done;
@@ -90,15 +92,12 @@ int run_serve(command_arguments arguments) {
     log::write(log::level::info, "app", "starting", {{"version", STREAMLD_VERSION}});
     for (const std::string& warning : settings.warnings)
         log::write(log::level::warning, "app", warning);
-    return serve(settings.value, [arguments] { return read_settings(arguments); });
+    return serve(settings.value, [arguments = call.arguments] { return read_settings(arguments); });
 }
 
-int run_check(command_arguments arguments) {
-    const config_result settings = read_config(arguments);
-    if (settings.wants_help) {
-        std::cout << check_help;
-        return exit_done;
-    }
+int run_check(const invocation& call) {
+    const config_result settings = read_config(call.arguments);
+    if (settings.wants_help) return print_help(check_help);
     for (const std::string& warning : settings.warnings)
         std::cerr << "streamld: " << warning << "\n";
     for (const std::string& warning : settings.certificate_warnings)
@@ -122,16 +121,30 @@ int run_check(command_arguments arguments) {
     }
 }
 
-int run_health(command_arguments arguments) {
-    const config_result settings = read_settings(arguments);
-    if (settings.wants_help) {
-        std::cout << health_help;
-        return exit_done;
+/// Returns an empty string if GET /healthz succeeds in time.
+std::string health_error(const net::listen_address& at, bool is_secure) {
+    auto target = http_client::target_at(url_of(at, is_secure));
+    target.is_anyone_trusted = true; // The certificate is for the gateway's public name.
+    target.bypasses_proxy = true;
+    const http_client::request request{
+        .path = "/healthz", .connect_timeout = health_timeout, .silence_max = health_timeout};
+    try {
+        const int status = http_client::connection(target).send(request).status;
+        return status == 200 ? "" : "the response has status " + std::to_string(status);
+    } catch (const http_client::no_answer& error) {
+        if (target.url.starts_with("https:")) return error.what(); // It includes advice on TLS.
+        const int code = error.why() == http_client::trouble::silent ? ETIMEDOUT : error.os_error();
+        return code == 0 ? error.cause() : std::generic_category().message(code);
     }
+}
+
+int run_health(const invocation& call) {
+    const config_result settings = read_settings(call.arguments);
+    if (settings.wants_help) return print_help(health_help);
     if (!settings.faults.empty()) return report_faults("health", settings);
     const net::listen_address& at = settings.value.listen.front();
     const bool is_secure = settings.value.tls.are_given();
-    const std::string fault = fault_of_gateway(at, is_secure, health_timeout);
+    const std::string fault = health_error(at, is_secure);
     if (fault.empty()) return exit_done;
     std::cerr << "streamld: the gateway at " << to_string(at) << " is not healthy: " << fault
               << "\n";
@@ -141,17 +154,33 @@ int run_health(command_arguments arguments) {
 } // namespace
 
 command serve_command() {
-    return {"serve", "[options]", "run a gateway", &run_serve};
+    return {
+        .name = "serve",
+        .synopsis = "[options]",
+        .summary = "run a gateway",
+        .forwards_arguments = true,
+        .run = &run_serve,
+    };
 }
 
 command check_command() {
     return {
-        "check", "[options]", "validate the settings and print their effective values", &run_check};
+        .name = "check",
+        .synopsis = "[options]",
+        .summary = "validate the settings and print their effective values",
+        .forwards_arguments = true,
+        .run = &run_check,
+    };
 }
 
 command health_command() {
     return {
-        "health", "[options]", "test whether the gateway on this machine is alive", &run_health};
+        .name = "health",
+        .synopsis = "[options]",
+        .summary = "test whether the gateway on this machine is alive",
+        .forwards_arguments = true,
+        .run = &run_health,
+    };
 }
 
 } // namespace streamld::app

@@ -1,6 +1,6 @@
 #pragma once
 // What the gateway runs with. Each layer's settings have their defaults where they are declared;
-// app/settings/ has how people name, read and print them.
+// config/table.hpp lists their names, and how they are parsed and printed.
 
 #include "api/services/settings.hpp"
 #include "auth/settings.hpp"

@@ -1,6 +1,4 @@
-// The configuration file: `name = value` lines as Boost.Program_options reads them, and values in
-// quotes. It is given one line after the other, since it stops at the first fault and does not tell
-// where that is.
+// Reads the config file: `name = value` lines, with optional quotes and # comments.
 
 #include "base/ascii.hpp"
 #include "base/nearest_word.hpp"
@@ -8,12 +6,7 @@
 #include "config/sources.hpp"
 #include "config/table.hpp"
 
-#include <boost/program_options/errors.hpp>
-#include <boost/program_options/options_description.hpp>
-#include <boost/program_options/parsers.hpp>
-
 #include <cstddef>
-#include <optional>
 #include <sstream>
 #include <stdexcept>
 
@@ -33,54 +26,42 @@ bool is_end_or_comment(std::string_view rest) {
 
 /// Where a value in quotes ends: at the first quote behind which there is nothing but a comment, so
 /// that the value may have quotes of its own.
-std::size_t closing_quote(std::string_view line, std::size_t opening) {
-    const char quote = line[opening];
-    for (auto at = line.find(quote, opening + 1); at != std::string_view::npos;
-         at = line.find(quote, at + 1))
+std::size_t closing_quote(std::string_view line) {
+    const char quote = line.front();
+    for (auto at = line.find(quote, 1); at != std::string_view::npos; at = line.find(quote, at + 1))
         if (is_end_or_comment(line.substr(at + 1))) return at;
     throw std::invalid_argument("the closing quote is missing");
 }
 
-/// For Boost a # always begins a comment, which would cut a password in two.
-void refuse_cut_value(std::string_view value) {
-    const std::size_t mark = value.find('#');
-    if (mark == std::string_view::npos || mark == 0) return;
-    if (value[mark - 1] != ' ' && value[mark - 1] != '\t')
+constexpr std::string_view line_whitespace = " \t\r";
+
+std::string_view before_comment(std::string_view text) {
+    return trimmed(text.substr(0, text.find('#')), line_whitespace);
+}
+
+std::string_view parse_file_value(std::string_view text) {
+    if (text.starts_with('"') || text.starts_with('\''))
+        return text.substr(1, closing_quote(text) - 1);
+    // Treating this # as the start of a comment could silently truncate a password.
+    const std::size_t mark = text.find('#');
+    if (mark != std::string_view::npos && mark > 0 && text[mark - 1] != ' ' &&
+        text[mark - 1] != '\t')
         throw std::invalid_argument("a value that contains # must be in quotes");
+    return before_comment(text);
 }
 
-/// Boost knows no quotes, so a value in quotes is taken off the line.
-std::optional<std::string> take_quoted_value(std::string& line) {
-    const std::size_t equals = line.find('=');
-    if (equals == std::string::npos || line.find('#') < equals) return std::nullopt;
-    const std::size_t begin = line.find_first_not_of(" \t", equals + 1);
-    if (begin == std::string::npos) return std::nullopt;
-    if (line[begin] != '"' && line[begin] != '\'') {
-        refuse_cut_value(std::string_view{line}.substr(begin));
-        return std::nullopt;
-    }
-    const std::size_t end = closing_quote(line, begin);
-    std::string value = line.substr(begin + 1, end - begin - 1);
-    line.resize(begin);
-    return value;
-}
-
-/// An empty name: the line is empty or a comment. Throws std::invalid_argument; never repeats the
-/// line, which may be a piece of a key that does not belong here.
-file_line parse_line(std::string line) {
+/// Returns an empty name for a blank line or a comment. Throws std::invalid_argument, which never
+/// quotes the line, because it may be part of a misplaced key.
+file_line parse_line(std::string_view line) {
     if (is_end_or_comment(line)) return {};
-    const std::optional<std::string> quoted = take_quoted_value(line);
-    namespace options = boost::program_options;
-    try {
-        std::istringstream text{line};
-        const auto parsed = options::parse_config_file(text, options::options_description{}, true);
-        if (parsed.options.empty()) // For Boost it is the title of a section.
-            throw std::invalid_argument("[sections] are not supported; remove this line");
-        const auto& option = parsed.options.front();
-        return {option.string_key, quoted.value_or(option.value.front())};
-    } catch (const options::error&) {
+    const std::string_view content = before_comment(line);
+    if (content.starts_with('[') && content.ends_with(']'))
+        throw std::invalid_argument("[sections] are not supported; remove this line");
+    if (content.find('=') == std::string_view::npos)
         throw std::invalid_argument("expected a line of the form `name = value`");
-    }
+    const std::size_t equals = line.find('=');
+    const std::string_view name = trimmed(line.substr(0, equals), line_whitespace);
+    return {std::string(name), std::string(parse_file_value(trimmed(line.substr(equals + 1))))};
 }
 
 /// What was probably meant as a name, and no piece of a key.

@@ -1,94 +1,70 @@
-// The command line: `--name value`, `--name=value`, and flags. Boost's parser stops at the first
-// fault; this one goes on, so that one call shows all.
+// Reads settings from the command line. It continues after an error, so that one run reports all.
 
 #include "base/nearest_word.hpp"
+#include "config/command_line.hpp"
 #include "config/sources.hpp"
 #include "config/table.hpp"
-
-#include <optional>
 
 namespace streamld::app {
 
 namespace {
 
-class option_reader {
-public:
-    option_reader(std::span<const char* const> words, source_result& to)
-        : words_(words.begin(), words.end()), to_(to) {}
+/// Unlike a name in the config file, an option must be spelled exactly as in --help.
+const setting* find_option(const std::string& name) {
+    const setting* const found = find_setting(name);
+    return found != nullptr && found->name == name ? found : nullptr;
+}
 
-    void read() {
-        for (; at_ < words_.size(); ++at_) {
-            const std::string& word = words_[at_];
-            if (word == "--help" || word == "-h")
-                to_.wants_help = true;
-            else if (word.starts_with("--"))
-                read_option(word.substr(2));
-            else
-                strays_.push_back(word);
-        }
-        tell_of_strays();
+/// An unknown option also takes a value, which would otherwise cause a second error.
+bool is_setting_value(const std::string& name, std::string_view next) {
+    const setting* const row = find_option(name);
+    return (row == nullptr || !row->is_flag) && !next.starts_with("--");
+}
+
+void add_setting(const parsed_argument& option, source_result& to) {
+    const std::string label = "--" + option.name;
+    const setting* const row = find_option(option.name);
+    if (row == nullptr && option.name != "config") {
+        const std::string nearest = nearest_setting(option.name);
+        const std::string hint = nearest.empty() ? "" : did_you_mean("--" + nearest);
+        to.faults.push_back(label + " is not an option" + hint);
+    } else if (!option.value && (row == nullptr || !row->is_flag)) {
+        to.faults.push_back(label + " needs a value");
+    } else {
+        std::vector<given_value>& given = to.values[option.name];
+        if (!given.empty() && (row == nullptr || !row->is_list))
+            to.faults.push_back(label + " is specified twice");
+        given.push_back({option.value.value_or("on"), label});
     }
+}
 
-private:
-    void read_option(const std::string& word) {
-        const std::size_t equals = word.find('=');
-        const std::string name = word.substr(0, equals);
-        std::optional<std::string> value;
-        if (equals != std::string::npos) value = word.substr(equals + 1);
-        const setting* const row = find_exactly(name);
-        const bool is_known = row != nullptr || name == "config";
-        const bool is_flag = row != nullptr && row->is_flag;
-        if (!value && is_flag) value = "on";
-        if (!value && at_ + 1 < words_.size() && !words_[at_ + 1].starts_with("--"))
-            value = words_[++at_]; // Also behind an unknown name: it is not a fault of its own.
-        if (!is_known)
-            to_.faults.push_back("--" + name + " is not an option" + suggestion(name));
-        else if (!value)
-            to_.faults.push_back("--" + name + " needs a value");
-        else
-            give(name, row != nullptr && row->is_list, *value);
-    }
-
-    void give(const std::string& name, bool is_list, const std::string& value) {
-        std::vector<given_value>& given = to_.values[name];
-        if (!given.empty() && !is_list) to_.faults.push_back("--" + name + " is specified twice");
-        given.push_back({value, "--" + name});
-    }
-
-    /// Beside the files of secrets a stray word may be a piece of one.
-    void tell_of_strays() {
-        bool is_shown = true;
-        for (const auto& [name, given] : to_.values)
-            if (const setting* const row = find_setting(name)) is_shown &= !row->names_secrets;
-        for (const std::string& word : strays_)
-            to_.faults.push_back(
-                is_shown ? "'" + word + "' is not an option"
-                         : "unexpected argument (not shown, because it may be a secret); --tokens, "
-                           "--jwt-keys and --webhooks each accept one file name"
-            );
-    }
-
-    /// Here a name is written as --help has it.
-    static const setting* find_exactly(const std::string& name) {
-        const setting* const found = find_setting(name);
-        return found != nullptr && found->name == name ? found : nullptr;
-    }
-
-    static std::string suggestion(const std::string& name) {
-        const std::string nearest = nearest_setting(name);
-        return nearest.empty() ? nearest : did_you_mean("--" + nearest);
-    }
-
-    std::vector<std::string> words_;
-    std::size_t at_ = 0;
-    std::vector<std::string> strays_;
-    source_result& to_;
-};
+/// If an option names a file of secrets, an operand may be part of a secret given by mistake.
+void reject_operands(const std::vector<std::string>& operands, source_result& to) {
+    bool is_shown = true;
+    for (const auto& [name, given] : to.values)
+        if (const setting* const row = find_setting(name)) is_shown &= !row->names_secrets;
+    for (const std::string& operand : operands)
+        to.faults.push_back(
+            is_shown ? "'" + operand + "' is not an option"
+                     : "unexpected argument (not shown, because it may be a secret); --tokens, "
+                       "--jwt-keys and --webhooks each accept one file name"
+        );
+}
 
 } // namespace
 
-void read_options(std::span<const char* const> arguments, source_result& to) {
-    option_reader(arguments, to).read();
+void read_options(command_arguments arguments, source_result& to) {
+    std::vector<std::string> operands;
+    while (!arguments.empty()) {
+        const parsed_argument argument = take_argument(arguments, is_setting_value);
+        if (is_help_option(argument.text))
+            to.wants_help = true;
+        else if (argument.is_option)
+            add_setting(argument, to);
+        else
+            operands.push_back(argument.text);
+    }
+    reject_operands(operands, to);
 }
 
 } // namespace streamld::app

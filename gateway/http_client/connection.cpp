@@ -79,9 +79,7 @@ bool is_handshake_cut(std::string_view cause) {
     });
 }
 
-trouble trouble_of(CURL* curl, CURLcode code, std::string_view cause, bool is_silent) {
-    long os_error = 0;
-    curl_easy_getinfo(curl, CURLINFO_OS_ERRNO, &os_error);
+trouble trouble_of(CURLcode code, long os_error, std::string_view cause, bool is_silent) {
     // The peer accepted the connection, and reset it before libcurl saw that it was established.
     if (code == CURLE_COULDNT_CONNECT && os_error == ECONNRESET) return trouble::cut;
     switch (code) {
@@ -222,7 +220,8 @@ void connection::prepare() {
     curl_easy_setopt(curl, CURLOPT_HTTP_VERSION, long{CURL_HTTP_VERSION_1_1});
     curl_easy_setopt(curl, CURLOPT_PATH_AS_IS, 1L); // A stream's name may look like "..".
     curl_easy_setopt(curl, CURLOPT_SUPPRESS_CONNECT_HEADERS, 1L);
-    if (is_on_this_machine(target_)) curl_easy_setopt(curl, CURLOPT_PROXY, "");
+    if (target_.bypasses_proxy || is_on_this_machine(target_))
+        curl_easy_setopt(curl, CURLOPT_PROXY, "");
     if (target_.socket.starts_with('@')) // One without a file.
         curl_easy_setopt(curl, CURLOPT_ABSTRACT_UNIX_SOCKET, target_.socket.c_str() + 1);
     else if (!target_.socket.empty())
@@ -285,8 +284,10 @@ response connection::perform(const request& what, const take_bytes* take) {
     if (one.thrown) std::rethrow_exception(one.thrown);
     if (code == CURLE_OK || !one.got.is_whole) return std::move(one.got);
     const std::string cause = detail.front() != 0 ? detail.data() : curl_easy_strerror(code);
-    const trouble why = trouble_of(curl, code, cause, one.is_silent);
-    throw no_answer(why, text_of(why, target_, cause), cause);
+    long os_error = 0;
+    curl_easy_getinfo(curl, CURLINFO_OS_ERRNO, &os_error);
+    const trouble why = trouble_of(code, os_error, cause, one.is_silent);
+    throw no_answer(why, text_of(why, target_, cause), cause, static_cast<int>(os_error));
 }
 
 response connection::send(const request& what) {

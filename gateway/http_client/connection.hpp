@@ -65,17 +65,21 @@ enum class trouble {
 /// No answer, or not the whole of it. The text names the cause and the way out.
 class no_answer : public std::runtime_error {
 public:
-    no_answer(trouble why, const std::string& text, std::string cause = {})
-        : std::runtime_error(text), why_(why), cause_(std::move(cause)) {}
+    no_answer(trouble why, const std::string& text, std::string cause = {}, int os_error = 0)
+        : std::runtime_error(text), why_(why), cause_(std::move(cause)), os_error_(os_error) {}
 
     /// libcurl's message alone, without the advice about gateways.
     [[nodiscard]] const std::string& cause() const noexcept { return cause_; }
+
+    /// The errno value of the system call that failed, or 0.
+    [[nodiscard]] int os_error() const noexcept { return os_error_; }
 
     [[nodiscard]] trouble why() const noexcept { return why_; }
 
 private:
     trouble why_;
     std::string cause_;
+    int os_error_;
 };
 
 /// Gets a piece of a body as it arrives; false: that is enough.

@@ -1,13 +1,8 @@
 #include "http_client/target.hpp"
 
 #include "base/text_file.hpp"
-#include "config/config.hpp"
-#include "server/greeting.hpp"
-
-#include <boost/program_options/value_semantic.hpp>
 
 #include <cerrno>
-#include <cstdlib>
 #include <curl/curl.h>
 #include <fstream>
 #include <memory>
@@ -20,12 +15,6 @@ namespace {
 
 constexpr std::string_view unix_mark = "unix:";
 
-/// Empty where the variable is absent, too.
-std::string variable(const char* name) {
-    const char* const value = std::getenv(name);
-    return value == nullptr ? std::string{} : std::string{value};
-}
-
 target target_of_socket(std::string_view path) {
     if (path.empty())
         throw std::invalid_argument(
@@ -37,43 +26,20 @@ target target_of_socket(std::string_view path) {
     return found;
 }
 
-/// Whatever stands in it becomes a header.
+} // namespace
+
 void check_token(std::string_view token) {
     for (const char c : token)
         if (c <= ' ' || c > '~')
             throw std::invalid_argument("the token must contain only visible ASCII characters");
 }
 
-std::string text_option(const boost::program_options::variables_map& options, const char* name) {
-    return options.count(name) > 0 ? options[name].as<std::string>() : std::string{};
-}
-
-/// Where a gateway with this machine's settings listens: those of the file and the environment.
-target gateway_beside() {
-    const app::config_result settings = app::read_settings({});
-    if (!settings.faults.empty()) throw std::invalid_argument(settings.faults.front());
-    const bool is_secure = !settings.value.tls.certificate.empty();
-    target found = target_at(app::url_of(settings.value.listen.front(), is_secure));
-    found.is_anyone_trusted = is_secure; // Its certificate is for the name that clients know.
-    return found;
-}
-
-} // namespace
-
-const std::string_view target_help =
-    "  --url URL          address of the gateway: http://HOST:PORT, https://HOST or unix:PATH\n"
-    "                     (default: STREAMLD_URL, or the gateway on this machine)\n"
-    "  --token-file FILE  send the first word of this file as the token\n"
-    "                     (default: the token in STREAMLD_TOKEN)\n"
-    "  --ca FILE          trust these CA certificates (PEM) instead of the system's\n";
-
 std::string target::name() const {
     return socket.empty() ? url : std::string{unix_mark} + socket;
 }
 
-void add_target_options(boost::program_options::options_description& to) {
-    for (const char* const name : {"url", "ca", "token-file"})
-        to.add_options()(name, boost::program_options::value<std::string>());
+std::string target::origin() const {
+    return url.substr(0, url.find('/', url.find("://") + 3));
 }
 
 std::string token_in(const std::string& path, const std::string& option) {
@@ -114,18 +80,6 @@ target target_at(std::string_view url) {
         );
     target found;
     found.url = whole.substr(0, whole.find_last_not_of('/') + 1);
-    return found;
-}
-
-target read_target(const boost::program_options::variables_map& options) {
-    const std::string given = text_option(options, "url");
-    const std::string url = given.empty() ? variable("STREAMLD_URL") : given;
-    target found = url.empty() ? gateway_beside() : target_at(url);
-    found.ca_file = text_option(options, "ca");
-    if (!found.ca_file.empty()) found.is_anyone_trusted = false;
-    const std::string file = text_option(options, "token-file");
-    found.token = file.empty() ? variable("STREAMLD_TOKEN") : token_in(file, "--token-file");
-    check_token(found.token);
     return found;
 }
 

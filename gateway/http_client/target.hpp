@@ -1,9 +1,5 @@
 #pragma once
-// Which gateway a command talks to, and what it shows there. The same options for each command:
-// --url, --ca, --token-file.
-
-#include <boost/program_options/options_description.hpp>
-#include <boost/program_options/variables_map.hpp>
+// The address of a server, and the credentials for connecting to it. Any thread.
 
 #include <string>
 #include <string_view>
@@ -16,21 +12,16 @@ struct target {
     std::string ca_file; // Certificates to trust in place of this machine's; may be empty.
     bool is_anyone_trusted = false; // Whatever its certificate says: a process on this machine.
     std::string token;              // Shown to the gateway, and to nobody else. Empty: none.
+    bool bypasses_proxy = false;    // Ignore the proxy that the environment specifies.
 
     /// For messages: the URL, or the socket's path.
     [[nodiscard]] std::string name() const;
+    /// The URL without its path.
+    [[nodiscard]] std::string origin() const;
 };
 
-/// --url, --ca and --token-file.
-void add_target_options(boost::program_options::options_description& to);
-
-/// What add_target_options() reads, as the lines of a help.
-extern const std::string_view target_help;
-
-/// From the options, else STREAMLD_URL and STREAMLD_TOKEN, else the address that a gateway with
-/// this machine's settings listens on (STREAMLD_LISTEN, STREAMLD_CONFIG). Throws
-/// std::invalid_argument, whose text never holds a token.
-[[nodiscard]] target read_target(const boost::program_options::variables_map& options);
+/// Throws std::invalid_argument if the token cannot be sent in a header.
+void check_token(std::string_view token);
 
 /// The first word of the file that this option names, so that a line of the gateway's own file of
 /// tokens will do. Throws std::invalid_argument.

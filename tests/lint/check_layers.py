@@ -13,6 +13,7 @@ BELOW_HANDLERS = EXCHANGE | {"api/publish", "api/read"}
 HANDLERS = {"api/streams", "api/live", "api/websocket", "api/site", "api/durable"}
 BELOW_CONFIG = BELOW_HANDLERS | HANDLERS | {"api", "http_client"}
 BELOW_CLI = BELOW_CONFIG | {"config", "server"}
+COMMANDS = {"cli/client", "cli/doctor", "cli/store"}
 
 # folder: what it may include besides itself, each folder for itself and not for those in it
 LAYERS = {
@@ -43,7 +44,9 @@ LAYERS = {
     "gateway/api": BELOW_HANDLERS | HANDLERS,
     "gateway/config": BELOW_CONFIG,
     "gateway/server": BELOW_CONFIG | {"config"},
-    "gateway/cli": BELOW_CLI,
+    "gateway/cli/common": BELOW_CLI,
+    **{f"gateway/{folder}": BELOW_CLI | {"cli/common"} for folder in COMMANDS},
+    "gateway/cli": BELOW_CLI | COMMANDS | {"cli/common"},
     "gateway": {"cli"},  # main.cpp
 }
 
@@ -134,7 +137,7 @@ def self_check():
     bad = [
         ("store/event.hpp", '"hub/cursor.hpp"'), ("store/store.cpp", '"store/sqlite/engine.hpp"'),
         ("store/store.cpp", "<sqlite3.h>"), ("store/store.cpp", "<boost/beast/http.hpp>"),
-        ("store/store.cpp", "<boost/program_options.hpp>"), ("store/sqlite/a.hpp", "<sqlite3.h>"),
+        ("store/store.cpp", "<boost/url.hpp>"), ("store/sqlite/a.hpp", "<sqlite3.h>"),
         ("store/sqlite/a.cpp", '"store/postgres/a.hpp"'), ("store/postgres/a.cpp", "<sqlite3.h>"),
         ("gateway/base/log.hpp", '"store/event.hpp"'), ("gateway/net/listener.hpp", "<boost/beast/core.hpp>"),
         ("gateway/net/listener.cpp", '"hub/hub.hpp"'), ("gateway/hub/hub.cpp", '"net/listener.hpp"'),
@@ -151,6 +154,8 @@ def self_check():
         ("gateway/hub/hub.cpp", '"hub/pattern/a.hpp"'), ("gateway/encoding/a.cpp", '"hub/hub.hpp"'),
         ("gateway/config/a.cpp", '"server/a.hpp"'), ("gateway/server/a.cpp", '"cli/a.hpp"'),
         ("gateway/http_client/a.cpp", '"config/a.hpp"'), ("gateway/api/exchange/a.cpp", '"api/read/a.hpp"'),
+        ("gateway/cli/client/a.cpp", '"cli/store/a.hpp"'), ("gateway/cli/doctor/a.cpp", '"cli/commands.hpp"'),
+        ("gateway/cli/common/a.cpp", '"cli/client/a.hpp"'),
     ]
     good = [
         ("store/open_store.cpp", '"store/sqlite/engine.hpp"'), ("store/sqlite/a.cpp", "<sqlite3.h>"),

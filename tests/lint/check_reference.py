@@ -36,16 +36,12 @@ def in_headings(pages: str, pattern: str) -> set[str]:
 
 
 def commands() -> set[str]:
-    assigned = find("gateway/cli/", r'(?:command\.name = |_command\(\s*)"([a-z ]+)"')
-    in_braces = find("gateway/cli/", r'(?:_command\(\) \{\s*return|rows\.push_back\()\s*\{\s*"([a-z]+)",')
-    return {*assigned, *in_braces}
+    return set(find("gateway/cli/", r'\.name = "([a-z ]+)"'))
 
 
 def command_options() -> set[str]:
-    single = find("gateway/cli/", r'add_options\(\s*\)\(\s*"([a-z-]+)"')
-    lists = find("gateway/cli/", r"for \([^:;]*:\s*\{([^}]*)\}\)\s*\{?\s*\w+\.add_options")
-    names = {*single, *re.findall(r'"([a-z-]+)"', " ".join(lists))}
-    return {f"--{name}" for name in names - {"help", "stray"}}  # "stray" collects positional arguments.
+    lists = find("gateway/cli/", r"\.(?:options|lists|flags)(?: =|\.insert\([^{;]*)\s*\{([^}]*)\}")
+    return {f"--{name}" for name in re.findall(r'"([a-z-]+)"', " ".join(lists))}
 
 
 def without_placeholder_names(endpoint: str) -> str:

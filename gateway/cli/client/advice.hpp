@@ -10,6 +10,6 @@
 namespace streamld::app {
 
 /// Names the argument or option that caused the error. If none did, returns the error's own text.
-[[nodiscard]] std::string explain_with_arguments(const refusal& error, const daily_words& words);
+[[nodiscard]] std::string explain_with_arguments(const refusal& error, const invocation& call);
 
 } // namespace streamld::app

@@ -3,8 +3,7 @@
 
 #include "cli/client/command.hpp"
 #include "cli/client/publisher.hpp"
-
-#include <boost/program_options/value_semantic.hpp>
+#include "cli/common/target_options.hpp"
 
 #include <iostream>
 
@@ -25,31 +24,29 @@ constexpr std::string_view close_help =
     "options:\n"
     "  --json  print the gateway's response as JSON\n";
 
-int run_close(const daily_words& words) {
+int run_close(const invocation& call) {
     publish_wish wish;
-    wish.stream = words.words.front();
+    wish.stream = call.operands.front();
     wish.closes = true;
-    const published_range end = publisher(words.gateway(), std::move(wish)).close("");
-    if (words.has("json")) std::cout << end.json << std::endl;
+    const published_range end = publisher(read_target(call), std::move(wish)).close("");
+    if (call.has("json")) std::cout << end.json << std::endl;
     return exit_done;
 }
 
 } // namespace
 
-daily_command close_command() {
-    daily_command command;
-    command.name = "close";
-    command.arguments = "STREAM";
-    command.summary = "close a stream, so that it accepts no more events";
-    command.help = close_help;
-    command.words_min = 1;
-    command.words_max = 1;
-    command.missing_word = "the stream name is missing; use: streamld close STREAM";
-    command.add_options = [](boost::program_options::options_description& to) {
-        to.add_options()("json", boost::program_options::bool_switch());
-    };
-    command.run = &run_close;
-    return command;
+command close_command() {
+    return with_gateway({
+        .name = "close",
+        .synopsis = "STREAM",
+        .summary = "close a stream, so that it accepts no more events",
+        .help = std::string(close_help),
+        .flags = {"json"},
+        .operands_min = 1,
+        .operands_max = 1,
+        .missing_operand_error = "the stream name is missing; use: streamld close STREAM",
+        .run = &run_close,
+    });
 }
 
 } // namespace streamld::app

@@ -5,10 +5,10 @@
 #include "cli/client/command.hpp"
 #include "cli/client/output.hpp"
 #include "cli/client/table.hpp"
+#include "cli/common/target_options.hpp"
 
 #include <boost/json/array.hpp>
 #include <boost/json/serialize.hpp>
-#include <boost/program_options/value_semantic.hpp>
 
 namespace streamld::app {
 
@@ -51,10 +51,10 @@ void print_consumers(const boost::json::array& consumers, bool is_json) {
     out.flush();
 }
 
-void list(http_client::connection& gateway, const daily_words& words) {
+void list(http_client::connection& gateway, const invocation& call) {
     http_client::request all;
-    all.path = stream_path(words.words.front(), "/consumers");
-    print_consumers(ask(gateway, all).at("consumers").as_array(), words.has("json"));
+    all.path = stream_path(call.operands.front(), "/consumers");
+    print_consumers(ask(gateway, all).at("consumers").as_array(), call.has("json"));
 }
 
 /// One consumer's resource.
@@ -103,45 +103,42 @@ private:
     std::string path_;
 };
 
-int run_consumers(const daily_words& words) {
-    const auto offset = words.number("reset");
-    const bool is_change = offset || words.has("delete");
-    if (offset && words.has("delete")) throw wrong_call("use either --reset or --delete, not both");
-    if (is_change && words.words.size() < 2)
-        throw wrong_call("the consumer name is missing; give it after the stream name");
-    http_client::connection gateway(words.gateway());
-    if (words.words.size() < 2) {
-        list(gateway, words);
+int run_consumers(const invocation& call) {
+    const auto offset = call.number("reset");
+    const bool is_change = offset || call.has("delete");
+    if (offset && call.has("delete")) throw usage_error("use either --reset or --delete, not both");
+    if (is_change && call.operands.size() < 2)
+        throw usage_error("the consumer name is missing; give it after the stream name");
+    http_client::connection gateway(read_target(call));
+    if (call.operands.size() < 2) {
+        list(gateway, call);
         return exit_done;
     }
-    saved_place place(gateway, words.words[0], words.words[1]);
-    if (words.has("delete")) {
+    saved_place place(gateway, call.operands[0], call.operands[1]);
+    if (call.has("delete")) {
         place.forget();
         return exit_done;
     }
     if (offset) place.reset(*offset);
-    print_consumers({place.read()}, words.has("json"));
+    print_consumers({place.read()}, call.has("json"));
     return exit_done;
 }
 
 } // namespace
 
-daily_command consumers_command() {
-    daily_command command;
-    command.name = "consumers";
-    command.arguments = "STREAM";
-    command.summary = "list, reset or delete consumers";
-    command.help = consumers_help;
-    command.words_min = 1;
-    command.words_max = 2;
-    command.missing_word = "the stream name is missing; run streamld streams to list the streams";
-    command.add_options = [](boost::program_options::options_description& to) {
-        to.add_options()("reset", boost::program_options::value<std::string>());
-        to.add_options()("delete", boost::program_options::bool_switch());
-        to.add_options()("json", boost::program_options::bool_switch());
-    };
-    command.run = &run_consumers;
-    return command;
+command consumers_command() {
+    return with_gateway({
+        .name = "consumers",
+        .synopsis = "STREAM",
+        .summary = "list, reset or delete consumers",
+        .help = std::string(consumers_help),
+        .options = {"reset"},
+        .flags = {"delete", "json"},
+        .operands_min = 1,
+        .operands_max = 2,
+        .missing_operand_error = missing_stream_error,
+        .run = &run_consumers,
+    });
 }
 
 } // namespace streamld::app

@@ -2,10 +2,9 @@
 
 #include "cli/client/answer.hpp"
 #include "cli/client/command.hpp"
-#include "cli/store/command.hpp"
+#include "cli/common/target_options.hpp"
 
 #include <boost/json/array.hpp>
-#include <boost/program_options/value_semantic.hpp>
 
 #include <iostream>
 
@@ -62,16 +61,16 @@ void tell_what_would_go(http_client::connection& gateway, const std::string& str
     std::cout << "nothing was deleted; add --yes to delete the stream\n";
 }
 
-int run_delete(const daily_words& words) {
-    http_client::connection gateway(words.gateway());
-    const std::string& stream = words.words.front();
-    if (!words.has("yes")) {
+int run_delete(const invocation& call) {
+    http_client::connection gateway(read_target(call));
+    const std::string& stream = call.operands.front();
+    if (!call.has("yes")) {
         tell_what_would_go(gateway, stream);
         return exit_done;
     }
     http_client::request deletion;
     deletion.method = "DELETE";
-    deletion.path = stream_path(stream, words.has("even-unhandled") ? "" : "?guard=consumers");
+    deletion.path = stream_path(stream, call.has("even-unhandled") ? "" : "?guard=consumers");
     const http_client::response answer = gateway.send(deletion);
     if (answer.status == 409)
         throw refusal(
@@ -86,21 +85,18 @@ int run_delete(const daily_words& words) {
 
 } // namespace
 
-daily_command delete_command() {
-    daily_command command;
-    command.name = "delete";
-    command.arguments = "STREAM";
-    command.summary = "delete a stream";
-    command.help = delete_help;
-    command.words_min = 1;
-    command.words_max = 1;
-    command.missing_word = "the stream name is missing; run streamld streams to list the streams";
-    command.add_options = [](boost::program_options::options_description& to) {
-        for (const char* const flag : {"yes", "even-unhandled"})
-            to.add_options()(flag, boost::program_options::bool_switch());
-    };
-    command.run = &run_delete;
-    return command;
+command delete_command() {
+    return with_gateway({
+        .name = "delete",
+        .synopsis = "STREAM",
+        .summary = "delete a stream",
+        .help = std::string(delete_help),
+        .flags = {"yes", "even-unhandled"},
+        .operands_min = 1,
+        .operands_max = 1,
+        .missing_operand_error = missing_stream_error,
+        .run = &run_delete,
+    });
 }
 
 } // namespace streamld::app

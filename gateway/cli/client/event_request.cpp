@@ -1,9 +1,6 @@
 #include "cli/client/event_request.hpp"
 
 #include "base/percent_encoding.hpp"
-#include "cli/client/event_text.hpp"
-
-#include <boost/program_options/value_semantic.hpp>
 
 #include <string>
 #include <utility>
@@ -12,60 +9,48 @@ namespace streamld::app {
 
 namespace {
 
-constexpr std::string_view choice_help =
+constexpr std::string_view event_options_help =
     "  --last N         start with the last N events\n"
     "  --since TIME     start at a time (2026-01-31T08:00, in UTC) or a duration ago (15m)\n"
     "  --consumer NAME  start after this consumer's saved offset; the offset is not changed\n"
     "  --latest         start with the newest event of each key\n"
     "  --limit N        stop after N events\n"
-    "  --key KEY        print only events with this key\n";
+    "  --key KEY        print only events with this key\n"
+    "  --format FORMAT  text (sequence number, time, key and payload), json (one JSON object\n"
+    "                   per event) or payload (only the payload) (default: text)\n"
+    "  --json           the same as --format json\n";
 
 } // namespace
 
-void add_event_options(boost::program_options::options_description& to) {
-    for (const char* const option : {"after", "last", "since", "consumer", "limit", "key"})
-        to.add_options()(option, boost::program_options::value<std::string>());
-    to.add_options()("latest", boost::program_options::bool_switch());
-    add_format_options(to);
-}
-
-daily_command event_command(
-    std::string_view name,
-    std::string_view summary,
-    std::string_view help,
-    int (*run)(const daily_words& words)
-) {
-    daily_command command;
-    command.name = name;
-    command.arguments = "STREAM";
-    command.summary = summary;
-    command.help.append(help).append(choice_help).append(format_help);
-    command.words_min = command.words_max = 1;
-    command.missing_word = "the stream name is missing; run streamld streams to list the streams";
-    command.add_options = &add_event_options;
-    command.run = run;
-    return command;
+command with_event_options(command definition) {
+    definition.synopsis = "STREAM";
+    definition.help += event_options_help;
+    definition.options = {"after", "last", "since", "consumer", "limit", "key", "format"};
+    definition.flags.insert(definition.flags.begin(), {"latest", "json"});
+    definition.operands_min = definition.operands_max = 1;
+    definition.missing_operand_error = missing_stream_error;
+    return with_gateway(std::move(definition));
 }
 
 http_client::request
-request_events(const daily_words& words, bool is_first, query_parameters others) {
-    others.emplace_back("key", words.text("key"));
+request_events(const invocation& call, bool is_first, query_parameters others) {
+    others.emplace_back("key", call.text("key"));
     if (is_first)
         for (const char* const beginning : {"after", "last", "since", "consumer"})
-            others.emplace_back(beginning, words.text(beginning));
-    if (is_first && words.has("latest")) others.emplace_back("from", "latest");
-    const bool is_pattern = words.options.count("match") > 0 && words.has("match");
-    if (is_pattern) others.emplace_back("match", words.words.front());
+            others.emplace_back(beginning, call.text(beginning));
+    if (is_first && call.has("latest")) others.emplace_back("from", "latest");
+    const bool is_pattern = call.has("match");
+    if (is_pattern) others.emplace_back("match", call.operands.front());
     http_client::request asked;
-    asked.path = is_pattern ? "/events" : stream_path(words.words.front(), "/events");
+    asked.path = is_pattern ? "/events" : stream_path(call.operands.front(), "/events");
     asked.path += query_of(others);
     return asked;
 }
 
-std::int64_t fetch_saved_offset(http_client::connection& gateway, const daily_words& words) {
+std::int64_t fetch_saved_offset(http_client::connection& gateway, const invocation& call) {
     http_client::request status;
     status.path =
-        stream_path(words.words.front(), "/consumers/" + percent_encode(words.text("consumer")));
+        stream_path(call.operands.front(), "/consumers/" + percent_encode(call.text("consumer")));
     return ask(gateway, status).at("offset").as_int64();
 }
 

@@ -10,26 +10,18 @@
 
 namespace streamld::app {
 
-/// Where to begin, how many, and how they are printed.
-void add_event_options(boost::program_options::options_description& to);
-
-/// A command that prints events of one stream. `help` ends with what --after means to it; the other
-/// options follow.
-[[nodiscard]] daily_command event_command(
-    std::string_view name,
-    std::string_view summary,
-    std::string_view help,
-    int (*run)(const daily_words& words)
-);
+/// Adds the STREAM operand and the options that select and format events. The command's own help
+/// must end with its description of --after.
+[[nodiscard]] command with_event_options(command definition);
 
 /// Asks for the events that the options choose. Where to begin they say the first time only: then
 /// the command knows its place, and has it in `others` or in a header.
 [[nodiscard]] http_client::request
-request_events(const daily_words& words, bool is_first, query_parameters others);
+request_events(const invocation& call, bool is_first, query_parameters others);
 
 /// Fetches the saved offset of the consumer that --consumer names.
 [[nodiscard]] std::int64_t
-fetch_saved_offset(http_client::connection& gateway, const daily_words& words);
+fetch_saved_offset(http_client::connection& gateway, const invocation& call);
 
 /// The sequence number before the oldest available event, from a stream description or a GapSignal.
 [[nodiscard]] std::int64_t trimmed_through(const boost::json::object& bounds);

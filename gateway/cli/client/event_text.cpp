@@ -9,8 +9,6 @@
 #include "store/common/json_text.hpp"
 #include "store/event.hpp"
 
-#include <boost/program_options/value_semantic.hpp>
-
 #include <algorithm>
 #include <stdexcept>
 
@@ -82,22 +80,12 @@ std::string without_type(std::string_view envelope) {
 
 } // namespace
 
-const std::string_view format_help =
-    "  --format FORMAT  text (sequence number, time, key and payload), json (one JSON object\n"
-    "                   per event) or payload (only the payload) (default: text)\n"
-    "  --json           the same as --format json\n";
-
-void add_format_options(boost::program_options::options_description& to) {
-    to.add_options()("format", boost::program_options::value<std::string>());
-    to.add_options()("json", boost::program_options::bool_switch());
-}
-
-event_format read_format(const daily_words& words) {
-    const std::string name = words.text("format");
-    if (name == "json" || (name.empty() && words.has("json"))) return event_format::json;
+event_format read_format(const invocation& call) {
+    const std::string name = call.text("format");
+    if (name == "json" || (name.empty() && call.has("json"))) return event_format::json;
     if (name == "payload") return event_format::payload;
     if (name != "text" && !name.empty())
-        throw wrong_call("--format must be text, json or payload, not '" + name + "'");
+        throw usage_error("--format must be text, json or payload, not '" + name + "'");
     return event_format::text;
 }
 

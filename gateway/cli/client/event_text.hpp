@@ -15,11 +15,7 @@ namespace streamld::app {
 enum class event_format { text, json, payload };
 
 /// --format, and --json for one of its values.
-void add_format_options(boost::program_options::options_description& to);
-[[nodiscard]] event_format read_format(const daily_words& words);
-
-/// The same as the lines of a help.
-extern const std::string_view format_help;
+[[nodiscard]] event_format read_format(const invocation& call);
 
 struct event_line {
     std::string stream;

@@ -3,17 +3,14 @@
 #include <boost/json/array.hpp>
 #include <boost/json/object.hpp>
 #include <boost/json/serialize.hpp>
-#include <boost/program_options/value_semantic.hpp>
 
-#include <array>
+#include <vector>
 
 namespace streamld::app {
 
 namespace {
 
 using patterns = std::vector<std::string>;
-
-constexpr std::array pattern_members{"publish", "subscribe", "consumers"};
 
 std::string in_one_line(const patterns& all) {
     std::string line;
@@ -22,9 +19,7 @@ std::string in_one_line(const patterns& all) {
     return line.empty() ? "nothing" : line;
 }
 
-} // namespace
-
-const std::string_view grant_help =
+constexpr std::string_view grant_help =
     "  --publish PATTERN    allow publishing to matching streams, where * matches any text;\n"
     "                       can be repeated\n"
     "  --subscribe PATTERN  allow reading matching streams; can be repeated\n"
@@ -35,36 +30,38 @@ const std::string_view grant_help =
     "                       and changing their retention rules and schemas\n"
     "  --json               print the token and its permissions as JSON\n";
 
-void add_grant_options(boost::program_options::options_description& to) {
-    for (const char* const member : pattern_members)
-        to.add_options()(member, boost::program_options::value<patterns>());
-    for (const char* const flag : {"no-consumers", "admin", "json"})
-        to.add_options()(flag, boost::program_options::bool_switch());
+} // namespace
+
+command with_grant_options(command definition) {
+    definition.help += grant_help;
+    definition.lists = {"publish", "subscribe", "consumers"};
+    definition.flags = {"no-consumers", "admin", "json"};
+    return definition;
 }
 
-std::string read_grant_words(const daily_words& words) {
+std::string read_grant_words(const invocation& call) {
     boost::json::object grant;
-    for (const char* const member : pattern_members) {
-        if (words.options.count(member) == 0) continue;
+    for (const std::string& member : call.definition.lists) {
+        if (!call.has(member)) continue;
         boost::json::array list;
-        for (const std::string& pattern : words.options[member].as<patterns>())
+        for (const std::string& pattern : call.values.at(member))
             list.emplace_back(pattern);
         grant[member] = std::move(list);
     }
     if (!grant.contains("publish") && !grant.contains("subscribe"))
-        throw wrong_call(
-            words.has("admin")
+        throw usage_error(
+            call.has("admin")
                 ? "--admin applies to the streams that match --publish; add --publish PATTERN"
                 : "the token needs at least one permission, such as --subscribe 'orders.*' "
                   "or --publish orders"
         );
-    if (words.has("no-consumers") && !grant.emplace("consumers", boost::json::array()).second)
-        throw wrong_call("--consumers and --no-consumers cannot be combined");
-    if (words.has("admin")) grant["admin"] = true;
+    if (call.has("no-consumers") && !grant.emplace("consumers", boost::json::array()).second)
+        throw usage_error("--consumers and --no-consumers cannot be combined");
+    if (call.has("admin")) grant["admin"] = true;
     try {
         (void)auth::read_permissions(grant); // As the gateway will.
     } catch (const std::invalid_argument& fault) {
-        throw wrong_call(fault.what());
+        throw usage_error(fault.what());
     }
     return boost::json::serialize(grant);
 }

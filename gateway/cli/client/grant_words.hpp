@@ -11,12 +11,11 @@
 
 namespace streamld::app {
 
-/// --publish, --subscribe, --consumers and --admin.
-void add_grant_options(boost::program_options::options_description& to);
-extern const std::string_view grant_help;
+/// Adds the options that describe a grant, and their help.
+[[nodiscard]] command with_grant_options(command definition);
 
-/// As a token's file and claim have it. Throws wrong_call where it would allow nothing.
-[[nodiscard]] std::string read_grant_words(const daily_words& words);
+/// As a token's file and claim have it. Throws usage_error where it would allow nothing.
+[[nodiscard]] std::string read_grant_words(const invocation& call);
 
 /// The same of a grant that was read.
 [[nodiscard]] boost::json::object grant_json(const auth::permissions& allowed);

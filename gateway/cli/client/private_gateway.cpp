@@ -1,6 +1,6 @@
 #include "cli/client/private_gateway.hpp"
 
-#include "cli/client/token.hpp"
+#include "store/common/secret.hpp"
 #include "store/open_store.hpp"
 
 #include <array>
@@ -98,7 +98,7 @@ private_gateway::~private_gateway() {
 }
 
 void private_gateway::start(const std::string& store) {
-    std::ofstream{token_file()} << new_token()
+    std::ofstream{token_file()} << store::new_secret()
                                 << R"( {"publish":["*"],"subscribe":["*"],"admin":true})"
                                 << "\n";
     std::vector<std::string> words{"streamld", "serve", "--store", store, "--tokens", token_file()};

@@ -7,9 +7,8 @@
 #include "cli/client/input_lines.hpp"
 #include "cli/client/publish_lines.hpp"
 #include "cli/client/publisher.hpp"
+#include "cli/common/target_options.hpp"
 #include "store/event.hpp"
-
-#include <boost/program_options/value_semantic.hpp>
 
 #include <iostream>
 #include <limits>
@@ -49,103 +48,99 @@ constexpr std::string_view publish_help =
     "                         without an event, use `streamld close`\n"
     "  --json                 print the gateway's responses as JSON\n";
 
-publish_wish read_wish(const daily_words& words) {
+publish_wish read_wish(const invocation& call) {
     publish_wish wish;
-    wish.stream = words.words.front();
-    wish.key = words.text("key");
-    wish.content_type = words.text("type");
-    wish.idempotency_key = words.text("idempotency-key");
-    wish.expected_head = words.number("if-match");
-    wish.is_snapshot = words.has("snapshot");
-    wish.closes = words.has("close");
+    wish.stream = call.operands.front();
+    wish.key = call.text("key");
+    wish.content_type = call.text("type");
+    wish.idempotency_key = call.text("idempotency-key");
+    wish.expected_head = call.number("if-match");
+    wish.is_snapshot = call.has("snapshot");
+    wish.closes = call.has("close");
     return wish;
 }
 
 /// Prints the sequence number at once: if a later event is rejected, this one is still stored.
 void publish_and_print(
     publisher& to,
-    const daily_words& words,
+    const invocation& call,
     const std::string& payload,
     std::string_view part,
     bool is_last
 ) {
     try {
         const published_range stored = to.publish_event(payload, part, is_last);
-        std::cout << (words.has("json") ? stored.json : std::to_string(stored.first)) << std::endl;
+        std::cout << (call.has("json") ? stored.json : std::to_string(stored.first)) << std::endl;
     } catch (const refusal& error) {
         if (error.slug() != "invalid-payload") throw;
-        const std::string cause = describe_invalid_payload(payload, words.text("type"));
+        const std::string cause = describe_invalid_payload(payload, call.text("type"));
         throw std::runtime_error(cause.empty() ? error.what() : cause);
     }
 }
 
-int publish_words(const daily_words& words) {
-    publisher to(words.gateway(), read_wish(words));
-    const std::size_t count = words.words.size() - 1;
+int publish_words(const invocation& call) {
+    publisher to(read_target(call), read_wish(call));
+    const std::size_t count = call.operands.size() - 1;
     for (std::size_t i = 1; i <= count; ++i)
         publish_and_print(
-            to, words, words.words[i], count > 1 ? std::to_string(i) : "", i == count
+            to, call, call.operands[i], count > 1 ? std::to_string(i) : "", i == count
         );
     return exit_done;
 }
 
-int close_stream(const daily_words& words) {
-    const published_range end = publisher(words.gateway(), read_wish(words)).close("");
-    if (words.has("json")) std::cout << end.json << std::endl;
+int close_stream(const invocation& call) {
+    const published_range end = publisher(read_target(call), read_wish(call)).close("");
+    if (call.has("json")) std::cout << end.json << std::endl;
     return exit_done;
 }
 
-int publish_document(const daily_words& words) {
+int publish_document(const invocation& call) {
     const bool has_input = ::isatty(STDIN_FILENO) != 1;
-    if (!has_input && !words.has("close"))
-        throw wrong_call(
+    if (!has_input && !call.has("close"))
+        throw usage_error(
             "there is nothing to publish; give JSON after the stream name or on standard input"
         );
     std::string document = has_input ? read_whole_input() : std::string{};
-    const publish_wish wish = read_wish(words);
+    const publish_wish wish = read_wish(call);
     // The line break behind an `echo` is no part of a JSON value.
     if (wish.content_type.empty() || store::is_json_type(wish.content_type))
         document = trimmed(document, " \t\r\n");
-    if (document.empty() && wish.closes) return close_stream(words);
-    if (document.empty()) throw wrong_call("standard input is empty; it must contain the payload");
-    publisher to(words.gateway(), wish);
-    publish_and_print(to, words, document, "", true);
+    if (document.empty() && wish.closes) return close_stream(call);
+    if (document.empty()) throw usage_error("standard input is empty; it must contain the payload");
+    publisher to(read_target(call), wish);
+    publish_and_print(to, call, document, "", true);
     return exit_done;
 }
 
-int run_publish(const daily_words& words) {
-    const bool has_lines = words.has("ndjson") || words.has("envelope");
-    if (!has_lines) return words.words.size() > 1 ? publish_words(words) : publish_document(words);
-    if (words.words.size() > 1)
-        throw wrong_call("--ndjson and --envelope read standard input; remove the arguments after "
-                         "the stream name");
-    if (!words.text("type").empty())
-        throw wrong_call(
+int run_publish(const invocation& call) {
+    const bool has_lines = call.has("ndjson") || call.has("envelope");
+    if (!has_lines) return call.operands.size() > 1 ? publish_words(call) : publish_document(call);
+    if (call.operands.size() > 1)
+        throw usage_error("--ndjson and --envelope read standard input; remove the arguments after "
+                          "the stream name");
+    if (!call.text("type").empty())
+        throw usage_error(
             "--type cannot be used with --ndjson or --envelope, because each line must be JSON"
         );
-    publish_input_lines(words, read_wish(words));
+    publish_input_lines(call, read_wish(call));
     return exit_done;
 }
 
 } // namespace
 
-daily_command publish_command() {
-    daily_command command;
-    command.name = "publish";
-    command.arguments = "STREAM [JSON...]";
-    command.summary = "publish events from arguments or standard input";
-    command.help = publish_help;
-    command.words_min = 1;
-    command.words_max = std::numeric_limits<std::size_t>::max();
-    command.missing_word = "the stream name is missing; use: streamld publish STREAM JSON";
-    command.add_options = [](boost::program_options::options_description& to) {
-        for (const char* const flag : {"ndjson", "envelope", "snapshot", "close", "json"})
-            to.add_options()(flag, boost::program_options::bool_switch());
-        for (const char* const name : {"batch", "key", "type", "if-match", "idempotency-key"})
-            to.add_options()(name, boost::program_options::value<std::string>());
-    };
-    command.run = &run_publish;
-    return command;
+command publish_command() {
+    return with_gateway({
+        .name = "publish",
+        .synopsis = "STREAM [JSON...]",
+        .summary = "publish events from arguments or standard input",
+        .help = std::string(publish_help),
+        .options = {"batch", "key", "type", "if-match", "idempotency-key"},
+        .flags = {"ndjson", "envelope", "snapshot", "close", "json"},
+        .operands_min = 1,
+        .operands_max = std::numeric_limits<std::size_t>::max(),
+        .missing_operand_error = "the stream name is missing; use: streamld publish STREAM JSON",
+        .run = &run_publish,
+    });
 }
 
 } // namespace streamld::app

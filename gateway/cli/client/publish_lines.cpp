@@ -4,9 +4,10 @@
 #include "cli/client/answer.hpp"
 #include "cli/client/input_diagnosis.hpp"
 #include "cli/client/line_batches.hpp"
+#include "cli/common/command.hpp"
 #include "cli/common/progress_line.hpp"
 #include "cli/common/stop_signal.hpp"
-#include "cli/store/command.hpp"
+#include "cli/common/target_options.hpp"
 
 #include <charconv>
 #include <iostream>
@@ -47,24 +48,24 @@ private:
     std::int64_t last_ = 0;
 };
 
-batch_rules batch_rules_of(const daily_words& words) {
-    const std::int64_t events = words.number("batch").value_or(1000);
-    if (events == 0) throw wrong_call("--batch must be at least 1");
+batch_rules batch_rules_of(const invocation& call) {
+    const std::int64_t events = call.number("batch").value_or(1000);
+    if (events == 0) throw usage_error("--batch must be at least 1");
 
     struct stat input {};
 
     const bool is_file = ::fstat(STDIN_FILENO, &input) == 0 && S_ISREG(input.st_mode);
     return {
         .events_max = static_cast<std::size_t>(events),
-        .is_repeatable = is_file || !words.text("idempotency-key").empty(),
-        .is_envelope = words.has("envelope")};
+        .is_repeatable = is_file || !call.text("idempotency-key").empty(),
+        .is_envelope = call.has("envelope")};
 }
 
 class line_publishing {
 public:
-    line_publishing(const daily_words& words, const publish_wish& wish)
-        : words_(words), wish_(wish), rules_(batch_rules_of(words)), is_json_(words.has("json")),
-          to_(words.gateway(), wish), batches_(input_, rules_), numbers_(is_json_) {}
+    line_publishing(const invocation& call, const publish_wish& wish)
+        : call_(call), wish_(wish), rules_(batch_rules_of(call)), is_json_(call.has("json")),
+          to_(read_target(call), wish), batches_(input_, rules_), numbers_(is_json_) {}
 
     void run() {
         std::string fault;
@@ -154,7 +155,7 @@ private:
                 return "line " + std::to_string(input_[line - 1].number) + std::string(rest, end);
         }
         const bool is_batch_too_large = fault.status() == 413 && count > 1;
-        return line_range(count) + explain_with_arguments(fault, words_) +
+        return line_range(count) + explain_with_arguments(fault, call_) +
                (is_batch_too_large ? "; use a smaller --batch" : "");
     }
 
@@ -176,7 +177,7 @@ private:
         return stored;
     }
 
-    const daily_words& words_;
+    const invocation& call_;
     const publish_wish& wish_;
     batch_rules rules_;
     bool is_json_;
@@ -190,8 +191,8 @@ private:
 
 } // namespace
 
-void publish_input_lines(const daily_words& words, const publish_wish& wish) {
-    line_publishing(words, wish).run();
+void publish_input_lines(const invocation& call, const publish_wish& wish) {
+    line_publishing(call, wish).run();
 }
 
 } // namespace streamld::app

@@ -9,6 +9,6 @@ namespace streamld::app {
 
 /// Prints the sequence numbers of the stored events. Throws std::runtime_error, which names the
 /// line that failed and says what is stored.
-void publish_input_lines(const daily_words& words, const publish_wish& wish);
+void publish_input_lines(const invocation& call, const publish_wish& wish);
 
 } // namespace streamld::app

@@ -7,6 +7,7 @@
 #include "cli/client/output.hpp"
 #include "cli/client/retry.hpp"
 #include "cli/common/stop_signal.hpp"
+#include "cli/common/target_options.hpp"
 
 #include <iostream>
 #include <utility>
@@ -37,30 +38,30 @@ constexpr std::string_view read_help =
 
 constexpr int gap_status = 409;
 
-void require_single_start(const daily_words& words) {
-    int starts = words.has("latest") ? 1 : 0;
+void require_single_start(const invocation& call) {
+    int starts = call.has("latest") ? 1 : 0;
     for (const char* const option : {"after", "last", "since", "consumer"})
-        if (!words.text(option).empty()) ++starts;
-    if (starts > 1) throw wrong_call(std::string{single_start_advice});
+        if (!call.text(option).empty()) ++starts;
+    if (starts > 1) throw usage_error(std::string{single_start_advice});
 }
 
 class range_reading {
 public:
-    explicit range_reading(const daily_words& words)
-        : words_(words), format_(read_format(words)),
-          has_all_keys_(words.text("key").empty() && !words.has("latest")),
-          left_(words.number("limit")), gateway_(words.gateway()) {
-        if (!words.text("after").empty()) cursor_ = words.number("after");
+    explicit range_reading(const invocation& call)
+        : call_(call), format_(read_format(call)),
+          has_all_keys_(call.text("key").empty() && !call.has("latest")),
+          left_(call.number("limit")), gateway_(read_target(call)) {
+        if (!call.text("after").empty()) cursor_ = call.number("after");
     }
 
     /// Returns the exit status.
     int run() {
         // --after 0 is the usual way to ask for all available events, so its gap is only a warning.
         const bool accepts_gap = cursor_ == 0;
-        if (!words_.text("consumer").empty()) cursor_ = fetch_saved_offset(gateway_, words_);
+        if (!call_.text("consumer").empty()) cursor_ = fetch_saved_offset(gateway_, call_);
         const boost::json::object stream = describe_stream();
         epoch_ = stream.at("epoch").as_string();
-        if (words_.has("latest")) latest_through_ = std::to_string(stream.at("head").as_int64());
+        if (call_.has("latest")) latest_through_ = std::to_string(stream.at("head").as_int64());
         check_not_ahead(stream.at("head").as_int64());
         check_gap(trimmed_through(stream));
         while (!is_done_)
@@ -72,7 +73,7 @@ public:
 private:
     boost::json::object describe_stream() {
         http_client::request about;
-        about.path = stream_path(words_.words.front());
+        about.path = stream_path(call_.operands.front());
         return ask(gateway_, about);
     }
 
@@ -104,12 +105,12 @@ private:
         const boost::json::object now = describe_stream();
         if (now.at("epoch").as_string() != epoch_) return; // The range itself is refused then.
         // Only the gateway knows whether compaction has kept the rest of a table.
-        if (!words_.has("latest") || is_gap_at_cursor()) check_gap(trimmed_through(now));
+        if (!call_.has("latest") || is_gap_at_cursor()) check_gap(trimmed_through(now));
     }
 
     bool is_gap_at_cursor() {
         const http_client::request poll = request_events(
-            words_,
+            call_,
             false,
             {{"after", std::to_string(*cursor_)},
              {"latestThrough", latest_through_},
@@ -122,7 +123,7 @@ private:
     /// A mirror may only be lagging, so a long-poll lets the gateway decide whether this is a gap.
     void check_not_ahead(std::int64_t head) {
         if (cursor_ && *cursor_ > head && is_gap_at_cursor())
-            throw std::runtime_error(cursor_ahead_message(words_.words.front(), *cursor_, head));
+            throw std::runtime_error(cursor_ahead_message(call_.operands.front(), *cursor_, head));
     }
 
     /// Reports a gap if events up to `deleted_through` are missing after the cursor. A gap at the
@@ -142,7 +143,7 @@ private:
 
     [[nodiscard]] http_client::request next_request() const {
         http_client::request next = request_events(
-            words_,
+            call_,
             !cursor_,
             {{"after", cursor_ ? std::to_string(*cursor_) : ""},
              {"latestThrough", cursor_ ? latest_through_ : ""},
@@ -172,7 +173,7 @@ private:
         return true;
     }
 
-    const daily_words& words_;
+    const invocation& call_;
     event_format format_;
     bool has_all_keys_;
     std::optional<std::int64_t> left_; // Of --limit.
@@ -189,16 +190,21 @@ private:
     std::optional<std::int64_t> cursor_; // Empty while only the gateway knows the start.
 };
 
-int run_read(const daily_words& words) {
-    require_single_start(words);
+int run_read(const invocation& call) {
+    require_single_start(call);
     catch_stop_signals();
-    return range_reading(words).run();
+    return range_reading(call).run();
 }
 
 } // namespace
 
-daily_command read_command() {
-    return event_command("read", "print the events of a stream", read_help, &run_read);
+command read_command() {
+    return with_event_options({
+        .name = "read",
+        .summary = "print the events of a stream",
+        .help = std::string(read_help),
+        .run = &run_read,
+    });
 }
 
 } // namespace streamld::app

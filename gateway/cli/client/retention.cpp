@@ -3,11 +3,13 @@
 #include "cli/client/retention_preview.hpp"
 #include "cli/client/rule_command.hpp"
 #include "cli/client/table.hpp"
+#include "cli/common/target_options.hpp"
 #include "config/rule_text.hpp"
 
 #include <boost/json/array.hpp>
 #include <boost/json/serialize.hpp>
-#include <boost/program_options/value_semantic.hpp>
+
+#include <utility>
 
 namespace streamld::app {
 
@@ -55,29 +57,30 @@ constexpr std::string_view retention_help =
     "  --json                   print one JSON object per rule; with --dry-run, one per\n"
     "                           affected stream and one with the totals\n";
 
-std::optional<new_rule> read_new_rule(const daily_words& words) {
+std::optional<new_rule> read_new_rule(const invocation& call) {
     boost::json::object limits;
     try {
         for (const auto& limit : retention::rule_limits)
-            if (const std::string option(limit.word); words.options.count(option) > 0)
-                limits[limit.member] = parse_limit(limit, words.text(option.c_str()));
+            if (const std::string option(limit.word); call.has(option))
+                limits[limit.member] = parse_limit(limit, call.text(option));
     } catch (const std::invalid_argument& fault) {
-        throw wrong_call(fault.what());
+        throw usage_error(fault.what());
     }
-    const int changes = !limits.empty() + words.has("keep-all") + words.has("remove");
+    const int changes = !limits.empty() + call.has("keep-all") + call.has("remove");
     if (changes > 1)
-        throw wrong_call("limits, --keep-all and --remove cannot be combined; use only one of them"
+        throw usage_error("limits, --keep-all and --remove cannot be combined; use only one of them"
         );
-    if (limits.contains("tombstoneAge") && !words.has("keep-latest"))
-        throw wrong_call("--tombstone-age requires --keep-latest");
+    if (limits.contains("tombstoneAge") && !call.has("keep-latest"))
+        throw usage_error("--tombstone-age requires --keep-latest");
     const bool has_limit = limits.size() > limits.count("tombstoneAge");
     for (const auto& flag : retention::rule_flags) {
         const std::string option(flag.word);
-        if (!words.has(option.c_str())) continue;
-        if (!has_limit) throw wrong_call("--" + option + " requires a limit, such as --count 1000");
+        if (!call.has(option)) continue;
+        if (!has_limit)
+            throw usage_error("--" + option + " requires a limit, such as --count 1000");
         limits[flag.member] = true;
     }
-    if (limits.empty() && !words.has("keep-all")) return std::nullopt;
+    if (limits.empty() && !call.has("keep-all")) return std::nullopt;
     return new_rule{boost::json::serialize(limits)};
 }
 
@@ -108,40 +111,37 @@ std::string rules_in_columns(const boost::json::array& rules) {
     return in_columns(rows);
 }
 
-int run_retention(const daily_words& words) {
+int run_retention(const invocation& call) {
     const rule_kind kind{"/retention", "/retention", &rules_in_columns};
-    const std::optional<new_rule> wanted = read_new_rule(words);
-    if (!words.has("dry-run")) return run_rule_command(kind, words, wanted);
-    if (!wanted && !words.has("remove"))
-        throw wrong_call(
+    const std::optional<new_rule> wanted = read_new_rule(call);
+    if (!call.has("dry-run")) return run_rule_command(kind, call, wanted);
+    if (!wanted && !call.has("remove"))
+        throw usage_error(
             "--dry-run requires a limit such as --count 1000, or --keep-all or --remove"
         );
-    const http_client::request change = change_request(kind, words, wanted);
-    http_client::connection gateway(words.gateway());
-    print_retention_preview(gateway, change, words.has("json"));
+    const http_client::request change = change_request(kind, call, wanted);
+    http_client::connection gateway(read_target(call));
+    print_retention_preview(gateway, change, call.has("json"));
     return exit_done;
 }
 
 } // namespace
 
-daily_command retention_command() {
-    daily_command command;
-    command.name = "retention";
-    command.arguments = "[STREAMS]";
-    command.summary = "list, preview, set or remove retention rules";
-    command.help = retention_help;
-    command.words_max = 1;
-    command.add_options = [](boost::program_options::options_description& to) {
-        for (const auto& limit : retention::rule_limits)
-            to.add_options(
-            )(std::string(limit.word).c_str(), boost::program_options::value<std::string>());
-        for (const auto& flag : retention::rule_flags)
-            to.add_options()(std::string(flag.word).c_str(), boost::program_options::bool_switch());
-        for (const char* const flag : {"keep-all", "remove", "dry-run", "json"})
-            to.add_options()(flag, boost::program_options::bool_switch());
+command retention_command() {
+    command result{
+        .name = "retention",
+        .synopsis = "[STREAMS]",
+        .summary = "list, preview, set or remove retention rules",
+        .help = std::string(retention_help),
+        .flags = {"keep-all", "remove", "dry-run", "json"},
+        .operands_max = 1,
+        .run = &run_retention,
     };
-    command.run = &run_retention;
-    return command;
+    for (const auto& limit : retention::rule_limits)
+        result.options.emplace_back(limit.word);
+    for (const auto& flag : retention::rule_flags)
+        result.flags.emplace_back(flag.word);
+    return with_gateway(std::move(result));
 }
 
 } // namespace streamld::app

@@ -4,7 +4,7 @@
 #include "cli/client/answer.hpp"
 #include "cli/client/output.hpp"
 #include "cli/client/table.hpp"
-#include "cli/store/command.hpp"
+#include "cli/common/command.hpp"
 
 #include <boost/json/array.hpp>
 #include <boost/json/serialize.hpp>

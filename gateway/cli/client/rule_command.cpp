@@ -3,6 +3,7 @@
 #include "base/percent_encoding.hpp"
 #include "cli/client/answer.hpp"
 #include "cli/client/output.hpp"
+#include "cli/common/target_options.hpp"
 #include "config/rule_text.hpp"
 
 #include <boost/json/serialize.hpp>
@@ -13,14 +14,14 @@ namespace streamld::app {
 
 namespace {
 
-store::retention_scope named_scope(const daily_words& words, bool is_change) {
-    if (is_change && words.words.empty())
-        throw wrong_call("STREAMS is missing; give a stream name, a prefix such as 'orders.*', or "
-                         "'*' for all streams");
+store::retention_scope named_scope(const invocation& call, bool is_change) {
+    if (is_change && call.operands.empty())
+        throw usage_error("STREAMS is missing; give a stream name, a prefix such as 'orders.*', or "
+                          "'*' for all streams");
     try {
-        return parse_scope(words.words.empty() ? "*" : words.words.front());
+        return parse_scope(call.operands.empty() ? "*" : call.operands.front());
     } catch (const std::invalid_argument& fault) {
-        throw wrong_call(fault.what());
+        throw usage_error(fault.what());
     }
 }
 
@@ -74,9 +75,9 @@ store::retention_scope scope_in(const boost::json::object& answer) {
 }
 
 http_client::request change_request(
-    const rule_kind& kind, const daily_words& words, const std::optional<new_rule>& wanted
+    const rule_kind& kind, const invocation& call, const std::optional<new_rule>& wanted
 ) {
-    const auto scope = named_scope(words, true);
+    const auto scope = named_scope(call, true);
     if (!wanted) return rule_request(kind, "DELETE", scope);
     http_client::request change = rule_request(kind, "PUT", scope);
     if (!wanted->parameter.empty())
@@ -87,21 +88,21 @@ http_client::request change_request(
 }
 
 int run_rule_command(
-    const rule_kind& kind, const daily_words& words, const std::optional<new_rule>& wanted
+    const rule_kind& kind, const invocation& call, const std::optional<new_rule>& wanted
 ) {
-    const auto scope = named_scope(words, wanted || words.has("remove"));
-    http_client::connection gateway(words.gateway());
+    const auto scope = named_scope(call, wanted || call.has("remove"));
+    http_client::connection gateway(read_target(call));
     boost::json::array rules;
     if (wanted) {
-        rules.push_back(ask(gateway, change_request(kind, words, wanted)));
+        rules.push_back(ask(gateway, change_request(kind, call, wanted)));
     } else {
-        if (words.has("remove"))
-            require_success(gateway.send(change_request(kind, words, wanted)), gateway.where());
+        if (call.has("remove"))
+            require_success(gateway.send(change_request(kind, call, wanted)), gateway.where());
         rules = fetch_rules(gateway, kind, scope); // After a removal another one may hold.
     }
 
     output out;
-    if (words.has("json")) {
+    if (call.has("json")) {
         for (const boost::json::value& each : rules)
             out.write(boost::json::serialize(each) + "\n");
     } else {

@@ -2,6 +2,7 @@
 // What `streamld retention` and `streamld schema` have in common: [STREAMS], --remove and --json.
 
 #include "cli/client/command.hpp"
+#include "http_client/connection.hpp"
 #include "store/retention.hpp"
 
 #include <boost/json/array.hpp>
@@ -20,14 +21,14 @@ struct new_rule {
     std::string parameter = {}; // name=value
 };
 
-/// The request that sets the wanted rule or, without one, removes the rule. Throws wrong_call.
+/// The request that sets the wanted rule or, without one, removes the rule. Throws usage_error.
 [[nodiscard]] http_client::request change_request(
-    const rule_kind& kind, const daily_words& words, const std::optional<new_rule>& wanted
+    const rule_kind& kind, const invocation& call, const std::optional<new_rule>& wanted
 );
 
 /// Sets the rule, or removes it, or neither, and prints what holds.
 [[nodiscard]] int run_rule_command(
-    const rule_kind& kind, const daily_words& words, const std::optional<new_rule>& wanted
+    const rule_kind& kind, const invocation& call, const std::optional<new_rule>& wanted
 );
 
 [[nodiscard]] store::retention_scope scope_in(const boost::json::object& answer);

@@ -6,8 +6,6 @@
 #include "config/rule_text.hpp"
 #include "store/schema_rule.hpp"
 
-#include <boost/program_options/value_semantic.hpp>
-
 #include <cstdio>
 
 namespace streamld::app {
@@ -41,23 +39,23 @@ std::string read_schema_text(const std::string& path) {
     try {
         if (path != "-") return read_text_file(path);
     } catch (const std::invalid_argument& fault) {
-        throw wrong_call(path + ": " + fault.what());
+        throw usage_error(path + ": " + fault.what());
     }
     std::string text(store::schema_bytes_max + 1, '\0'); // Enough for the gateway to refuse it.
     text.resize(std::fread(text.data(), 1, text.size(), stdin));
     return text;
 }
 
-std::optional<new_rule> read_new_schema(const daily_words& words) {
-    const std::string mode = words.text("mode");
+std::optional<new_rule> read_new_schema(const invocation& call) {
+    const std::string mode = call.text("mode");
     if (!mode.empty() && mode != "enforce" && mode != "count")
-        throw wrong_call("--mode must be enforce or count, not '" + mode + "'");
-    if (words.words.size() < 2) {
-        if (!mode.empty()) throw wrong_call("--mode requires STREAMS and a FILE");
+        throw usage_error("--mode must be enforce or count, not '" + mode + "'");
+    if (call.operands.size() < 2) {
+        if (!mode.empty()) throw usage_error("--mode requires STREAMS and a FILE");
         return std::nullopt;
     }
-    if (words.has("remove")) throw wrong_call("use either a FILE or --remove, not both");
-    return new_rule{read_schema_text(words.words[1]), mode.empty() ? "" : "mode=" + mode};
+    if (call.has("remove")) throw usage_error("use either a FILE or --remove, not both");
+    return new_rule{read_schema_text(call.operands[1]), mode.empty() ? "" : "mode=" + mode};
 }
 
 std::string schemas_in_columns(const boost::json::array& rules) {
@@ -76,28 +74,25 @@ std::string schemas_in_columns(const boost::json::array& rules) {
     return in_columns(rows) + faults;
 }
 
-int run_schema(const daily_words& words) {
+int run_schema(const invocation& call) {
     return run_rule_command(
-        {"/schemas", "/schema", &schemas_in_columns}, words, read_new_schema(words)
+        {"/schemas", "/schema", &schemas_in_columns}, call, read_new_schema(call)
     );
 }
 
 } // namespace
 
-daily_command schema_command() {
-    daily_command command;
-    command.name = "schema";
-    command.arguments = "[STREAMS]";
-    command.summary = "list, set or remove JSON Schemas for events";
-    command.help = schema_help;
-    command.words_max = 2;
-    command.add_options = [](boost::program_options::options_description& to) {
-        to.add_options()("mode", boost::program_options::value<std::string>());
-        for (const char* const flag : {"remove", "json"})
-            to.add_options()(flag, boost::program_options::bool_switch());
-    };
-    command.run = &run_schema;
-    return command;
+command schema_command() {
+    return with_gateway({
+        .name = "schema",
+        .synopsis = "[STREAMS]",
+        .summary = "list, set or remove JSON Schemas for events",
+        .help = std::string(schema_help),
+        .options = {"mode"},
+        .flags = {"remove", "json"},
+        .operands_max = 2,
+        .run = &run_schema,
+    });
 }
 
 } // namespace streamld::app

@@ -5,10 +5,10 @@
 #include "cli/client/command.hpp"
 #include "cli/client/output.hpp"
 #include "cli/client/table.hpp"
+#include "cli/common/target_options.hpp"
 
 #include <boost/json/array.hpp>
 #include <boost/json/serialize.hpp>
-#include <boost/program_options/value_semantic.hpp>
 
 namespace streamld::app {
 
@@ -50,9 +50,9 @@ std::vector<std::string> row_of(const boost::json::object& stream) {
         last_event_text(stream)};
 }
 
-int run_streams(const daily_words& words) {
-    http_client::connection gateway(words.gateway());
-    const std::string prefix = words.words.empty() ? "" : words.words.front();
+int run_streams(const invocation& call) {
+    http_client::connection gateway(read_target(call));
+    const std::string prefix = call.operands.empty() ? "" : call.operands.front();
     output out;
     table_rows rows{{"STREAM", "OLDEST", "NEWEST", "LAST EVENT"}};
     for (std::string after;;) {
@@ -61,7 +61,7 @@ int run_streams(const daily_words& words) {
             "/streams" + query_of({{"prefix", prefix}, {"after", after}, {"limit", "1000"}});
         const boost::json::object answer = ask(gateway, page);
         for (const boost::json::value& stream : answer.at("streams").as_array()) {
-            if (words.has("json"))
+            if (call.has("json"))
                 out.write(boost::json::serialize(stream) + "\n");
             else
                 rows.push_back(row_of(stream.as_object()));
@@ -70,25 +70,23 @@ int run_streams(const daily_words& words) {
         if (next == nullptr) break;
         after = std::string_view{next->as_string()};
     }
-    if (!words.has("json")) out.write(in_columns(rows));
+    if (!call.has("json")) out.write(in_columns(rows));
     out.flush();
     return exit_done;
 }
 
 } // namespace
 
-daily_command streams_command() {
-    daily_command command;
-    command.name = "streams";
-    command.arguments = "[PREFIX]";
-    command.summary = "list streams";
-    command.help = streams_help;
-    command.words_max = 1;
-    command.add_options = [](boost::program_options::options_description& to) {
-        to.add_options()("json", boost::program_options::bool_switch());
-    };
-    command.run = &run_streams;
-    return command;
+command streams_command() {
+    return with_gateway({
+        .name = "streams",
+        .synopsis = "[PREFIX]",
+        .summary = "list streams",
+        .help = std::string(streams_help),
+        .flags = {"json"},
+        .operands_max = 1,
+        .run = &run_streams,
+    });
 }
 
 } // namespace streamld::app

@@ -6,11 +6,11 @@
 #include "cli/client/output.hpp"
 #include "cli/client/retry.hpp"
 #include "cli/common/stop_signal.hpp"
+#include "cli/common/target_options.hpp"
 #include "http_client/event_stream.hpp"
 #include "store/common/epoch.hpp"
 
 #include <boost/json/parse.hpp>
-#include <boost/program_options/value_semantic.hpp>
 
 #include <iostream>
 #include <unistd.h>
@@ -55,11 +55,11 @@ bool is_tail_over() {
 
 class following {
 public:
-    explicit following(const daily_words& words)
-        : words_(words), stream_(words.words.front()), is_pattern_(words.has("match")),
-          format_(read_format(words)), left_(words.number("limit")),
-          seen_(is_pattern_ ? 0 : words.number("after").value_or(0)), gateway_(words.gateway()) {
-        if (left_ == 0) throw wrong_call("--limit must be at least 1");
+    explicit following(const invocation& call)
+        : call_(call), stream_(call.operands.front()), is_pattern_(call.has("match")),
+          format_(read_format(call)), left_(call.number("limit")),
+          seen_(is_pattern_ ? 0 : call.number("after").value_or(0)), gateway_(read_target(call)) {
+        if (left_ == 0) throw usage_error("--limit must be at least 1");
     }
 
     void run() {
@@ -104,9 +104,9 @@ private:
     [[nodiscard]] http_client::request next_request() const {
         const bool is_first = place_.empty();
         // With from=latest, the gateway resumes through a compacted range.
-        const char* const from = !is_first && words_.has("latest") ? "latest" : "";
+        const char* const from = !is_first && call_.has("latest") ? "latest" : "";
         http_client::request next =
-            request_events(words_, is_first, {{"id", "epoch"}, {"gap", "event"}, {"from", from}});
+            request_events(call_, is_first, {{"id", "epoch"}, {"gap", "event"}, {"from", from}});
         next.headers = {"Accept: text/event-stream"};
         if (!is_first) next.headers.push_back("Last-Event-ID: " + place_);
         next.silence_max = silence_max;
@@ -154,8 +154,8 @@ private:
     /// Says what is missing, and goes on behind it.
     void pass_gap(const boost::json::object& gap) {
         // A GapSignal does not contain the cursor, and a gap at the start precedes any position.
-        if (place_.empty() && !words_.text("consumer").empty() && !gap.contains("deleted"))
-            seen_ = fetch_saved_offset(gateway_, words_);
+        if (place_.empty() && !call_.text("consumer").empty() && !gap.contains("deleted"))
+            seen_ = fetch_saved_offset(gateway_, call_);
         const std::int64_t next = trimmed_through(gap);
         if (gap.at("reason") == "ahead")
             throw std::runtime_error(cursor_ahead_message(stream_, seen_, gap.at("head").as_int64())
@@ -183,7 +183,7 @@ private:
         return lost_events_message(seen_, next) + "; continuing with event " + from;
     }
 
-    const daily_words& words_;
+    const invocation& call_;
     std::string stream_;
     bool is_pattern_;
     event_format format_;
@@ -197,22 +197,22 @@ private:
     bool has_ended_ = false;                 // The stream was closed, and there is no more of it.
 };
 
-int run_tail(const daily_words& words) {
+int run_tail(const invocation& call) {
     catch_stop_signals();
-    following(words).run();
+    following(call).run();
     return exit_done;
 }
 
 } // namespace
 
-daily_command tail_command() {
-    daily_command command =
-        event_command("tail", "print events as they are published", tail_help, &run_tail);
-    command.add_options = [](boost::program_options::options_description& to) {
-        add_event_options(to);
-        to.add_options()("match", boost::program_options::bool_switch());
-    };
-    return command;
+command tail_command() {
+    return with_event_options({
+        .name = "tail",
+        .summary = "print events as they are published",
+        .help = std::string(tail_help),
+        .flags = {"match"},
+        .run = &run_tail,
+    });
 }
 
 } // namespace streamld::app

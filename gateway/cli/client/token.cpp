@@ -1,7 +1,5 @@
 // streamld token make | sign | explain. Each is a command with options of its own.
 
-#include "cli/client/token.hpp"
-
 #include "auth/jwt.hpp"
 #include "base/json_string.hpp"
 #include "base/text_file.hpp"
@@ -14,7 +12,6 @@
 #include <boost/json/object.hpp>
 #include <boost/json/parse.hpp>
 #include <boost/json/serialize.hpp>
-#include <boost/program_options/value_semantic.hpp>
 
 #include <chrono>
 #include <cstdint>
@@ -82,11 +79,12 @@ std::string token_json(
     return text;
 }
 
-int run_make(const daily_words& words) {
-    const std::string grant = read_grant_words(words);
-    const std::string token = new_token();
+int run_make(const invocation& call) {
+    check_client_arguments(call);
+    const std::string grant = read_grant_words(call);
+    const std::string token = store::new_secret();
     set_machine_readable_output();
-    std::cout << (words.has("json") ? token_json(token, grant) : token + " " + grant) << "\n";
+    std::cout << (call.has("json") ? token_json(token, grant) : token + " " + grant) << "\n";
     return exit_done;
 }
 
@@ -96,7 +94,7 @@ std::int64_t expiry_of(const std::string& text) {
     using std::chrono::system_clock;
     const auto time = parse_duration(text);
     if (!time || *time < seconds{1})
-        throw wrong_call(
+        throw usage_error(
             "--expires must be a duration of at least 1s, not '" + text +
             "'; the units are ms, s, m, h, d and w, as in 90s or 1h30m"
         );
@@ -104,66 +102,60 @@ std::int64_t expiry_of(const std::string& text) {
            std::chrono::duration_cast<seconds>(*time).count();
 }
 
-int run_sign(const daily_words& words) {
-    const std::string file = words.text("key-file");
-    if (file.empty()) throw wrong_call("the signing key is missing; add --key-file FILE");
-    const std::string expires = words.text("expires");
+int run_sign(const invocation& call) {
+    check_client_arguments(call);
+    const std::string file = call.text("key-file");
+    if (file.empty()) throw usage_error("the signing key is missing; add --key-file FILE");
+    const std::string expires = call.text("expires");
     const std::int64_t until = expiry_of(expires.empty() ? "1h" : expires);
-    const std::string grant = read_grant_words(words);
+    const std::string grant = read_grant_words(call);
     boost::json::object claims{{"exp", until}, {"streamld", boost::json::parse(grant)}};
-    if (!words.text("audience").empty()) claims["aud"] = words.text("audience");
-    if (!words.text("issuer").empty()) claims["iss"] = words.text("issuer");
+    if (!call.text("audience").empty()) claims["aud"] = call.text("audience");
+    if (!call.text("issuer").empty()) claims["iss"] = call.text("issuer");
     try {
         const auto keys = auth::read_jwt_keys(read_key_file(file));
         const std::string token = auth::sign_jwt(boost::json::serialize(claims), keys.front());
-        std::cout << (words.has("json") ? token_json(token, grant, until) : token) << "\n";
+        std::cout << (call.has("json") ? token_json(token, grant, until) : token) << "\n";
         return exit_done;
     } catch (const std::invalid_argument& fault) {
         throw std::runtime_error("--key-file " + file + ": " + fault.what());
     }
 }
 
-daily_command make_command() {
-    daily_command command;
-    command.name = "token make";
-    command.help.append(make_help).append(grant_help);
-    command.needs_gateway = false;
-    command.add_options = &add_grant_options;
-    command.run = &run_make;
-    return command;
+command token_make_command() {
+    return with_grant_options(
+        {.name = "token make", .help = std::string(make_help), .run = &run_make}
+    );
 }
 
-daily_command sign_command() {
-    daily_command command;
-    command.name = "token sign";
-    command.help.append(sign_help).append(grant_help);
-    command.needs_gateway = false;
-    command.add_options = [](boost::program_options::options_description& to) {
-        add_grant_options(to);
-        for (const char* const name : {"key-file", "expires", "audience", "issuer"})
-            to.add_options()(name, boost::program_options::value<std::string>());
-    };
-    command.run = &run_sign;
-    return command;
+command token_sign_command() {
+    return with_grant_options({
+        .name = "token sign",
+        .help = std::string(sign_help),
+        .options = {"key-file", "expires", "audience", "issuer"},
+        .run = &run_sign,
+    });
+}
+
+int run_token(const invocation& call) {
+    const std::string name = call.arguments.empty() ? "" : call.arguments.front();
+    if (is_help_option(name)) return print_help(token_help);
+    for (const command& each :
+         {token_make_command(), token_sign_command(), token_explain_command()})
+        if (each.name == "token " + name) return execute(each, call.arguments.subspan(1));
+    throw usage_error("use streamld token make, streamld token sign or streamld token explain");
 }
 
 } // namespace
 
-std::string new_token() {
-    return store::new_secret();
-}
-
-int run_token(command_arguments arguments) {
-    const std::string_view which = arguments.empty() ? std::string_view{} : arguments.front();
-    if (which == "make") return run_daily_command(make_command(), arguments.subspan(1));
-    if (which == "sign") return run_daily_command(sign_command(), arguments.subspan(1));
-    if (which == "explain") return explain_token(arguments.subspan(1));
-    if (which != "--help" && which != "-h")
-        return refuse_call(
-            "token", "use streamld token make, streamld token sign or streamld token explain"
-        );
-    std::cout << token_help;
-    return exit_done;
+command token_command() {
+    return {
+        .name = "token",
+        .synopsis = "make|sign|explain",
+        .summary = "create tokens, or check why one is rejected",
+        .forwards_arguments = true,
+        .run = &run_token,
+    };
 }
 
 } // namespace streamld::app

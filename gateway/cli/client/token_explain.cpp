@@ -3,8 +3,8 @@
 #include "auth/credentials.hpp"
 #include "base/text_file.hpp"
 #include "base/utc_time.hpp"
+#include "cli/client/command.hpp"
 #include "cli/client/grant_words.hpp"
-#include "cli/client/token.hpp"
 #include "cli/common/standard_streams.hpp"
 #include "config/config.hpp"
 #include "server/key_fetcher.hpp"
@@ -106,30 +106,22 @@ bool take_json_flag(std::vector<const char*>& arguments) {
     return std::erase_if(arguments, [](std::string_view each) { return each == "--json"; }) > 0;
 }
 
-} // namespace
-
-int explain_token(command_arguments arguments) {
-    std::vector<const char*> of_gateway(arguments.begin(), arguments.end());
+int run_explain(const invocation& call) {
+    std::vector<const char*> of_gateway(call.arguments.begin(), call.arguments.end());
     const bool is_json = take_json_flag(of_gateway);
     if (is_json) set_machine_readable_output();
     const config_result settings = read_settings(of_gateway);
-    if (settings.wants_help) {
-        std::cout << explain_help;
-        return exit_done;
-    }
-    if (!settings.faults.empty()) return refuse_call("token explain", settings.faults.front());
+    if (settings.wants_help) return print_help(explain_help);
+    if (!settings.faults.empty()) throw usage_error(settings.faults.front());
     const auth::settings& given = settings.value.credentials;
     if (given.tokens.empty() && !given.accepts_jwts())
-        return refuse_call(
-            "token explain",
+        throw usage_error(
             "the gateway's settings are missing; add --config FILE, --tokens FILE, --jwt-keys FILE "
             "or --oidc-issuer URL"
         );
     const std::string token = read_shown_token();
     if (token.empty())
-        return refuse_call(
-            "token explain", "there is no token on standard input or in STREAMLD_TOKEN"
-        );
+        throw usage_error("there is no token on standard input or in STREAMLD_TOKEN");
     try {
         const auth::credentials known{given};
         for (const auto& keys : known.key_sources())
@@ -140,8 +132,14 @@ int explain_token(command_arguments arguments) {
         return allowed ? report_grant(*allowed, notes, is_json)
                        : report_refusal(given, rejected.reason, is_json);
     } catch (const std::runtime_error& fault) {
-        return refuse_call("token explain", fault.what());
+        throw usage_error(fault.what());
     }
+}
+
+} // namespace
+
+command token_explain_command() {
+    return {.name = "token explain", .forwards_arguments = true, .run = &run_explain};
 }
 
 } // namespace streamld::app

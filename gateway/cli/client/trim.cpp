@@ -3,11 +3,10 @@
 #include "api/http/parameters.hpp"
 #include "cli/client/answer.hpp"
 #include "cli/client/command.hpp"
-#include "cli/store/command.hpp"
+#include "cli/common/target_options.hpp"
 
 #include <boost/json/array.hpp>
 #include <boost/json/serialize.hpp>
-#include <boost/program_options/value_semantic.hpp>
 
 #include <algorithm>
 #include <iostream>
@@ -53,19 +52,19 @@ struct trim_bounds {
     }
 };
 
-trim_bounds read_trim_bounds(const daily_words& words) {
+trim_bounds read_trim_bounds(const invocation& call) {
     trim_bounds bounds;
-    bounds.keep = words.number("keep");
-    const bool has_before = words.words.size() > 1;
+    bounds.keep = call.number("keep");
+    const bool has_before = call.operands.size() > 1;
     if (has_before == bounds.keep.has_value())
-        throw wrong_call(
+        throw usage_error(
             "give either BEFORE (the sequence number of the first event to keep) or --keep N"
         );
     if (!has_before) return bounds;
-    bounds.before = api::parse_offset(words.words[1]);
+    bounds.before = api::parse_offset(call.operands[1]);
     if (!bounds.before || *bounds.before == 0)
-        throw wrong_call(
-            "'" + words.words[1] + "' is not a sequence number; BEFORE must be at least 1"
+        throw usage_error(
+            "'" + call.operands[1] + "' is not a sequence number; BEFORE must be at least 1"
         );
     return bounds;
 }
@@ -94,15 +93,15 @@ void print_trim(const boost::json::object& answer, bool is_done, bool keeps_late
         std::cout << "nothing was deleted; add --yes to delete the events\n";
 }
 
-int run_trim(const daily_words& words) {
-    const trim_bounds bounds = read_trim_bounds(words);
-    http_client::connection gateway(words.gateway());
-    const std::string& stream = words.words.front();
+int run_trim(const invocation& call) {
+    const trim_bounds bounds = read_trim_bounds(call);
+    http_client::connection gateway(read_target(call));
+    const std::string& stream = call.operands.front();
     http_client::request about;
     about.path = stream_path(stream);
     const std::int64_t head = ask(gateway, about).at("head").as_int64();
-    const bool is_done = words.has("yes");
-    const bool is_guarded = is_done && !words.has("even-unhandled");
+    const bool is_done = call.has("yes");
+    const bool is_guarded = is_done && !call.has("even-unhandled");
 
     http_client::request trim;
     trim.method = "DELETE";
@@ -111,7 +110,7 @@ int run_trim(const daily_words& words) {
                     {"through", std::to_string(bounds.last_to_delete(head))},
                     {"dry-run", is_done ? "" : "true"},
                     {"guard", is_guarded ? "consumers" : ""},
-                    {"keep-latest", words.has("keep-latest") ? "true" : ""},
+                    {"keep-latest", call.has("keep-latest") ? "true" : ""},
                 });
     const http_client::response answer = gateway.send(trim);
     if (answer.status == 409)
@@ -121,31 +120,28 @@ int run_trim(const daily_words& words) {
             "--yes to see which consumer, or add --even-unhandled to delete them anyway"
         );
     const boost::json::object trimmed = object_of(answer, gateway.where());
-    if (words.has("json"))
+    if (call.has("json"))
         std::cout << boost::json::serialize(trimmed) << "\n";
     else
-        print_trim(trimmed, is_done, words.has("keep-latest"));
+        print_trim(trimmed, is_done, call.has("keep-latest"));
     return exit_done;
 }
 
 } // namespace
 
-daily_command trim_command() {
-    daily_command command;
-    command.name = "trim";
-    command.arguments = "STREAM BEFORE";
-    command.summary = "delete the oldest events of a stream";
-    command.help = trim_help;
-    command.words_min = 1;
-    command.words_max = 2;
-    command.missing_word = "the stream name is missing; run streamld streams to list the streams";
-    command.add_options = [](boost::program_options::options_description& to) {
-        to.add_options()("keep", boost::program_options::value<std::string>());
-        for (const char* const flag : {"keep-latest", "yes", "even-unhandled", "json"})
-            to.add_options()(flag, boost::program_options::bool_switch());
-    };
-    command.run = &run_trim;
-    return command;
+command trim_command() {
+    return with_gateway({
+        .name = "trim",
+        .synopsis = "STREAM BEFORE",
+        .summary = "delete the oldest events of a stream",
+        .help = std::string(trim_help),
+        .options = {"keep"},
+        .flags = {"keep-latest", "yes", "even-unhandled", "json"},
+        .operands_min = 1,
+        .operands_max = 2,
+        .missing_operand_error = missing_stream_error,
+        .run = &run_trim,
+    });
 }
 
 } // namespace streamld::app

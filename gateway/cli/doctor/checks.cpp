@@ -151,9 +151,8 @@ finding check_websocket(const patient& who) {
 
 /// What a page of this site would send with a publish. Gateways compare it with Host.
 finding check_origin(const patient& who) {
-    const std::string& url = who.at.url;
     http_client::request what = quick_question("/doctor/echo");
-    what.headers = {"Origin: " + url.substr(0, url.find('/', url.find("://") + 3))};
+    what.headers = {"Origin: " + who.at.origin()};
     const http_client::response answer = http_client::connection{who.at}.send(what);
     if (answer.status != 403) return {"", verdict::good, "web pages on this origin can publish"};
     return {

@@ -61,8 +61,7 @@ finding judge_http_version(const http_client::target& to, bool is_http2, std::st
             "http-version",
             verdict::remark,
             std::string{six} + "; use HTTPS with HTTP/2 for browsers"};
-    const std::string_view host = std::string_view{to.url}.substr(8);
-    const std::string_view authority = host.substr(0, host.find('/'));
+    const std::string authority = to.origin().substr(8);
     const auto colon = authority.find(':', authority.rfind(']') + 1);
     const std::string port{colon == std::string_view::npos ? "443" : authority.substr(colon + 1)};
     // The gateway itself may be at the other end, and its readers may be no browsers.

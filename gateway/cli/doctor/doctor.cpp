@@ -1,19 +1,15 @@
 #include "cli/doctor/doctor.hpp"
 
-#include "cli/arguments.hpp"
 #include "cli/common/standard_streams.hpp"
+#include "cli/common/target_options.hpp"
 #include "cli/doctor/checks.hpp"
 #include "cli/doctor/report.hpp"
 #include "http_client/connection.hpp"
-
-#include <boost/program_options/errors.hpp>
-#include <boost/program_options/value_semantic.hpp>
 
 #include <algorithm>
 #include <future>
 #include <iostream>
 #include <iterator>
-#include <stdexcept>
 #include <string>
 #include <unistd.h>
 #include <utility>
@@ -112,35 +108,25 @@ int examine_and_report(const http_client::target& at, bool is_json) {
     return has_fault ? exit_failed : exit_done;
 }
 
-int run_doctor(command_arguments arguments) {
-    try {
-        boost::program_options::options_description known;
-        http_client::add_target_options(known);
-        known.add_options()("json", boost::program_options::bool_switch());
-        known.add_options()("help", boost::program_options::bool_switch());
-        std::vector<std::string> words;
-        auto options = read_arguments_and_words(arguments, known, words);
-        if (options["help"].as<bool>()) {
-            std::cout << doctor_help;
-            return exit_done;
-        }
-        if (words.size() + options.count("url") != 1)
-            throw std::invalid_argument("give exactly one URL, such as https://events.example");
-        if (!words.empty()) options.insert({"url", {words.front(), false}});
-        const http_client::target at = http_client::read_target(options);
-        return examine_and_report(at, options["json"].as<bool>());
-    } catch (const std::logic_error& fault) { // Of the options, too.
-        return refuse_call("doctor", fault.what());
-    } catch (const std::runtime_error& fault) {
-        std::cerr << "streamld: " << fault.what() << "\n";
-        return exit_failed;
-    }
+int run_doctor(invocation call) {
+    if (call.operands.size() + call.values.count("url") != 1)
+        throw usage_error("give exactly one URL, such as https://events.example");
+    call.values.try_emplace("url", call.operands);
+    return examine_and_report(read_target(call), call.has("json"));
 }
 
 } // namespace
 
 command doctor_command() {
-    return {"doctor", "URL", "test a reverse proxy and suggest fixes", &run_doctor};
+    return {
+        .name = "doctor",
+        .synopsis = "URL",
+        .summary = "test a reverse proxy and suggest fixes",
+        .help = std::string(doctor_help),
+        .options = {"url", "ca", "token-file"},
+        .flags = {"json"},
+        .run = &run_doctor,
+    };
 }
 
 } // namespace streamld::app

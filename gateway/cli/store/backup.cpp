@@ -2,9 +2,6 @@
 #include "cli/store/command.hpp"
 #include "store/maintenance.hpp"
 
-#include <boost/program_options/value_semantic.hpp>
-
-#include <cstdlib>
 #include <iostream>
 
 namespace streamld::app {
@@ -32,35 +29,35 @@ constexpr std::string_view backup_help =
     "options:\n"
     "  --replace  overwrite FILE if it exists\n";
 
-int run_backup(const command_words& words) {
-    const std::string& file = words.words.front();
-    const std::string advice = store::backup_advice(words.store, file);
+int run_backup(const invocation& call) {
+    const std::string& file = call.operands.front();
+    const std::string advice = store::backup_advice(call.text("store"), file);
     if (!advice.empty()) {
         std::cerr << "streamld: use pg_dump to back up a Postgres store:\n  " << advice << "\n";
-        return 2;
+        return exit_usage;
     }
     progress_line line("copying", progress_unit::bytes);
     store::backup_options options;
-    options.may_replace = words.has("replace");
+    options.may_replace = call.has("replace");
     options.watch = line.watch();
-    store::back_up(words.store, file, std::move(options));
-    return EXIT_SUCCESS;
+    store::back_up(call.text("store"), file, std::move(options));
+    return exit_done;
 }
 
 } // namespace
 
-store_command backup_command() {
-    store_command command;
-    command.name = "backup";
-    command.arguments = "STORE FILE";
-    command.summary = "back up a SQLite store while it is in use";
-    command.help = backup_help;
-    command.words_min = command.words_max = 1;
-    command.add_options = [](boost::program_options::options_description& to) {
-        to.add_options()("replace", boost::program_options::bool_switch());
-    };
-    command.run = &run_backup;
-    return command;
+command backup_command() {
+    return with_store({
+        .name = "backup",
+        .synopsis = "STORE FILE",
+        .summary = "back up a SQLite store while it is in use",
+        .help = std::string(backup_help),
+        .flags = {"replace"},
+        .operands_min = 1,
+        .operands_max = 1,
+        .missing_operand_error = "the file name is missing; give it after the store",
+        .run = &run_backup,
+    });
 }
 
 } // namespace streamld::app

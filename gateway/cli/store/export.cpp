@@ -3,10 +3,7 @@
 #include "cli/store/command.hpp"
 #include "store/maintenance.hpp"
 
-#include <boost/program_options/value_semantic.hpp>
-
 #include <cerrno>
-#include <cstdlib>
 #include <iostream>
 #include <system_error>
 #include <unistd.h>
@@ -34,38 +31,36 @@ constexpr std::string_view export_help =
     "options:\n"
     "  --stream PREFIX  export only streams whose names start with PREFIX\n";
 
-int run_export(const command_words& words) {
+int run_export(const invocation& call) {
     if (::isatty(STDOUT_FILENO) == 1) {
         std::cerr << "streamld: an export cannot be written to a terminal; redirect it to a file: "
                      "streamld export "
                      "STORE > FILE\n";
-        return 2;
+        return exit_usage;
     }
     set_machine_readable_output();
     progress_line line("exporting", progress_unit::events);
     store::export_options options;
-    options.prefix = words.text("stream");
+    options.prefix = call.text("stream");
     options.watch = line.watch();
-    store::export_store(words.store, std::cout, options);
+    store::export_store(call.text("store"), std::cout, options);
     // Some file systems report a full disk only here. Pipes and devices cannot be synchronized.
     if (::fsync(STDOUT_FILENO) != 0 && errno != EINVAL && errno != EROFS)
         throw std::system_error(errno, std::generic_category(), "the output cannot be written");
-    return EXIT_SUCCESS;
+    return exit_done;
 }
 
 } // namespace
 
-store_command export_command() {
-    store_command command;
-    command.name = "export";
-    command.arguments = "STORE > FILE";
-    command.summary = "export streams as NDJSON";
-    command.help = export_help;
-    command.add_options = [](boost::program_options::options_description& to) {
-        to.add_options()("stream", boost::program_options::value<std::string>()->default_value(""));
-    };
-    command.run = &run_export;
-    return command;
+command export_command() {
+    return with_store({
+        .name = "export",
+        .synopsis = "STORE > FILE",
+        .summary = "export streams as NDJSON",
+        .help = std::string(export_help),
+        .options = {"stream"},
+        .run = &run_export,
+    });
 }
 
 } // namespace streamld::app

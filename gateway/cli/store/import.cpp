@@ -2,7 +2,6 @@
 #include "cli/store/command.hpp"
 #include "store/maintenance.hpp"
 
-#include <cstdlib>
 #include <iostream>
 #include <unistd.h>
 
@@ -30,34 +29,34 @@ constexpr std::string_view import_help =
     "examples:\n"
     "  streamld import postgres://streamld@127.0.0.1/streamld < streams.ndjson\n";
 
-int run_import(const command_words& words) {
+int run_import(const invocation& call) {
     if (::isatty(STDIN_FILENO) == 1) {
         std::cerr
             << "streamld: the export must be on standard input: streamld import STORE < FILE\n";
-        return 2;
+        return exit_usage;
     }
     store::move_report report;
     {
         progress_line line("importing", progress_unit::events);
-        report = store::import_store(std::cin, words.store, line.watch());
+        report = store::import_store(std::cin, call.text("store"), line.watch());
     }
     std::cout << counted(report.streams, "stream") << ", " << counted(report.events, "event");
     if (report.events_there_already > 0)
         std::cout << ", " << report.events_there_already << " of them already in the store";
     std::cout << "\n";
-    return EXIT_SUCCESS;
+    return exit_done;
 }
 
 } // namespace
 
-store_command import_command() {
-    store_command command;
-    command.name = "import";
-    command.arguments = "STORE < FILE";
-    command.summary = "import an export into a SQLite or Postgres store";
-    command.help = import_help;
-    command.run = &run_import;
-    return command;
+command import_command() {
+    return with_store({
+        .name = "import",
+        .synopsis = "STORE < FILE",
+        .summary = "import an export into a SQLite or Postgres store",
+        .help = std::string(import_help),
+        .run = &run_import,
+    });
 }
 
 } // namespace streamld::app

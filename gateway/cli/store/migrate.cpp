@@ -3,7 +3,6 @@
 #include "server/store_start.hpp"
 #include "store/maintenance.hpp"
 
-#include <cstdlib>
 #include <iostream>
 #include <unistd.h>
 
@@ -41,26 +40,26 @@ store::migrate_report migrate_with_progress(const std::string& url) {
     });
 }
 
-int run_migrate(const command_words& words) {
-    const store::migrate_report report = migrate_with_progress(words.store);
+int run_migrate(const invocation& call) {
+    const store::migrate_report report = migrate_with_progress(call.text("store"));
     if (report.before == report.after)
         std::cout << "Nothing to do: schema version " << report.after.version << "\n";
     else
         std::cout << "Done: schema version " << report.after.version << ", migrated from version "
                   << report.before.version << "\n";
-    return EXIT_SUCCESS;
+    return exit_done;
 }
 
 } // namespace
 
-store_command migrate_command() {
-    store_command command;
-    command.name = "migrate";
-    command.arguments = "STORE";
-    command.summary = "convert a store to the current storage format";
-    command.help = migrate_help;
-    command.run = &run_migrate;
-    return command;
+command migrate_command() {
+    return with_store({
+        .name = "migrate",
+        .synopsis = "STORE",
+        .summary = "convert a store to the current storage format",
+        .help = std::string(migrate_help),
+        .run = &run_migrate,
+    });
 }
 
 } // namespace streamld::app

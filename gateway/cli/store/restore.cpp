@@ -2,9 +2,6 @@
 #include "cli/store/command.hpp"
 #include "store/maintenance.hpp"
 
-#include <boost/program_options/value_semantic.hpp>
-
-#include <cstdlib>
 #include <iostream>
 
 namespace streamld::app {
@@ -33,44 +30,42 @@ constexpr std::string_view restore_help =
     "options:\n"
     "  --discard  do not keep a copy of the replaced store\n";
 
-int put_back(const command_words& words) {
+int put_back(const invocation& call) {
     store::restore_report report;
     {
         progress_line line("restoring", progress_unit::bytes);
         store::restore_options options;
-        options.may_discard = words.has("discard");
+        options.may_discard = call.has("discard");
         options.watch = line.watch();
-        report = store::restore(words.store, words.words.front(), std::move(options));
+        report = store::restore(call.text("store"), call.operands.front(), std::move(options));
     }
     std::cout << counted(report.streams, "stream") << " restored\n";
     if (!report.kept.empty())
         std::cout << "The previous store was saved as " << report.kept
                   << "; delete it when you no longer need it\n";
-    return EXIT_SUCCESS;
+    return exit_done;
 }
 
-int run_restore(const command_words& words) {
-    if (!words.words.empty()) return put_back(words);
-    const auto streams = store::renew_epochs(words.store);
+int run_restore(const invocation& call) {
+    if (!call.operands.empty()) return put_back(call);
+    const auto streams = store::renew_epochs(call.text("store"));
     std::cout << counted(streams, "stream")
               << " got a new epoch, so that readers detect the restore\n";
-    return EXIT_SUCCESS;
+    return exit_done;
 }
 
 } // namespace
 
-store_command restore_command() {
-    store_command command;
-    command.name = "restore";
-    command.arguments = "STORE [FILE]";
-    command.summary = "restore a store from a backup";
-    command.help = restore_help;
-    command.words_max = 1;
-    command.add_options = [](boost::program_options::options_description& to) {
-        to.add_options()("discard", boost::program_options::bool_switch());
-    };
-    command.run = &run_restore;
-    return command;
+command restore_command() {
+    return with_store({
+        .name = "restore",
+        .synopsis = "STORE [FILE]",
+        .summary = "restore a store from a backup",
+        .help = std::string(restore_help),
+        .flags = {"discard"},
+        .operands_max = 1,
+        .run = &run_restore,
+    });
 }
 
 } // namespace streamld::app

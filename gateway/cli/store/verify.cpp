@@ -4,9 +4,6 @@
 #include "store/maintenance.hpp"
 #include "store/open_store.hpp"
 
-#include <boost/program_options/value_semantic.hpp>
-
-#include <cstdlib>
 #include <iostream>
 
 namespace streamld::app {
@@ -34,43 +31,41 @@ constexpr std::string_view verify_help =
     "\n"
     "exit status: 0 the store is intact, 1 it is damaged or cannot be read, 2 invalid usage\n";
 
-int run_verify(const command_words& words) {
+int run_verify(const invocation& call) {
     store::verify_options options;
-    options.is_quick = words.has("quick");
+    options.is_quick = call.has("quick");
     store::verify_report report(0);
     {
         progress_line line("checking", progress_unit::events);
         options.watch = line.watch();
-        report = store::verify(words.store, options);
+        report = store::verify(call.text("store"), options);
     }
     for (const std::string& fault : report.faults())
         std::cout << printable(fault) << "\n";
     if (report.fault_count() > report.faults().size())
         std::cout << "... and " << report.fault_count() - report.faults().size() << " more\n";
-    std::cout << printable(store::printable_store_url(words.store)) << " is "
+    std::cout << printable(store::printable_store_url(call.text("store"))) << " is "
               << (report.is_whole() ? "intact" : "damaged") << ": "
               << counted(report.streams, "stream") << ", " << counted(report.events, "event")
               << ", " << counted(report.consumers, "consumer") << ", schema version "
               << report.schema_version << "\n";
-    if (report.is_whole()) return EXIT_SUCCESS;
+    if (report.is_whole()) return exit_done;
     std::cout
         << "Keep a copy of the damaged store, then restore a backup; see streamld restore --help\n";
-    return EXIT_FAILURE;
+    return exit_failed;
 }
 
 } // namespace
 
-store_command verify_command() {
-    store_command command;
-    command.name = "verify";
-    command.arguments = "STORE";
-    command.summary = "check that a store or a backup is intact";
-    command.help = verify_help;
-    command.add_options = [](boost::program_options::options_description& to) {
-        to.add_options()("quick", boost::program_options::bool_switch());
-    };
-    command.run = &run_verify;
-    return command;
+command verify_command() {
+    return with_store({
+        .name = "verify",
+        .synopsis = "STORE",
+        .summary = "check that a store or a backup is intact",
+        .help = std::string(verify_help),
+        .flags = {"quick"},
+        .run = &run_verify,
+    });
 }
 
 } // namespace streamld::app
