@@ -3,6 +3,7 @@
 #include "api/routes.hpp"
 #include "auth/origin.hpp"
 #include "base/ascii.hpp"
+#include "base/split.hpp"
 #include "config/table.hpp"
 
 #include <boost/algorithm/string/predicate.hpp>
@@ -57,8 +58,8 @@ std::string print_group(const std::optional<gid_t>& number) {
 
 /// Of a URL that has a scheme.
 bool has_host(std::string_view url) {
-    const std::string_view rest = url.substr(url.find("//") + 2);
-    return !rest.empty() && rest.find_first_of("/:?#") != 0;
+    const std::string_view authority = split_url(url).value().authority;
+    return !authority.empty() && authority.find_first_of(":?#") != 0;
 }
 
 std::string read_public_url(const std::string& text, std::string& to) {

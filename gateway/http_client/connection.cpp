@@ -1,6 +1,7 @@
 #include "http_client/connection.hpp"
 
 #include "base/ascii.hpp"
+#include "base/split.hpp"
 
 #include <algorithm>
 #include <array>
@@ -27,7 +28,7 @@ void begin_libcurl() {
 
 /// A proxy that the environment names does not know this machine's own addresses.
 bool is_on_this_machine(const target& to) {
-    const std::string_view host = std::string_view{to.url}.substr(to.url.find("://") + 3);
+    const std::string_view host = split_url(to.url).value_or(url_parts{}).authority;
     return !to.socket.empty() || host.starts_with("localhost") || host.starts_with("127.") ||
            host.starts_with("[::1]");
 }

@@ -38,10 +38,6 @@ std::string target::name() const {
     return socket.empty() ? url : std::string{unix_mark} + socket;
 }
 
-std::string target::origin() const {
-    return url.substr(0, url.find('/', url.find("://") + 3));
-}
-
 std::string token_in(const std::string& path, const std::string& option) {
     const std::string subject = "the file given with " + option + " ";
     std::ifstream file{path};

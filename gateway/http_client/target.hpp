@@ -16,8 +16,6 @@ struct target {
 
     /// For messages: the URL, or the socket's path.
     [[nodiscard]] std::string name() const;
-    /// The URL without its path.
-    [[nodiscard]] std::string origin() const;
 };
 
 /// Throws std::invalid_argument if the token cannot be sent in a header.

@@ -1,5 +1,6 @@
 #include "cli/doctor/checks.hpp"
 
+#include "base/split.hpp"
 #include "cli/doctor/asking.hpp"
 #include "cli/doctor/cures.hpp"
 #include "cli/doctor/paths.hpp"
@@ -152,7 +153,8 @@ finding check_websocket(const patient& who) {
 /// What a page of this site would send with a publish. Gateways compare it with Host.
 finding check_origin(const patient& who) {
     http_client::request what = quick_question("/doctor/echo");
-    what.headers = {"Origin: " + who.at.origin()};
+    const std::string& url = who.at.url;
+    what.headers = {"Origin: " + url.substr(0, url.size() - split_url(url).value().path.size())};
     const http_client::response answer = http_client::connection{who.at}.send(what);
     if (answer.status != 403) return {"", verdict::good, "web pages on this origin can publish"};
     return {

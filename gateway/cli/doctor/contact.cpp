@@ -1,3 +1,4 @@
+#include "base/split.hpp"
 #include "cli/doctor/asking.hpp"
 #include "cli/doctor/checks.hpp"
 #include "cli/doctor/cures.hpp"
@@ -61,7 +62,7 @@ finding judge_http_version(const http_client::target& to, bool is_http2, std::st
             "http-version",
             verdict::remark,
             std::string{six} + "; use HTTPS with HTTP/2 for browsers"};
-    const std::string authority = to.origin().substr(8);
+    const std::string_view authority = split_url(to.url).value().authority;
     const auto colon = authority.find(':', authority.rfind(']') + 1);
     const std::string port{colon == std::string_view::npos ? "443" : authority.substr(colon + 1)};
     // The gateway itself may be at the other end, and its readers may be no browsers.

@@ -2,6 +2,7 @@
 
 #include "base/ascii.hpp"
 #include "base/percent_encoding.hpp"
+#include "base/split.hpp"
 #include "cli/doctor/asking.hpp"
 #include "cli/doctor/cures.hpp"
 #include "http_client/json_body.hpp"
@@ -16,19 +17,18 @@ namespace {
 
 constexpr std::string_view plain_probe = "/doctor/path/plain";
 
-struct url_parts {
+struct normalized_url {
     std::string origin; // In lower case, without a default port. Empty in a relative URL.
     std::string path;
 };
 
-url_parts split_url(std::string_view url) {
-    const std::size_t scheme_end = url.find("://");
-    if (url.starts_with('/') || scheme_end == std::string_view::npos) return {"", std::string{url}};
-    const std::size_t path_start = std::min(url.find('/', scheme_end + 3), url.size());
-    std::string origin = lower_case(url.substr(0, path_start));
+normalized_url normalize_url(std::string_view url) {
+    const auto parts = split_url(url);
+    if (url.starts_with('/') || !parts) return {"", std::string{url}};
+    std::string origin = lower_case(url.substr(0, url.size() - parts->path.size()));
     const std::string_view default_port = origin.starts_with("https:") ? ":443" : ":80";
     if (origin.ends_with(default_port)) origin.resize(origin.size() - default_port.size());
-    return {origin, std::string{url.substr(path_start)}};
+    return {origin, std::string{parts->path}};
 }
 
 http_client::response send_probe(const http_client::target& to, std::string_view path) {
@@ -64,7 +64,7 @@ std::string_view self_link(const http_client::response& response) {
 }
 
 /// Another application may own the path, so the request has no token.
-bool reaches_a_gateway(http_client::target to, const url_parts& link) {
+bool reaches_a_gateway(http_client::target to, const normalized_url& link) {
     to.url = link.origin;
     to.token.clear();
     return echoed_text(send_probe(to, link.path)).has_value();
@@ -73,8 +73,8 @@ bool reaches_a_gateway(http_client::target to, const url_parts& link) {
 finding judge_link(const http_client::target& at, const std::string& header, std::string_view url) {
     if (url.empty())
         return {"", verdict::fault, "the proxy removes the " + header + " header from responses"};
-    const url_parts base = split_url(at.url);
-    url_parts link = split_url(url);
+    const normalized_url base = normalize_url(at.url);
+    normalized_url link = normalize_url(url);
     if (link.origin.empty()) link.origin = base.origin;
     if (link.origin == base.origin && link.path == base.path + std::string{plain_probe})
         return {"", verdict::good, "URLs in Link and Location headers lead back to the gateway"};
@@ -134,7 +134,7 @@ finding check_links(const patient& who) {
 finding check_stream_names(const patient& who) {
     const http_client::response control = send_probe(who.at, plain_probe);
     if (!echoed_text(control)) return untested("stream names", control);
-    const std::string prefix = split_url(who.at.url).path;
+    const std::string prefix = normalize_url(who.at.url).path;
     const cause why = prefix.empty() ? cause::changed_path : cause::changed_prefixed_path;
     for (const std::string name : {"a/b", "a//b", "a%2Fb", "a?b#c d+e"}) {
         const http_client::response response =
