@@ -115,7 +115,6 @@ pkg_check_modules(libpq REQUIRED IMPORTED_TARGET GLOBAL libpq)
 
 # the program's
 if(STREAMLD_PROGRAM)
-  find_package(Boost 1.81 CONFIG REQUIRED COMPONENTS url)
   find_package(ZLIB REQUIRED)
   find_package(OpenSSL REQUIRED COMPONENTS SSL)
   pkg_check_modules(libcurl REQUIRED IMPORTED_TARGET libcurl)
@@ -261,7 +260,7 @@ target_include_directories(streamld_gateway PUBLIC "${PROJECT_SOURCE_DIR}/gatewa
 target_compile_definitions(streamld_gateway PRIVATE STREAMLD_VERSION="${PROJECT_VERSION}")
 target_link_libraries(
   streamld_gateway
-  PUBLIC streamld_store $<LINK_ONLY:Boost::url>
+  PUBLIC streamld_store
   PRIVATE PkgConfig::liburing PkgConfig::libidn2 OpenSSL::SSL ZLIB::ZLIB PkgConfig::libcurl streamld_options
 )
 
