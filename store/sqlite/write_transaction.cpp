@@ -74,11 +74,27 @@ bool write_transaction::lock() {
     streams_.begin(now_ms_);
     const std::int64_t version = *db_->integer("PRAGMA data_version");
     const bool has_foreign_commit = version != std::exchange(data_version_, version);
-    if (has_foreign_commit || streams_.size() > cached_streams_max) {
+    if (has_foreign_commit) has_user_triggers_.reset();
+    if (has_foreign_commit || has_user_triggers_ == true || streams_.size() > cached_streams_max) {
         record_newest_publish();
         streams_.clear();
     }
     return has_foreign_commit;
+}
+
+// A user's trigger on one of the store's tables can publish, which the cache would not notice. If
+// there is such a trigger, each publish is therefore written alone, from freshly read rows.
+void write_transaction::bypass_cache_if_triggered() {
+    constexpr const char* sql = R"(
+        SELECT 1
+        FROM sqlite_schema
+        WHERE type = 'trigger' AND lower(tbl_name) IN (
+            SELECT name FROM sqlite_schema WHERE type = 'table' AND name GLOB 'streamld_*'))";
+    if (!has_user_triggers_) has_user_triggers_ = db_->integer(sql).has_value();
+    if (!*has_user_triggers_) return;
+    streams_.flush();
+    streams_.clear();
+    has_run_users_write_ = true;
 }
 
 void write_transaction::record_newest_publish() const {
@@ -107,6 +123,7 @@ void write_transaction::commit() {
 bool write_transaction::roll_back() noexcept {
     streams_.clear();
     news_.clear();
+    has_user_triggers_.reset();
     sweeper_.rolled_back();
     return db_->roll_back();
 }
@@ -117,7 +134,10 @@ std::optional<std::int64_t> write_transaction::change() const noexcept {
 
 void write_transaction::sweep(sweep_piece piece) {
     streams_.flush();
-    const auto merge = [this](const std::string& name) { streams_.merge(existing(name)); };
+    const auto merge = [this](const std::string& name) {
+        bypass_cache_if_triggered();
+        streams_.merge(existing(name));
+    };
     // The drain must be faster than the publishers, and it both merges and deletes each row.
     if (plan_.drain_at) schedule_drain(drain_staging(*db_, piece.rows * 3 / 2, now(), merge));
     sweeper_.sweep(piece, now());
@@ -139,6 +159,7 @@ std::vector<tx_handle::sql_row> write_transaction::execute(
     const auto note_write = [this] {
         streams_.clear();
         has_run_users_write_ = true;
+        has_user_triggers_.reset();
     };
     try {
         auto result = run_callers_statement(*db_, sql, parameters);

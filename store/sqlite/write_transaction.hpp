@@ -81,6 +81,7 @@ private:
     static int on_wal(void* self, sqlite3* db, const char* name, int pages);
 
     bool lock();
+    void bypass_cache_if_triggered();
 
     [[nodiscard]] std::int64_t now() const noexcept { return now_ms_ / 1000; }
 
@@ -104,6 +105,7 @@ private:
     commit_news news_;
     std::int64_t now_ms_ = 0;
     std::int64_t data_version_ = -1;
+    std::optional<bool> has_user_triggers_; // Empty if the schema may have changed.
     bool has_run_users_write_ = false;
     bool has_written_ = false;
     int wal_pages_ = 0;

@@ -144,6 +144,20 @@ BOOST_AUTO_TEST_CASE(key_filter_hides_no_key_that_plain_sql_has_used) {
     BOOST_TEST(store.append(once("b", "3")).replayed);
 }
 
+BOOST_AUTO_TEST_CASE(users_trigger_can_publish_to_a_stream_that_the_engine_also_writes) {
+    client.run("CREATE TRIGGER echo AFTER INSERT ON streamld_event WHEN NEW.payload = '7' BEGIN "
+               "INSERT INTO streamld_publish_once (stream, idempotency_key, payload) "
+               "VALUES ('s0', 'echo', '3'); END");
+    for (int key = 0; key < 20; ++key)
+        store.append(once(std::to_string(key), "3"));
+
+    store.publish("source", "7");
+
+    BOOST_TEST(store.publish("s0", "4") == 24);
+    BOOST_TEST(store.append(once("echo", "3")).first == 23);
+    BOOST_TEST(is_whole());
+}
+
 BOOST_AUTO_TEST_CASE(staged_idempotency_key_refuses_another_event) {
     store.append(once("k", "3"));
 
