@@ -1,6 +1,5 @@
 #pragma once
-// The part of a sink that writes into a stream_writer. Single
-// thread.
+// The part of a sink that writes into a stream_writer. Single thread.
 
 #include "hub/sink.hpp"
 #include "net/stream_writer.hpp"

@@ -67,7 +67,7 @@ private:
     boost::asio::io_context loop_{1};
     boost::asio::executor_work_guard<boost::asio::io_context::executor_type> work_;
     api::shard_services services_;
-    net::sender sender_;
+    net::sender sender_; // The sessions that use it end before the shard is destroyed.
     nursery acceptor_jobs_;
     net::connection_context plain_context_; // Of Unix sockets, which a proxy or a tool asks.
     net::connection_context port_context_;

@@ -138,7 +138,7 @@ net::response part_answer(const exchange& request, const read_start& start, read
     return answer;
 }
 
-/// In the line, many readers are one write. Where that fails they may read all the same.
+/// The append queue merges many renewals into one write. The read continues even if that fails.
 boost::asio::awaitable<void> renew_ttl(exchange& request) {
     append_order nothing;
     co_await submit_append(request, std::move(nothing));

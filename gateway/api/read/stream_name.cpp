@@ -3,6 +3,7 @@
 #include "api/http/problem.hpp"
 #include "base/ascii.hpp"
 #include "base/percent_encoding.hpp"
+#include "base/split.hpp"
 #include "store/event.hpp"
 
 namespace streamld::api {
@@ -11,11 +12,9 @@ namespace {
 
 /// The text after `http://`, `https://`, `ws://` or `wss://`.
 std::optional<std::string_view> after_scheme(std::string_view url) noexcept {
-    const auto end = url.find("://");
-    if (end == std::string_view::npos) return std::nullopt;
-    const auto scheme = url.substr(0, end);
+    const auto scheme = split_url(url).value_or(url_parts{}).scheme;
     for (const std::string_view known : {"http", "https", "ws", "wss"})
-        if (equals_ignoring_case(scheme, known)) return url.substr(end + 3);
+        if (equals_ignoring_case(scheme, known)) return url.substr(scheme.size() + 3);
     return std::nullopt;
 }
 

@@ -1,8 +1,7 @@
 #include "api/read/subscribe_request.hpp"
 
 #include "api/http/problem.hpp"
-
-#include <algorithm>
+#include "base/ascii.hpp"
 
 namespace streamld::api {
 
@@ -142,8 +141,9 @@ std::span<const read_option> read_options() noexcept {
 }
 
 std::vector<std::string_view> with_read_options(std::vector<std::string_view> others) {
+    auto at = others.begin();
     for (const read_option& option : option_table)
-        others.push_back(option.name);
+        at = others.insert(at, option.name) + 1;
     return others;
 }
 
@@ -170,8 +170,7 @@ journal_position read_position(std::string_view name, std::string_view text) {
 
 bool is_epoch(std::string_view text) noexcept {
     constexpr std::size_t digits = 16;
-    return text.size() == digits &&
-           text.find_first_not_of("0123456789abcdef") == std::string_view::npos;
+    return text.size() == digits && is_lower_hex(text);
 }
 
 } // namespace streamld::api

@@ -50,7 +50,7 @@ struct read_option {
 /// subscribe_request.cpp.
 [[nodiscard]] std::span<const read_option> read_options() noexcept;
 
-/// The names in `others`, followed by those of read_options().
+/// The names of read_options(), followed by `others`.
 [[nodiscard]] std::vector<std::string_view> with_read_options(std::vector<std::string_view> others);
 
 /// `when_absent` applies if there is no start option: `live` or `oldest`.

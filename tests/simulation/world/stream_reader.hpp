@@ -1,5 +1,5 @@
 #pragma once
-// A reader of one stream. It opens subscriptions in the ways of gateway/api/live/, and hands what
+// A reader of one stream. It opens subscriptions in the ways of gateway/api/read/, and hands what
 // they say to its account.
 
 #include "hub/stream_subscription.hpp"

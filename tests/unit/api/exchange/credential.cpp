@@ -48,7 +48,7 @@ std::string cache_rule(std::string_view line, const std::string& rule) {
     static_cast<void>(streamld::api::admit(arrived.request));
     streamld::net::response answer;
     if (!rule.empty()) answer.set("Cache-Control", rule);
-    arrived.request.dress(answer);
+    arrived.request.add_common_headers(answer);
     return answer.headers;
 }
 
