@@ -2,6 +2,7 @@
 // A WebSocket session that notes the texts it reads, and a client made of raw frames.
 
 #include "base/websocket_frame.hpp"
+#include "net/http_connection.hpp"
 #include "net/permessage_deflate.hpp"
 #include "net/websocket_handshake.hpp"
 #include "net/websocket_upgrade.hpp"
