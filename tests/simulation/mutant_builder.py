@@ -23,8 +23,9 @@ class MutantBuilder:
         self.linker = [word for word in self.command_for("tests/streamld_simulation") if word not in (":", "&&")]
 
         alone = sorted({mutation.file for mutation in MUTATIONS})
-        sources = [path for layer in ("base", "metrics", "hub") for path in sorted((HUB.parent / layer).glob("*.cpp"))]
-        others = [f'#include "{path}"\n' for path in sources if path.parent != HUB or path.name not in alone]
+        layers = ("base", "metrics", "encoding", "hub")
+        sources = [path for layer in layers for path in sorted((HUB.parent / layer).rglob("*.cpp"))]
+        others = [f'#include "{path}"\n' for path in sources if path not in map(HUB.joinpath, alone)]
         self.objects = {file: self.compile(file, (HUB / file).read_text()) for file in alone}
         self.objects["others.cpp"] = self.compile("others.cpp", "".join(others))
 
@@ -33,7 +34,7 @@ class MutantBuilder:
         return shlex.split(line)
 
     def compile(self, file, text):
-        source = self.folder / file
+        source = self.folder / file.replace("/", "_")
         source.write_text(text)
         made = source.with_suffix(".o")
         subprocess.run([*self.compiler, "-O0", "-g0", "-w", "-MD", "-o", made, "-c", source],
