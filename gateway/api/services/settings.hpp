@@ -1,5 +1,5 @@
 #pragma once
-// What the handlers need of the configuration. Filled by app/, again after a reload.
+// What the handlers need of the configuration. Filled by config/, again after a reload.
 
 #include "auth/origin.hpp"
 #include "auth/webhooks.hpp"
