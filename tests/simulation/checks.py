@@ -104,7 +104,7 @@ class Mutations(unittest.TestCase):
                 self.assertNotIn(mutation.right, mutation.source())
 
     def test_the_readme_lists_them(self):
-        listed = re.findall(r"^\| `([a-z-]+)` \| `(\w+\.cpp)` \|", (HERE / "README.md").read_text(), re.MULTILINE)
+        listed = re.findall(r"^\| `([a-z-]+)` \| `([\w/]+\.cpp)` \|", (HERE / "README.md").read_text(), re.MULTILINE)
 
         self.assertEqual(listed, [(mutation.name, mutation.file) for mutation in MUTATIONS])
 
