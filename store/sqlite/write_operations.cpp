@@ -61,7 +61,7 @@ event_page write_transaction::read(const read_request& request) {
 
 append_outcome write_transaction::append(const checked_append& publish) {
     const append_request& request = publish.request;
-    bypass_cache_if_triggered();
+    bypass_cache_for_user_triggers();
     cached_stream* found = streams_.find(request.stream);
     if (found != nullptr && !request.idempotency_key.empty())
         if (const auto original = find_original(*found, publish)) return *original;
@@ -89,7 +89,7 @@ append_outcome write_transaction::append(const checked_append& publish) {
             .millisecond = static_cast<std::int16_t>(now_ms_ % 1000),
         });
     if (closes) news_.add_end(request.stream, head + count);
-    bypass_cache_if_triggered();
+    bypass_cache_for_user_triggers();
     return {.first = head + 1, .last = head + count, .created_at = now()};
 }
 

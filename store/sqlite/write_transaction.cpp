@@ -84,7 +84,7 @@ bool write_transaction::lock() {
 
 // A user's trigger on one of the store's tables can publish, which the cache would not notice. If
 // there is such a trigger, each publish is therefore written alone, from freshly read rows.
-void write_transaction::bypass_cache_if_triggered() {
+void write_transaction::bypass_cache_for_user_triggers() {
     constexpr const char* sql = R"(
         SELECT 1
         FROM sqlite_schema
@@ -116,7 +116,12 @@ void write_transaction::commit() {
         drop_temporary_objects(*db_);
         sweeper_.find_work();
     }
+    // Without the cache, record_newest_publish() cannot tell the restore detector about this
+    // commit.
+    std::optional<newest_publish> newest;
+    if (has_user_triggers_ == true) newest = find_newest_publish(*db_);
     commit_buffered(*db_);
+    if (newest) restores_.remember(std::move(*newest));
     sweeper_.committed();
 }
 
@@ -135,7 +140,7 @@ std::optional<std::int64_t> write_transaction::change() const noexcept {
 void write_transaction::sweep(sweep_piece piece) {
     streams_.flush();
     const auto merge = [this](const std::string& name) {
-        bypass_cache_if_triggered();
+        bypass_cache_for_user_triggers();
         streams_.merge(existing(name));
     };
     // The drain must be faster than the publishers, and it both merges and deletes each row.

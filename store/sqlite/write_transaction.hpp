@@ -81,7 +81,7 @@ private:
     static int on_wal(void* self, sqlite3* db, const char* name, int pages);
 
     bool lock();
-    void bypass_cache_if_triggered();
+    void bypass_cache_for_user_triggers();
 
     [[nodiscard]] std::int64_t now() const noexcept { return now_ms_ / 1000; }
 

@@ -74,6 +74,19 @@ BOOST_AUTO_TEST_CASE(
     BOOST_TEST(is_renewed(epoch()));
 }
 
+BOOST_AUTO_TEST_CASE(
+    restore_is_detected_if_a_user_has_a_trigger, *needs_command("sqlite3 -version")
+) {
+    copy = directory.file("with_trigger.db");
+    plain_sqlite(path).run("CREATE TRIGGER own AFTER INSERT ON streamld_event BEGIN SELECT 1; END");
+    plain_sqlite(path).run("VACUUM INTO '" + copy + "'");
+    store.publish("a", "11");
+    put_copy_back();
+
+    BOOST_TEST(store.publish("a", "11") == 11);
+    BOOST_TEST(is_renewed(epoch()));
+}
+
 BOOST_AUTO_TEST_CASE(copy_that_went_on_by_itself_is_noticed, *needs_command("sqlite3 -version")) {
     {
         plain_sqlite elsewhere(copy);

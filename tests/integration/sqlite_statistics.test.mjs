@@ -110,6 +110,8 @@ describe("query plans", { concurrency: true }, () => {
       "rule_tables.cpp: SCAN streamld_schema_rule",
       "staging.cpp: SCAN streamld_staged_event", // Stops at the first row that is not due.
       "sweeper.cpp: SCAN s", // The code appends an indexed condition.
+      "write_transaction.cpp: SCAN sqlite_schema", // The search for users' triggers.
+      "write_transaction.cpp: SCAN sqlite_schema",
       "write_transaction.cpp: SCAN streamld_staged_event", // Only the first row.
     ]);
   });
