@@ -25,7 +25,9 @@ constexpr std::string_view event_options_help =
 command with_event_options(command definition) {
     definition.synopsis = "STREAM";
     definition.help += event_options_help;
-    definition.options = {"after", "last", "since", "consumer", "limit", "key", "format"};
+    definition.options.insert(
+        definition.options.begin(), {"after", "last", "since", "consumer", "limit", "key", "format"}
+    );
     definition.flags.insert(definition.flags.begin(), {"latest", "json"});
     definition.operands_min = definition.operands_max = 1;
     definition.missing_operand_error = missing_stream_error;

@@ -34,8 +34,8 @@ constexpr std::string_view grant_help =
 
 command with_grant_options(command definition) {
     definition.help += grant_help;
-    definition.lists = {"publish", "subscribe", "consumers"};
-    definition.flags = {"no-consumers", "admin", "json"};
+    definition.lists.insert(definition.lists.begin(), {"publish", "subscribe", "consumers"});
+    definition.flags.insert(definition.flags.begin(), {"no-consumers", "admin", "json"});
     return definition;
 }
 
