@@ -6,6 +6,7 @@ import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { runToEnd } from "../integration/support/gateway.mjs";
 import { generator, seed } from "../integration/support/random.mjs";
+import { withoutExpiredKey } from "../integration/support/transfer.mjs";
 import { amounts, someSurvive, spread } from "./support/choices.mjs";
 import { assertWhole, withMachine } from "./support/machine.mjs";
 import { pointsOf } from "./support/trace.mjs";
@@ -22,7 +23,7 @@ async function contentsOf(machine) {
   await assertWhole(machine.store);
   const { code, stdout, stderr } = await runToEnd(["export", machine.store]);
   assert.equal(code, 0, stderr);
-  return stdout;
+  return withoutExpiredKey(stdout);
 }
 
 const { calls, expected } = await withMachine("the rehearsal", async (machine) => ({

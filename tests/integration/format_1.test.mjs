@@ -12,7 +12,7 @@ import { publish, readAll } from "./support/http.mjs";
 import { brief, patternReaders } from "./support/pattern_readers.mjs";
 import { freshDatabase, psqlOk, SqlSession, usesPostgres } from "./support/postgres.mjs";
 import { run, SqliteSession, sqliteOk } from "./support/process.mjs";
-import { command, exportOf, move, withoutPositions } from "./support/transfer.mjs";
+import { command, exportOf, move, withoutExpiredKey, withoutPositions } from "./support/transfer.mjs";
 import { until } from "./support/wait.mjs";
 
 const engine = usesPostgres ? "postgres" : "sqlite";
@@ -40,8 +40,8 @@ async function oldStore(t, commit = lastCommit) {
 const verifiedFormat = async (store) => Number(/schema version (\d+)/.exec(await command(["verify", store]))[1]);
 
 /** Apart from new fields, the export must be the one that the earlier commit wrote, byte for byte. */
-async function assertContents(store, commit) {
-  const lines = (text) => text.split("\n").filter((line) => !line.startsWith('{"sha256"'));
+async function assertContents(store, commit, { keepsExpiredKey = false } = {}) {
+  const lines = (text) => (keepsExpiredKey ? text : withoutExpiredKey(text)).split("\n").filter((line) => !line.startsWith('{"sha256"'));
   const exported = withoutPositions(await exportOf(store)).replace(/,"snapshotTrimmed":\w+|,"origins":"[^"]*"/g, "");
   assert.deepEqual(lines(exported), lines(readFixture(commit, "export")));
 }
@@ -65,7 +65,7 @@ for (const commit of [firstCommit, "3046d72", lastCommit]) {
   describe(`a store of commit ${commit}`, () => {
     test("is exported and verified in format 1, and migrate keeps its contents", async (t) => {
       const store = await oldStore(t, commit);
-      await assertContents(store, commit);
+      await assertContents(store, commit, { keepsExpiredKey: true });
       assert.equal(await verifiedFormat(store), 1);
 
       const { stdout, stderr } = await runToEnd(["migrate", store]);
@@ -73,7 +73,7 @@ for (const commit of [firstCommit, "3046d72", lastCommit]) {
       assert.match(stdout, /^Done: schema version 2/, stderr);
       assert.match(stderr, /migrating .*events_total=\d+/);
       assert.equal(await verifiedFormat(store), 2);
-      await assertContents(store, commit);
+      await assertContents(store, commit, { keepsExpiredKey: true });
       assert.match(await command(["migrate", store]), /^Nothing to do/);
     });
 

@@ -45,3 +45,10 @@ export async function table(gateway, stream) {
   const events = await readAll(gateway, stream, { query: "from=latest" });
   return Object.fromEntries(events.filter((event) => !event.deleted).map((event) => [event.key, event.payload]));
 }
+
+/**
+ * Removes one idempotency key, and therefore the checksum, from the export of a format 1 fixture. A running gateway
+ * deletes that key, because its events are trimmed and it is more than a day old.
+ */
+export const withoutExpiredKey = (text) =>
+  text.replace(/(\{"stream":"job\.emptied".*\n)\{"idempotencyKey".*\n/, "$1").replace(/^\{"sha256".*\n/m, "");
