@@ -136,7 +136,7 @@ void block_builder::encode(
         append_id(out, event.offset);
         [[fallthrough]];
     case framing::sse_bare:
-        if (format_.content == event_format::payload && is_published_text(stored))
+        if (format_.content == frame_content::payload && is_published_text(stored))
             append_text(out, event.payload);
         else
             append_data(out, event, members);
@@ -149,7 +149,7 @@ void block_builder::encode(
         append_message(out, scratch_);
         break;
     case framing::line:
-        if (format_.content == event_format::payload)
+        if (format_.content == frame_content::payload)
             append_payload(out, event);
         else
             append_envelope(out, event, false);
@@ -207,7 +207,7 @@ void block_builder::append_data(
     std::string& out, const store::event_view& event, std::string_view members
 ) {
     out += "data: ";
-    if (format_.content == event_format::payload)
+    if (format_.content == frame_content::payload)
         append_payload(out, event);
     else
         append_frame(out, event, members);
@@ -295,7 +295,7 @@ block_ptr block_builder::finish(std::chrono::steady_clock::time_point noticed_at
 }
 
 std::string envelope_json(std::string_view stream, const store::event_view& event, bool is_jsonld) {
-    const auto content = is_jsonld ? event_format::jsonld : event_format::envelope;
+    const auto content = is_jsonld ? frame_content::jsonld : frame_content::envelope;
     block_builder builder{stream, {}, {framing::item, content}};
     builder.add(event);
     return std::string{builder.frames().bytes(0, 1)};

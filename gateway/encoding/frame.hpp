@@ -32,7 +32,7 @@ enum class framing : std::uint8_t {
 };
 
 /// What a frame contains.
-enum class event_format : std::uint8_t {
+enum class frame_content : std::uint8_t {
     envelope,
     jsonld,
     payload,     // Only for SSE and NDJSON.
@@ -42,12 +42,12 @@ enum class event_format : std::uint8_t {
 /// An event is encoded once for each wire format that has a subscriber.
 struct wire_format {
     framing how = framing::websocket;
-    event_format content = event_format::envelope;
+    frame_content content = frame_content::envelope;
 
-    [[nodiscard]] bool is_jsonld() const noexcept { return content == event_format::jsonld; }
+    [[nodiscard]] bool is_jsonld() const noexcept { return content == frame_content::jsonld; }
 
     [[nodiscard]] bool is_cloud_event() const noexcept {
-        return content == event_format::cloud_event;
+        return content == frame_content::cloud_event;
     }
 
     friend constexpr auto operator<=>(const wire_format&, const wire_format&) = default;
@@ -164,7 +164,7 @@ void append_event_id(
 /// reader who was cut off before it gets the frame again.
 [[nodiscard]] std::size_t last_message_at(std::string_view frame) noexcept;
 
-/// The absolute URL of the JSON-LD context, for event_format::jsonld. Set once before any loop
+/// The absolute URL of the JSON-LD context, for frame_content::jsonld. Set once before any loop
 /// runs.
 void set_jsonld_context_url(std::string url);
 [[nodiscard]] const std::string& jsonld_context_url() noexcept;

@@ -104,7 +104,7 @@ make_append(const exchange& request, const content_type& type, std::string body)
 
 /// As a line every payload is JSON, also one that was published with another type.
 wire_format read_content::format() const noexcept {
-    return {is_json_ ? framing::line : framing::payload, event_format::payload};
+    return {is_json_ ? framing::line : framing::payload, frame_content::payload};
 }
 
 std::string read_content::take() {

@@ -24,17 +24,17 @@ bool is_given(const parameters& query, std::string_view name, std::string_view v
     return true;
 }
 
-event_format read_event_format(const std::string* name) {
-    if (name == nullptr) return event_format::envelope;
-    if (*name == "ld+json") return event_format::jsonld;
-    if (*name == "payload") return event_format::payload;
-    if (*name == "cloudevents") return event_format::cloud_event;
+frame_content read_event_format(const std::string* name) {
+    if (name == nullptr) return frame_content::envelope;
+    if (*name == "ld+json") return frame_content::jsonld;
+    if (*name == "payload") return frame_content::payload;
+    if (*name == "cloudevents") return frame_content::cloud_event;
     throw problem(kind::invalid_parameter, "`format` must be ld+json, payload or cloudevents");
 }
 
-position_form read_position_form(const std::string* name, event_format content) {
+position_form read_position_form(const std::string* name, frame_content content) {
     if (name == nullptr)
-        return content == event_format::payload ? position_form::id : position_form::event;
+        return content == frame_content::payload ? position_form::id : position_form::event;
     if (*name == "id") return position_form::id;
     if (*name == "none") return position_form::line;
     throw problem(kind::invalid_parameter, "`position` must be id or none");

@@ -66,8 +66,8 @@ wire_format page_format(const parameters& query, representation wanted) {
         );
     if (name != nullptr)
         wanted = *name == "ld+json" ? representation::jsonld : representation::cloud_batch;
-    if (wanted == representation::jsonld) return {framing::item, event_format::jsonld};
-    if (wanted == representation::cloud_batch) return {framing::item, event_format::cloud_event};
+    if (wanted == representation::jsonld) return {framing::item, frame_content::jsonld};
+    if (wanted == representation::cloud_batch) return {framing::item, frame_content::cloud_event};
     return {framing::item};
 }
 

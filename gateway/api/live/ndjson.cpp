@@ -26,9 +26,9 @@ std::uint64_t line_limit(const parameters& query) {
 
 wire_format line_format(const parameters& query) {
     const std::string* const name = query.find("format");
-    if (name != nullptr && *name == "payload") return {framing::line, event_format::payload};
+    if (name != nullptr && *name == "payload") return {framing::line, frame_content::payload};
     if (name != nullptr && *name == "cloudevents")
-        return {framing::line, event_format::cloud_event};
+        return {framing::line, frame_content::cloud_event};
     return {framing::line};
 }
 

@@ -29,7 +29,7 @@ boost::asio::awaitable<websocket_start> open_subscriptions(
 wire_format websocket_format(bool is_jsonld, bool is_deflated) noexcept {
     return {
         is_deflated ? framing::websocket_deflate : framing::websocket,
-        is_jsonld ? event_format::jsonld : event_format::envelope};
+        is_jsonld ? frame_content::jsonld : frame_content::envelope};
 }
 
 } // namespace streamld::api

@@ -80,20 +80,20 @@ bool try_frames(std::string_view input) {
     if (!store::can_be_stored(store::copy_event(event))) return false;
     require_envelope_of(store::as_published(event), frame_of(event, {.how = framing::line}));
     const auto text =
-        websocket_text_of(frame_of(event, {framing::websocket_deflate, event_format::jsonld}));
+        websocket_text_of(frame_of(event, {framing::websocket_deflate, frame_content::jsonld}));
     require(is_json(text), "a message is JSON", text);
     require(
         text ==
-            sse_data_of(frame_of(event, {.how = framing::sse, .content = event_format::jsonld})),
+            sse_data_of(frame_of(event, {.how = framing::sse, .content = frame_content::jsonld})),
         "both transports carry the same"
     );
     require(
-        !sse_data_of(frame_of(event, {.how = framing::sse, .content = event_format::payload}))
+        !sse_data_of(frame_of(event, {.how = framing::sse, .content = frame_content::payload}))
              .empty(),
         "a payload alone arrives"
     );
     require_cloud_events(
-        frame_of(event, {.how = framing::line, .content = event_format::cloud_event})
+        frame_of(event, {.how = framing::line, .content = frame_content::cloud_event})
     );
     return true;
 }

@@ -30,7 +30,7 @@ event_view json_event(streamld::offset_t offset, std::string_view payload) {
 wire_format format_of(framing how, bool is_jsonld = false) {
     wire_format format;
     format.how = how;
-    if (is_jsonld) format.content = streamld::event_format::jsonld;
+    if (is_jsonld) format.content = streamld::frame_content::jsonld;
     return format;
 }
 
@@ -77,7 +77,7 @@ BOOST_AUTO_TEST_CASE(an_id_can_carry_the_epoch) {
 
 BOOST_AUTO_TEST_CASE(a_payload_can_stand_alone) {
     wire_format format = format_of(framing::sse);
-    format.content = streamld::event_format::payload;
+    format.content = streamld::frame_content::payload;
     event_view text = json_event(8, "<p>\r\n\n  a</p>\n");
     text.content_type = "text/html";
     event_view bytes = json_event(9, "\xff");
