@@ -78,7 +78,7 @@ void log_rejection(const exchange& request, net::response& answer) {
     const log::field status{"status", answer.status};
     const log::field problem{"problem", std::string{answer.problem}};
     const log::field method{"method", std::string{head.method}};
-    // Without the query, in which a token may stand.
+    // The query is omitted, because it can contain a token.
     const log::field path{"path", std::string{request.path().substr(0, path_bytes_max)}};
     const log::field client{"client", to_string(request.client())};
     const log::field found_by{"request_id", id};

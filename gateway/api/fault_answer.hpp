@@ -12,7 +12,7 @@ namespace streamld::api {
 /// Throws a cancellation on: the nursery ends this session.
 [[nodiscard]] net::response answer_to(const exchange& request, const std::exception_ptr& fault);
 
-/// Also adds the request's id to the response, so that an operator can find the line in the log.
+/// Logs a rejected request, and adds the line's request id to the response.
 void log_rejection(const exchange& request, net::response& answer);
 
 } // namespace streamld::api

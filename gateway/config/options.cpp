@@ -1,4 +1,4 @@
-// Reads settings from the command line. It continues after an error, so that one run reports all.
+// Reads settings from the command line. One run reports all errors, not only the first.
 
 #include "base/nearest_word.hpp"
 #include "config/command_line.hpp"

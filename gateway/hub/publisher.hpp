@@ -61,7 +61,8 @@ public:
     boost::asio::awaitable<store::append_outcome> publish(store::append_request request);
 
     /// These store and count events without taking a slot. Durable Streams combines requests into
-    /// one write and retries it, so its requests hold their own slots. They throw store::error.
+    /// one write and retries it, so its POST requests hold their own slots. A PUT has none. They
+    /// throw store::error.
     boost::asio::awaitable<store::append_outcome>
     append(store::append_request request, store::deadline_t deadline);
     boost::asio::awaitable<store::stream_info>

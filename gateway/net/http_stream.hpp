@@ -44,7 +44,8 @@ public:
     [[nodiscard]] virtual bool is_secure() const noexcept = 0;
     /// The slot that counts toward --max-connections-per-address. It is empty until assigned.
     [[nodiscard]] virtual address_counts::place& client_place() noexcept = 0;
-    /// The client exceeds a connection limit, so nothing is to wait for it after the response.
+    /// Closes the connection right after the response, because the client exceeds a connection
+    /// limit.
     virtual void turn_away() noexcept = 0;
 };
 

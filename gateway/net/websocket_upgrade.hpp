@@ -19,8 +19,7 @@ struct websocket_terms {
     std::size_t message_bytes_max = 0;  // 1009 beyond.
 };
 
-/// Answers the current request with 101. It must be an HTTP/1.1 request in which upgrade_fault()
-/// finds none.
+/// Responds with status 101. The request must use HTTP/1.1, and must have passed upgrade_fault().
 [[nodiscard]] std::unique_ptr<websocket_connection>
 accept_websocket(std::unique_ptr<http_stream> asked, const websocket_terms& terms);
 

@@ -98,7 +98,7 @@ boost::asio::awaitable<void> shard::cut_off_sessions() {
     co_await services_.sessions.join();
 }
 
-// The watchdog drives every deadline of a session, so it goes on until the last one has ended.
+// The watchdog enforces the sessions' timeouts, so it must run until all sessions have ended.
 boost::asio::awaitable<void> shard::stop_loop() {
     co_await services_.hub.close();
     services_.watchdog.stop();

@@ -31,7 +31,8 @@ public:
         request_.shared.appends.leave(request_.names[0], one_);
     }
 
-    /// Waits until the append is first or has a response. Earlier deadlines bound the wait.
+    /// Waits until the append is first or has a response. The deadlines of the preceding appends
+    /// limit the wait.
     boost::asio::awaitable<void> wait() { return bell_.wait(); }
 
 private:

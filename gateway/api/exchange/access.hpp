@@ -70,7 +70,7 @@ private:
     auth::seat seat_;
 };
 
-/// Where a ticket is taken, and what then tells a connection that returns.
+/// The kind of request, which decides whether it can use a ticket, and whether it is a reconnect.
 enum class ticket_rule { never, event_stream, websocket, resumed_websocket };
 
 /// Checks the credential that find_credential() finds. Throws problem for one that is not valid,

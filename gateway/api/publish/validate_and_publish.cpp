@@ -75,7 +75,7 @@ std::unique_ptr<problem> validate_payloads(
     );
 }
 
-// This is not a coroutine, so that a valid publish needs only the publisher's frame.
+// This is not a coroutine, so that a valid publish allocates no additional coroutine frame.
 boost::asio::awaitable<store::append_outcome> validate_and_publish(
     shard_services& shard, store::append_request&& publish, std::span<const std::size_t> last_lines
 ) {

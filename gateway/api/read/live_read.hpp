@@ -1,5 +1,5 @@
 #pragma once
-// Starts a read of a stream or pattern, for every transport and protocol. open_read() finds the
+// Starts a read of a stream or pattern. open_read() finds the
 // start, and a live_read connects it to a sink. A bounded_read or a subscription_set then runs it.
 // Single thread.
 

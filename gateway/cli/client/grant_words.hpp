@@ -14,7 +14,7 @@ namespace streamld::app {
 /// Adds the options that describe a grant, and their help.
 [[nodiscard]] command with_grant_options(command definition);
 
-/// As a token's file and claim have it. Throws usage_error where it would allow nothing.
+/// Returns the grant as JSON. Throws usage_error if it would allow nothing.
 [[nodiscard]] std::string read_grant_words(const invocation& call);
 
 /// The same of a grant that was read.
