@@ -10,8 +10,11 @@ namespace streamld::store {
 
 namespace {
 
-constexpr std::chrono::milliseconds gathering_longest{2};
+// A slow processor needs several milliseconds to answer a large group and read its next requests.
+// A lower limit would split that group into two commits.
+constexpr std::chrono::milliseconds gathering_longest{8};
 constexpr std::chrono::microseconds newcomer_wait_least{100};
+constexpr std::chrono::milliseconds newcomer_wait_most{1};
 
 } // namespace
 
@@ -32,7 +35,7 @@ std::size_t bytes_of(const append_request& request) {
 
 gathering::gathering(const past_group& last, deadline_t now) noexcept : enough_(last.size) {
     const auto limit = std::min<deadline_t::duration>(last.time, gathering_longest);
-    step_ = std::max<deadline_t::duration>(limit / 2, newcomer_wait_least);
+    step_ = std::clamp<deadline_t::duration>(limit / 2, newcomer_wait_least, newcomer_wait_most);
     until_ = now + limit;
 }
 

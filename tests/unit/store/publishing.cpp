@@ -64,13 +64,14 @@ BOOST_AUTO_TEST_CASE(wait_ends_without_a_newcomer) {
     BOOST_TEST(!more.next_wait(1, start + microseconds(500)).has_value());
 }
 
-BOOST_AUTO_TEST_CASE(wait_is_no_longer_than_the_last_group_took_and_two_milliseconds) {
+BOOST_AUTO_TEST_CASE(wait_is_no_longer_than_the_last_group_took_and_eight_milliseconds) {
     gathering quick(group_of(10, milliseconds(1)), start);
     gathering slow(group_of(10, std::chrono::seconds(1)), start);
 
     BOOST_TEST(!quick.next_wait(1, start + milliseconds(1)).has_value());
     BOOST_TEST((slow.next_wait(1, start) == milliseconds(1)));
-    BOOST_TEST(!slow.next_wait(2, start + milliseconds(2)).has_value());
+    BOOST_TEST((slow.next_wait(2, start + milliseconds(7)) == milliseconds(1)));
+    BOOST_TEST(!slow.next_wait(3, start + milliseconds(8)).has_value());
 }
 
 BOOST_AUTO_TEST_SUITE_END()
