@@ -122,4 +122,19 @@ engine::consumers_by_lag(std::size_t, deadline_t) {
     throw error(errc::unavailable, "this engine cannot list the consumers of all streams");
 }
 
+boost::asio::awaitable<std::vector<pattern_consumer>>
+engine::pattern_consumers(std::string, std::string, std::size_t, deadline_t) {
+    throw error(errc::unavailable, "this engine cannot keep consumers of patterns");
+}
+
+boost::asio::awaitable<bool>
+engine::save_pattern_consumer(pattern_consumer, std::string, deadline_t) {
+    throw error(errc::unavailable, "this engine cannot keep consumers of patterns");
+}
+
+boost::asio::awaitable<void>
+engine::schedule_close(std::string, std::optional<std::chrono::milliseconds>, deadline_t) {
+    throw error(errc::unavailable, "this engine cannot close abandoned streams");
+}
+
 } // namespace streamld::store

@@ -57,6 +57,9 @@ struct append_request {
     // The stream ends behind these events: errc::stream_closed to every later publish. Without
     // events it may be repeated.
     bool closes = false;
+    // If positive, the key of each event gets a tombstone after this time, unless it has a newer
+    // event by then. All events must have keys.
+    std::chrono::seconds ttl{0};
 
     append_request() = default;
 
@@ -153,6 +156,7 @@ struct latest_request {
     offset_t after = 0;
     offset_t through = offset_max; // Later events do not count.
     std::size_t offsets_max = 65536;
+    bool includes_keyless = false; // Counts the untrimmed events without a key as one more key.
 };
 
 /// The newest event of each key up to `through`, if it follows `after` and is untrimmed or kept.
@@ -175,6 +179,13 @@ struct consumer_progress {
     offset_t offset = 0;
     offset_t head = 0;
     offset_t horizon = 0;
+};
+
+/// The saved position of a consumer that reads a pattern. The store interprets neither.
+struct pattern_consumer {
+    std::string pattern;
+    std::string consumer;
+    std::string position; // Empty if none is saved.
 };
 
 struct save_outcome {
@@ -447,6 +458,21 @@ public:
     /// in byte order of stream and consumer names. The cost grows with the number of consumers.
     virtual boost::asio::awaitable<std::vector<consumer_progress>>
     consumers_by_lag(std::size_t limit, deadline_t deadline);
+
+    /// The pattern's consumers in byte order of their names, from `from` on, at most `limit`.
+    virtual boost::asio::awaitable<std::vector<pattern_consumer>> pattern_consumers(
+        std::string pattern, std::string from, std::size_t limit, deadline_t deadline
+    );
+    /// Returns false and changes nothing unless the saved position is `expected`, which is empty
+    /// for a new consumer. An empty new position deletes the consumer.
+    virtual boost::asio::awaitable<bool>
+    save_pattern_consumer(pattern_consumer consumer, std::string expected, deadline_t deadline);
+
+    /// Has a gateway close the stream as abandoned after `delay`, unless a later call replaces that
+    /// time. Without a delay, cancels the close. Does nothing if the stream is missing or closed.
+    virtual boost::asio::awaitable<void> schedule_close(
+        std::string stream, std::optional<std::chrono::milliseconds> delay, deadline_t deadline
+    );
 
     [[nodiscard]] virtual engine_figures figures() const noexcept = 0;
 
