@@ -1,0 +1,65 @@
+#pragma once
+// A view says which of a stream's events a reader wants (docs/guides/live-views.md). Readers with
+// equal views share the work of applying them. These are values, for any thread.
+
+#include "store/engine.hpp"
+
+#include <chrono>
+#include <string>
+#include <string_view>
+#include <unordered_set>
+#include <vector>
+
+namespace streamld {
+
+/// One `where` condition.
+struct payload_condition {
+    std::string pointer; // A JSON Pointer.
+    std::string value;   // A JSON scalar.
+
+    friend auto operator<=>(const payload_condition&, const payload_condition&) = default;
+};
+
+/// The lists are sorted and have no duplicates, so that equivalent views compare equal.
+struct view_options {
+    std::vector<std::string> keys; // Any of them. If empty, all keys match.
+    std::string key_prefix;
+    std::vector<payload_condition> conditions; // All must hold.
+    bool sends_removals = false;               // Set only if there are conditions.
+    std::chrono::milliseconds conflate{0};
+
+    [[nodiscard]] bool is_filtered() const noexcept {
+        return !keys.empty() || !key_prefix.empty() || !conditions.empty();
+    }
+
+    [[nodiscard]] bool is_conflated() const noexcept { return conflate.count() > 0; }
+
+    /// The key that the store's index can search for, or an empty string.
+    [[nodiscard]] std::string only_key() const {
+        return keys.size() == 1 ? keys.front() : std::string();
+    }
+
+    [[nodiscard]] bool matches_key(std::string_view key) const noexcept;
+
+    /// Checks the key and the conditions. A tombstone meets all conditions.
+    [[nodiscard]] bool matches(const store::event_view& event) const;
+
+    friend auto operator<=>(const view_options&, const view_options&) = default;
+};
+
+/// Applies a view's filter to consecutive events. It remembers a limited number of keys whose last
+/// event did not match, so that it need not repeat their removals.
+class event_filter {
+public:
+    /// Returns the event, a tombstone in its place, or nothing.
+    [[nodiscard]] std::optional<store::event_view>
+    apply(const view_options& view, std::string_view stream, const store::event_view& event);
+
+    /// Must be called if a reader may have received an event that this filter has not seen.
+    void reset() noexcept { unmatched_.clear(); }
+
+private:
+    std::unordered_set<std::string> unmatched_;
+};
+
+} // namespace streamld
