@@ -57,6 +57,7 @@ struct append_request {
     // The stream ends behind these events: errc::stream_closed to every later publish. Without
     // events it may be repeated.
     bool closes = false;
+    bool abandons = false; // With `closes`: sets stream_bounds::is_abandoned if the stream is open.
     // If positive, the key of each event gets a tombstone after this time, unless it has a newer
     // event by then. All events must have keys.
     std::chrono::seconds ttl{0};
@@ -156,7 +157,9 @@ struct latest_request {
     offset_t after = 0;
     offset_t through = offset_max; // Later events do not count.
     std::size_t offsets_max = 65536;
-    bool includes_keyless = false; // Counts the untrimmed events without a key as one more key.
+    // Counts the untrimmed events without a key as one more key. They have no index, so the search
+    // scans backwards from `through` until it finds one or reaches `after`.
+    bool includes_keyless = false;
 };
 
 /// The newest event of each key up to `through`, if it follows `after` and is untrimmed or kept.
@@ -186,6 +189,20 @@ struct pattern_consumer {
     std::string pattern;
     std::string consumer;
     std::string position; // Empty if none is saved.
+};
+
+/// A new expiry time for an event that was published with append_request::ttl.
+struct key_lease {
+    std::string stream;
+    std::string key;
+    offset_t offset = 0;
+    std::chrono::milliseconds remaining{0};
+};
+
+struct expiry_outcome {
+    std::size_t expired_keys = 0;
+    std::size_t closed_streams = 0;
+    std::optional<std::chrono::milliseconds> next_due; // From now; absent if nothing is pending.
 };
 
 struct save_outcome {
@@ -473,6 +490,15 @@ public:
     virtual boost::asio::awaitable<void> schedule_close(
         std::string stream, std::optional<std::chrono::milliseconds> delay, deadline_t deadline
     );
+
+    /// Replaces the expiry times. Returns the indexes of the leases that are no longer pending.
+    virtual boost::asio::awaitable<std::vector<std::size_t>>
+    renew_leases(std::vector<key_lease> leases, deadline_t deadline);
+
+    /// Handles at most `limit` expired keys and scheduled closes, each exactly once among all
+    /// processes. Writes nothing unless something is due.
+    virtual boost::asio::awaitable<expiry_outcome>
+    expire_due(std::size_t limit, deadline_t deadline);
 
     [[nodiscard]] virtual engine_figures figures() const noexcept = 0;
 

@@ -1,12 +1,19 @@
 #include "store/common/validating_engine.hpp"
 
+#include "store/common/json_text.hpp"
 #include "store/common/validation.hpp"
+#include "store/errors.hpp"
 
 namespace streamld::store {
 
 namespace {
 
 using boost::asio::awaitable;
+
+void require_storable_text(const std::string& text, const std::string& what) {
+    if (!is_utf8(text) || text.find('\0') != std::string::npos)
+        throw error(errc::invalid_name, "the " + what + " must be UTF-8 without NUL characters");
+}
 
 class validating_engine final : public engine {
 public:
@@ -182,6 +189,24 @@ public:
     awaitable<std::vector<consumer_progress>>
     consumers_by_lag(std::size_t limit, deadline_t deadline) override {
         return inner_->consumers_by_lag(limit, deadline);
+    }
+
+    awaitable<std::vector<pattern_consumer>> pattern_consumers(
+        std::string pattern, std::string from, std::size_t limit, deadline_t deadline
+    ) override {
+        require_storable_text(pattern, "pattern");
+        if (!is_utf8(from)) throw error(errc::invalid_name, "the name is not valid UTF-8");
+        return inner_->pattern_consumers(std::move(pattern), std::move(from), limit, deadline);
+    }
+
+    awaitable<bool> save_pattern_consumer(
+        pattern_consumer consumer, std::string expected, deadline_t deadline
+    ) override {
+        require_storable_text(consumer.pattern, "pattern");
+        require_consumer_name(consumer.consumer);
+        require_storable_text(consumer.position, "position");
+        require_storable_text(expected, "position");
+        return inner_->save_pattern_consumer(std::move(consumer), std::move(expected), deadline);
     }
 
     awaitable<void> close() override { return inner_->close(); }

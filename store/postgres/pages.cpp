@@ -68,6 +68,13 @@ constexpr const char* latest_statement = R"(
 SELECT )" STREAMLD_BOUNDS R"(, array_to_string(ARRAY(
     SELECT sequence
     FROM streamld.newest_per_key(s.id, greatest($2, s.floor), least($3, s.head), s.purged_through, NULL)
+    UNION ALL (
+        SELECT sequence
+        FROM streamld.event
+        WHERE $5 AND stream_id = s.id AND key IS NULL
+            AND sequence > greatest($2, s.horizon) AND sequence <= least($3, s.head)
+        ORDER BY sequence DESC
+        LIMIT 1)
     ORDER BY sequence
     LIMIT $4), ',')
 FROM )" STREAMLD_STREAMS R"( AS s
@@ -255,7 +262,7 @@ awaitable<std::vector<event_page>> read_pages(
 awaitable<latest_offsets> find_latest(connection& db, latest_request request, deadline_t deadline) {
     query what(latest_statement);
     what.text(request.stream).integer(request.after).integer(request.through);
-    what.integer(as_limit(request.offsets_max));
+    what.integer(as_limit(request.offsets_max)).boolean(request.includes_keyless);
     const result rows = co_await ask(db, std::move(what), deadline);
     latest_offsets found;
     if (rows.rows() == 0) co_return found;

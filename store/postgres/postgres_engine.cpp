@@ -10,6 +10,7 @@
 #include "store/postgres/journal.hpp"
 #include "store/postgres/notifier.hpp"
 #include "store/postgres/pages.hpp"
+#include "store/postgres/pattern_consumers.hpp"
 #include "store/postgres/queries.hpp"
 #include "store/postgres/reader.hpp"
 #include "store/postgres/rules.hpp"
@@ -288,6 +289,24 @@ public:
                         connection& db
                     ) { return postgres::forget_consumer(db, stream, consumer, deadline); };
         co_await lane_.write<nothing>(std::move(work), deadline);
+    }
+
+    awaitable<std::vector<pattern_consumer>> pattern_consumers(
+        std::string pattern, std::string from, std::size_t limit, deadline_t deadline
+    ) override {
+        auto work = [pattern, from, limit, deadline](connection& db) {
+            return list_pattern_consumers(db, pattern, from, limit, deadline);
+        };
+        return lane_.look_up<std::vector<pattern_consumer>>(std::move(work), deadline);
+    }
+
+    awaitable<bool> save_pattern_consumer(
+        pattern_consumer consumer, std::string expected, deadline_t deadline
+    ) override {
+        auto work = [consumer, expected, deadline](connection& db) {
+            return postgres::save_pattern_consumer(db, consumer, expected, deadline);
+        };
+        return lane_.write<bool>(std::move(work), deadline);
     }
 
     awaitable<void>

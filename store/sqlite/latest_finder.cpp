@@ -30,14 +30,27 @@ struct latest_search {
     std::int64_t after; // This and `through` are event ids.
     std::int64_t through;
     std::size_t offsets_max;
+    bool includes_keyless;
     std::unordered_set<std::string> seen_keys = {};
     std::vector<offset_t> offsets = {};
 
     void scan_staged() {
         const event_page staged = staged_events(db, stream, offset_of(after), offset_of(through));
         for (auto event = staged.events.rbegin(); event != staged.events.rend(); ++event)
-            if (!event->key.empty() && seen_keys.emplace(event->key).second)
+            if ((includes_keyless || !event->key.empty()) && seen_keys.emplace(event->key).second)
                 offsets.push_back(event->offset);
+    }
+
+    void scan_keyless() {
+        if (!includes_keyless || seen_keys.contains("")) return;
+        constexpr const char* sql = R"(
+            SELECT id
+            FROM streamld_event
+            WHERE id > ?1 AND id <= ?2 AND key IS NULL
+            ORDER BY id DESC
+            LIMIT 1)";
+        const std::int64_t horizon = stream.event_id(stream.info.bounds.horizon);
+        if (const auto id = db.integer(sql, std::max(after, horizon), through)) add(*id);
     }
 
     void scan_events() {
@@ -95,8 +108,14 @@ find_latest(connection& db, const stream_row& stream, const latest_request& requ
     const offset_t through = std::min(request.through, stream.info.bounds.head);
     if (after >= through) return {};
     latest_search search{
-        db, stream, stream.event_id(after), stream.event_id(through), request.offsets_max};
+        db,
+        stream,
+        stream.event_id(after),
+        stream.event_id(through),
+        request.offsets_max,
+        request.includes_keyless};
     search.scan_staged();
+    search.scan_keyless();
     if (through - after > few_events)
         search.walk_keys();
     else

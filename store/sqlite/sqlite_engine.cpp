@@ -4,6 +4,7 @@
 #include "store/common/silent_observer.hpp"
 #include "store/sqlite/file/checkpointer.hpp"
 #include "store/sqlite/journal_table.hpp"
+#include "store/sqlite/pattern_consumers.hpp"
 #include "store/sqlite/reader.hpp"
 #include "store/sqlite/rule_tables.hpp"
 #include "store/sqlite/transaction.hpp"
@@ -182,6 +183,22 @@ public:
     forget_consumer(std::string stream, std::string consumer, deadline_t deadline) override {
         return run_update<&write_transaction::forget_consumer>(
             deadline, std::move(stream), std::move(consumer)
+        );
+    }
+
+    awaitable<std::vector<pattern_consumer>> pattern_consumers(
+        std::string pattern, std::string from, std::size_t limit, deadline_t deadline
+    ) override {
+        return run_read<&list_pattern_consumers>(
+            deadline, std::move(pattern), std::move(from), limit
+        );
+    }
+
+    awaitable<bool> save_pattern_consumer(
+        pattern_consumer consumer, std::string expected, deadline_t deadline
+    ) override {
+        return run_write<&sqlite::save_pattern_consumer>(
+            deadline, std::move(consumer), std::move(expected)
         );
     }
 

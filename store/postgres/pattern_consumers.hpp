@@ -1,0 +1,17 @@
+#pragma once
+// The saved positions of consumers that read a pattern, as engine.hpp defines them.
+// The functions run on the engine's loop and throw store::error.
+
+#include "store/engine.hpp"
+#include "store/postgres/libpq/connection.hpp"
+
+namespace streamld::store::postgres {
+
+boost::asio::awaitable<std::vector<pattern_consumer>> list_pattern_consumers(
+    connection& db, std::string pattern, std::string from, std::size_t limit, deadline_t deadline
+);
+boost::asio::awaitable<bool> save_pattern_consumer(
+    connection& db, pattern_consumer saved, std::string expected, deadline_t deadline
+);
+
+} // namespace streamld::store::postgres
