@@ -12,6 +12,8 @@
 #include "store/attributed.hpp"
 #include "store/common/json_text.hpp"
 
+#include <algorithm>
+
 namespace streamld {
 
 namespace {
@@ -72,6 +74,17 @@ bool is_sound_json(const store::event_view& event) {
 /// One payload that cannot be expanded would spoil what stands around it.
 bool stands_as_linked_data(const store::event_view& event) {
     return type_of(event) == "application/ld+json" && is_expandable(event.payload);
+}
+
+/// A key that a client could mistake for a signal gets the prefix `key:`. So does a key that has
+/// this prefix, which keeps the names distinct. Some clients trim the spaces around a name.
+std::string event_name_line(std::string_view key) {
+    static constexpr std::string_view reserved[] = {
+        "gap", "end", "position", "error", "open", "heartbeat", "disconnect"};
+    if (!store::is_valid_key(key)) return {};
+    const bool needs_prefix =
+        key.starts_with("key:") || std::ranges::count(reserved, trimmed(key, " ")) > 0;
+    return (needs_prefix ? "event: key:" : "event: ") + std::string(key) + '\n';
 }
 
 } // namespace
@@ -136,6 +149,7 @@ void block_builder::encode(
         append_id(out, event.offset);
         [[fallthrough]];
     case framing::sse_bare:
+        if (format_.names_events) out += event_name_line(event.key);
         if (format_.content == frame_content::payload && is_published_text(stored))
             append_text(out, event.payload);
         else
@@ -195,11 +209,12 @@ void block_builder::append_cloud_frame(std::string& out, const store::event_view
         return;
     }
     std::string frame = "data: ";
-    append_cloud_events(frame, origin, stored, "\n\ndata: ");
+    const auto ending = '\n' + (format_.names_events ? event_name_line(stored.key) : "") + '\n';
+    append_cloud_events(frame, origin, stored, ending + "data: ");
     const std::size_t last = last_message_at(frame);
     out.append(frame, 0, last);
     if (format_.how != framing::sse_bare) append_id(out, stored.offset);
-    out.append(frame, last).append("\n\n");
+    out.append(frame, last).append(ending);
 }
 
 /// The data line of an event stream, for everything except text.

@@ -43,6 +43,7 @@ enum class frame_content : std::uint8_t {
 struct wire_format {
     framing how = framing::websocket;
     frame_content content = frame_content::envelope;
+    bool names_events = false; // For SSE: the key is the event name.
 
     [[nodiscard]] bool is_jsonld() const noexcept { return content == frame_content::jsonld; }
 

@@ -1,5 +1,6 @@
 #include "encoding/json_members.hpp"
 
+#include "base/ascii.hpp"
 #include "base/json_string.hpp"
 
 #include <boost/json/parse.hpp>
@@ -38,7 +39,71 @@ std::size_t end_of_value(std::string_view text, std::size_t at) {
     return at;
 }
 
+/// If a member name is repeated, the last one counts, as in JavaScript.
+std::string_view json_child(std::string_view text, const std::string& name) {
+    const bool is_object = text.starts_with('{');
+    if (!is_object && !text.starts_with('[')) return {};
+    const auto skip = [text](std::size_t from) { return text.find_first_not_of(white, from); };
+    std::string_view found;
+    for (std::size_t at = skip(1), index = 0; text[at] != '}' && text[at] != ']'; ++index) {
+        bool is_wanted = !is_object && std::to_string(index) == name;
+        if (is_object) {
+            const auto name_end = end_of_json_string(text, at);
+            is_wanted = string_value(text.substr(at, name_end - at)) == name;
+            at = skip(skip(name_end) + 1);
+        }
+        const auto end = end_of_value(text, at);
+        if (is_wanted) found = text.substr(at, end - at);
+        at = skip(end);
+        if (text[at] == ',') at = skip(at + 1);
+    }
+    return found;
+}
+
+/// Rewrites a number as its significant digits and an exponent. Decodes a string.
+std::optional<std::string> normalized_scalar(std::string_view text) {
+    if (const auto decoded = string_value(text)) return '"' + *decoded;
+    if (text.substr(0, 1).find_first_of("-0123456789") != 0) return std::nullopt;
+    std::int64_t exponent = 0;
+    if (const auto at = text.find_first_of("eE"); at != std::string_view::npos) {
+        const auto written = parse_integer<int>(text.substr(at + (text[at + 1] == '+' ? 2 : 1)));
+        if (!written) return std::nullopt;
+        exponent = *written;
+        text = text.substr(0, at);
+    }
+    std::string digits(text);
+    const auto point = std::min(digits.find('.'), digits.size());
+    digits.erase(point, 1);
+    const auto first = digits.find_first_not_of("-0");
+    if (first == std::string::npos) return "0";
+    const auto end = digits.find_last_not_of('0') + 1;
+    exponent += static_cast<std::int64_t>(point) - static_cast<std::int64_t>(end);
+    return (text.starts_with('-') ? "-" : "") + digits.substr(first, end - first) + 'e' +
+           std::to_string(exponent);
+}
+
 } // namespace
+
+std::string_view value_at_pointer(std::string_view text, std::string_view pointer) {
+    text = trimmed(text, white);
+    for (std::size_t at = 0; at < pointer.size();) {
+        std::string name;
+        for (++at; at < pointer.size() && pointer[at] != '/'; ++at) {
+            if (pointer[at] == '~' && at + 1 < pointer.size())
+                name += pointer[++at] == '1' ? '/' : '~';
+            else
+                name += pointer[at];
+        }
+        text = json_child(text, name);
+    }
+    return text;
+}
+
+bool are_equal_scalars(std::string_view left, std::string_view right) {
+    if (left == right) return true;
+    const auto normalized = normalized_scalar(left);
+    return normalized && normalized == normalized_scalar(right);
+}
 
 std::optional<std::string> string_value(std::string_view raw) {
     if (raw.size() < 2 || raw.front() != '"') return std::nullopt;

@@ -38,4 +38,10 @@ read_elements(std::string_view text, std::size_t count_max = SIZE_MAX);
 /// surrogate.
 [[nodiscard]] std::optional<std::string> string_value(std::string_view raw);
 
+/// The text of the value at a JSON Pointer in valid JSON, or an empty string if there is none.
+[[nodiscard]] std::string_view value_at_pointer(std::string_view text, std::string_view pointer);
+
+/// Compares JSON scalars by value. Numbers are compared exactly, and 1 equals 1.0.
+[[nodiscard]] bool are_equal_scalars(std::string_view left, std::string_view right);
+
 } // namespace streamld

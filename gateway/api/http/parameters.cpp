@@ -59,7 +59,10 @@ parameters::parameters(std::string_view query, std::span<const std::string_view>
         if (is_ignored(name)) continue;
         if (std::find(known.begin(), known.end(), name) == known.end())
             throw problem(kind::invalid_parameter, unknown_name(name, known));
-        if (name != "stream" && find(name) != nullptr)
+        // `key` can be repeated where it is a filter, but not in a publish.
+        const bool is_repeatable = name == "stream" || name == "where" ||
+                                   (name == "key" && std::ranges::count(known, "where") > 0);
+        if (!is_repeatable && find(name) != nullptr)
             throw problem(
                 kind::invalid_parameter,
                 "query parameter " + quote_input(name) + " appears more than once"

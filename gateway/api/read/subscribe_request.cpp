@@ -2,6 +2,12 @@
 
 #include "api/http/problem.hpp"
 #include "base/ascii.hpp"
+#include "base/json_string.hpp"
+#include "base/units.hpp"
+#include "store/common/json_text.hpp"
+
+#include <algorithm>
+#include <chrono>
 
 namespace streamld::api {
 
@@ -48,12 +54,74 @@ void parse_consumer(const std::string& text, subscribe_request& into) {
     into.start = {store::start_kind::consumer, 0, text};
 }
 
+template <typename Value>
+void insert_sorted_once(std::vector<Value>& values, Value value) {
+    const auto at = std::lower_bound(values.begin(), values.end(), value);
+    if (at == values.end() || *at != value) values.insert(at, std::move(value));
+}
+
 void parse_key_filter(const std::string& text, subscribe_request& into) {
     if (!store::is_valid_key(text))
         throw problem(
             kind::invalid_name, "`key` must be 1 to 512 bytes of UTF-8 without control characters"
         );
-    into.key = text;
+    insert_sorted_once(into.view.keys, text);
+    into.key = into.view.only_key();
+}
+
+void parse_key_prefix(const std::string& text, subscribe_request& into) {
+    if (!text.empty() && !store::is_valid_key(text))
+        throw problem(
+            kind::invalid_name,
+            "a key prefix must be at most 512 bytes of UTF-8 without control characters"
+        );
+    into.view.key_prefix = text;
+}
+
+bool is_where_pointer(std::string_view text) {
+    for (auto at = text.find('~'); at != std::string_view::npos; at = text.find('~', at + 1))
+        if (text.substr(at, 2) != "~0" && text.substr(at, 2) != "~1") return false;
+    return text.empty() || text.starts_with('/');
+}
+
+void parse_where(const std::string& text, subscribe_request& into) {
+    constexpr std::size_t bytes_max = 1024;
+    if (text.size() > bytes_max || !store::is_utf8(text))
+        throw problem(kind::invalid_parameter, "`where` must be at most 1024 bytes of UTF-8");
+    const auto equals = text.find('=');
+    payload_condition condition{.pointer = text.substr(0, equals)};
+    if (equals == std::string::npos || !is_where_pointer(condition.pointer))
+        throw problem(
+            kind::invalid_parameter,
+            "`where` must be a JSON Pointer, `=` and a value, such as /status=paid"
+        );
+    const auto value = std::string_view(text).substr(equals + 1);
+    if (store::check_json(value, store::json_depth_max))
+        condition.value = trimmed(value, " \t\r\n");
+    else
+        append_json_string(condition.value, value);
+    if (condition.value.starts_with('{') || condition.value.starts_with('['))
+        throw problem(kind::invalid_parameter, "`where` cannot compare objects or arrays");
+    insert_sorted_once(into.view.conditions, std::move(condition));
+    // A table reader must learn when a row stops matching.
+    into.view.sends_removals = into.latest_through.has_value();
+}
+
+void parse_removals(const std::string& text, subscribe_request& into) {
+    if (text != "true" && text != "false")
+        throw problem(kind::invalid_parameter, "`removals` must be `true` or `false`");
+    if (text == "false" && into.view.sends_removals)
+        throw problem(kind::invalid_parameter, "from=latest always sends removals");
+    into.view.sends_removals = text == "true" && !into.view.conditions.empty();
+}
+
+void parse_conflate(const std::string& text, subscribe_request& into) {
+    const auto interval = parse_duration(text);
+    if (!interval || *interval < std::chrono::milliseconds(10) || *interval > std::chrono::hours(1))
+        throw problem(
+            kind::invalid_parameter, "`conflate` must be a duration from 10ms to 1h, such as 1s"
+        );
+    into.view.conflate = *interval;
 }
 
 void parse_latest_through(const std::string& text, subscribe_request& into) {
@@ -86,9 +154,16 @@ constexpr read_option option_table[] = {
     {.name = "since", .parse = parse_since, .is_start = true},
     {.name = "from", .parse = parse_from, .is_start = true},
     {.name = "consumer", .parse = parse_consumer, .is_start = true},
-    {.name = "key", .parse = parse_key_filter, .supports_patterns = true},
+    {.name = "key", .parse = parse_key_filter, .supports_patterns = true, .count_max = 100},
     {.name = "latestThrough", .parse = parse_latest_through, .is_number = true},
     {.name = "epoch", .parse = parse_epoch},
+    {.name = "key-prefix",
+     .parse = parse_key_prefix,
+     .supports_patterns = true,
+     .member = "keyPrefix"},
+    {.name = "where", .parse = parse_where, .supports_patterns = true, .count_max = 16},
+    {.name = "removals", .parse = parse_removals, .supports_patterns = true, .is_flag = true},
+    {.name = "conflate", .parse = parse_conflate, .supports_patterns = true},
 };
 
 subscribe_request parse_read_options(const parameters& query, subscribe_request request) {
@@ -108,8 +183,17 @@ subscribe_request parse_read_options(const parameters& query, subscribe_request 
                 "specify only one of `after`, `last`, `since`, `from` and `consumer`"
             );
     }
-    for (const read_option& option : option_table)
-        if (const std::string* text = query.find(option.name)) option.parse(*text, request);
+    for (const read_option& option : option_table) {
+        const auto texts = query.all(option.name);
+        if (texts.size() > option.count_max)
+            throw problem(
+                kind::invalid_parameter,
+                '`' + std::string(option.name) + "` can have at most " +
+                    std::to_string(option.count_max) + " values"
+            );
+        for (const auto& text : texts)
+            option.parse(text, request);
+    }
     return request;
 }
 

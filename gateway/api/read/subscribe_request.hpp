@@ -5,6 +5,7 @@
 #include "api/http/parameters.hpp"
 #include "base/name_pattern.hpp"
 #include "hub/pattern/journal_position.hpp"
+#include "hub/view.hpp"
 #include "store/engine.hpp"
 
 #include <optional>
@@ -26,7 +27,8 @@ struct subscribe_request {
     // Set for a table reader; see cursor. offset_max stands for from=latest.
     std::optional<store::offset_t> latest_through;
     std::optional<pattern_request> pattern; // Replaces all of the above.
-    std::string key;                        // Empty for all keys.
+    std::string key;                        // Equals view.only_key().
+    view_options view;
 
     [[nodiscard]] bool is_from_latest() const noexcept {
         return latest_through == store::offset_max;
@@ -42,8 +44,11 @@ struct read_option {
     std::string_view name;
     void (*parse)(const std::string& text, subscribe_request& into);
     bool is_start = false;  // A request can have only one start option.
-    bool is_number = false; // In a WebSocket message. The other options are strings.
+    bool is_number = false; // In a WebSocket message.
     bool supports_patterns = false;
+    bool is_flag = false;           // A boolean in a WebSocket message.
+    std::size_t count_max = 1;      // If more than 1, a WebSocket message can have an array.
+    std::string_view member = name; // The name in a WebSocket message.
 };
 
 /// To add an option such as `since` to all transports, add it to this table in

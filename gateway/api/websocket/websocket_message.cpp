@@ -15,7 +15,13 @@ namespace streamld::api {
 
 namespace {
 
-const auto subscription_members = with_read_options({"stream", "match"});
+const auto subscription_members = [] {
+    std::vector<std::string_view> members;
+    for (const read_option& option : read_options())
+        members.push_back(option.member);
+    members.insert(members.end(), {"stream", "match"});
+    return members;
+}();
 constexpr std::string_view unsubscribe_members[] = {"stream", "match"};
 constexpr std::string_view publish_members[] = {
     "stream",
@@ -25,8 +31,10 @@ constexpr std::string_view publish_members[] = {
     "contentType",
     "idempotencyKey",
     "close",
+    "ttl",
+    "untilDisconnect",
     "tombstone"};
-constexpr std::string_view offset_members[] = {"stream", "consumer", "offset"};
+constexpr std::string_view offset_members[] = {"stream", "consumer", "offset", "match", "position"};
 constexpr std::string_view token_members[] = {"token"};
 
 constexpr std::string_view name_members[] = {"stream", "consumer", "key", "match"};
@@ -69,6 +77,18 @@ bool read_flag(std::string_view name, std::string_view raw) {
     if (raw != "true" && raw != "false")
         refuse(kind::invalid_parameter, name, "must be true or false");
     return raw == "true";
+}
+
+/// Returns at most one value more than the option allows, which is enough to reject the request.
+std::vector<std::string> read_option_values(const read_option& option, std::string_view array) {
+    std::vector<std::string> values;
+    for (const auto element : read_elements(array, option.count_max + 1)) {
+        auto value = string_value(element);
+        if (!value) refuse(kind::invalid_parameter, option.member, "must contain only strings");
+        values.push_back(std::move(*value));
+    }
+    if (values.empty()) refuse(kind::invalid_parameter, option.member, "must not be empty");
+    return values;
 }
 
 /// JSON-LD's expanded form has the message in an array.
@@ -237,11 +257,20 @@ subscribe_request websocket_message::to_subscribe_request(const own_names& names
     std::vector<std::pair<std::string, std::string>> options;
     for (const read_option& option : read_options()) {
         const std::string_view name = option.name;
-        const auto raw = find(name);
+        const auto raw = find(option.member);
         if (!raw) continue;
+        if (option.is_flag) {
+            options.emplace_back(name, *raw);
+            continue;
+        }
+        if (option.count_max > 1 && raw->starts_with('[')) {
+            for (auto& value : read_option_values(option, *raw))
+                options.emplace_back(name, std::move(value));
+            continue;
+        }
         const bool is_position = has_pattern() && raw->starts_with('"');
         if (!option.is_number || is_position) {
-            options.emplace_back(name, text(name));
+            options.emplace_back(name, text(option.member));
             continue;
         }
         if (!parse_offset(*raw))
@@ -264,6 +293,7 @@ websocket_message::to_append_request(const own_names& names, std::size_t payload
     check_members();
     store::append_request request;
     request.stream = stream(names);
+    request.ttl = ttl();
     if (const auto flag = find("close")) request.closes = read_flag("close", *flag);
     if (const auto token = optional_text("idempotencyKey"))
         request.idempotency_key = read_idempotency_key(*token);
@@ -280,6 +310,28 @@ websocket_message::to_append_request(const own_names& names, std::size_t payload
     request.events.push_back(event(payload_bytes_max));
     if (auto type = optional_text("contentType")) request.content_type = json_content_type(*type);
     return request;
+}
+
+void websocket_message::require_keyed_event(std::string_view option) const {
+    if (!find("key") || find("tombstone") == "true")
+        refuse(kind::invalid_parameter, option, "requires a key and does not apply to a tombstone");
+}
+
+std::chrono::seconds websocket_message::ttl() const {
+    constexpr store::offset_t seconds_max = 31'536'000;
+    const auto raw = find("ttl");
+    if (!raw) return {};
+    const auto seconds = parse_offset(*raw).value_or(0);
+    if (seconds < 1 || seconds > seconds_max)
+        refuse(kind::invalid_parameter, "ttl", "must be a number of seconds from 1 to 31536000");
+    require_keyed_event("ttl");
+    return std::chrono::seconds(seconds);
+}
+
+bool websocket_message::is_until_disconnect() const {
+    if (!read_flag("untilDisconnect", find("untilDisconnect").value_or("false"))) return false;
+    require_keyed_event("untilDisconnect");
+    return true;
 }
 
 store::new_event websocket_message::event(std::size_t payload_bytes_max) const {

@@ -1,0 +1,49 @@
+#include "hub/view.hpp"
+
+#include <boost/test/unit_test.hpp>
+
+#include <string>
+#include <string_view>
+
+BOOST_AUTO_TEST_SUITE(hub_view)
+
+namespace {
+
+bool meets(std::string_view payload, const std::string& pointer, const std::string& value) {
+    const streamld::view_options view{.conditions = {{pointer, value}}};
+    return view.matches({.payload = payload, .is_checked = false});
+}
+
+} // namespace
+
+BOOST_AUTO_TEST_CASE(numbers_are_compared_exactly_by_value) {
+    BOOST_TEST(meets("1.0", "", "1"));
+    BOOST_TEST(meets("-0.012E+4", "", "-120"));
+    BOOST_TEST(meets("-0.0", "", "0"));
+    BOOST_TEST(!meets("-1", "", "1"));
+    BOOST_TEST(!meets("10", "", "1"));
+    BOOST_TEST(!meets(R"("1")", "", "1"));
+    BOOST_TEST(!meets("9007199254740993", "", "9007199254740992"));
+}
+
+BOOST_AUTO_TEST_CASE(pointers_follow_escaped_names_and_array_indexes) {
+    BOOST_TEST(meets(R"( { "a\/~" : [ {}, { "" : "x\/" } ] } )", "/a~1~0/1/", R"("x/")"));
+    BOOST_TEST(!meets("[0,1]", "/01", "1"));
+    BOOST_TEST(!meets("{}", "/a/b", "null"));
+}
+
+BOOST_AUTO_TEST_CASE(invalid_json_meets_no_condition) {
+    BOOST_TEST(!meets(R"({"a":1)", "/a", "1"));
+}
+
+BOOST_AUTO_TEST_CASE(a_row_is_removed_once_each_time_it_stops_matching) {
+    const streamld::view_options view{.conditions = {{"", "1"}}, .sends_removals = true};
+    streamld::event_filter filter;
+    std::string sent;
+    for (const auto* payload : {"0", "0", "1", "0", "0"})
+        if (const auto event = filter.apply(view, "s", {.payload = payload, .key = "k"}))
+            sent += event->content_type == streamld::store::tombstone_content_type ? '-' : '+';
+    BOOST_TEST(sent == "-+-");
+}
+
+BOOST_AUTO_TEST_SUITE_END()
