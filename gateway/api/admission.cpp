@@ -99,8 +99,8 @@ void check_right(exchange& request, const route& row) {
     if (row.answer == &publish_events) request.webhook = find_webhook(request);
     if (request.shared.authenticator.is_open()) return;
     if (row.needed == auth::right::public_ || row.needed == auth::right::by_handler) return;
-    const auto stream =
-        request.names.empty() ? std::string_view{} : std::string_view(request.names.front());
+    const bool has_stream = row.pattern.find("{s}") != std::string_view::npos;
+    const auto stream = has_stream ? std::string_view(request.names.front()) : std::string_view{};
     request.rights = identify(
         request, request.is_event_stream() ? ticket_rule::event_stream : ticket_rule::never
     );

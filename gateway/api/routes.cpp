@@ -30,6 +30,8 @@ constexpr std::string_view rule_list_names[] = {"after", "limit"};
 constexpr std::string_view rule_names[] = {"dry-run"};
 constexpr std::string_view prefix_rule_names[] = {"prefix", "dry-run", "after"};
 constexpr std::string_view prefix_names[] = {"prefix"};
+constexpr std::string_view pattern_names[] = {"match", "prefix"};
+constexpr std::string_view pattern_list_names[] = {"match", "prefix", "after", "limit"};
 constexpr std::string_view schema_names[] = {"mode"};
 constexpr std::string_view prefix_schema_names[] = {"prefix", "mode"};
 constexpr std::string_view trim_names[] = {"through", "dry-run", "guard", "keep-latest"};
@@ -105,6 +107,10 @@ const route table[] = {
     {"GET", "/streams/{s}/consumers/{c}", right::subscribe, {}, get_consumer},
     {"PUT", "/streams/{s}/consumers/{c}", right::subscribe, {}, save_consumer, work},
     {"DELETE", "/streams/{s}/consumers/{c}", right::admin, {}, forget_consumer, work},
+    {"GET", "/consumers", right::subscribe, pattern_list_names, list_pattern_consumers},
+    {"GET", "/consumers/{c}", right::subscribe, pattern_names, get_pattern_consumer},
+    {"PUT", "/consumers/{c}", right::subscribe, pattern_names, save_pattern_consumer, work},
+    {"DELETE", "/consumers/{c}", right::admin, pattern_names, forget_pattern_consumer, work},
     {"GET", "/events", right::subscribe, follow_names, follow_streams, work, follow_forms},
     {"GET", "/subscriptions", right::admin, subscription_names, list_subscriptions},
     {"GET", "/replication", right::by_handler, replication_names, answer_replication, work},
@@ -270,6 +276,8 @@ bool is_below(std::string_view path, std::string_view mount) noexcept {
 }
 
 bool is_first_segment(std::string_view segment) noexcept {
+    // Existing settings can have this --durable-path, which then hides the consumers of patterns.
+    if (segment == "consumers") return false;
     return std::ranges::any_of(table, [segment](const route& row) {
         return *segments(row.pattern).begin() == segment;
     });

@@ -6,18 +6,24 @@
 namespace streamld::api {
 
 // api/streams/
-answer_t list_streams(exchange& request);       // GET    /streams
-answer_t get_overview(exchange& request);       // GET    /overview
-answer_t get_stream(exchange& request);         // GET    /streams/{s}
-answer_t create_stream(exchange& request);      // PUT    /streams/{s}
-answer_t publish_events(exchange& request);     // POST   /streams/{s}/events
-answer_t trim_events(exchange& request);        // DELETE /streams/{s}/events
-answer_t get_event(exchange& request);          // GET    /streams/{s}/events/{n}
-answer_t tell_activity(exchange& request);      // GET    /streams/{s}/activity
-answer_t list_consumers(exchange& request);     // GET    /streams/{s}/consumers
-answer_t get_consumer(exchange& request);       // GET    /streams/{s}/consumers/{c}
-answer_t save_consumer(exchange& request);      // PUT    /streams/{s}/consumers/{c}
-answer_t forget_consumer(exchange& request);    // DELETE /streams/{s}/consumers/{c}
+answer_t list_streams(exchange& request);    // GET    /streams
+answer_t get_overview(exchange& request);    // GET    /overview
+answer_t get_stream(exchange& request);      // GET    /streams/{s}
+answer_t create_stream(exchange& request);   // PUT    /streams/{s}
+answer_t publish_events(exchange& request);  // POST   /streams/{s}/events
+answer_t trim_events(exchange& request);     // DELETE /streams/{s}/events
+answer_t get_event(exchange& request);       // GET    /streams/{s}/events/{n}
+answer_t tell_activity(exchange& request);   // GET    /streams/{s}/activity
+answer_t list_consumers(exchange& request);  // GET    /streams/{s}/consumers
+answer_t get_consumer(exchange& request);    // GET    /streams/{s}/consumers/{c}
+answer_t save_consumer(exchange& request);   // PUT    /streams/{s}/consumers/{c}
+answer_t forget_consumer(exchange& request); // DELETE /streams/{s}/consumers/{c}
+
+answer_t list_pattern_consumers(exchange& request);  // GET    /consumers
+answer_t get_pattern_consumer(exchange& request);    // GET    /consumers/{c}
+answer_t save_pattern_consumer(exchange& request);   // PUT    /consumers/{c}
+answer_t forget_pattern_consumer(exchange& request); // DELETE /consumers/{c}
+
 answer_t list_subscriptions(exchange& request); // GET    /subscriptions
 answer_t delete_stream(exchange& request);      // DELETE /streams/{s}
 answer_t list_rules(exchange& request);         // GET    /retention

@@ -36,50 +36,65 @@ std::string signal_json(item_kind kind, const journal_slice::piece& piece, bool 
 } // namespace
 
 void feed_block::add(
-    const feed_key& feed, const journal_position& from, const journal_slice::piece& piece
+    const feed_key& feed,
+    const journal_position& from,
+    const journal_slice::piece& piece,
+    event_filter& filter
 ) {
     const store::journal_entry& entry = piece.entry;
-    journal_position at = from;
-    at.place = journal_place{entry.position};
+    const bool is_table = from.place.table_stream.has_value();
     if (entry.kind == store::journal_kind::end)
-        return add_signal(feed, at, item_kind::ended, piece);
-    if (entry.kind == store::journal_kind::deletion)
-        return add_signal(feed, at, item_kind::deleted, piece);
-    if (piece.page.bounds.horizon > entry.after) {
-        at.place = place_behind(entry, piece.page.bounds.horizon);
-        add_signal(feed, at, item_kind::trimmed, piece);
+        return add_signal(feed, from, item_kind::ended, piece);
+    if (entry.kind == store::journal_kind::deletion) {
+        filter.reset();
+        return add_signal(feed, from, item_kind::deleted, piece);
     }
-    add_events(feed, at, piece);
+    if (!is_table && piece.page.bounds.horizon > entry.after) {
+        filter.reset();
+        add_signal(feed, from, item_kind::trimmed, piece);
+    }
+    // These are set only for a matching event, because most feeds with a filter get none.
+    std::optional<block_builder> builder;
+    journal_position at;
+    for (const store::event_view& stored : piece.page.events) {
+        if (entry.position <= from.began && stored.created_at_ms() < from.since) continue;
+        if (is_table && !feed.view.matches(stored)) continue; // The reader has no row to remove.
+        const auto event = is_table ? stored : filter.apply(feed.view, entry.stream, stored);
+        if (!event) continue;
+        if (!builder) {
+            builder.emplace(entry.stream, entry.epoch, feed.format);
+            at = from;
+        }
+        at.place = is_table ? journal_place{entry.position, stored.offset, entry.stream}
+                            : place_behind(entry, stored.offset);
+        add_event(feed, at, entry.stream, *builder, *event);
+    }
 }
 
-void feed_block::add_events(
-    const feed_key& feed, journal_position at, const journal_slice::piece& piece
+void feed_block::add_event(
+    const feed_key& feed,
+    const journal_position& at,
+    const std::string& stream,
+    block_builder& builder,
+    const store::event_view& event
 ) {
-    const store::journal_entry& entry = piece.entry;
-    block_builder builder{entry.stream, entry.epoch, feed.format};
-    for (const store::event_view& event : piece.page.events) {
-        at.place = place_behind(entry, event.offset);
-        const std::string position = position_text(at);
-        const std::size_t begin = bytes_.size();
-        const bool has_id = feed.format.how == framing::sse_bare;
-        if (has_id && !feed.format.is_cloud_event()) bytes_.append("id: ").append(position) += '\n';
-        builder.encode(bytes_, event, feed_members(feed, position));
-        if (has_id && feed.format.is_cloud_event()) {
-            const std::size_t last = last_message_at(std::string_view{bytes_}.substr(begin));
-            bytes_.insert(begin + last, "id: " + position + '\n');
-        }
-        items_.push_back(
-            {at.place, item_kind::event, entry.stream, std::string{event.key}, bytes_.size()}
-        );
+    const std::string position = position_text(at);
+    const std::size_t begin = bytes_.size();
+    const bool has_id = feed.format.how == framing::sse_bare;
+    if (has_id && !feed.format.is_cloud_event()) bytes_.append("id: ").append(position) += '\n';
+    builder.encode(bytes_, event, feed_members(feed, position));
+    if (has_id && feed.format.is_cloud_event()) {
+        const std::size_t last = last_message_at(std::string_view{bytes_}.substr(begin));
+        bytes_.insert(begin + last, "id: " + position + '\n');
     }
+    items_.push_back({at.place, item_kind::event, stream, bytes_.size()});
 }
 
 void feed_block::add_signal(
-    const feed_key& feed,
-    const journal_position& at,
-    item_kind kind,
-    const journal_slice::piece& piece
+    const feed_key& feed, journal_position at, item_kind kind, const journal_slice::piece& piece
 ) {
+    at.place = kind == item_kind::trimmed ? place_behind(piece.entry, piece.page.bounds.horizon)
+                                          : journal_place{piece.entry.position};
     const framing how = feed.format.how;
     const std::string position = position_text(at);
     std::string json = signal_json(kind, piece, feed.format.is_jsonld() && how != framing::item);
@@ -95,7 +110,7 @@ void feed_block::add_signal(
         bytes_ += json;
         if (how == framing::line) bytes_ += '\n';
     }
-    items_.push_back({at.place, kind, piece.entry.stream, {}, bytes_.size()});
+    items_.push_back({at.place, kind, piece.entry.stream, bytes_.size()});
 }
 
 void feed_block::finish() {
@@ -110,7 +125,7 @@ std::string_view feed_block::bytes(std::size_t from, std::size_t to) const noexc
 std::size_t feed_block::memory() const noexcept {
     std::size_t sum = cached_object_bytes<feed_block>() + heap_bytes(bytes_) + heap_bytes(items_);
     for (const feed_item& item : items_)
-        sum += heap_bytes(item.stream) + heap_bytes(item.key);
+        sum += heap_bytes(item.stream);
     return sum;
 }
 

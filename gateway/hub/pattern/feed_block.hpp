@@ -5,6 +5,7 @@
 #include "base/name_pattern.hpp"
 #include "encoding/frame.hpp"
 #include "hub/pattern/journal_slice.hpp"
+#include "hub/view.hpp"
 
 #include <cstdint>
 #include <memory>
@@ -18,6 +19,7 @@ namespace streamld {
 struct feed_key {
     name_pattern pattern;
     wire_format format; // framing::sse_bare stands for event streams; the block has the ids.
+    view_options view = {};
 
     friend auto operator<=>(const feed_key&, const feed_key&) = default;
 };
@@ -28,14 +30,17 @@ struct feed_item {
     journal_place place; // Of a reader that has got it.
     item_kind kind = item_kind::event;
     std::string stream;
-    std::string key;
     std::size_t end = 0; // Of its bytes, which begin where those of the one before end.
 };
 
 class feed_block {
 public:
     /// `from` has the epoch and the beginning that the positions name.
-    void add(const feed_key& feed, const journal_position& from, const journal_slice::piece& piece);
+    void
+    add(const feed_key& feed,
+        const journal_position& from,
+        const journal_slice::piece& piece,
+        event_filter& filter);
 
     /// Nothing more will be added: gives back the room for that.
     void finish();
@@ -48,12 +53,15 @@ public:
     [[nodiscard]] std::size_t memory() const noexcept;
 
 private:
-    void add_events(const feed_key& feed, journal_position at, const journal_slice::piece& piece);
-    void add_signal(
+    void add_event(
         const feed_key& feed,
         const journal_position& at,
-        item_kind kind,
-        const journal_slice::piece& piece
+        const std::string& stream,
+        block_builder& builder,
+        const store::event_view& event
+    );
+    void add_signal(
+        const feed_key& feed, journal_position at, item_kind kind, const journal_slice::piece& piece
     );
 
     std::string bytes_;

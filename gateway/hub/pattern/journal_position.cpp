@@ -1,5 +1,6 @@
 #include "hub/pattern/journal_position.hpp"
 
+#include "base/base64.hpp"
 #include "base/json_string.hpp"
 
 #include <algorithm>
@@ -41,7 +42,11 @@ std::string position_text(const journal_position& position) {
         is_imported(position, position.origins) ? position.origins.back().epoch : position.epoch;
     append_integer(text += '-', position.place.entry);
     if (position.place.is_inside_entry()) append_integer(text += '.', position.place.sequence);
-    if (position.began > position.place.entry) append_integer(text += '~', position.began);
+    const bool has_since = position.since > 0 && position.place < journal_place{position.began};
+    if (position.began > position.place.entry || has_since)
+        append_integer(text += '~', position.began);
+    if (has_since) append_integer(text += '_', position.since);
+    if (const auto& stream = position.place.table_stream) append_base64url(text += "~~", *stream);
     return text;
 }
 
@@ -54,8 +59,14 @@ std::optional<journal_position> parse_position(std::string_view text) {
     text.remove_prefix(epoch_digits);
     if (!take_marked_number(text, '-', position.place.entry)) return std::nullopt;
     if (position.place.entry > 0) take_marked_number(text, '.', position.place.sequence);
-    take_marked_number(text, '~', position.began);
-    if (!text.empty()) return std::nullopt;
+    if (take_marked_number(text, '~', position.began))
+        take_marked_number(text, '_', position.since);
+    if (text.empty()) return position;
+    const auto stream = text.starts_with("~~") ? decode_base64url(text.substr(2)) : std::nullopt;
+    if (!stream ||
+        (stream->empty() ? position.place.is_inside_entry() : !store::is_valid_name(*stream)))
+        return std::nullopt;
+    position.place.table_stream = stream;
     return position;
 }
 

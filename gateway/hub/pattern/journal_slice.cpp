@@ -25,7 +25,7 @@ void keep_wanted(std::vector<store::journal_entry>& entries, const slice_request
     std::erase_if(entries, [&](const store::journal_entry& entry) {
         const bool is_no_news =
             entry.kind == store::journal_kind::deletion && entry.position <= from.began;
-        return is_no_news || !wanted.is_wanted(entry.stream);
+        return is_no_news || entry.position > wanted.through || !wanted.is_wanted(entry.stream);
     });
 }
 
@@ -134,32 +134,50 @@ judge_position(const journal_position& position, const std::string& epoch, std::
     return position.place.entry > head ? store::verdict::ahead : store::verdict::resolvable;
 }
 
-boost::asio::awaitable<journal_slice>
-read_slice(store::engine& log, const hub_limits& limits, slice_request wanted) {
-    const auto deadline = std::chrono::steady_clock::now() + limits.read_timeout;
-    const journal_place from = wanted.from.place;
+boost::asio::awaitable<std::vector<store::journal_entry>> read_entries(
+    store::engine& log, const hub_limits& limits, const slice_request& wanted, journal_slice& slice
+) {
+    const journal_place& from = wanted.from.place;
     store::journal_request request;
     request.after = from.is_inside_entry() ? from.entry - 1 : from.entry;
     request.prefix = wanted.prefix;
     request.entries_max = wanted.from.epoch.empty() ? 0 : limits.page_events_max;
-    store::journal_page journal = co_await log.read_journal(std::move(request), deadline);
+    auto journal = co_await log.read_journal(std::move(request), read_deadline(limits));
 
-    journal_slice slice;
     slice.epoch = journal.epoch;
     slice.head = journal.head;
     slice.origins = store::origins_of(journal);
-    slice.scanned = std::max(from, journal_place{journal.scanned});
-    if (judge_position(wanted.from, slice.epoch, slice.head) != store::verdict::resolvable)
-        co_return slice;
-
+    slice.scanned = std::max(from, journal_place{std::min(journal.scanned, wanted.through)});
+    slice.verdict = judge_position(wanted.from, slice.epoch, slice.head);
+    if (slice.verdict != store::verdict::resolvable) journal.entries.clear();
     keep_wanted(journal.entries, wanted);
-    if (!wanted.key.empty())
-        co_await skip_to_key(log, journal.entries, wanted.key, limits.page_bytes_max, deadline);
-    std::vector<store::read_request> reads = reads_for(journal.entries, wanted.key, limits);
+    co_return std::move(journal.entries);
+}
+
+boost::asio::awaitable<void> read_pieces(
+    store::engine& log,
+    const hub_limits& limits,
+    std::vector<store::journal_entry> entries,
+    std::vector<store::read_request> reads,
+    journal_slice& slice
+) {
     std::vector<store::event_page> pages;
     if (!reads.empty())
-        pages = co_await log.read_many(std::move(reads), limits.page_bytes_max, deadline);
-    join_pieces(slice, std::move(journal.entries), std::move(pages));
+        pages =
+            co_await log.read_many(std::move(reads), limits.page_bytes_max, read_deadline(limits));
+    join_pieces(slice, std::move(entries), std::move(pages));
+}
+
+boost::asio::awaitable<journal_slice>
+read_slice(store::engine& log, const hub_limits& limits, slice_request wanted) {
+    journal_slice slice;
+    auto entries = co_await read_entries(log, limits, wanted, slice);
+    if (!wanted.key.empty())
+        co_await skip_to_key(
+            log, entries, wanted.key, limits.page_bytes_max, read_deadline(limits)
+        );
+    auto reads = reads_for(entries, wanted.key, limits);
+    co_await read_pieces(log, limits, std::move(entries), std::move(reads), slice);
     co_return slice;
 }
 

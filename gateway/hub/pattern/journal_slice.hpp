@@ -21,6 +21,7 @@ struct journal_slice {
         store::event_page page;     // Read later than the entry: events may be gone by then.
     };
 
+    store::verdict verdict = store::verdict::resolvable; // Of the requested position.
     std::string epoch;
     std::int64_t head = 0;
     store::journal_origins origins;
@@ -28,11 +29,14 @@ struct journal_slice {
     std::vector<piece> pieces;
 };
 
+using stream_predicate = std::function<bool(std::string_view stream)>;
+
 struct slice_request {
     journal_position from;
     std::string prefix; // Of all wanted streams.
     std::string key;    // If not empty, only events with this key are read.
-    std::function<bool(std::string_view stream)> is_wanted;
+    stream_predicate is_wanted;
+    std::int64_t through = store::offset_max; // The last entry to read.
 };
 
 /// Can a journal with this epoch and head serve the position? Never `trimmed`.
@@ -43,5 +47,25 @@ judge_position(const journal_position& position, const std::string& epoch, std::
 /// outlive the call. Throws store::error.
 boost::asio::awaitable<journal_slice>
 read_slice(store::engine& log, const hub_limits& limits, slice_request wanted);
+
+/// The first step of read_slice(): returns the wanted entries of one page of the journal, and fills
+/// in all of `slice` except its pieces.
+boost::asio::awaitable<std::vector<store::journal_entry>> read_entries(
+    store::engine& log, const hub_limits& limits, const slice_request& wanted, journal_slice& slice
+);
+
+/// The last step: adds the pieces. `reads` belong to the first entries that name events. If they do
+/// not cover all events, the slice ends early.
+boost::asio::awaitable<void> read_pieces(
+    store::engine& log,
+    const hub_limits& limits,
+    std::vector<store::journal_entry> entries,
+    std::vector<store::read_request> reads,
+    journal_slice& slice
+);
+
+[[nodiscard]] inline store::deadline_t read_deadline(const hub_limits& limits) {
+    return std::chrono::steady_clock::now() + limits.read_timeout;
+}
 
 } // namespace streamld

@@ -2,6 +2,9 @@
 
 #include "base/job_log.hpp"
 #include "hub/fanout.hpp"
+#include "hub/pattern/conflated_slice.hpp"
+#include "hub/pattern/pattern_start.hpp"
+#include "hub/pattern/table_slice.hpp"
 
 #include <boost/asio/post.hpp>
 #include <boost/asio/use_awaitable.hpp>
@@ -14,6 +17,26 @@ namespace streamld {
 namespace {
 
 constexpr std::chrono::milliseconds journal_retry_pause{250};
+
+/// `feed` must outlive the request.
+slice_request
+request_for(const feed_key& feed, journal_position from, stream_predicate may_read = {}) {
+    auto is_wanted = [&feed, may_read = std::move(may_read)](std::string_view stream) {
+        return feed.pattern.has(stream) && (!may_read || may_read(stream));
+    };
+    return {std::move(from), feed.pattern.prefix, feed.view.only_key(), std::move(is_wanted)};
+}
+
+feed_page
+encode_slice(const feed_key& feed, const journal_position& from, const journal_slice& slice) {
+    const auto block = std::make_shared<feed_block>();
+    event_filter filter;
+    for (const journal_slice::piece& piece : slice.pieces)
+        block->add(feed, from, piece, filter);
+    const bool reaches_head =
+        !from.place.table_stream && slice.scanned >= journal_place{slice.head};
+    return {slice.verdict, slice.scanned, reaches_head, block};
+}
 
 } // namespace
 
@@ -38,23 +61,39 @@ feed_ptr pattern_feeds::attach(const feed_key& key) {
     feed->owner = this;
     feed->key = key;
     feeds_.emplace(key, feed.get());
-    by_pattern_.add(key.pattern, feed.get());
     new_feeds_.push_back(feed);
-    fanout_.follow_pattern(hub_, key.pattern);
+    feed_group& group = groups_[key.pattern];
+    group.push_back(feed.get());
+    if (group.size() == 1) {
+        by_pattern_.add(key.pattern, &group);
+        fanout_.follow_pattern(hub_, key.pattern);
+    }
+    const auto start_round = [&ticking = *feed] {
+        ticking.round_end = ticking.last_change;
+        ticking.notify_all();
+    };
+    if (key.view.is_conflated())
+        feed->timer = std::make_shared<conflation_timer>(
+            hub_.shard_turn().loop(), key.view.conflate, start_round
+        );
     return feed;
 }
 
 void pattern_feeds::detach(pattern_feed* feed) noexcept {
     const std::unique_ptr<pattern_feed> owned{feed};
-    fanout_.forget_pattern(hub_, feed->key.pattern);
-    by_pattern_.remove(feed->key.pattern, feed);
+    const auto group = groups_.find(feed->key.pattern);
+    std::erase(group->second, feed);
+    if (group->second.empty()) {
+        fanout_.forget_pattern(hub_, group->first);
+        by_pattern_.remove(group->first, &group->second);
+        groups_.erase(group);
+    }
     feeds_.erase(feed->key);
     // Nobody needs what happens until the next feed comes: the follower begins at the head then.
     if (feeds_.empty()) position_ = {};
 }
 
-boost::asio::awaitable<pattern_opening>
-pattern_feeds::open(feed_key key, std::optional<journal_position> after) {
+boost::asio::awaitable<pattern_opening> pattern_feeds::open(feed_key key, pattern_start start) {
     pattern_opening found;
     found.feed = attach(key);
     if (!next_round_) next_round_ = std::make_shared<head_reading>();
@@ -63,7 +102,23 @@ pattern_feeds::open(feed_key key, std::optional<journal_position> after) {
     const journal_position head = co_await round->result(hub_.shard_turn());
 
     found.head = head.place;
-    found.from = after.value_or(head);
+    found.from = start.after.value_or(head);
+    const bool is_last = start.point.kind == store::start_kind::last;
+    if (!start.after && start.is_table) {
+        found.from.place.table_stream.emplace();
+    } else if (!start.after && (is_last || start.point.kind == store::start_kind::moment)) {
+        const shared_reads::slot mine = co_await reads_.take_slot();
+        const slice_request wanted = request_for(key, head, start.may_read);
+        const std::int64_t value = start.point.value;
+        auto search =
+            is_last ? locate_last(
+                          engine_, hub_.limits(), wanted, key.view, static_cast<std::size_t>(value)
+                      )
+                    : locate_since(engine_, hub_.limits(), wanted, value);
+        found.from.place = co_await std::move(search);
+        found.from.began = head.place.entry;
+        if (!is_last) found.from.since = value;
+    }
     if (found.from.epoch.empty()) {
         found.from.epoch = head.epoch;
         found.from.began = head.place.entry;
@@ -108,7 +163,7 @@ boost::asio::awaitable<journal_position> pattern_feeds::follow_once() {
     wanted.from = position_;
     wanted.is_wanted = [this](std::string_view stream) {
         bool is_wanted = false;
-        visit_feeds_of(stream, [&is_wanted](pattern_feed&) { is_wanted = true; });
+        by_pattern_.visit(stream, [&is_wanted](const feed_group*) { is_wanted = true; });
         return is_wanted;
     };
     hub_.shard_probes().store_read();
@@ -140,34 +195,34 @@ void pattern_feeds::begin_anew(const journal_position& head) {
     kept_bytes_ = 0;
     for (const auto& [key, feed] : feeds_) {
         feed->blocks.clear();
+        feed->filter.reset();
         feed->begin = head.place;
+        feed->last_change = feed->round_end = head.place.entry;
         feed->notify_all();
     }
 }
 
-template <class Visit>
-void pattern_feeds::visit_feeds_of(std::string_view stream, Visit call) const {
-    by_pattern_.visit(stream, [&](pattern_feed* feed) {
-        if (feed->begin) call(*feed);
-    });
-}
-
 void pattern_feeds::share_out(const journal_slice& slice) {
-    std::map<pattern_feed*, feed_block> blocks;
     // In the journal's order: no address decides who is served first, or loses its block first.
     std::vector<pattern_feed*> concerned;
+    const auto add = [&](pattern_feed& feed, const journal_slice::piece& piece) {
+        if (feed.timer) {
+            feed.last_change = piece.entry.position;
+            return feed.timer->request_tick();
+        }
+        const bool was_empty = feed.next_block.items().empty();
+        feed.next_block.add(feed.key, position_, piece, feed.filter);
+        if (was_empty && !feed.next_block.items().empty()) concerned.push_back(&feed);
+    };
     for (const journal_slice::piece& piece : slice.pieces)
-        visit_feeds_of(piece.entry.stream, [&](pattern_feed& feed) {
-            const auto [at, is_new] = blocks.try_emplace(&feed);
-            if (is_new) concerned.push_back(&feed);
-            at->second.add(feed.key, position_, piece);
+        by_pattern_.visit(piece.entry.stream, [&](const feed_group* group) {
+            for (pattern_feed* const feed : *group)
+                if (feed->begin) add(*feed, piece);
         });
     position_.place = slice.scanned;
     for (pattern_feed* const feed : concerned) {
-        feed_block& block = blocks.at(feed);
-        if (block.items().empty()) continue;
-        block.finish();
-        keep(*feed, std::make_shared<const feed_block>(std::move(block)));
+        feed->next_block.finish();
+        keep(*feed, std::make_shared<const feed_block>(std::exchange(feed->next_block, {})));
         feed->notify_all();
     }
 }
@@ -191,49 +246,45 @@ void pattern_feeds::keep(pattern_feed& feed, feed_block_ptr block) {
 /// Nobody joins a reading that has begun. The caller may have passed entries that were trimmed
 /// since, and only a page from after the trim has the signal for them.
 boost::asio::awaitable<feed_page>
-pattern_feeds::catch_up(feed_ptr feed, journal_position from, std::string key) {
-    const auto [at, is_new] = feed->readings.try_emplace({position_text(from), key});
+pattern_feeds::catch_up(feed_ptr feed, journal_position from, std::int64_t through) {
+    const auto [at, is_new] = feed->readings.try_emplace({position_text(from), through});
     if (!at->second) at->second = std::make_shared<shared_reading<feed_page>>();
     const auto mine = at->second;
-    if (is_new)
-        jobs_.spawn("catch up in the journal", serve_page(feed, std::move(from), std::move(key)));
+    if (is_new) jobs_.spawn("catch up in the journal", serve_page(feed, std::move(from), through));
     feed_page page = co_await mine->result(hub_.shard_turn());
     co_return page;
 }
 
 /// Reads again for as long as callers have joined the next reading.
 boost::asio::awaitable<void>
-pattern_feeds::serve_page(feed_ptr feed, journal_position from, std::string key) {
-    const auto at = feed->readings.find({position_text(from), key});
+pattern_feeds::serve_page(feed_ptr feed, journal_position from, std::int64_t through) {
+    const auto at = feed->readings.find({position_text(from), through});
     // Readers that were woken together ask in this turn, and stay together.
     co_await boost::asio::post(hub_.shard_turn().loop(), boost::asio::use_awaitable);
     while (at->second) {
         const auto begun = std::exchange(at->second, nullptr);
-        auto reading = read_page(feed, from, key);
+        auto reading = read_page(feed, from, through);
         co_await begun->serve(std::move(reading));
     }
     feed->readings.erase(at);
 }
 
 boost::asio::awaitable<feed_page>
-pattern_feeds::read_page(feed_ptr feed, journal_position from, std::string key) {
+pattern_feeds::read_page(feed_ptr feed, journal_position from, std::int64_t through) {
     const shared_reads::slot mine = co_await reads_.take_slot();
-    slice_request wanted;
-    wanted.from = from;
-    wanted.key = std::move(key);
-    wanted.prefix = feed->key.pattern.prefix;
-    wanted.is_wanted = [&feed](std::string_view stream) { return feed->key.pattern.has(stream); };
-    const journal_slice slice = co_await read_slice(engine_, hub_.limits(), std::move(wanted));
+    slice_request wanted = request_for(feed->key, from);
+    wanted.through = through;
+    const auto read = feed->timer ? read_conflated_slice : read_slice;
+    const journal_slice slice = co_await read(engine_, hub_.limits(), std::move(wanted));
+    co_return encode_slice(feed->key, from, slice);
+}
 
-    const auto block = std::make_shared<feed_block>();
-    for (const journal_slice::piece& piece : slice.pieces)
-        block->add(feed->key, from, piece);
-    feed_page page;
-    page.verdict = judge_position(from, slice.epoch, slice.head);
-    page.scanned = slice.scanned;
-    page.reaches_head = slice.scanned >= journal_place{slice.head};
-    page.block = block;
-    co_return page;
+boost::asio::awaitable<feed_page>
+pattern_feeds::load_table(feed_ptr feed, journal_position from, stream_predicate may_read) {
+    slice_request wanted = request_for(feed->key, from, std::move(may_read));
+    const journal_slice slice =
+        co_await read_table_slice(engine_, reads_, hub_.limits(), std::move(wanted));
+    co_return encode_slice(feed->key, from, slice);
 }
 
 void pattern_feeds::notify_all() noexcept {

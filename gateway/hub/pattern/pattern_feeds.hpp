@@ -7,6 +7,7 @@
 #include "base/nursery.hpp"
 #include "base/pattern_index.hpp"
 #include "hub/hub.hpp"
+#include "hub/pattern/conflation_timer.hpp"
 #include "hub/pattern/feed_block.hpp"
 #include "hub/shared_reading.hpp"
 
@@ -38,14 +39,29 @@ struct pattern_feed : std::enable_shared_from_this<pattern_feed> {
     std::optional<journal_place> begin;
     std::list<wakeup*> waiters;
     std::deque<feed_block_ptr> blocks; // None is empty.
-    // By position and key filter.
-    std::map<std::pair<std::string, std::string>, std::shared_ptr<shared_reading<feed_page>>>
+    event_filter filter;
+    feed_block next_block; // Empty between two rounds of the follower.
+    // By position and last entry.
+    std::map<std::pair<std::string, std::int64_t>, std::shared_ptr<shared_reading<feed_page>>>
         readings;
+
+    // A conflated feed has no blocks. At each tick, its readers read the store up to `round_end`.
+    std::shared_ptr<conflation_timer> timer;
+    std::int64_t last_change = 0; // The newest entry of a matching stream.
+    std::int64_t round_end = 0;
 
     void notify_all() noexcept;
 };
 
 using feed_ptr = std::shared_ptr<pattern_feed>;
+
+/// How a reader of a pattern wants to start. `after` overrides the other members.
+struct pattern_start {
+    std::optional<journal_position> after;
+    store::start_point point = {}; // `last` or `moment`. Any other kind starts at the head.
+    bool is_table = false;
+    stream_predicate may_read = {}; // If empty, the reader can read all streams.
+};
 
 /// Where a subscription to a pattern begins.
 struct pattern_opening {
@@ -62,13 +78,17 @@ public:
     pattern_feeds(const pattern_feeds&) = delete;
     pattern_feeds& operator=(const pattern_feeds&) = delete;
 
-    /// Without `after`: behind all that was committed before the call. Throws store::error.
-    boost::asio::awaitable<pattern_opening>
-    open(feed_key key, std::optional<journal_position> after);
+    /// The head includes all that was committed before the call. Throws store::error.
+    boost::asio::awaitable<pattern_opening> open(feed_key key, pattern_start start);
 
     /// Readers that ask for the same at the same time share it. Throws store::error.
     boost::asio::awaitable<feed_page>
-    catch_up(feed_ptr feed, journal_position from, std::string key);
+    catch_up(feed_ptr feed, journal_position from, std::int64_t through);
+
+    /// Reads the next rows of a table. Its positions contain stream names, so readers with
+    /// different permissions cannot share the page. Throws store::error.
+    boost::asio::awaitable<feed_page>
+    load_table(feed_ptr feed, journal_position from, stream_predicate may_read);
 
     /// How far the follower has come.
     [[nodiscard]] const journal_position& position() const noexcept { return position_; }
@@ -80,6 +100,8 @@ public:
 private:
     friend class journal_watch;
     using head_reading = shared_reading<journal_position>;
+
+    using feed_group = std::vector<pattern_feed*>; // The feeds of one pattern.
 
     struct kept_block {
         std::weak_ptr<pattern_feed> feed;
@@ -93,20 +115,20 @@ private:
     void place_new_feeds();
     void notify_watches() noexcept;
     void begin_anew(const journal_position& head);
-    template <class Visit>
-    void visit_feeds_of(std::string_view stream, Visit call) const;
     void share_out(const journal_slice& slice);
     void keep(pattern_feed& feed, feed_block_ptr block);
-    boost::asio::awaitable<void> serve_page(feed_ptr feed, journal_position from, std::string key);
+    boost::asio::awaitable<void>
+    serve_page(feed_ptr feed, journal_position from, std::int64_t through);
     boost::asio::awaitable<feed_page>
-    read_page(feed_ptr feed, journal_position from, std::string key);
+    read_page(feed_ptr feed, journal_position from, std::int64_t through);
 
     hub& hub_;
     store::engine& engine_;
     fanout& fanout_;
     shared_reads& reads_;
     std::map<feed_key, pattern_feed*> feeds_;
-    pattern_index<pattern_feed*> by_pattern_;
+    std::map<name_pattern, feed_group> groups_;
+    pattern_index<const feed_group*> by_pattern_;
     std::vector<std::weak_ptr<pattern_feed>> new_feeds_; // They have no `begin`.
     std::deque<kept_block> kept_;                        // Of all feeds, the oldest first.
     std::size_t kept_bytes_ = 0;

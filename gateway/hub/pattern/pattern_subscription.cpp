@@ -29,7 +29,9 @@ std::int64_t pattern_subscription::lag() const {
     journal_place newest = std::max(head_, feed_->begin.value_or(head_));
     if (!feed_->blocks.empty())
         newest = std::max(newest, feed_->blocks.back()->items().back().place);
-    return std::max<std::int64_t>(0, newest.entry - position_.place.entry);
+    return std::max<std::int64_t>(
+        0, std::max(newest.entry, feed_->last_change) - position_.place.entry
+    );
 }
 
 boost::asio::awaitable<std::optional<ending>> pattern_subscription::deliver() {
@@ -44,19 +46,41 @@ boost::asio::awaitable<std::optional<ending>> pattern_subscription::deliver() {
 /// Invariant: the sink has received exactly the matching items up to position_.
 step pattern_subscription::send_cached() {
     for (;;) {
-        if (const auto blocked = blocked_by_sink()) return *blocked;
+        if (const auto blocked = blocked_by_sink()) {
+            // A slow reader skips this tick, because its round would be outdated by then.
+            if (feed_->timer) seen_tick_ = feed_->timer->last_tick();
+            return *blocked;
+        }
         if (position_.place < through_ && is_in_feed() && give_from_feed()) continue;
         tell_place();
         if (position_.place >= through_ || hub_.is_draining()) return step::finish;
         if (is_caught_up() && has_delivered_ && options_.extent == read_extent::first_events)
             return step::finish;
+        if (feed_->timer) return has_round_to_read() ? step::read_page : step::wait_for_more;
         return is_caught_up() && is_in_feed() ? step::wait_for_more : step::read_page;
     }
 }
 
 bool pattern_subscription::is_in_feed() const noexcept {
-    return may_join_feed_ && feed_->begin && position_.place >= *feed_->begin &&
+    return !feed_->timer && may_join_feed_ && feed_->begin && position_.place >= *feed_->begin &&
            position_.epoch == feed_->owner->position().epoch;
+}
+
+/// Continues the current round, starts the next one, or asks to be woken for it.
+bool pattern_subscription::has_round_to_read() {
+    const auto tick = feed_->timer->last_tick();
+    const bool is_new_tick = std::exchange(seen_tick_, tick) != tick;
+    if (position_.place < journal_place{round_end_}) return true;
+    if (position_.epoch != feed_->owner->position().epoch) return true; // The read finds the gap.
+    if (position_.place.entry >= feed_->last_change) return false;
+    const bool is_due = !has_delivered_ || tick >= round_began_ + feed_->key.view.conflate;
+    if (!is_new_tick || !is_due || position_.place.entry >= feed_->round_end) {
+        feed_->timer->request_tick();
+        return false;
+    }
+    round_began_ = tick;
+    round_end_ = feed_->round_end;
+    return true;
 }
 
 /// False if it has no more.
@@ -77,7 +101,7 @@ bool pattern_subscription::give_from_feed() {
 /// Gives the items behind the position, in runs that pass. False if the sink has left some.
 bool pattern_subscription::give(const feed_block_ptr& block) {
     const std::vector<feed_item>& items = block->items();
-    const auto index_behind = [&items](journal_place place) {
+    const auto index_behind = [&items](const journal_place& place) {
         return static_cast<std::size_t>(
             std::ranges::upper_bound(items, place, {}, &feed_item::place) - items.begin()
         );
@@ -96,13 +120,11 @@ bool pattern_subscription::give(const feed_block_ptr& block) {
 }
 
 bool pattern_subscription::passes(const feed_item& item) const {
-    if (item.kind == item_kind::event && !options_.key.empty() && item.key != options_.key)
-        return false;
     if (item.kind == item_kind::deleted && item.place.entry <= position_.began) return false;
     return !options_.may_read || options_.may_read(item.stream);
 }
 
-void pattern_subscription::count(const feed_item& given) noexcept {
+void pattern_subscription::count(const feed_item& given) {
     told_ = position_.place = given.place;
     has_delivered_ = true;
     probes& counters = hub_.shard_probes();
@@ -111,7 +133,7 @@ void pattern_subscription::count(const feed_item& given) noexcept {
     if (given.kind == item_kind::deleted) counters.gap_told(gap_reason::epoch);
 }
 
-void pattern_subscription::pass_to(journal_place scanned) noexcept {
+void pattern_subscription::pass_to(const journal_place& scanned) {
     position_.place = std::max(position_.place, std::min(scanned, through_));
 }
 
@@ -138,7 +160,9 @@ boost::asio::awaitable<void> pattern_subscription::take_page() {
     feed_page page;
     std::optional<store::errc> fault;
     try {
-        auto reading = feed_->owner->catch_up(feed_, position_, options_.key);
+        auto reading = position_.place.table_stream
+                           ? feed_->owner->load_table(feed_, position_, options_.may_read)
+                           : feed_->owner->catch_up(feed_, position_, round_end_);
         page = co_await std::move(reading);
     } catch (const store::error& caught) {
         fault = caught.which();

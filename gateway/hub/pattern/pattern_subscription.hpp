@@ -31,8 +31,7 @@ public:
 struct pattern_options {
     read_extent extent = read_extent::endless;
     transport by = transport::websocket;
-    std::string key; // Empty: every event. Signals pass in any case.
-    std::function<bool(std::string_view stream)> may_read; // Empty: all.
+    stream_predicate may_read; // If empty, the reader can read all streams.
 };
 
 class pattern_subscription final : public subscription {
@@ -65,11 +64,12 @@ private:
     boost::asio::awaitable<std::optional<ending>> deliver() override;
     [[nodiscard]] step send_cached() override;
     [[nodiscard]] bool is_in_feed() const noexcept;
+    [[nodiscard]] bool has_round_to_read();
     bool give_from_feed();
     bool give(const feed_block_ptr& block);
     [[nodiscard]] bool passes(const feed_item& item) const;
-    void count(const feed_item& given) noexcept;
-    void pass_to(journal_place scanned) noexcept;
+    void count(const feed_item& given);
+    void pass_to(const journal_place& scanned);
     void tell_place();
     [[nodiscard]] ending why_over() const noexcept;
     boost::asio::awaitable<void> take_page();
@@ -82,6 +82,10 @@ private:
     journal_place through_; // Nothing beyond is given.
     journal_place told_;    // The last place that the sink got, with an item or without.
     std::list<wakeup*>::iterator among_waiters_;
+    // A conflated reader reads in rounds, each of which has a key at most once.
+    std::int64_t round_end_ = feed_->timer ? head_.entry : store::offset_max;
+    conflation_timer::clock::time_point round_began_ = conflation_timer::clock::now();
+    conflation_timer::clock::time_point seen_tick_;
     outage outage_;
     // The journal leaves out what is gone, and tells of it in a later entry. The feed may have that
     // entry from before the loss, without a signal: so a reader joins it only at the store's head.

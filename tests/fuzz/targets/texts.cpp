@@ -113,7 +113,8 @@ bool try_cursors(std::string_view input) {
         "a position survives its text"
     );
     require(
-        again.began == (position->began > again.place.entry ? position->began : 0),
+        again.began ==
+            (position->began > again.place.entry || again.since > 0 ? position->began : 0),
         "so does a beginning that lies ahead"
     );
     return true;

@@ -1,0 +1,50 @@
+#include "hub/pattern/past_heads.hpp"
+
+#include "store/common/json_text.hpp"
+
+#include <algorithm>
+#include <map>
+
+namespace streamld {
+
+namespace {
+
+/// Never ends within a UTF-8 character, because Postgres rejects such text.
+std::string_view common_prefix(std::string_view first, std::string_view last) {
+    first = {first.begin(), std::ranges::mismatch(first, last).in1};
+    while (!store::is_utf8(first))
+        first.remove_suffix(1);
+    return first;
+}
+
+} // namespace
+
+boost::asio::awaitable<store::verdict> rewind_heads(
+    store::engine& log,
+    const hub_limits& limits,
+    journal_position at,
+    std::span<store::stream_info> streams
+) {
+    std::map<std::string_view, store::offset_t*> pending;
+    for (store::stream_info& info : streams)
+        pending.emplace(info.stream, &info.bounds.head);
+    store::journal_request request{.after = at.place.entry};
+    request.entries_max = std::min(2 * streams.size(), limits.page_events_max);
+    for (std::int64_t end = store::offset_max;;) {
+        if (!pending.empty())
+            request.prefix = common_prefix(pending.begin()->first, pending.rbegin()->first);
+        const store::journal_page page = co_await log.read_journal(request, read_deadline(limits));
+        for (const store::journal_entry& entry : page.entries)
+            if (const auto head = pending.extract(entry.stream))
+                *head.mapped() = std::min(*head.mapped(), entry.after);
+        // Later entries are newer than the heads that the caller has read.
+        end = std::min(end, page.head);
+        const store::verdict verdict = judge_position(at, page.epoch, page.head);
+        if (verdict != store::verdict::resolvable || pending.empty() || page.scanned >= end)
+            co_return verdict;
+        request.after = page.scanned;
+        request.entries_max = limits.page_events_max;
+    }
+}
+
+} // namespace streamld

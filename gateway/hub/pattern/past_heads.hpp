@@ -1,0 +1,22 @@
+#pragma once
+// Finds the heads that streams had at an earlier position of the journal. A stream's first entry
+// after that position records its head before the entry.
+
+#include "hub/pattern/journal_slice.hpp"
+
+#include <span>
+
+namespace streamld {
+
+/// Lowers the head of each stream to its value at the entry of `at`. The streams must be sorted by
+/// name, and must have been read after that entry was committed. If the following events have been
+/// trimmed, a head stays higher, but precedes the entry that reports the trim. Returns whether the
+/// journal still has the position. Throws store::error.
+boost::asio::awaitable<store::verdict> rewind_heads(
+    store::engine& log,
+    const hub_limits& limits,
+    journal_position at,
+    std::span<store::stream_info> streams
+);
+
+} // namespace streamld

@@ -1,0 +1,124 @@
+#include "hub/pattern/pattern_start.hpp"
+
+#include "hub/pattern/past_heads.hpp"
+
+#include <algorithm>
+#include <deque>
+#include <vector>
+
+namespace streamld {
+
+namespace {
+
+constexpr std::size_t searched_items_max = 100'000;
+
+struct last_events {
+    std::deque<journal_place> places; // Each directly precedes its event.
+    std::size_t searched_items = 0;
+};
+
+/// Finds the last `count` matching events up to the entry `wanted.through`.
+boost::asio::awaitable<last_events> find_last(
+    store::engine& log,
+    const hub_limits& limits,
+    slice_request wanted,
+    const view_options& view,
+    std::size_t count
+) {
+    last_events found;
+    const journal_place end{wanted.through};
+    while (wanted.from.place < end) {
+        const journal_slice slice = co_await read_slice(log, limits, wanted);
+        if (slice.verdict != store::verdict::resolvable) break;
+        for (const journal_slice::piece& piece : slice.pieces) {
+            found.searched_items += piece.page.events.size();
+            for (const store::event_view& event : piece.page.events) {
+                if (view.matches(event))
+                    found.places.push_back({piece.entry.position, event.offset - 1});
+                if (found.places.size() > count) found.places.pop_front();
+            }
+        }
+        wanted.from.place = slice.scanned;
+    }
+    co_return found;
+}
+
+/// Returns the last entry, up to that of `at`, that precedes the event `sequence` of the stream.
+boost::asio::awaitable<std::int64_t> entry_before(
+    store::engine& log,
+    const hub_limits& limits,
+    journal_position at,
+    const store::stream_info& stream,
+    store::offset_t sequence
+) {
+    // The binary search tries the upper end first, because that is the result for most streams.
+    std::int64_t low = 0;
+    for (std::int64_t high = at.place.entry; low < high; at.place.entry = (low + high + 1) / 2) {
+        std::vector<store::stream_info> past(1, stream);
+        co_await rewind_heads(log, limits, at, past);
+        if (past.front().bounds.head < sequence)
+            low = at.place.entry;
+        else
+            high = at.place.entry - 1;
+    }
+    co_return low;
+}
+
+} // namespace
+
+// The journal can only be read forward, so the search steps back in ranges that fit one page.
+boost::asio::awaitable<journal_place> locate_last(
+    store::engine& log,
+    const hub_limits& limits,
+    slice_request wanted,
+    const view_options& view,
+    std::size_t count
+) {
+    journal_place start = wanted.from.place;
+    wanted.through = start.entry;
+    std::size_t searched_items = 0;
+    for (std::int64_t width = 1;
+         count > 0 && wanted.through > 0 && searched_items < searched_items_max;) {
+        wanted.from.place.entry = std::max<std::int64_t>(wanted.through - width, 0);
+        journal_slice probe;
+        const auto entries = co_await read_entries(log, limits, wanted, probe);
+        if (probe.verdict != store::verdict::resolvable) break;
+        if (probe.scanned.entry < wanted.through && width > 1) {
+            width /= 2;
+            continue;
+        }
+        last_events found;
+        if (!entries.empty()) found = co_await find_last(log, limits, wanted, view, count);
+        if (!found.places.empty()) start = found.places.front();
+        count -= found.places.size();
+        searched_items += std::max(found.searched_items, entries.size());
+        wanted.through = wanted.from.place.entry;
+        if (entries.size() <= limits.page_events_max / 2) width *= 2;
+    }
+    co_return start;
+}
+
+boost::asio::awaitable<journal_place> locate_since(
+    store::engine& log, const hub_limits& limits, slice_request wanted, std::int64_t moment
+) {
+    const std::vector<std::int64_t> moments(1, moment);
+    journal_position& start = wanted.from;
+    for (std::string after; start.place.entry > 0;) {
+        const auto streams = co_await log.streams(
+            wanted.prefix, after, limits.page_events_max, read_deadline(limits)
+        );
+        if (streams.empty()) break;
+        after = streams.back().stream;
+        for (const store::stream_info& info : streams) {
+            if (info.last_event_at < moment / 1000 || !wanted.is_wanted(info.stream)) continue;
+            const auto found =
+                co_await log.find_moments(info.stream, moments, read_deadline(limits));
+            if (!found.bounds.exists) continue;
+            start.place.entry =
+                co_await entry_before(log, limits, start, info, found.offsets.front());
+        }
+    }
+    co_return start.place;
+}
+
+} // namespace streamld

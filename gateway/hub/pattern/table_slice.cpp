@@ -1,0 +1,76 @@
+#include "hub/pattern/table_slice.hpp"
+
+#include "hub/pattern/past_heads.hpp"
+
+#include <utility>
+#include <vector>
+
+namespace streamld {
+
+namespace {
+
+/// Returns the partly read stream if there is one, or else some of the streams that follow it.
+boost::asio::awaitable<std::vector<store::stream_info>>
+next_table_streams(store::engine& log, const hub_limits& limits, const slice_request& wanted) {
+    std::string after = wanted.from.place.table_stream.value_or("");
+    std::vector<store::stream_info> streams;
+    if (wanted.from.place.is_inside_entry() && wanted.is_wanted(after)) {
+        auto info = co_await log.info(after, read_deadline(limits));
+        if (info) streams.push_back(std::move(*info));
+    }
+    while (streams.empty()) {
+        streams = co_await log.streams(
+            wanted.prefix, after, limits.page_events_max, read_deadline(limits)
+        );
+        if (streams.empty()) break;
+        after = streams.back().stream;
+        std::erase_if(streams, [&](const auto& info) { return !wanted.is_wanted(info.stream); });
+    }
+    co_return streams;
+}
+
+} // namespace
+
+boost::asio::awaitable<journal_slice> read_table_slice(
+    store::engine& log, shared_reads& reads, const hub_limits& limits, slice_request wanted
+) {
+    const journal_place& from = wanted.from.place;
+    journal_slice slice{.scanned = from};
+    std::vector<store::stream_info> streams;
+    {
+        const shared_reads::slot slot = co_await reads.take_slot();
+        streams = co_await next_table_streams(log, limits, wanted);
+        slice.verdict = co_await rewind_heads(log, limits, wanted.from, streams);
+    }
+    if (slice.verdict != store::verdict::resolvable) co_return slice;
+    if (streams.empty()) slice.scanned = {from.entry};
+
+    std::size_t rows = 0;
+    std::size_t bytes = 0;
+    for (const store::stream_info& info : streams) {
+        if (rows >= limits.page_events_max || bytes >= limits.page_bytes_max) break;
+        store::read_request request{
+            .stream = info.stream,
+            .after = info.stream == from.table_stream ? from.sequence : 0,
+            .through = info.bounds.head,
+            .events_max = limits.page_events_max,
+            .bytes_max = limits.page_bytes_max,
+        };
+        store::event_page page = co_await reads.latest(std::move(request));
+        // The stream was deleted or restored. The next slice finds out which.
+        if (page.bounds.epoch != info.bounds.epoch) break;
+        rows += page.events.size();
+        for (const store::event_view& row : page.events)
+            bytes += row.payload.size();
+        const bool is_complete = page.scanned >= info.bounds.head;
+        slice.scanned = {from.entry, is_complete ? store::offset_max : page.scanned, info.stream};
+        slice.pieces.push_back(
+            {{.position = from.entry, .stream = info.stream, .epoch = info.bounds.epoch},
+             std::move(page)}
+        );
+        if (!is_complete) break;
+    }
+    co_return slice;
+}
+
+} // namespace streamld
