@@ -132,18 +132,4 @@ engine::save_pattern_consumer(pattern_consumer, std::string, deadline_t) {
     throw error(errc::unavailable, "this engine cannot keep consumers of patterns");
 }
 
-boost::asio::awaitable<void>
-engine::schedule_close(std::string, std::optional<std::chrono::milliseconds>, deadline_t) {
-    throw error(errc::unavailable, "this engine cannot close abandoned streams");
-}
-
-boost::asio::awaitable<std::vector<std::size_t>>
-engine::renew_leases(std::vector<key_lease>, deadline_t) {
-    throw error(errc::unavailable, "this engine cannot expire keys");
-}
-
-boost::asio::awaitable<expiry_outcome> engine::expire_due(std::size_t, deadline_t) {
-    throw error(errc::unavailable, "this engine cannot expire keys");
-}
-
 } // namespace streamld::store

@@ -57,10 +57,6 @@ struct append_request {
     // The stream ends behind these events: errc::stream_closed to every later publish. Without
     // events it may be repeated.
     bool closes = false;
-    bool abandons = false; // With `closes`: sets stream_bounds::is_abandoned if the stream is open.
-    // If positive, the key of each event gets a tombstone after this time, unless it has a newer
-    // event by then. All events must have keys.
-    std::chrono::seconds ttl{0};
 
     append_request() = default;
 
@@ -189,20 +185,6 @@ struct pattern_consumer {
     std::string pattern;
     std::string consumer;
     std::string position; // Empty if none is saved.
-};
-
-/// A new expiry time for an event that was published with append_request::ttl.
-struct key_lease {
-    std::string stream;
-    std::string key;
-    offset_t offset = 0;
-    std::chrono::milliseconds remaining{0};
-};
-
-struct expiry_outcome {
-    std::size_t expired_keys = 0;
-    std::size_t closed_streams = 0;
-    std::optional<std::chrono::milliseconds> next_due; // From now; absent if nothing is pending.
 };
 
 struct save_outcome {
@@ -484,21 +466,6 @@ public:
     /// for a new consumer. An empty new position deletes the consumer.
     virtual boost::asio::awaitable<bool>
     save_pattern_consumer(pattern_consumer consumer, std::string expected, deadline_t deadline);
-
-    /// Has a gateway close the stream as abandoned after `delay`, unless a later call replaces that
-    /// time. Without a delay, cancels the close. Does nothing if the stream is missing or closed.
-    virtual boost::asio::awaitable<void> schedule_close(
-        std::string stream, std::optional<std::chrono::milliseconds> delay, deadline_t deadline
-    );
-
-    /// Replaces the expiry times. Returns the indexes of the leases that are no longer pending.
-    virtual boost::asio::awaitable<std::vector<std::size_t>>
-    renew_leases(std::vector<key_lease> leases, deadline_t deadline);
-
-    /// Handles at most `limit` expired keys and scheduled closes, each exactly once among all
-    /// processes. Writes nothing unless something is due.
-    virtual boost::asio::awaitable<expiry_outcome>
-    expire_due(std::size_t limit, deadline_t deadline);
 
     [[nodiscard]] virtual engine_figures figures() const noexcept = 0;
 

@@ -35,11 +35,12 @@ constexpr std::string_view pattern_list_names[] = {"match", "prefix", "after", "
 constexpr std::string_view schema_names[] = {"mode"};
 constexpr std::string_view prefix_schema_names[] = {"prefix", "mode"};
 constexpr std::string_view trim_names[] = {"through", "dry-run", "guard", "keep-latest"};
-const auto event_names = with_read_options(
+const auto read_names = with_read_options(
     {"limit",
      "wait",
      "format",
      "id",
+     "event",
      "gap",
      "position",
      "heartbeat",
@@ -47,8 +48,13 @@ const auto event_names = with_read_options(
      "lastEventId",
      "Last-Event-ID"}
 );
+const auto event_names = [] {
+    auto all = read_names;
+    all.emplace_back("before");
+    return all;
+}();
 const auto follow_names = [] {
-    auto all = event_names;
+    auto all = read_names;
     all.insert(all.begin(), {"stream", "match", "prefix"});
     return all;
 }();

@@ -13,6 +13,7 @@
 #include "store/common/json_text.hpp"
 
 #include <algorithm>
+#include <cstring>
 
 namespace streamld {
 
@@ -118,6 +119,16 @@ std::string_view frame_block::bytes(std::size_t from, std::size_t to) const noex
     return std::string_view{bytes_}.substr(begin, entries_[to - 1].end - begin);
 }
 
+store::event_view frame_block::event(std::size_t i) const noexcept {
+    const std::string_view frame = bytes(i, i + 1);
+    store::event_view stored;
+    std::memcpy(static_cast<void*>(&stored), frame.data(), sizeof stored);
+    stored.key = key(i);
+    stored.content_type = frame.substr(sizeof stored, stored.content_type.size());
+    stored.payload = frame.substr(sizeof stored + stored.content_type.size());
+    return stored;
+}
+
 std::size_t frame_block::memory() const noexcept {
     return cached_object_bytes<frame_block>() + heap_bytes(bytes_) + heap_bytes(keys_) +
            heap_bytes(epoch_) + heap_bytes(entries_);
@@ -171,6 +182,11 @@ void block_builder::encode(
         break;
     case framing::item:
         append_envelope(out, event, format_.is_jsonld());
+        break;
+    case framing::stored:
+        // The copied views supply only their lengths.
+        out.append(reinterpret_cast<const char*>(&stored), sizeof stored);
+        out.append(stored.content_type).append(stored.payload);
         break;
     case framing::payload:
         out += event.payload;

@@ -29,6 +29,7 @@ enum class framing : std::uint8_t {
     line,              // One EventEnvelope and a line feed (NDJSON).
     item,              // One EventEnvelope (the events of a page).
     payload,           // The bytes that were published, and nothing else.
+    stored, // Never sent. It carries events to the tails of views; see frame_block::event().
 };
 
 /// What a frame contains.
@@ -77,6 +78,9 @@ public:
     [[nodiscard]] std::string_view key(std::size_t i) const noexcept {
         return std::string_view{keys_}.substr(entries_[i].key_begin, entries_[i].key_bytes);
     }
+
+    /// Only for framing::stored. The result refers to this block.
+    [[nodiscard]] store::event_view event(std::size_t i) const noexcept;
 
     /// Frames [from, to) as one piece.
     [[nodiscard]] std::string_view bytes(std::size_t from, std::size_t to) const noexcept;

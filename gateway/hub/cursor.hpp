@@ -32,12 +32,17 @@ enum class step {
 /// A cursor with `latest_through` belongs to a table reader (from=latest). Up to that number, the
 /// reader gets only the newest event of each key. After it, the reader gets every event that is
 /// still stored, so it continues through a compacted range, where other readers get a gap.
+/// A conflated reader counts as a table reader.
 class cursor {
 public:
     cursor(
-        offset_t position, offset_t through, std::optional<offset_t> latest_through = {}
+        offset_t position,
+        offset_t through,
+        std::optional<offset_t> latest_through = {},
+        bool is_conflated = false
     ) noexcept
-        : position_(position), through_(through), latest_through_(latest_through) {}
+        : position_(position), through_(through),
+          latest_through_(is_conflated ? latest_through.value_or(0) : latest_through) {}
 
     [[nodiscard]] step next(const tail_view& tail) const noexcept;
 
@@ -59,6 +64,8 @@ public:
     [[nodiscard]] bool reads_table() const noexcept { return latest_through_.has_value(); }
 
     [[nodiscard]] offset_t position() const noexcept { return position_; }
+
+    [[nodiscard]] offset_t complete_at() const noexcept { return complete_at_; }
 
     [[nodiscard]] offset_t through() const noexcept { return through_; }
 

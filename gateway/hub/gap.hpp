@@ -45,8 +45,7 @@ gap_json(const gap_signal& gap, std::string_view ref_json = {}, bool is_jsonld =
     std::string_view stream,
     store::offset_t head,
     std::string_view ref_json = {},
-    bool is_jsonld = false,
-    bool is_abandoned = false
+    bool is_jsonld = false
 );
 
 } // namespace streamld

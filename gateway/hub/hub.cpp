@@ -74,13 +74,17 @@ void hub::join_fanout() {
     shard_index_ = fanout_.add(*this);
 }
 
-tail_lease hub::attach(const std::string& stream, wire_format format) {
+tail_lease hub::attach(const std::string& stream, const tail_format& format) {
     std::shared_ptr<stream_tail>& tail = tails_[tail_key{stream, format}];
     if (!tail || tail->is_abandoned()) {
         tail = std::make_shared<stream_tail>(stream, format);
         // Before any reading: what commits from now on is posted here, what committed before is in
         // the log.
-        fanout_.follow(shard_index_, stream, format);
+        fanout_.follow(shard_index_, stream, format.input());
+        if (format.is_conflated())
+            tail->timer = std::make_shared<conflation_timer>(
+                turn_.loop(), format.view->conflate, [&ticking = *tail] { ticking.notify_all(); }
+            );
         if (is_draining_) tail->close();
     }
     return tail_lease{*this, tail};
@@ -100,7 +104,11 @@ void hub::detach(stream_tail& tail) noexcept {
     if (tail.has_blocks()) by_age_.erase(tail.by_age);
     tail_bytes_ -= tail.memory();
     probes_.tail_holds(tail_bytes_);
-    fanout_.forget(shard_index_, tail.stream(), tail.format());
+    const auto has_same_input = [&tail](const auto& other) {
+        return other.second.get() != &tail && other.first.format.input() == tail.format().input();
+    };
+    if (std::ranges::none_of(tails_of(tail.stream()), has_same_input))
+        fanout_.forget(shard_index_, tail.stream(), tail.format().input());
     tails_.erase(at);
 }
 
@@ -139,7 +147,7 @@ boost::asio::awaitable<opening> hub::open(
     store::start_point start,
     std::string epoch,
     std::string key,
-    wire_format format
+    tail_format format
 ) {
     refuse_diverged(stream);
     opening found;
@@ -150,7 +158,7 @@ boost::asio::awaitable<opening> hub::open(
         found.after = start.value;
         found.bounds = known_bounds(tail);
         // Readers who return together share this page, and then none has to ask for the bounds.
-        if (key.empty() && lacks_one_page(tail, found, limits_)) {
+        if (key.empty() && !format.view && lacks_one_page(tail, found, limits_)) {
             const cursor reader{found.after, store::offset_max};
             co_await catch_up(tail, reader, key);
             found.bounds = known_bounds(tail);
@@ -176,7 +184,7 @@ boost::asio::awaitable<opening> hub::open(
 }
 
 boost::asio::awaitable<opening>
-hub::open_table(std::string stream, std::string epoch, std::string key, wire_format format) {
+hub::open_table(std::string stream, std::string epoch, std::string key, tail_format format) {
     refuse_diverged(stream);
     opening found;
     found.tail = attach(stream, format);
@@ -189,7 +197,7 @@ hub::open_table(std::string stream, std::string epoch, std::string key, wire_for
 }
 
 boost::asio::awaitable<opening> hub::resume_table(
-    std::string stream, offset_t after, offset_t through, std::string epoch, wire_format format
+    std::string stream, offset_t after, offset_t through, std::string epoch, tail_format format
 ) {
     refuse_diverged(stream);
     opening found;
@@ -251,7 +259,8 @@ hub::continued_epoch(std::string stream, std::string epoch, offset_t position) {
 /// Its bounds were just read.
 void hub::judge(opening& found, const std::string& epoch) {
     learn(*found.tail, found.bounds);
-    const cursor reader{found.after, store::offset_max, found.latest_through};
+    const cursor reader{
+        found.after, store::offset_max, found.latest_through, found.tail->format().is_conflated()};
     const store::verdict verdict = reader.judge(epoch, found.bounds);
     if (verdict == store::verdict::resolvable) return;
     found.gap.emplace(found.tail->stream(), verdict, found.bounds);
@@ -263,7 +272,10 @@ boost::asio::awaitable<store::stream_bounds> hub::look(std::string stream) {
 }
 
 opening hub::open_at(
-    const std::string& stream, offset_t after, store::stream_bounds bounds, wire_format format
+    const std::string& stream,
+    offset_t after,
+    store::stream_bounds bounds,
+    const tail_format& format
 ) {
     opening found;
     found.tail = attach(stream, format);
@@ -313,9 +325,15 @@ void hub::hint(stream_tail& tail, offset_t head, bool is_closed) {
 }
 
 void hub::take_block(const std::string& stream, wire_format format, const block_ptr& block) {
-    const auto at = tails_.find(tail_key{stream, format});
-    if (at == tails_.end()) return;
-    stream_tail& tail = *at->second;
+    if (format.how == framing::stored) {
+        for (const auto& [key, tail] : tails_of(stream))
+            if (key.format.view) extend_tail(*tail, block);
+    } else if (const auto at = tails_.find(tail_key{stream, format}); at != tails_.end()) {
+        extend_tail(*at->second, block);
+    }
+}
+
+void hub::extend_tail(stream_tail& tail, const block_ptr& block) {
     if (!is_same_log(tail, block->epoch())) return;
     switch (add_to_tail(tail, block)) {
     case tail_change::extended:
@@ -324,7 +342,9 @@ void hub::take_block(const std::string& stream, wire_format format, const block_
             tail.bounds.exists = true;
             tail.bounds.epoch = block->epoch();
         }
-        tail.notify_all();
+        // Ranges and closed streams wait for a known head, whether its events match or not.
+        if (block->first() <= tail.bounds.head || tail.last_frame() >= block->first())
+            tail.notify_all();
         break;
     case tail_change::hole:
         hint(tail, block->last());
@@ -355,7 +375,7 @@ bool hub::take_page(stream_tail& tail, const store::event_page& page) {
                       page.bounds.epoch == tail.bounds.epoch &&
                       page.events.front().offset <= seen.last + 1;
     if (!fits) return false;
-    block_builder builder{tail.stream(), page.bounds.epoch, tail.format()};
+    block_builder builder{tail.stream(), page.bounds.epoch, tail.format().input()};
     for (const store::event_view& event : page.events)
         if (event.offset > seen.last) builder.add(event);
     if (add_to_tail(tail, builder.finish({})) != tail_change::extended) return false;
@@ -387,7 +407,7 @@ tail_change hub::add_to_tail(stream_tail& tail, const block_ptr& block) {
     const std::size_t before = tail.memory();
     const bool had_blocks = tail.has_blocks();
     const tail_change change = tail.extend(block);
-    if (change == tail_change::extended) account(tail, before, had_blocks);
+    if (tail.memory() > before) account(tail, before, had_blocks);
     return change;
 }
 
@@ -433,7 +453,7 @@ boost::asio::awaitable<void> hub::follow_once(std::shared_ptr<stream_tail> tail)
     const std::size_t hints = tail->hints;
     page_request wanted;
     wanted.stream = tail->stream();
-    wanted.format = tail->format();
+    wanted.format = tail->format().input();
     wanted.after = last;
     // Not one that began before the hint came.
     const page_ptr page = co_await reads_.fresh_page(std::move(wanted));
@@ -456,16 +476,24 @@ boost::asio::awaitable<void> hub::follow_once(std::shared_ptr<stream_tail> tail)
     }
 }
 
-boost::asio::awaitable<page_ptr> hub::catch_up(stream_tail& tail, cursor reader, std::string key) {
+boost::asio::awaitable<page_ptr>
+hub::catch_up(stream_tail& tail, cursor reader, std::string key, offset_t round_end) {
     page_request wanted;
     wanted.stream = tail.stream();
     wanted.format = tail.format();
     wanted.after = reader.position();
-    wanted.is_latest = reader.is_among_latest();
     wanted.includes_kept = reader.reads_table();
-    wanted.through = wanted.is_latest ? reader.latest_through() : reader.through();
+    wanted.through = reader.through();
+    if (reader.is_among_latest()) {
+        wanted.mode = read_mode::table;
+        wanted.through = reader.latest_through();
+    } else if (tail.timer) {
+        wanted.mode = read_mode::conflated;
+        wanted.through = std::max({round_end, reader.complete_at(), reader.position()});
+    }
     wanted.key = std::move(key);
-    const bool is_whole = wanted.key.empty() && !wanted.is_latest;
+    const bool is_whole =
+        wanted.key.empty() && wanted.mode == read_mode::all && !wanted.format.view;
     // What the tail holds need not be read again; the page then fits right in front of it.
     const offset_t first = tail.view().first;
     if (is_whole && tail.has_blocks() && wanted.after < first - 1)

@@ -88,21 +88,24 @@ public:
         store::start_point start,
         std::string epoch,
         std::string key,
-        wire_format format
+        tail_format format
     );
 
     /// The same for a new table reader (from=latest).
     boost::asio::awaitable<opening>
-    open_table(std::string stream, std::string epoch, std::string key, wire_format format);
+    open_table(std::string stream, std::string epoch, std::string key, tail_format format);
 
     /// The same for a table reader that resumes. `through` is the end of its first phase.
     boost::asio::awaitable<opening> resume_table(
-        std::string stream, offset_t after, offset_t through, std::string epoch, wire_format format
+        std::string stream, offset_t after, offset_t through, std::string epoch, tail_format format
     );
 
     /// The same for a reader that has just read `bounds`, and knows where it begins.
     [[nodiscard]] opening open_at(
-        const std::string& stream, offset_t after, store::stream_bounds bounds, wire_format format
+        const std::string& stream,
+        offset_t after,
+        store::stream_bounds bounds,
+        const tail_format& format
     );
 
     /// What the store holds now. Whoever asks at the same time shares the reading. Throws
@@ -122,15 +125,16 @@ public:
     continued_epoch(std::string stream, std::string epoch, offset_t position);
 
     /// The tail alone.
-    [[nodiscard]] tail_lease attach(const std::string& stream, wire_format format);
+    [[nodiscard]] tail_lease attach(const std::string& stream, const tail_format& format);
 
     /// The next page of a reader; what touches the tail becomes part of it. The caller holds a
-    /// lease. Throws store::error.
-    boost::asio::awaitable<page_ptr> catch_up(stream_tail& tail, cursor reader, std::string key);
+    /// lease. `round_end` is for a conflated reader. Throws store::error.
+    boost::asio::awaitable<page_ptr>
+    catch_up(stream_tail& tail, cursor reader, std::string key, offset_t round_end = 0);
 
     /// See latest_reads::read.
     boost::asio::awaitable<store::event_page> read_latest(store::read_request request) {
-        return reads_.latest(std::move(request));
+        return reads_.events(std::move(request), read_mode::table);
     }
 
     /// `follower` must live until close() has returned.
@@ -177,7 +181,7 @@ private:
 
     struct tail_key {
         std::string stream;
-        wire_format format;
+        tail_format format;
         friend auto operator<=>(const tail_key&, const tail_key&) = default;
     };
 
@@ -193,6 +197,7 @@ private:
     void abandon(stream_tail& tail) noexcept;
     bool learn(stream_tail& tail, const store::stream_bounds& bounds);
     void hint(stream_tail& tail, offset_t head, bool is_closed = false);
+    void extend_tail(stream_tail& tail, const block_ptr& block);
     bool take_page(stream_tail& tail, const store::event_page& page);
     tail_change add_to_tail(stream_tail& tail, const block_ptr& block);
     void account(stream_tail& tail, std::size_t memory_before, bool had_blocks);

@@ -14,12 +14,13 @@ constexpr std::size_t kept_findings_max = 256;
 } // namespace
 
 boost::asio::awaitable<store::event_page>
-latest_reads::read(store::read_request request, store::deadline_t deadline) {
+latest_reads::read(store::read_request request, store::deadline_t deadline, bool is_conflated) {
+    if (is_conflated) request.key.clear();
     request.includes_kept = true;
     if (!request.key.empty()) co_return co_await engine_.read(std::move(request), deadline);
     for (;;) {
-        finding_ptr found = recall(request);
-        if (!found) found = co_await find(request, deadline);
+        finding_ptr found = recall(request, is_conflated);
+        if (!found) found = co_await find(request, is_conflated, deadline);
         store::read_request narrowed = found->narrow(request);
         store::event_page page = co_await engine_.read(std::move(narrowed), deadline);
         if (page.bounds.epoch == found->epoch) co_return page;
@@ -38,22 +39,26 @@ store::read_request latest_reads::finding::narrow(store::read_request request) c
     return request;
 }
 
-latest_reads::finding_ptr latest_reads::recall(const store::read_request& request) {
-    const auto at = std::ranges::find_if(kept_, [&request](const finding_ptr& one) {
+latest_reads::finding_ptr
+latest_reads::recall(const store::read_request& request, bool is_conflated) {
+    const auto at = std::ranges::find_if(kept_, [&](const finding_ptr& one) {
         return one->through == request.through && one->after <= request.after &&
-               request.after < one->scanned && one->stream == request.stream;
+               request.after < one->scanned && one->stream == request.stream &&
+               one->is_conflated == is_conflated;
     });
     if (at == kept_.end()) return nullptr;
     kept_.splice(kept_.begin(), kept_, at);
     return kept_.front();
 }
 
-boost::asio::awaitable<latest_reads::finding_ptr>
-latest_reads::find(const store::read_request& request, store::deadline_t deadline) {
+boost::asio::awaitable<latest_reads::finding_ptr> latest_reads::find(
+    const store::read_request& request, bool is_conflated, store::deadline_t deadline
+) {
     store::latest_request wanted;
     wanted.stream = request.stream;
     wanted.after = request.after;
     wanted.through = request.through;
+    wanted.includes_keyless = is_conflated;
     wanted.offsets_max = offsets_max_;
     store::latest_offsets newest = co_await engine_.find_latest(std::move(wanted), deadline);
 
@@ -61,6 +66,7 @@ latest_reads::find(const store::read_request& request, store::deadline_t deadlin
     found->stream = request.stream;
     found->epoch = newest.bounds.epoch;
     found->through = std::min(request.through, newest.bounds.head);
+    found->is_conflated = is_conflated;
     found->after = request.after;
     found->scanned = newest.offsets.size() < offsets_max_ ? found->through : newest.offsets.back();
     found->offsets = std::move(newest.offsets);

@@ -23,9 +23,10 @@ public:
 
     /// As engine::read, of the events that are their key's newest up to `request.through`. It omits
     /// those that compaction has replaced. With a key, it returns all events of that key, because
-    /// locate_table() starts such a read before the newest one. Throws store::error.
+    /// locate_table() starts such a read before the newest one. A conflated read ignores the key,
+    /// and counts the events without a key as one key. Throws store::error.
     boost::asio::awaitable<store::event_page>
-    read(store::read_request request, store::deadline_t deadline);
+    read(store::read_request request, store::deadline_t deadline, bool is_conflated = false);
 
 private:
     /// All such events behind `after` up to `scanned`. True as long as the epoch is the stream's.
@@ -36,15 +37,16 @@ private:
         store::offset_t after = 0;
         store::offset_t scanned = 0;
         std::vector<store::offset_t> offsets;
+        bool is_conflated = false;
 
         [[nodiscard]] store::read_request narrow(store::read_request request) const;
     };
 
     using finding_ptr = std::shared_ptr<const finding>;
 
-    [[nodiscard]] finding_ptr recall(const store::read_request& request);
+    [[nodiscard]] finding_ptr recall(const store::read_request& request, bool is_conflated);
     boost::asio::awaitable<finding_ptr>
-    find(const store::read_request& request, store::deadline_t deadline);
+    find(const store::read_request& request, bool is_conflated, store::deadline_t deadline);
     void keep(finding_ptr found);
 
     store::engine& engine_;

@@ -98,25 +98,39 @@ boost::asio::awaitable<page_ptr> shared_reads::fresh_page(page_request wanted) {
     request.includes_kept = wanted.includes_kept;
     request.events_max = limits_.page_events_max;
     request.bytes_max = limits_.page_bytes_max;
-    auto reading = wanted.is_latest ? latest_.read(std::move(request), deadline())
-                                    : engine_.read(std::move(request), deadline());
-    const store::event_page read = co_await std::move(reading);
+    const store::event_page read = co_await start_read(std::move(request), wanted.mode);
     auto page = std::make_shared<frame_page>();
     page->bounds = read.bounds;
     page->scanned = read.scanned;
     if (!read.events.empty()) {
         block_builder builder{wanted.stream, read.bounds.epoch, wanted.format};
-        if (wanted.is_latest) builder.set_latest_through(wanted.through);
-        for (const store::event_view& event : read.events)
-            builder.add(event);
-        page->block = builder.finish({});
+        const bool is_table = wanted.mode == read_mode::table;
+        if (is_table) builder.set_latest_through(wanted.through);
+        const view_options* const view = wanted.format.view.get();
+        event_filter filter;
+        for (const store::event_view& event : read.events) {
+            // While a table loads, its reader has no row to remove.
+            if (view == nullptr || is_table) {
+                if (view == nullptr || view->matches(event)) builder.add(event);
+            } else if (const auto visible = filter.apply(*view, wanted.stream, event)) {
+                builder.add(*visible);
+            }
+        }
+        if (builder.size() > 0) page->block = builder.finish({});
     }
     co_return page;
 }
 
-boost::asio::awaitable<store::event_page> shared_reads::latest(store::read_request request) {
+boost::asio::awaitable<store::event_page>
+shared_reads::start_read(store::read_request request, read_mode mode) {
+    if (mode == read_mode::all) return engine_.read(std::move(request), deadline());
+    return latest_.read(std::move(request), deadline(), mode == read_mode::conflated);
+}
+
+boost::asio::awaitable<store::event_page>
+shared_reads::events(store::read_request request, read_mode mode) {
     const slot mine = co_await take_slot();
-    store::event_page page = co_await latest_.read(std::move(request), deadline());
+    store::event_page page = co_await start_read(std::move(request), mode);
     co_return page;
 }
 

@@ -8,6 +8,7 @@
 #include "hub/hub_limits.hpp"
 #include "hub/latest_reads.hpp"
 #include "hub/table_start.hpp"
+#include "hub/tail_format.hpp"
 #include "metrics/probes.hpp"
 #include "store/engine.hpp"
 
@@ -21,14 +22,17 @@
 
 namespace streamld {
 
+/// `table` and `conflated` read only the newest event of each key; see latest_reads.
+enum class read_mode { all, table, conflated };
+
 /// Which events are wanted, and how they are written. Equal requests can share one read.
 struct page_request {
     std::string stream;
-    wire_format format;
+    tail_format format;
     offset_t after = 0;
     offset_t through = store::offset_max;
-    std::string key;        // Empty: every event.
-    bool is_latest = false; // Only the newest event of each key, as of `through`.
+    std::string key; // Empty: every event.
+    read_mode mode = read_mode::all;
     bool includes_kept = false;
 
     friend auto operator<=>(const page_request&, const page_request&) = default;
@@ -76,8 +80,8 @@ public:
     /// A page whose reading begins after the call.
     boost::asio::awaitable<page_ptr> fresh_page(page_request wanted);
 
-    /// See latest_reads::read. Never shared.
-    boost::asio::awaitable<store::event_page> latest(store::read_request request);
+    /// Never shared.
+    boost::asio::awaitable<store::event_page> events(store::read_request request, read_mode mode);
 
     /// The right to read, given back when it is destroyed.
     using slot = std::unique_ptr<shared_reads, leave>;
@@ -96,6 +100,8 @@ private:
     };
 
     void leave_slot() noexcept;
+    boost::asio::awaitable<store::event_page>
+    start_read(store::read_request request, read_mode mode);
 
     boost::asio::awaitable<void> serve_bounds(std::string stream);
     boost::asio::awaitable<store::stream_bounds> read_bounds(std::string stream);

@@ -9,10 +9,12 @@ stream_subscription::stream_subscription(
     hub& owner, opening found, stream_sink& to, subscription_options options
 )
     : subscription(owner, to, options.by), tail_(std::move(found.tail)), sink_(to),
-      options_(std::move(options)), cursor_(found.after, options_.through, found.latest_through),
+      options_(std::move(options)),
+      cursor_(found.after, options_.through, found.latest_through, tail_->format().is_conflated()),
       began_at_(found.after) {
     cursor_.expect_rows_through(found.bounds.head);
     if (options_.epoch.empty()) options_.epoch = std::move(found.bounds.epoch);
+    if (tail_->timer) round_ = std::make_unique<conflation_round>(found.bounds.head);
     tail_->add_waiter(wake());
     sink_.opened(*this);
 }
@@ -26,7 +28,54 @@ store::stream_bounds stream_subscription::bounds() const {
 }
 
 std::int64_t stream_subscription::lag() const {
-    return std::max<offset_t>(0, bounds().head - position());
+    return std::max<offset_t>(0, bounds().head - unmatched_through());
+}
+
+view_options stream_subscription::view() const {
+    if (tail_->format().view) return *tail_->format().view;
+    return options_.key.empty() ? view_options() : view_options{.keys = {options_.key}};
+}
+
+bool stream_subscription::report_position() {
+    if (!blocked_by_sink()) skip_unmatched();
+    return sink_.report_position();
+}
+
+/// Events that fail a filter do not wake its readers, so the cursor can be behind them.
+offset_t stream_subscription::unmatched_through() const noexcept {
+    const bool is_idle = was_caught_up_ && tail_->format().view &&
+                         tail_->last_frame() <= position() && next_step() == step::send_frames;
+    return is_idle ? std::min(tail_->view().last, cursor_.through()) : position();
+}
+
+void stream_subscription::skip_unmatched() {
+    const offset_t through = unmatched_through();
+    if (through == position()) return;
+    cursor_.advance(through);
+    sink_.moved(through);
+}
+
+/// A filtered tail does not repeat a removal. Compaction may have hidden the first one from a table
+/// reader, which therefore stays with the store until its table is complete.
+step stream_subscription::next_step() const noexcept {
+    tail_view seen = tail_->view();
+    if (tail_->format().view) seen.first = std::max(seen.first, cursor_.complete_at() + 1);
+    return cursor_.next(seen);
+}
+
+/// A conflated reader sees the tail only up to the end of its round.
+step stream_subscription::next_conflated_step() {
+    conflation_timer& timer = *tail_->timer;
+    tail_view seen = tail_->view();
+    if (seen.last > std::max(timer.newest(), position())) timer.set_newest(seen.last);
+    const bool is_response_complete = options_.is_read || (options_.is_page && has_delivered_);
+    if (was_caught_up_ && position() >= round_->end() && !is_response_complete)
+        round_->start_next(timer, position(), has_delivered_);
+    round_->skip_tick(timer);
+    seen.is_ended &= position() >= seen.last;
+    seen.last = round_->end();
+    seen.first = seen.last + 1;
+    return cursor_.next(seen);
 }
 
 boost::asio::awaitable<std::optional<ending>> stream_subscription::deliver() {
@@ -43,8 +92,12 @@ boost::asio::awaitable<std::optional<ending>> stream_subscription::deliver() {
 /// Invariant: the sink has received exactly the matching events up to cursor_.
 step stream_subscription::send_cached() {
     for (;;) {
-        if (const auto blocked = blocked_by_sink()) return *blocked;
-        const step next = cursor_.next(tail_->view());
+        if (const auto blocked = blocked_by_sink()) {
+            if (round_) round_->skip_tick(*tail_->timer);
+            if (stopped_ == ending::finished) skip_unmatched(); // A long-poll has timed out.
+            return *blocked;
+        }
+        const step next = round_ ? next_conflated_step() : next_step();
         if (next == step::send_frames) {
             send_from_tail();
         } else if ((next == step::wait_for_more || next == step::end) && !was_caught_up_) {
@@ -61,7 +114,7 @@ step stream_subscription::send_cached() {
 /// The tail grows piece by piece where a commit is large. The head that the store told is never in
 /// the middle of one.
 bool stream_subscription::is_whole_page() const noexcept {
-    return has_delivered_ && cursor_.position() >= tail_->bounds.head;
+    return has_delivered_ && position() >= (round_ ? round_->end() : tail_->bounds.head);
 }
 
 /// Why send_cached() said `finish`.
@@ -79,7 +132,12 @@ ending stream_subscription::tell_end() {
 }
 
 void stream_subscription::send_from_tail() {
-    const auto [block, from] = tail_->find(cursor_.position() + 1);
+    const auto [block, from] =
+        tail_->format().view ? tail_->find_after(position()) : tail_->find(position() + 1);
+    if (block == nullptr || (*block)->sequence(from) > cursor_.through()) {
+        cursor_.advance(std::min(tail_->view().last, cursor_.through()));
+        return sink_.moved(position());
+    }
     const auto noticed = (*block)->noticed_at();
     give(*block, from);
     if (noticed != std::chrono::steady_clock::time_point{})
@@ -131,10 +189,11 @@ boost::asio::awaitable<std::optional<ending>> stream_subscription::take_page() {
     tail_lease successor;
     if (tail_->is_abandoned()) successor = hub_.attach(tail_->stream(), tail_->format());
     stream_tail& tail = successor ? *successor : *tail_;
+    const offset_t round_end = round_ ? round_->end() : 0;
     page_ptr page;
     std::optional<store::errc> fault;
     try {
-        page = co_await hub_.catch_up(tail, cursor_, options_.key);
+        page = co_await hub_.catch_up(tail, cursor_, options_.key, round_end);
         if (lost_in(*page) == store::verdict::foreign) {
             // A shared page may have been read before this reader's epoch began.
             const store::stream_bounds now = co_await hub_.look(tail.stream());

@@ -25,13 +25,13 @@ public:
     stream_subscription(hub& owner, opening found, stream_sink& to, subscription_options options);
     ~stream_subscription() override;
 
-    bool report_position() override { return sink_.report_position(); }
+    bool report_position() override;
 
     [[nodiscard]] bool is_pattern() const noexcept override { return false; }
 
     [[nodiscard]] const std::string& name() const noexcept override { return tail_->stream(); }
 
-    [[nodiscard]] const std::string& key() const noexcept override { return options_.key; }
+    [[nodiscard]] view_options view() const override;
 
     [[nodiscard]] reader_place place() const override { return {name(), position()}; }
 
@@ -51,6 +51,10 @@ private:
     boost::asio::awaitable<std::optional<ending>> take_page();
     boost::asio::awaitable<std::optional<ending>> wait_out(store::errc fault);
     void move_to(tail_lease successor);
+    [[nodiscard]] step next_step() const noexcept;
+    [[nodiscard]] step next_conflated_step();
+    [[nodiscard]] offset_t unmatched_through() const noexcept;
+    void skip_unmatched();
     void send_from_tail();
     void give_page(const frame_page& page);
     void give(const block_ptr& block, std::size_t from);
@@ -62,6 +66,7 @@ private:
     subscription_options options_;
     cursor cursor_;
     offset_t began_at_;
+    std::unique_ptr<conflation_round> round_; // Only for a conflated view.
 
     outage outage_;
 };

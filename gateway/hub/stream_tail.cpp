@@ -8,6 +8,10 @@
 
 namespace streamld {
 
+stream_tail::stream_tail(std::string stream, tail_format format)
+    : stream_(std::move(stream)), format_(std::move(format)),
+      filter_(format_.view ? std::make_unique<event_filter>() : nullptr) {}
+
 stream_tail::~stream_tail() {
     BOOST_ASSERT(waiters_.empty());
 }
@@ -15,7 +19,7 @@ stream_tail::~stream_tail() {
 tail_change stream_tail::place(offset_t head) {
     if (!is_placed_) {
         is_placed_ = true;
-        last_ = head;
+        last_ = dropped_through_ = head;
         return tail_change::extended;
     }
     return head > last_ ? tail_change::hole : tail_change::known;
@@ -24,14 +28,33 @@ tail_change stream_tail::place(offset_t head) {
 tail_change stream_tail::extend(block_ptr block) {
     if (!is_placed_) {
         is_placed_ = true;
-        last_ = block->first() - 1;
+        last_ = dropped_through_ = block->first() - 1;
     }
     if (block->last() <= last_) return tail_change::known;
     if (block->first() != last_ + 1) return tail_change::hole;
     last_ = block->last();
+    if (filter_) block = apply_view(*block);
+    if (!block) return tail_change::extended;
+    last_frame_ = block->last();
     memory_ += block->memory();
     blocks_.push_back(std::move(block));
     return tail_change::extended;
+}
+
+block_ptr stream_tail::apply_view(const frame_block& stored) {
+    if (timer) {
+        dropped_through_ = last_;
+        timer->set_newest(last_);
+        return nullptr;
+    }
+    std::optional<block_builder> builder;
+    for (std::size_t i = 0; i < stored.size(); ++i) {
+        const auto event = filter_->apply(*format_.view, stream_, stored.event(i));
+        if (!event) continue;
+        if (!builder) builder.emplace(stream_, stored.epoch(), format_);
+        builder->add(*event);
+    }
+    return builder ? builder->finish(stored.noticed_at()) : nullptr;
 }
 
 bool stream_tail::prepend(block_ptr block) {
@@ -43,6 +66,7 @@ bool stream_tail::prepend(block_ptr block) {
 
 std::size_t stream_tail::drop_oldest() {
     const std::size_t freed = blocks_.front()->memory();
+    dropped_through_ = blocks_.front()->last();
     blocks_.pop_front();
     memory_ -= freed;
     return freed;
@@ -51,7 +75,8 @@ std::size_t stream_tail::drop_oldest() {
 void stream_tail::restart(offset_t head) {
     blocks_.clear();
     memory_ = 0;
-    last_ = head;
+    if (filter_) filter_->reset();
+    last_ = dropped_through_ = head;
     is_placed_ = true;
 }
 
@@ -68,6 +93,7 @@ tail_view stream_tail::view() const noexcept {
     seen.is_placed = is_placed_;
     seen.last = last_;
     seen.first = blocks_.empty() ? last_ + 1 : blocks_.front()->first();
+    if (filter_) seen.first = dropped_through_ + 1;
     // A gap is told in a drain, too: elsewhere the reader would go on as if there were none.
     seen.is_closing = is_closing_ && !is_abandoned_;
     seen.is_ended = bounds.is_closed && last_ >= bounds.head;
@@ -86,6 +112,15 @@ std::pair<const block_ptr*, std::size_t> stream_tail::find(offset_t sequence) co
     );
     const block_ptr& block = *std::prev(behind);
     return {&block, static_cast<std::size_t>(sequence - block->first())};
+}
+
+std::pair<const block_ptr*, std::size_t> stream_tail::find_after(offset_t position) const noexcept {
+    if (blocks_.empty() || blocks_.back()->last() <= position) return {};
+    const block_ptr& block = *std::ranges::upper_bound(blocks_, position, {}, &frame_block::last);
+    std::size_t index = 0;
+    while (block->sequence(index) <= position)
+        ++index;
+    return {&block, index};
 }
 
 void stream_tail::add_waiter(wakeup& waiting) {

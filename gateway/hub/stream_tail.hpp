@@ -2,15 +2,20 @@
 // The newest frames of one stream in one format on one shard. Takes only what is contiguous;
 // anything else is a hint that the store must be read. Bounded by the hub's total of bytes. Single
 // thread.
+//
+// The tail of a filtered view keeps only the matching frames, and that of a conflated view none.
 
 #include "base/wakeup.hpp"
 #include "encoding/frame.hpp"
+#include "hub/conflation.hpp"
 #include "hub/cursor.hpp"
+#include "hub/tail_format.hpp"
 #include "store/cursor_verdict.hpp"
 
 #include <cstddef>
 #include <deque>
 #include <list>
+#include <memory>
 #include <string>
 #include <utility>
 #include <vector>
@@ -25,8 +30,7 @@ enum class tail_change {
 
 class stream_tail {
 public:
-    stream_tail(std::string stream, wire_format format)
-        : stream_(std::move(stream)), format_(format) {}
+    stream_tail(std::string stream, tail_format format);
 
     ~stream_tail(); // Nobody follows it any more.
     stream_tail(const stream_tail&) = delete;
@@ -34,13 +38,14 @@ public:
 
     [[nodiscard]] const std::string& stream() const noexcept { return stream_; }
 
-    [[nodiscard]] wire_format format() const noexcept { return format_; }
+    [[nodiscard]] const tail_format& format() const noexcept { return format_; }
 
     /// Says where the end is, as the store knows it. A placed tail only hears of a head it has not
     /// reached (`hole`).
     tail_change place(offset_t head);
 
-    /// Adds at the end. An unplaced tail begins with this block.
+    /// The block must have the format format().input(). Adds at the end. An unplaced tail begins
+    /// with this block.
     tail_change extend(block_ptr block);
 
     /// Adds in front, where the block ends right before first().
@@ -51,12 +56,19 @@ public:
 
     [[nodiscard]] tail_view view() const noexcept;
 
+    /// The newest event that has had a frame here.
+    [[nodiscard]] offset_t last_frame() const noexcept { return last_frame_; }
+
     [[nodiscard]] bool has_blocks() const noexcept { return !blocks_.empty(); }
 
     [[nodiscard]] std::size_t memory() const noexcept { return memory_; }
 
     /// The block that holds `sequence` (which must lie in first..last), and where in it.
     [[nodiscard]] std::pair<const block_ptr*, std::size_t> find(offset_t sequence) const noexcept;
+
+    /// For a view: the first frame after `position`, or a null block.
+    [[nodiscard]] std::pair<const block_ptr*, std::size_t> find_after(offset_t position
+    ) const noexcept;
     void add_waiter(wakeup& waiting);
     void remove_waiter(wakeup& waiting) noexcept;
 
@@ -83,16 +95,22 @@ public:
     std::size_t hints = 0; // How many there were.
     bool is_following = false;
     std::size_t leases = 0;
+    std::shared_ptr<conflation_timer> timer; // Only for a conflated view.
     // Its place among the tails that hold frames; valid while it has blocks.
     std::list<stream_tail*>::iterator by_age;
 
 private:
+    [[nodiscard]] block_ptr apply_view(const frame_block& stored);
+
     std::string stream_;
-    wire_format format_;
+    tail_format format_;
+    std::unique_ptr<event_filter> filter_; // Only for a view.
+    offset_t dropped_through_ = 0;         // A view has all its frames after this event.
     std::deque<block_ptr> blocks_;
     std::vector<wakeup*> waiters_;
     std::size_t memory_ = 0;
     offset_t last_ = 0;
+    offset_t last_frame_ = 0;
     bool is_placed_ = false;
     bool is_closing_ = false;
     bool is_abandoned_ = false;

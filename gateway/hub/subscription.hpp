@@ -42,8 +42,7 @@ public:
     [[nodiscard]] virtual bool is_pattern() const noexcept = 0;
     /// The stream's name, or the pattern.
     [[nodiscard]] virtual const std::string& name() const noexcept = 0;
-    /// The key filter, or an empty string.
-    [[nodiscard]] virtual const std::string& key() const noexcept = 0;
+    [[nodiscard]] virtual view_options view() const = 0;
     /// These two count events for a stream, and journal entries for a pattern.
     [[nodiscard]] virtual reader_place place() const = 0;
     [[nodiscard]] virtual std::int64_t lag() const = 0;

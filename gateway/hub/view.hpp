@@ -34,6 +34,12 @@ struct view_options {
 
     [[nodiscard]] bool is_conflated() const noexcept { return conflate.count() > 0; }
 
+    /// True for all events or those of one key, which the store and a plain tail can serve
+    /// directly.
+    [[nodiscard]] bool is_simple() const noexcept {
+        return keys.size() <= 1 && key_prefix.empty() && conditions.empty() && !is_conflated();
+    }
+
     /// The key that the store's index can search for, or an empty string.
     [[nodiscard]] std::string only_key() const {
         return keys.size() == 1 ? keys.front() : std::string();

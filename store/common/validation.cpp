@@ -91,8 +91,6 @@ void require_valid(const append_request& request) {
     require_stream_name(request.stream);
     if (request.events.empty() && !request.closes)
         throw error(errc::invalid_payload, "there is no event to publish");
-    if (request.ttl.count() != 0)
-        throw error(errc::invalid_payload, "this engine cannot expire keys");
     const std::string& type = request.content_type;
     if (type.empty() || type.size() > content_type_bytes_max || !is_plain_utf8(type))
         throw error(errc::invalid_payload, "the content type is not a valid media type");

@@ -50,7 +50,7 @@ describe("parameters", () => {
   });
 
   test("a parameter given twice is refused everywhere", async () => {
-    for (const pair of ["after=1&after=2", "after=1&after=1", "limit=1&limit=2", "key=a&key=b", "from=snapshot&from=snapshot"]) {
+    for (const pair of ["after=1&after=2", "after=1&after=1", "limit=1&limit=2", "conflate=1s&conflate=2s", "from=snapshot&from=snapshot"]) {
       assertProblem(await get(at("numbers", `/events?${pair}`)), 400, "invalid-parameter", pair);
     }
     assertProblem(await get(at("numbers", "/events?after=1&after=2"), sse), 400, "invalid-parameter");

@@ -130,7 +130,7 @@ describe("patterns", () => {
   });
 
   test("what is for single streams, and what is no position, is refused", async () => {
-    for (const more of ["stream=a", "prefix=a", "last=1", "from=latest", "since=-1h", "consumer=c"])
+    for (const more of ["stream=a", "prefix=a", "from=snapshot", "latestThrough=1"])
       assertProblem(await get(`match=a*&${more}`), 400, "invalid-parameter", more);
     for (const after of ["5", "", "0123456789abcdef", "0123456789abcdef--1", "0123456789abcdef-0.1", "0123456789abcdef-1x"])
       assertProblem(await get(`prefix=a&after=${after}`), 400, "invalid-cursor", after);

@@ -22,7 +22,8 @@ boost::asio::awaitable<opened_read> open_live(exchange& request, const read_star
     subscribe_request wanted{
         request.names[0], {store::start_kind::after, start.after}, start.state.bounds.epoch};
     const auto format = read_content(start.state.type).format();
-    opened_read opened = co_await open_read(request.shard, std::move(wanted), format);
+    opened_read opened =
+        co_await open_read(request.shard, request.rights, std::move(wanted), format);
     if (const auto& gap = opened.stream.gap) throw lost_place(gap->reason, gap->bounds);
     co_return opened;
 }

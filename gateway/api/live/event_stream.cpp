@@ -53,7 +53,8 @@ answer_t answer_event_stream(exchange& request, std::vector<std::string> streams
 
     std::vector<opened_read> reads;
     for (subscribe_request& wanted : start.requests) {
-        opened_read read = co_await open_read(request.shard, std::move(wanted), options.format);
+        opened_read read =
+            co_await open_read(request.shard, request.rights, std::move(wanted), options.format);
         if (read.has_gap()) {
             if (!options.has_gap_event || request.is_head)
                 co_return gap_response(read.gap_json(false), false);

@@ -48,8 +48,8 @@ sse_options read_sse_options(const parameters& query, bool is_single_stream) {
     options.has_epoch_id = is_given(query, "id", "epoch") || (from != nullptr && *from == "latest");
     options.has_heartbeat_event = is_given(query, "heartbeat", "event");
     options.has_disconnect_event = is_given(query, "disconnect", "event");
-    options.is_filtered = query.find("key") != nullptr;
     options.format = {framing::sse_bare, read_event_format(query.find("format"))};
+    options.format.names_events = is_given(query, "event", "key");
     if (is_single_stream)
         options.format.how = options.has_epoch_id ? framing::sse_with_epoch : framing::sse;
     options.position = read_position_form(query.find("position"), options.format.content);
@@ -161,6 +161,8 @@ read_event_stream_start(const exchange& request, const std::vector<std::string>&
             read_subscribe_request(stream, request.query, store::start_kind::live)
         );
     }
+    const view_options& view = start.requests.front().view;
+    start.options.is_filtered = view.is_filtered() || view.is_conflated();
     const std::string id = last_event_id(request);
     start.is_reconnect = !id.empty();
     if (start.is_reconnect) apply_last_event_id(start, id);

@@ -6,6 +6,7 @@
 #include "api/exchange/handlers.hpp"
 #include "api/http/problem.hpp"
 #include "api/live/live_responses.hpp"
+#include "api/read/filtered_reads.hpp"
 #include "api/read/gap_answer.hpp"
 #include "api/read/located_start.hpp"
 #include "api/read/page.hpp"
@@ -23,9 +24,11 @@ namespace {
 constexpr int table_retries_max = 2;
 
 constexpr std::string_view only_event_streams[] = {
-    "id", "gap", "position", "heartbeat", "disconnect", "lastEventId", "Last-Event-ID"};
-constexpr std::string_view only_pages[] = {"wait"};
-constexpr std::string_view never_endless[] = {"wait", "limit"};
+    "id", "event", "gap", "position", "heartbeat", "disconnect", "lastEventId", "Last-Event-ID"};
+constexpr std::string_view only_pages[] = {"wait", "before"};
+constexpr std::string_view never_endless[] = {"wait", "limit", "before"};
+constexpr std::string_view never_with_before[] = {
+    "after", "last", "since", "from", "consumer", "wait", "removals", "conflate"};
 constexpr std::string_view never_in_pattern_ranges[] = {"limit", "format"};
 
 void refuse_names(
@@ -47,6 +50,8 @@ void check_names(const parameters& query, representation wanted) {
         );
         return;
     }
+    if (query.find("before") != nullptr)
+        refuse_names(query, never_with_before, "cannot be combined with `before`");
     refuse_names(query, only_event_streams, "applies only to SSE (Accept: text/event-stream)");
     if (wanted == representation::ndjson)
         refuse_names(query, only_pages, "applies only to pages (Accept: application/json)");
@@ -101,8 +106,8 @@ struct read_range {
     std::optional<store::offset_t> latest_through;
     bool is_before_snapshot = false;
 
-    [[nodiscard]] cursor start() const noexcept {
-        return {after.value_or(0), through, latest_through};
+    [[nodiscard]] cursor start(const view_options& view) const noexcept {
+        return {after.value_or(0), through, latest_through, view.is_conflated()};
     }
 };
 
@@ -110,7 +115,23 @@ struct read_range {
 /// last event is the newest, whatever is published before it is read.
 boost::asio::awaitable<read_range> find_range(exchange& request, const subscribe_request& asked) {
     read_range range;
-    if (asked.start.kind == store::start_kind::oldest && !asked.is_from_latest()) co_return range;
+    if (const std::string* const text = request.query.find("before")) {
+        const auto before = parse_offset(*text);
+        if (!before) throw problem(kind::invalid_cursor, "`before` must be a sequence number");
+        range.through = std::max<store::offset_t>(*before - 1, 0);
+        const store::read_request last{
+            .stream = asked.stream,
+            .through = range.through,
+            .events_max = page_limit(request.query)};
+        const auto found = co_await locate_last_matches(
+            request.shared.engine, last, asked.view, request.deadline()
+        );
+        range.after = found.after;
+        co_return range;
+    }
+    if (asked.start.kind == store::start_kind::oldest && !asked.is_from_latest() &&
+        !asked.view.is_conflated())
+        co_return range;
     if (asked.start.kind == store::start_kind::after) {
         range.after = asked.start.value;
         range.latest_through = asked.latest_through;
@@ -130,8 +151,12 @@ fetch_page(exchange& request, const subscribe_request& asked, cursor reader, std
     wanted.through = reader.is_among_latest() ? reader.latest_through() : reader.through();
     wanted.events_max = limit;
     wanted.bytes_max = page_bytes_max;
-    wanted.key = asked.key;
+    wanted.key = asked.view.only_key();
     wanted.includes_kept = reader.reads_table();
+    if (!asked.view.is_simple())
+        return read_view_page(
+            request.shard.hub, std::move(wanted), asked.view, reader.is_among_latest()
+        );
     if (reader.is_among_latest()) return request.shard.hub.read_latest(std::move(wanted));
     return request.shared.engine.read(std::move(wanted), request.deadline());
 }
@@ -154,18 +179,18 @@ answer_t read_page(exchange& request, wire_format format) {
     // If a trim overtakes the first page of a table, a retry keeps a small table on one page.
     for (int retries = 0; retries <= table_retries_max; ++retries) {
         range = co_await find_range(request, asked);
-        page = co_await fetch_page(request, asked, range.start(), facts.limit);
+        page = co_await fetch_page(request, asked, range.start(asked.view), facts.limit);
         if (!asked.is_from_latest() || page.bounds.horizon <= range.through) break;
     }
     require(page.bounds);
     facts.after = range.after.value_or(page.bounds.horizon);
-    cursor reader = range.start();
+    cursor reader = range.start(asked.view);
     const bool is_trimmed = is_gap_reported(reader, page.bounds, format);
     if (const auto gap = find_gap(request, asked, page.bounds, is_trimmed))
         co_return gap_response(gap_json(*gap, {}, format.is_jsonld()), format.is_jsonld());
     reader.extend_to_horizon(page.bounds);
     facts.bounds = page.bounds;
-    facts.set_head(reader.through());
+    if (request.query.find("before") == nullptr) facts.set_head(reader.through());
     facts.latest_through = range.latest_through;
     const bool has_snapshot = range.is_before_snapshot && facts.after >= page.bounds.horizon;
     facts.is_snapshot_trimmed = asked.start.kind == store::start_kind::snapshot && !has_snapshot &&

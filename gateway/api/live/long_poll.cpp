@@ -36,8 +36,9 @@ boost::asio::awaitable<void> refresh_bounds(hub& shard_hub, page_facts& facts) {
 
 answer_t poll_stream(exchange& request, opened_read opened, page_options options) {
     const store::stream_bounds at_start = opened.stream.bounds;
-    const bool reads_last = opened.request.start.kind == store::start_kind::last ||
-                            (opened.request.is_from_latest() && !opened.request.key.empty());
+    const bool reads_last =
+        opened.request.start.kind == store::start_kind::last ||
+        (opened.request.is_from_latest() && !opened.request.view.only_key().empty());
     page_facts facts{
         .stream = opened.request.stream,
         .after = opened.stream.after,
@@ -94,7 +95,8 @@ answer_t answer_long_poll(exchange& request, wire_format format) {
     auto wanted =
         requested_read(request, waits ? store::start_kind::live : store::start_kind::oldest);
     const std::size_t limit = page_limit(request.query);
-    opened_read opened = co_await open_read(request.shard, std::move(wanted), format);
+    opened_read opened =
+        co_await open_read(request.shard, request.rights, std::move(wanted), format);
     if (opened.has_gap())
         co_return gap_response(opened.gap_json(format.is_jsonld()), format.is_jsonld());
     opened.extent = waits ? read_extent::first_events : read_extent::to_head;

@@ -43,11 +43,14 @@ open_range(exchange& request, subscribe_request wanted, wire_format format) {
             kind::unknown_stream,
             "the stream does not exist; it was never created, or it was deleted"
         );
-    const cursor first{start.after, start.bounds.head, start.latest_through};
+    const cursor first{
+        start.after, start.bounds.head, start.latest_through, wanted.view.is_conflated()};
     opening found;
     found.gap = find_gap(request, wanted, start.bounds, first.has_compaction_gap(start.bounds));
     if (!found.gap && !request.is_head)
-        found = request.shard.hub.open_at(wanted.stream, start.after, start.bounds, format);
+        found = request.shard.hub.open_at(
+            wanted.stream, start.after, start.bounds, {format, wanted.view}
+        );
     found.latest_through = start.latest_through;
     opened_read opened{std::move(wanted), std::move(found)};
     co_return opened;
@@ -59,7 +62,7 @@ answer_t answer_ndjson(exchange& request) {
     const subscribe_request wanted = requested_read(request, store::start_kind::oldest);
     const std::uint64_t limit = line_limit(request.query);
     const wire_format format = line_format(request.query);
-    auto opens = wanted.pattern ? open_read(request.shard, wanted, format)
+    auto opens = wanted.pattern ? open_read(request.shard, request.rights, wanted, format)
                                 : open_range(request, wanted, format);
     opened_read opened = co_await std::move(opens);
     if (opened.has_gap()) co_return gap_response(opened.gap_json(false), false);

@@ -1,7 +1,9 @@
 #include "api/read/live_read.hpp"
 
+#include "api/read/filtered_reads.hpp"
 #include "auth/policy.hpp"
 #include "hub/pattern/pattern_subscription.hpp"
+#include "hub/pattern/saved_positions.hpp"
 #include "hub/stream_subscription.hpp"
 
 namespace streamld::api {
@@ -9,20 +11,62 @@ namespace streamld::api {
 namespace {
 
 boost::asio::awaitable<opening>
-open_stream(hub& shard_hub, const subscribe_request& request, wire_format format) {
+open_at_last_matches(shard_services& shard, const subscribe_request& request, tail_format format) {
+    const store::read_request last{
+        .stream = request.stream, .events_max = static_cast<std::size_t>(request.start.value)};
+    const auto found = co_await locate_last_matches(
+        shard.shared.engine, last, request.view, read_deadline(shard.hub.limits())
+    );
+    const store::start_point start{store::start_kind::after, found.after};
+    const std::string key = request.view.only_key();
+    co_return co_await shard.hub.open(request.stream, start, request.epoch, key, format);
+}
+
+boost::asio::awaitable<opening>
+open_stream(shard_services& shard, const subscribe_request& request, wire_format wire) {
+    const tail_format format(wire, request.view);
+    const std::string key = request.view.only_key();
+    if (request.start.kind == store::start_kind::last && format.view)
+        return open_at_last_matches(shard, request, format);
     if (!request.latest_through)
-        return shard_hub.open(request.stream, request.start, request.epoch, request.key, format);
+        return shard.hub.open(request.stream, request.start, request.epoch, key, format);
     if (request.is_from_latest())
-        return shard_hub.open_table(request.stream, request.epoch, request.key, format);
-    return shard_hub.resume_table(
+        return shard.hub.open_table(request.stream, request.epoch, key, format);
+    return shard.hub.resume_table(
         request.stream, request.start.value, *request.latest_through, request.epoch, format
     );
+}
+
+boost::asio::awaitable<pattern_opening> open_pattern(
+    shard_services& shard,
+    const access& rights,
+    const subscribe_request& request,
+    wire_format format
+) {
+    pattern_start start{request.pattern->after, request.start, request.is_from_latest()};
+    start.may_read = [&rights](std::string_view stream) {
+        return rights.may(auth::right::subscribe, stream);
+    };
+    const std::string& consumer = request.start.consumer;
+    if (!consumer.empty()) {
+        // With less than the whole pattern, the consumer would skip the events of other streams.
+        rights.require(auth::right::subscribe, request.name());
+        rights.require_consumer(request.name(), consumer);
+    }
+    if (!consumer.empty() && !start.after) {
+        const std::string saved = co_await load_position(
+            shard.shared.engine, request.name(), consumer, read_deadline(shard.hub.limits())
+        );
+        start.after = parse_position(saved).value_or(journal_position());
+    }
+    const feed_key feed{request.pattern->names, format, request.view};
+    co_return co_await shard.feeds.open(feed, std::move(start));
 }
 
 std::unique_ptr<subscription>
 make_subscription(hub& shard_hub, const live_client& client, opened_read& opened, sink& output) {
     if (opened.request.pattern) {
-        pattern_options options{opened.extent, client.by, opened.request.key};
+        pattern_options options{opened.extent, client.by};
         if (client.token) // Only an open gateway starts a read without one.
             options.may_read = [&client](std::string_view stream) {
                 return auth::decide(client.token.get(), auth::right::subscribe, stream) ==
@@ -38,7 +82,7 @@ make_subscription(hub& shard_hub, const live_client& client, opened_read& opened
         .is_read = is_range,
         .is_page = opened.extent == read_extent::first_events,
         .by = client.by,
-        .key = opened.request.key,
+        .key = opened.request.view.only_key(),
         .epoch = opened.request.epoch,
     };
     return std::make_unique<stream_subscription>(
@@ -53,15 +97,14 @@ std::string opened_read::gap_json(bool is_jsonld, std::string_view ref_json) con
                       : pattern_gap_json(request.name(), pattern.verdict, ref_json, is_jsonld);
 }
 
-boost::asio::awaitable<opened_read>
-open_read(shard_services& shard, subscribe_request request, wire_format format) {
+boost::asio::awaitable<opened_read> open_read(
+    shard_services& shard, const access& rights, subscribe_request request, wire_format format
+) {
     opened_read opened{std::move(request)};
-    if (const auto& pattern = opened.request.pattern) {
-        auto opens = shard.feeds.open({pattern->names, format}, pattern->after);
-        opened.pattern = co_await std::move(opens);
-    } else {
-        opened.stream = co_await open_stream(shard.hub, opened.request, format);
-    }
+    if (opened.request.pattern)
+        opened.pattern = co_await open_pattern(shard, rights, opened.request, format);
+    else
+        opened.stream = co_await open_stream(shard, opened.request, format);
     co_return opened;
 }
 

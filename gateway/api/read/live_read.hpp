@@ -1,8 +1,8 @@
 #pragma once
-// Starts a read of a stream or pattern. open_read() finds the
-// start, and a live_read connects it to a sink. A bounded_read or a subscription_set then runs it.
-// Single thread.
+// Starts a read of a stream or pattern. open_read() finds the start, and a live_read connects it to
+// a sink. A bounded_read or a subscription_set then runs it. Single thread.
 
+#include "api/exchange/access.hpp"
 #include "api/read/subscribe_request.hpp"
 #include "api/services/services.hpp"
 #include "hub/subscription.hpp"
@@ -23,8 +23,9 @@ struct opened_read {
 };
 
 /// The read will miss no event that is published after this call. Throws store::error.
-boost::asio::awaitable<opened_read>
-open_read(shard_services& shard, subscribe_request request, wire_format format);
+boost::asio::awaitable<opened_read> open_read(
+    shard_services& shard, const access& rights, subscribe_request request, wire_format format
+);
 
 /// A subscription that is listed in GET /subscriptions.
 class live_read {

@@ -34,6 +34,20 @@ void add_page_headers(net::response& answer, wire_format format) {
     answer.set("Cache-Control", "no-cache");
 }
 
+std::string repeated_parameters(const parameters& query, std::initializer_list<const char*> names) {
+    std::string text;
+    for (const std::string name : names)
+        for (const std::string& value : query.all(name))
+            text += '&' + name + '=' + percent_encode(value);
+    return text;
+}
+
+std::string view_parameters(const parameters& query) {
+    return repeated_parameters(
+        query, {"key", "key-prefix", "where", "removals", "conflate", "format"}
+    );
+}
+
 /// The same read, one page on. It names the epoch, so that nobody pages on in another log.
 std::string next_link(const exchange& request, const page_facts& facts, store::offset_t next) {
     std::string link =
@@ -42,9 +56,7 @@ std::string next_link(const exchange& request, const page_facts& facts, store::o
     const bool has_limit =
         request.query.find("limit") != nullptr || request.query.find("last") != nullptr;
     if (has_limit) link += "&limit=" + std::to_string(facts.limit);
-    for (const std::string_view name : {"key", "format"})
-        if (const auto* value = request.query.find(name))
-            link += '&' + std::string(name) + '=' + percent_encode(*value);
+    link += view_parameters(request.query);
     link += lasting_wait(request.query, facts.format);
     if (!facts.bounds.epoch.empty()) link += "&epoch=" + facts.bounds.epoch;
     return link + ">; rel=\"next\"";
@@ -116,8 +128,9 @@ net::response page_response(exchange& request, const page_facts& facts, std::str
 std::string
 next_pattern_link(const parameters& query, const journal_position& next, wire_format format) {
     std::string link = "</events?after=" + position_text(next);
-    for (const std::string name : {"match", "prefix", "limit", "key", "format"})
-        if (const auto* value = query.find(name)) link += '&' + name + '=' + percent_encode(*value);
+    link += repeated_parameters(query, {"match", "prefix", "limit"}) + view_parameters(query);
+    if (query.find("from") != nullptr && query.find("removals") == nullptr)
+        link += "&removals=true";
     return link + lasting_wait(query, format) + ">; rel=\"next\"";
 }
 

@@ -4,6 +4,7 @@
 #include "base/ascii.hpp"
 #include "base/json_string.hpp"
 #include "base/units.hpp"
+#include "hub/pattern/pattern_start.hpp"
 #include "store/common/json_text.hpp"
 
 #include <algorithm>
@@ -31,6 +32,11 @@ void parse_last(const std::string& text, subscribe_request& into) {
     const auto count = parse_offset(text);
     if (!count)
         throw problem(kind::invalid_parameter, "`last` must be a number of events, such as 10");
+    if (into.pattern && *count > pattern_last_max)
+        throw problem(
+            kind::invalid_parameter,
+            "with a pattern, `last` can be at most 10000; use `since` or after=0"
+        );
     into.start = {store::start_kind::last, *count};
 }
 
@@ -41,6 +47,8 @@ void parse_since(const std::string& text, subscribe_request& into) {
 void parse_from(const std::string& text, subscribe_request& into) {
     if (text != "snapshot" && text != "latest")
         throw problem(kind::invalid_parameter, "`from` must be `snapshot` or `latest`");
+    if (into.pattern && text == "snapshot")
+        throw problem(kind::invalid_parameter, "from=snapshot applies only to a single stream");
     into.start.kind = text == "latest" ? store::start_kind::oldest : store::start_kind::snapshot;
     if (text == "latest") into.latest_through = store::offset_max;
 }
@@ -66,7 +74,6 @@ void parse_key_filter(const std::string& text, subscribe_request& into) {
             kind::invalid_name, "`key` must be 1 to 512 bytes of UTF-8 without control characters"
         );
     insert_sorted_once(into.view.keys, text);
-    into.key = into.view.only_key();
 }
 
 void parse_key_prefix(const std::string& text, subscribe_request& into) {
@@ -150,10 +157,14 @@ constexpr read_option option_table[] = {
      .is_start = true,
      .is_number = true,
      .supports_patterns = true},
-    {.name = "last", .parse = parse_last, .is_start = true, .is_number = true},
-    {.name = "since", .parse = parse_since, .is_start = true},
-    {.name = "from", .parse = parse_from, .is_start = true},
-    {.name = "consumer", .parse = parse_consumer, .is_start = true},
+    {.name = "last",
+     .parse = parse_last,
+     .is_start = true,
+     .is_number = true,
+     .supports_patterns = true},
+    {.name = "since", .parse = parse_since, .is_start = true, .supports_patterns = true},
+    {.name = "from", .parse = parse_from, .is_start = true, .supports_patterns = true},
+    {.name = "consumer", .parse = parse_consumer, .is_start = true, .supports_patterns = true},
     {.name = "key", .parse = parse_key_filter, .supports_patterns = true, .count_max = 100},
     {.name = "latestThrough", .parse = parse_latest_through, .is_number = true},
     {.name = "epoch", .parse = parse_epoch},
@@ -183,6 +194,7 @@ subscribe_request parse_read_options(const parameters& query, subscribe_request 
                 "specify only one of `after`, `last`, `since`, `from` and `consumer`"
             );
     }
+    if (request.pattern && starts > 0) request.pattern->after.reset();
     for (const read_option& option : option_table) {
         const auto texts = query.all(option.name);
         if (texts.size() > option.count_max)
@@ -196,6 +208,8 @@ subscribe_request parse_read_options(const parameters& query, subscribe_request 
     }
     return request;
 }
+
+} // namespace
 
 name_pattern read_name_pattern(const parameters& query) {
     const std::string* const match = query.find("match");
@@ -213,8 +227,6 @@ name_pattern read_name_pattern(const parameters& query) {
         "match=orders.*"
     );
 }
-
-} // namespace
 
 bool names_pattern(const parameters& query) noexcept {
     return query.find("match") != nullptr || query.find("prefix") != nullptr;

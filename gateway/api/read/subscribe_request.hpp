@@ -17,7 +17,7 @@ namespace streamld::api {
 
 struct pattern_request {
     name_pattern names;
-    std::optional<journal_position> after; // If empty, the read starts at the head.
+    std::optional<journal_position> after; // Overrides the other start options.
 };
 
 struct subscribe_request {
@@ -26,8 +26,7 @@ struct subscribe_request {
     std::string epoch; // Empty if the client has named none.
     // Set for a table reader; see cursor. offset_max stands for from=latest.
     std::optional<store::offset_t> latest_through;
-    std::optional<pattern_request> pattern; // Replaces all of the above.
-    std::string key;                        // Equals view.only_key().
+    std::optional<pattern_request> pattern; // Replaces `stream`.
     view_options view;
 
     [[nodiscard]] bool is_from_latest() const noexcept {
@@ -64,7 +63,10 @@ read_subscribe_request(std::string stream, const parameters& query, store::start
 
 [[nodiscard]] bool names_pattern(const parameters& query) noexcept;
 
-/// The same for a query with `match` or `prefix`.
+/// Parses `match` or `prefix`.
+[[nodiscard]] name_pattern read_name_pattern(const parameters& query);
+
+/// The same as read_subscribe_request(), for a query with `match` or `prefix`.
 [[nodiscard]] subscribe_request read_pattern_subscription(
     const parameters& query, store::start_kind when_absent = store::start_kind::live
 );

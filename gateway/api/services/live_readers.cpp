@@ -2,6 +2,7 @@
 
 #include "auth/policy.hpp"
 #include "base/json_string.hpp"
+#include "base/units.hpp"
 
 #include <boost/asio/post.hpp>
 #include <boost/asio/this_coro.hpp>
@@ -16,6 +17,25 @@ namespace {
 
 // Between two chances for others: about a tenth of a millisecond.
 constexpr int looks_a_step = 100;
+
+std::string json_strings(const std::vector<std::string>& texts) {
+    std::string list;
+    for (const std::string& text : texts)
+        append_json_string(list += list.empty() ? '[' : ',', text);
+    return list + ']';
+}
+
+void describe_view(json_object& reader, const view_options& view) {
+    if (view.keys.size() == 1) reader.text("key", view.keys.front());
+    if (view.keys.size() > 1) reader.raw("key", json_strings(view.keys));
+    if (!view.key_prefix.empty()) reader.text("keyPrefix", view.key_prefix);
+    std::vector<std::string> conditions;
+    for (const payload_condition& condition : view.conditions)
+        conditions.push_back(condition.pointer + '=' + condition.value);
+    if (!conditions.empty()) reader.raw("where", json_strings(conditions));
+    if (view.sends_removals) reader.boolean("removals", true);
+    if (view.is_conflated()) reader.text("conflate", format_duration(view.conflate));
+}
 
 } // namespace
 
@@ -56,7 +76,7 @@ std::string live_readers::entry::to_json(const auth::grant* asker) const {
         (asker == nullptr ||
          auth::may_use_consumer(*asker, auth::right::admin, reader_.name(), *consumer_));
     if (is_consumer_known) object.text("consumer", *consumer_);
-    if (!reader_.key().empty()) object.text("key", reader_.key());
+    describe_view(object, reader_.view());
     object.close();
     return text;
 }

@@ -21,8 +21,6 @@ struct settings {
     std::chrono::milliseconds store_timeout{10'000};      // One read or write of the store.
     std::chrono::milliseconds drain{10'000};              // --drain
     bool may_deflate_websockets = false;                  // --websocket-compression
-    // The time after which a writer that has vanished counts as gone.
-    std::chrono::milliseconds abandon_timeout{30'000};
     std::size_t subscriptions_per_connection_max = 1000;
     std::size_t publishes_per_connection_max = 256; // Under way at the same time on one WebSocket.
     std::string public_url;   // --public-url, without a trailing slash; may be empty.

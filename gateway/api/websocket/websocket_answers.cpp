@@ -67,6 +67,21 @@ std::string published_answer(
     return text;
 }
 
+std::string position_saved_answer(
+    const store::pattern_consumer& saved, bool has_advanced, std::string_view ref_json
+) {
+    std::string text;
+    json_object{text}
+        .text("@type", "OffsetSaved")
+        .text("match", saved.pattern)
+        .text("consumer", saved.consumer)
+        .text("position", saved.position)
+        .boolean("advanced", has_advanced)
+        .raw("ref", ref_json)
+        .close();
+    return text;
+}
+
 std::string offset_saved_answer(
     std::string_view stream,
     std::string_view consumer,

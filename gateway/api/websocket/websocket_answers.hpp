@@ -46,4 +46,8 @@ inline constexpr const char* heartbeat_message = R"({"@type":"Heartbeat"})";
 /// The same message as a JSON-LD document of its own.
 [[nodiscard]] std::string with_context(std::string json);
 
+[[nodiscard]] std::string position_saved_answer(
+    const store::pattern_consumer& saved, bool has_advanced, std::string_view ref_json
+);
+
 } // namespace streamld::api

@@ -31,8 +31,6 @@ constexpr std::string_view publish_members[] = {
     "contentType",
     "idempotencyKey",
     "close",
-    "ttl",
-    "untilDisconnect",
     "tombstone"};
 constexpr std::string_view offset_members[] = {"stream", "consumer", "offset", "match", "position"};
 constexpr std::string_view token_members[] = {"token"};
@@ -268,7 +266,7 @@ subscribe_request websocket_message::to_subscribe_request(const own_names& names
                 options.emplace_back(name, std::move(value));
             continue;
         }
-        const bool is_position = has_pattern() && raw->starts_with('"');
+        const bool is_position = has_pattern() && name == "after" && raw->starts_with('"');
         if (!option.is_number || is_position) {
             options.emplace_back(name, text(option.member));
             continue;
@@ -288,12 +286,22 @@ subscribe_request websocket_message::to_subscribe_request(const own_names& names
     return read_subscribe_request(stream(names), query, store::start_kind::live);
 }
 
+std::optional<store::pattern_consumer> websocket_message::to_pattern_consumer() const {
+    if (!has_pattern() && !find("position")) return std::nullopt;
+    if (find("stream") || find("offset"))
+        refuse(
+            kind::invalid_parameter, type_, "takes either stream and offset, or match and position"
+        );
+    const parameters query({{"match", text("match")}});
+    return store::pattern_consumer{
+        read_name_pattern(query).text, text("consumer"), text("position")};
+}
+
 store::append_request
 websocket_message::to_append_request(const own_names& names, std::size_t payload_bytes_max) const {
     check_members();
     store::append_request request;
     request.stream = stream(names);
-    request.ttl = ttl();
     if (const auto flag = find("close")) request.closes = read_flag("close", *flag);
     if (const auto token = optional_text("idempotencyKey"))
         request.idempotency_key = read_idempotency_key(*token);
@@ -310,28 +318,6 @@ websocket_message::to_append_request(const own_names& names, std::size_t payload
     request.events.push_back(event(payload_bytes_max));
     if (auto type = optional_text("contentType")) request.content_type = json_content_type(*type);
     return request;
-}
-
-void websocket_message::require_keyed_event(std::string_view option) const {
-    if (!find("key") || find("tombstone") == "true")
-        refuse(kind::invalid_parameter, option, "requires a key and does not apply to a tombstone");
-}
-
-std::chrono::seconds websocket_message::ttl() const {
-    constexpr store::offset_t seconds_max = 31'536'000;
-    const auto raw = find("ttl");
-    if (!raw) return {};
-    const auto seconds = parse_offset(*raw).value_or(0);
-    if (seconds < 1 || seconds > seconds_max)
-        refuse(kind::invalid_parameter, "ttl", "must be a number of seconds from 1 to 31536000");
-    require_keyed_event("ttl");
-    return std::chrono::seconds(seconds);
-}
-
-bool websocket_message::is_until_disconnect() const {
-    if (!read_flag("untilDisconnect", find("untilDisconnect").value_or("false"))) return false;
-    require_keyed_event("untilDisconnect");
-    return true;
 }
 
 store::new_event websocket_message::event(std::size_t payload_bytes_max) const {

@@ -9,7 +9,6 @@
 #include "encoding/json_members.hpp"
 #include "store/engine.hpp"
 
-#include <chrono>
 #include <optional>
 #include <span>
 #include <string>
@@ -71,8 +70,8 @@ public:
     [[nodiscard]] store::append_request
     to_append_request(const own_names& names, std::size_t payload_bytes_max) const;
     [[nodiscard]] std::string stream(const own_names& names) const;
-    /// True if a Publish ties its key to the connection.
-    [[nodiscard]] bool is_until_disconnect() const;
+    /// Empty for a SaveOffset of a single stream.
+    [[nodiscard]] std::optional<store::pattern_consumer> to_pattern_consumer() const;
     /// A name or key; absent is an error.
     [[nodiscard]] std::string text(std::string_view name) const;
     [[nodiscard]] store::offset_t offset(std::string_view name) const;
@@ -85,8 +84,6 @@ public:
 private:
     [[noreturn]] static void refuse_too_deep(std::string_view text);
     void read_type();
-    [[nodiscard]] std::chrono::seconds ttl() const;
-    void require_keyed_event(std::string_view option) const;
     [[nodiscard]] store::new_event event(std::size_t payload_bytes_max) const;
     [[nodiscard]] std::optional<std::string_view> find(std::string_view name) const noexcept;
     [[nodiscard]] std::optional<std::string> optional_text(std::string_view name) const;

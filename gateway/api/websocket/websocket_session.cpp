@@ -10,6 +10,7 @@
 #include "base/job_log.hpp"
 #include "delivery/pattern_sinks.hpp"
 #include "delivery/websocket_sink.hpp"
+#include "hub/pattern/saved_positions.hpp"
 
 #include <boost/asio/this_coro.hpp>
 
@@ -262,7 +263,7 @@ websocket_session::subscribe(subscribe_request asked, std::string ref_json) {
     if (subscriptions_.entries().size() >= shard_.settings.subscriptions_per_connection_max)
         throw shard_.shared.limits.refuse(limit::subscriptions, shard_.counters);
     const wire_format how = format();
-    opened_read opened = co_await open_read(shard_, std::move(asked), how);
+    opened_read opened = co_await open_read(shard_, rights_, std::move(asked), how);
     follow(std::move(opened), ref_json);
 }
 
@@ -298,12 +299,21 @@ void websocket_session::unsubscribe(const websocket_message& message) {
 
 boost::asio::awaitable<void> websocket_session::save_offset(const websocket_message& message) {
     message.check_members();
+    const auto deadline = std::chrono::steady_clock::now() + shard_.settings.store_timeout;
+    if (auto named = message.to_pattern_consumer()) {
+        rights_.require(auth::right::subscribe, named->pattern);
+        rights_.require_consumer(named->pattern, named->consumer);
+        const auto stored = co_await save_position(shard_.shared.engine, *named, deadline);
+        named->position = stored.position;
+        if (!message.ref_json().empty())
+            send(position_saved_answer(*named, stored.has_advanced, message.ref_json()));
+        co_return;
+    }
     const std::string stream = message.stream(*names_);
     rights_.require(auth::right::subscribe, stream);
     const std::string consumer = message.text("consumer");
     rights_.require_consumer(stream, consumer);
     const store::offset_t offset = message.offset("offset");
-    const auto deadline = std::chrono::steady_clock::now() + shard_.settings.store_timeout;
     const store::save_outcome saved =
         co_await shard_.shared.engine.save_offset(stream, consumer, offset, deadline);
     if (!message.ref_json().empty())

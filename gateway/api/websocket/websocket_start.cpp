@@ -13,7 +13,7 @@ boost::asio::awaitable<websocket_start> open_subscriptions(
         try {
             rights.require(auth::right::subscribe, request.stream);
             rights.require_consumer(request.stream, request.start.consumer);
-            opened_read opened = co_await open_read(shard, std::move(request), format);
+            opened_read opened = co_await open_read(shard, rights, std::move(request), format);
             start.subscriptions.emplace_back(std::move(opened));
         } catch (const problem& rejection) {
             start.subscriptions.emplace_back(rejection);

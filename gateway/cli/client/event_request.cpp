@@ -16,6 +16,9 @@ constexpr std::string_view event_options_help =
     "  --latest         start with the newest event of each key\n"
     "  --limit N        stop after N events\n"
     "  --key KEY        print only events with this key\n"
+    "  --key-prefix P   print only events whose key starts with P\n"
+    "  --where COND     print only events whose payload meets a condition, such as /status=paid\n"
+    "  --conflate TIME  print at most the newest event of each key per interval, such as 1s\n"
     "  --format FORMAT  text (sequence number, time, key and payload), json (one JSON object\n"
     "                   per event) or payload (only the payload) (default: text)\n"
     "  --json           the same as --format json\n";
@@ -26,7 +29,17 @@ command with_event_options(command definition) {
     definition.synopsis = "STREAM";
     definition.help += event_options_help;
     definition.options.insert(
-        definition.options.begin(), {"after", "last", "since", "consumer", "limit", "key", "format"}
+        definition.options.begin(),
+        {"after",
+         "last",
+         "since",
+         "consumer",
+         "limit",
+         "key",
+         "key-prefix",
+         "where",
+         "conflate",
+         "format"}
     );
     definition.flags.insert(definition.flags.begin(), {"latest", "json"});
     definition.operands_min = definition.operands_max = 1;
@@ -36,7 +49,8 @@ command with_event_options(command definition) {
 
 http_client::request
 request_events(const invocation& call, bool is_first, query_parameters others) {
-    others.emplace_back("key", call.text("key"));
+    for (const char* const option : view_option_names)
+        others.emplace_back(option, call.text(option));
     if (is_first)
         for (const char* const beginning : {"after", "last", "since", "consumer"})
             others.emplace_back(beginning, call.text(beginning));

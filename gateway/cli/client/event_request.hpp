@@ -10,6 +10,8 @@
 
 namespace streamld::app {
 
+inline constexpr const char* view_option_names[] = {"key", "key-prefix", "where", "conflate"};
+
 /// Adds the STREAM operand and the options that select and format events. The command's own help
 /// must end with its description of --after.
 [[nodiscard]] command with_event_options(command definition);

@@ -48,9 +48,10 @@ void require_single_start(const invocation& call) {
 class range_reading {
 public:
     explicit range_reading(const invocation& call)
-        : call_(call), format_(read_format(call)),
-          has_all_keys_(call.text("key").empty() && !call.has("latest")),
+        : call_(call), format_(read_format(call)), has_all_keys_(!call.has("latest")),
           left_(call.number("limit")), gateway_(read_target(call)) {
+        for (const char* const option : view_option_names)
+            has_all_keys_ &= call.text(option).empty();
         if (!call.text("after").empty()) cursor_ = call.number("after");
     }
 
@@ -63,7 +64,8 @@ public:
         epoch_ = stream.at("epoch").as_string();
         if (call_.has("latest")) latest_through_ = std::to_string(stream.at("head").as_int64());
         check_not_ahead(stream.at("head").as_int64());
-        check_gap(trimmed_through(stream));
+        if (!call_.has("conflate") || (cursor_ && is_gap_at_cursor()))
+            check_gap(trimmed_through(stream));
         while (!is_done_)
             read_on();
         out_.flush();
@@ -105,7 +107,8 @@ private:
         const boost::json::object now = describe_stream();
         if (now.at("epoch").as_string() != epoch_) return; // The range itself is refused then.
         // Only the gateway knows whether compaction has kept the rest of a table.
-        if (!call_.has("latest") || is_gap_at_cursor()) check_gap(trimmed_through(now));
+        if ((!call_.has("latest") && !call_.has("conflate")) || is_gap_at_cursor())
+            check_gap(trimmed_through(now));
     }
 
     bool is_gap_at_cursor() {

@@ -68,10 +68,7 @@ feed_ptr pattern_feeds::attach(const feed_key& key) {
         by_pattern_.add(key.pattern, &group);
         fanout_.follow_pattern(hub_, key.pattern);
     }
-    const auto start_round = [&ticking = *feed] {
-        ticking.round_end = ticking.last_change;
-        ticking.notify_all();
-    };
+    const auto start_round = [&ticking = *feed] { ticking.notify_all(); };
     if (key.view.is_conflated())
         feed->timer = std::make_shared<conflation_timer>(
             hub_.shard_turn().loop(), key.view.conflate, start_round
@@ -190,6 +187,7 @@ void pattern_feeds::place_new_feeds() {
 
 /// At first, and after a restore. Readers from before look into the store, and find their gap.
 void pattern_feeds::begin_anew(const journal_position& head) {
+    const bool is_first = position_.epoch.empty();
     position_ = head;
     kept_.clear();
     kept_bytes_ = 0;
@@ -197,7 +195,7 @@ void pattern_feeds::begin_anew(const journal_position& head) {
         feed->blocks.clear();
         feed->filter.reset();
         feed->begin = head.place;
-        feed->last_change = feed->round_end = head.place.entry;
+        if (feed->timer && !is_first) feed->timer->set_newest(head.place.entry);
         feed->notify_all();
     }
 }
@@ -206,10 +204,7 @@ void pattern_feeds::share_out(const journal_slice& slice) {
     // In the journal's order: no address decides who is served first, or loses its block first.
     std::vector<pattern_feed*> concerned;
     const auto add = [&](pattern_feed& feed, const journal_slice::piece& piece) {
-        if (feed.timer) {
-            feed.last_change = piece.entry.position;
-            return feed.timer->request_tick();
-        }
+        if (feed.timer) return feed.timer->set_newest(piece.entry.position);
         const bool was_empty = feed.next_block.items().empty();
         feed.next_block.add(feed.key, position_, piece, feed.filter);
         if (was_empty && !feed.next_block.items().empty()) concerned.push_back(&feed);

@@ -6,8 +6,8 @@
 
 #include "base/nursery.hpp"
 #include "base/pattern_index.hpp"
+#include "hub/conflation.hpp"
 #include "hub/hub.hpp"
-#include "hub/pattern/conflation_timer.hpp"
 #include "hub/pattern/feed_block.hpp"
 #include "hub/shared_reading.hpp"
 
@@ -45,10 +45,8 @@ struct pattern_feed : std::enable_shared_from_this<pattern_feed> {
     std::map<std::pair<std::string, std::int64_t>, std::shared_ptr<shared_reading<feed_page>>>
         readings;
 
-    // A conflated feed has no blocks. At each tick, its readers read the store up to `round_end`.
+    // A conflated feed has no blocks. At each tick, its readers read the store.
     std::shared_ptr<conflation_timer> timer;
-    std::int64_t last_change = 0; // The newest entry of a matching stream.
-    std::int64_t round_end = 0;
 
     void notify_all() noexcept;
 };

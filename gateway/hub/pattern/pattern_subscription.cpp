@@ -30,7 +30,7 @@ std::int64_t pattern_subscription::lag() const {
     if (!feed_->blocks.empty())
         newest = std::max(newest, feed_->blocks.back()->items().back().place);
     return std::max<std::int64_t>(
-        0, std::max(newest.entry, feed_->last_change) - position_.place.entry
+        0, std::max(newest.entry, feed_->timer ? feed_->timer->newest() : 0) - position_.place.entry
     );
 }
 
@@ -47,8 +47,7 @@ boost::asio::awaitable<std::optional<ending>> pattern_subscription::deliver() {
 step pattern_subscription::send_cached() {
     for (;;) {
         if (const auto blocked = blocked_by_sink()) {
-            // A slow reader skips this tick, because its round would be outdated by then.
-            if (feed_->timer) seen_tick_ = feed_->timer->last_tick();
+            if (feed_->timer) round_.skip_tick(*feed_->timer);
             return *blocked;
         }
         if (position_.place < through_ && is_in_feed() && give_from_feed()) continue;
@@ -68,18 +67,10 @@ bool pattern_subscription::is_in_feed() const noexcept {
 
 /// Continues the current round, starts the next one, or asks to be woken for it.
 bool pattern_subscription::has_round_to_read() {
-    const auto tick = feed_->timer->last_tick();
-    const bool is_new_tick = std::exchange(seen_tick_, tick) != tick;
-    if (position_.place < journal_place{round_end_}) return true;
     if (position_.epoch != feed_->owner->position().epoch) return true; // The read finds the gap.
-    if (position_.place.entry >= feed_->last_change) return false;
-    const bool is_due = !has_delivered_ || tick >= round_began_ + feed_->key.view.conflate;
-    if (!is_new_tick || !is_due || position_.place.entry >= feed_->round_end) {
-        feed_->timer->request_tick();
-        return false;
-    }
-    round_began_ = tick;
-    round_end_ = feed_->round_end;
+    if (position_.place >= journal_place{round_.end()})
+        return round_.start_next(*feed_->timer, position_.place.entry, has_delivered_);
+    round_.skip_tick(*feed_->timer);
     return true;
 }
 
@@ -162,7 +153,7 @@ boost::asio::awaitable<void> pattern_subscription::take_page() {
     try {
         auto reading = position_.place.table_stream
                            ? feed_->owner->load_table(feed_, position_, options_.may_read)
-                           : feed_->owner->catch_up(feed_, position_, round_end_);
+                           : feed_->owner->catch_up(feed_, position_, round_.end());
         page = co_await std::move(reading);
     } catch (const store::error& caught) {
         fault = caught.which();

@@ -50,7 +50,7 @@ public:
         return feed_->key.pattern.text;
     }
 
-    [[nodiscard]] const std::string& key() const noexcept override { return options_.key; }
+    [[nodiscard]] view_options view() const override { return feed_->key.view; }
 
     [[nodiscard]] reader_place place() const override { return {name(), position_.place.entry}; }
 
@@ -82,10 +82,7 @@ private:
     journal_place through_; // Nothing beyond is given.
     journal_place told_;    // The last place that the sink got, with an item or without.
     std::list<wakeup*>::iterator among_waiters_;
-    // A conflated reader reads in rounds, each of which has a key at most once.
-    std::int64_t round_end_ = feed_->timer ? head_.entry : store::offset_max;
-    conflation_timer::clock::time_point round_began_ = conflation_timer::clock::now();
-    conflation_timer::clock::time_point seen_tick_;
+    conflation_round round_{feed_->timer ? head_.entry : store::offset_max};
     outage outage_;
     // The journal leaves out what is gone, and tells of it in a later entry. The feed may have that
     // entry from before the loss, without a signal: so a reader joins it only at the store's head.

@@ -50,7 +50,8 @@ bool refused_with(const api::problem& told) {
 
 void require_servable(const api::subscribe_request& asked) {
     require(asked.pattern || store::is_valid_name(asked.stream), "a stream has a valid name");
-    require(asked.key.empty() || store::is_valid_key(asked.key), "a key is valid");
+    for (const std::string& key : asked.view.keys)
+        require(store::is_valid_key(key), "a key is valid");
     require(asked.start.value >= 0, "no start is negative");
     const bool has_cursor = asked.start.kind == streamld::store::start_kind::after;
     require(

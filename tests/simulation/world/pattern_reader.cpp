@@ -15,9 +15,9 @@ boost::asio::awaitable<ending> pattern_reader::subscribe(shard& at, choices how)
     std::optional<journal_position> after;
     if (how.is_one_in(2)) after = parse_position("0");
     if (account_) after = parse_position(position_text(account_->position()));
-    const feed_key key{
-        wanted_.pattern, {how.is_one_in(5) ? framing::sse_bare : framing::websocket}};
-    auto opens = at.feeds.open(key, after);
+    feed_key key{wanted_.pattern, {how.is_one_in(5) ? framing::sse_bare : framing::websocket}};
+    if (!wanted_.key.empty()) key.view.keys = {wanted_.key};
+    auto opens = at.feeds.open(key, {after});
     pattern_opening found = co_await std::move(opens);
     if (found.verdict != store::verdict::resolvable) {
         gap(found.verdict);
@@ -34,7 +34,7 @@ boost::asio::awaitable<ending> pattern_reader::subscribe(shard& at, choices how)
 pattern_options pattern_reader::begin(const pattern_opening& found, choices how) {
     trace_.note(sight::opened, name_, found.from.place.entry, position_text(found.from));
     if (!account_) account_.emplace(ledger_, name_, wanted_, found.from);
-    pattern_options options{.key = wanted_.key};
+    pattern_options options;
     options.may_read = [this](std::string_view stream) { return stream != wanted_.forbidden; };
     room_ = std::numeric_limits<std::size_t>::max();
     connection_.is_endless = !how.is_one_in(4);

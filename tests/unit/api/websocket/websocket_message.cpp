@@ -48,7 +48,7 @@ BOOST_AUTO_TEST_CASE(a_subscription_may_leave_its_type_out) {
     BOOST_TEST(asked.stream == "orders");
     BOOST_TEST((asked.start.kind == start_kind::after));
     BOOST_TEST(asked.start.value == 41);
-    BOOST_TEST(asked.key == "k");
+    BOOST_TEST(asked.view.only_key() == "k");
     BOOST_TEST(message.ref_json() == "1.50"); // As it was spelled.
 }
 

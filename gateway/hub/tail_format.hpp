@@ -1,0 +1,42 @@
+#pragma once
+// What distinguishes the tails of one stream: a wire format and, unless it is simple, a view.
+// Readers with equal tail formats get the same bytes. A value, for any thread.
+
+#include "encoding/frame.hpp"
+#include "hub/view.hpp"
+
+#include <compare>
+#include <memory>
+
+namespace streamld {
+
+struct tail_format : wire_format {
+    std::shared_ptr<const view_options> view;
+
+    tail_format() = default;
+
+    tail_format(wire_format format, const view_options& wanted = {})
+        : wire_format(format),
+          view(wanted.is_simple() ? nullptr : std::make_shared<const view_options>(wanted)) {}
+
+    [[nodiscard]] bool is_conflated() const noexcept { return view && view->is_conflated(); }
+
+    /// The format in which the tail receives events. A view is applied on the shard, so that
+    /// filters cannot delay the thread that commits.
+    [[nodiscard]] wire_format input() const noexcept {
+        return view ? wire_format{framing::stored} : static_cast<const wire_format&>(*this);
+    }
+
+    friend std::strong_ordering operator<=>(const tail_format& a, const tail_format& b) {
+        const auto order =
+            static_cast<const wire_format&>(a) <=> static_cast<const wire_format&>(b);
+        if (std::is_neq(order) || a.view == b.view) return order;
+        return a.view && b.view ? *a.view <=> *b.view : (a.view != nullptr) <=> (b.view != nullptr);
+    }
+
+    friend bool operator==(const tail_format& a, const tail_format& b) {
+        return std::is_eq(a <=> b);
+    }
+};
+
+} // namespace streamld
