@@ -49,7 +49,17 @@ export const messages = {
       "latestThrough",
       ["consumer", value("Name", "Start after this consumer's saved offset.")],
       ["epoch", value("Epoch", "The epoch that your cursor belongs to.")],
-      ["key", value("Key", "Only events with this key.")],
+      [
+        "key",
+        {
+          oneOf: [value("Key"), { type: "array", items: value("Key") }],
+          description: "Only events with this key, or with any of these keys.",
+        },
+      ],
+      "keyPrefix",
+      "where",
+      "removals",
+      "conflate",
       "ref",
     ],
     either: [["stream"], ["match"]],
@@ -96,8 +106,12 @@ export const messages = {
   },
   SaveOffset: {
     type: "SaveOffset",
-    members: [["stream", value("StreamOrUrl")], "consumer", "offset", "ref"],
-    required: ["@type", "stream", "consumer", "offset"],
+    members: [["stream", value("StreamOrUrl")], "match", "consumer", "offset", "position", "ref"],
+    required: ["@type", "consumer"],
+    either: [
+      ["stream", "offset"],
+      ["match", "position"],
+    ],
     fromClient: true,
   },
   Authenticate: {
@@ -254,8 +268,12 @@ export const messages = {
   },
   OffsetSaved: {
     type: "OffsetSaved",
-    members: ["stream", "consumer", "offset", "advanced", "ref"],
-    required: ["@type", "stream", "consumer", "offset", "advanced", "ref"],
+    members: ["stream", "match", "consumer", "offset", "position", "advanced", "ref"],
+    required: ["@type", "consumer", "advanced", "ref"],
+    either: [
+      ["stream", "offset"],
+      ["match", "position"],
+    ],
   },
   Authenticated: { type: "Authenticated", members: ["ref"], required: ["@type", "ref"] },
   Error: {

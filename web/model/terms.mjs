@@ -11,6 +11,21 @@ export const terms = {
   sequence: value("Sequence"),
   isSnapshot: { type: "boolean" },
   key: value("Key"),
+  keyPrefix: value("Key", "Only events whose key starts with this text."),
+  where: {
+    oneOf: [{ type: "string" }, { type: "array", items: { type: "string" } }],
+    description:
+      "Only events whose payload meets all of these conditions. A condition is a JSON Pointer, `=` and a value, such as `/status=paid`.",
+  },
+  removals: {
+    type: "boolean",
+    description: "Send a tombstone when a key stops matching `where`. `from=latest` implies this.",
+  },
+  conflate: {
+    type: "string",
+    description:
+      "Send only the newest event of each key in each interval of this length, such as `1s`.",
+  },
   createdAt: {
     type: "integer",
     description: "Unix time in seconds, from the store's clock. Do not order events by it.",

@@ -24,7 +24,11 @@ export interface SubscriptionRequest {
   readonly latestThrough?: number;
   readonly consumer?: string;
   readonly epoch?: string;
-  readonly key?: string;
+  readonly key?: string | readonly string[];
+  readonly keyPrefix?: string;
+  readonly where?: string | readonly string[];
+  readonly removals?: boolean;
+  readonly conflate?: string;
   readonly ref?: string | number;
 }
 
@@ -50,9 +54,11 @@ export interface Publish {
 
 export interface SaveOffset {
   readonly "@type": "SaveOffset";
-  readonly stream: string | object;
+  readonly stream?: string | object;
+  readonly match?: string;
   readonly consumer: string;
-  readonly offset: number;
+  readonly offset?: number;
+  readonly position?: string;
   readonly ref?: string | number;
 }
 
@@ -170,9 +176,11 @@ export interface Published {
 
 export interface OffsetSaved {
   readonly "@type": "OffsetSaved";
-  readonly stream: string;
+  readonly stream?: string;
+  readonly match?: string;
   readonly consumer: string;
-  readonly offset: number;
+  readonly offset?: number;
+  readonly position?: string;
   readonly advanced: boolean;
   readonly ref: string | number;
 }
