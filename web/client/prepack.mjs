@@ -14,7 +14,15 @@ const { buildClient, buildForRequire } = await import("./build.mjs");
 await buildClient();
 await buildForRequire();
 const entryPoints = ["index", "store", "collection", "react"];
-for (const name of [...entryPoints, "client", "errors", "stream_name", "tanstack", "types"])
+for (const name of [
+  ...entryPoints,
+  "client",
+  "errors",
+  "row_id",
+  "stream_name",
+  "tanstack",
+  "types",
+])
   copyTypes(name);
 
 // What is printed goes where errors go: the name of the package is npm's to print.

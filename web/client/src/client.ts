@@ -18,6 +18,7 @@ import type {
   PatternPage,
   PatternReadOptions,
   PatternSubscription,
+  PositionSaved,
   Published,
   PublishOptions,
   ReadOptions,
@@ -131,8 +132,14 @@ class StreamldClient implements Required<Client>, Carrier {
 
   async saveOffset(stream: string, consumer: string, offset: number): Promise<OffsetSaved> {
     const request = { "@type": "SaveOffset", stream, consumer, offset } as const;
-    const saved = (await this.#main.traffic.request(request)) as Told<"OffsetSaved">;
+    const saved = (await this.#main.traffic.request(request)) as OffsetSaved;
     return { offset: saved.offset, advanced: saved.advanced };
+  }
+
+  async savePosition(match: string, consumer: string, position: string): Promise<PositionSaved> {
+    const request = { "@type": "SaveOffset", match, consumer, position } as const;
+    const saved = (await this.#main.traffic.request(request)) as PositionSaved;
+    return { position: saved.position, advanced: saved.advanced };
   }
 
   /** That of the first connection with something to do; there is seldom another. */
@@ -155,7 +162,7 @@ class StreamldClient implements Required<Client>, Carrier {
 
   /**
    * The gateway has one subscription to a stream or pattern on each connection. A second reader of the same begins on
-   * another one, and moves to the first when both are live.
+   * another one, and moves to the first when both are live and have the same view.
    */
   enter(reader: Reader): void {
     if (this.#connections.some(({ traffic }) => traffic.include(reader))) return;

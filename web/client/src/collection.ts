@@ -1,11 +1,20 @@
-// One stream as a table with a row for each key, in the form that React's useSyncExternalStore, Svelte and Vue take a store.
+// A stream or pattern as a keyed table, in the form that React's useSyncExternalStore, Svelte and Vue take a store.
 
 import { callOut } from "./callout.js";
 import { Mirror } from "./mirror.js";
 import { lingering, noticeEvery } from "./pace.js";
+import { locateRow } from "./row_id.js";
 import { pageClient } from "./store.js";
-import type { CollectionClient, Published, PublishOptions, SubscriptionState } from "./types.js";
+import type {
+  CollectionClient,
+  Published,
+  PublishOptions,
+  SubscriptionState,
+  TableOptions,
+  TableSource,
+} from "./types.js";
 
+export { rowId } from "./row_id.js";
 export * from "./tanstack.js";
 
 /** The state of a collection. A view is immutable: each change creates a new one. */
@@ -24,7 +33,7 @@ export interface CollectionView<Row = unknown> {
 }
 
 /** Options of `createStreamCollection` and `useCollection`. */
-export interface CollectionOptions {
+export interface CollectionOptions extends TableOptions {
   /** The client to use. The default client connects to the page's origin without a token, and is shared by all tabs. */
   readonly client?: CollectionClient;
 }
@@ -51,16 +60,19 @@ export interface StreamCollection<Row = unknown> {
   remove(key: string, options?: ChangeOptions): Promise<Published>;
 }
 
-/** Creates a table that holds the newest payload of each key of a stream and stays up to date. */
+/**
+ * Creates a table that holds the newest payload of each key and stays up to date. In a table over a pattern, the key of
+ * a row is `rowId(stream, key)`.
+ */
 export function createStreamCollection<Row = unknown>(
-  stream: string,
+  source: TableSource,
   options: CollectionOptions = {},
 ): StreamCollection<Row> {
-  return new Collection<Row>(stream, options);
+  return new Collection<Row>(source, options);
 }
 
 class Collection<Row> implements StreamCollection<Row> {
-  readonly #stream: string;
+  readonly #source: TableSource;
   readonly #options: CollectionOptions;
   readonly #listeners = new Set<() => void>();
   /** Oldest first. Without a row it is a removal. */
@@ -73,8 +85,8 @@ class Collection<Row> implements StreamCollection<Row> {
   #notice: ReturnType<typeof setTimeout> | undefined;
   #rest: ReturnType<typeof setTimeout> | undefined;
 
-  constructor(stream: string, options: CollectionOptions) {
-    this.#stream = stream;
+  constructor(source: TableSource, options: CollectionOptions) {
+    this.#source = source;
     this.#options = options;
     this.#view = this.#look();
   }
@@ -99,11 +111,13 @@ class Collection<Row> implements StreamCollection<Row> {
     };
   };
 
-  readonly set = async (key: string, row: Row, options?: ChangeOptions): Promise<Published> =>
-    this.#change(key, row, this.#client.publish(this.#stream, row, { ...options, key }));
+  readonly set = async (id: string, row: Row, options?: ChangeOptions): Promise<Published> => {
+    const [stream, key] = locateRow(this.#source, id);
+    return this.#change(id, row, this.#client.publish(stream, row, { ...options, key }));
+  };
 
-  readonly remove = async (key: string, options?: ChangeOptions): Promise<Published> =>
-    this.#change(key, undefined, this.#client.deleteKey(this.#stream, key, options));
+  readonly remove = async (id: string, options?: ChangeOptions): Promise<Published> =>
+    this.#change(id, undefined, this.#client.deleteKey(...locateRow(this.#source, id), options));
 
   async #change(key: string, row: Row | undefined, answer: Promise<Published>) {
     const change = { key, row };
@@ -111,7 +125,7 @@ class Collection<Row> implements StreamCollection<Row> {
     this.#tell();
     try {
       const published = await answer;
-      await this.#mirror?.reach(published.sequence);
+      await this.#mirror?.reach(published);
       return published;
     } finally {
       this.#changes.delete(change);
@@ -127,7 +141,7 @@ class Collection<Row> implements StreamCollection<Row> {
     if (this.#mirror) this.#tellSoon();
     this.#error = undefined;
     try {
-      this.#mirror = new Mirror<Row>(this.#client, this.#stream, {
+      this.#mirror = new Mirror<Row>(this.#client, this.#source, this.#options, {
         onChanges: () => {
           this.#stored = this.#mirror?.rows;
           this.#tellSoon();

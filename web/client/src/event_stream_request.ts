@@ -2,6 +2,7 @@
 
 import { type Place, writeId } from "./event_stream_parser.js";
 import { queryOf } from "./http.js";
+import { viewOf } from "./view.js";
 import { type SubscriptionRequest, topicOf } from "./wire.js";
 
 /** One stream or pattern that is followed, from its request on. */
@@ -17,14 +18,15 @@ export interface Followed {
 /** Characters: proxies take 8 KB for the path of a request, and for a header. */
 const positionsMax = 4000;
 
-/** Who can share a response: those that stand somewhere, with the same key, as many as fit. */
+/** Who can share a response: those that stand somewhere, with the same view, as many as fit. */
 export function shareOut(streams: Iterable<Followed>): Followed[][] {
   const groups: Followed[][] = [];
-  const open = new Map<string | undefined, { readonly group: Followed[]; length: number }>();
+  const open = new Map<string, { readonly group: Followed[]; length: number }>();
   for (const followed of streams) {
-    const { stream, key } = followed.asked;
+    const { stream } = followed.asked;
+    const view = `${queryOf(viewOf(followed.asked))}`;
     const length = `${queryOf({ stream })}`.length + 40;
-    const shared = followed.place && open.get(key);
+    const shared = followed.place && open.get(view);
     if (shared && shared.length + length <= positionsMax) {
       shared.group.push(followed);
       shared.length += length;
@@ -32,7 +34,7 @@ export function shareOut(streams: Iterable<Followed>): Followed[][] {
     }
     const group = [followed];
     groups.push(group);
-    if (followed.place) open.set(key, { group, length });
+    if (followed.place) open.set(view, { group, length: length + view.length });
   }
   return groups;
 }
@@ -50,7 +52,7 @@ export function requestOf(group: readonly Followed[], ticket: string | undefined
   const [first] = group;
   const { "@type": _, stream, ref, ...start } = first?.asked ?? ({} as SubscriptionRequest);
   if (start.match !== undefined) return `events?${queryOf({ gap: "event", ticket, ...start })}`;
-  const options = first?.place ? { key: start.key } : start;
+  const options = first?.place ? viewOf(start) : start;
   const query = queryOf({ gap: "event", id: "epoch", ticket, ...options });
   for (const { asked } of group) query.append("stream", topicOf(asked));
   return `events?${query}`;

@@ -41,10 +41,13 @@ export class Http {
   }
 }
 
-/** The parameters that have a value. */
+/** Omits undefined values, and repeats a parameter for each element of an array. */
 export function queryOf(parameters: object): URLSearchParams {
-  const given = Object.entries(parameters).filter(([, value]) => value !== undefined);
-  return new URLSearchParams(given);
+  const query = new URLSearchParams();
+  for (const [name, values] of Object.entries(parameters))
+    for (const value of [values].flat())
+      if (value !== undefined) query.append(name === "keyPrefix" ? "key-prefix" : name, value);
+  return query;
 }
 
 /** What the gateway refuses it explains. Any other answer is a proxy's: it refuses itself, or cannot reach the gateway. */

@@ -121,10 +121,15 @@ export class HttpLink implements Link {
     });
   }
 
-  #saveOffset({ stream, consumer, offset }: SaveOffset): Promise<Response> {
-    return this.#http.send(this.#http.addresses.find("consumer", { stream, consumer }), {
+  #saveOffset({ stream = "", match, consumer, offset, position }: SaveOffset): Promise<Response> {
+    const { addresses } = this.#http;
+    const url =
+      match === undefined
+        ? addresses.find("consumer", { stream, consumer })
+        : `${addresses.base}consumers/${encodeURIComponent(consumer)}?${queryOf({ match })}`;
+    return this.#http.send(url, {
       method: "PUT",
-      body: JSON.stringify({ offset }),
+      body: JSON.stringify({ offset, position }),
       signal: this.#over.signal,
     });
   }

@@ -1,6 +1,19 @@
-// The newest payload of each key of a stream, kept current: what both kinds of collection are built on.
+// The newest payload of each key of a stream or pattern, kept current: what both kinds of collection are built on.
 
-import type { Client, StreamEvent, Subscription, SubscriptionState } from "./types.js";
+import { locateRow, rowId } from "./row_id.js";
+import type {
+  CollectionClient,
+  Gap,
+  PatternSubscription,
+  Published,
+  StreamEvent,
+  Subscription,
+  SubscriptionState,
+  TableOptions,
+  TableSource,
+} from "./types.js";
+import { isSparse, viewOf } from "./view.js";
+import type { View } from "./wire.js";
 
 /** Undefined: there was no such row, or is none any more. */
 export interface Change<Row> {
@@ -17,27 +30,43 @@ export interface MirrorWatcher<Row> {
 }
 
 interface Waiter {
-  sequence: number;
+  readonly stream: string;
+  readonly sequence: number;
   readonly resolve: () => void;
+  /** The subscription restarted after this write, so the rows reflect the write once it is live. */
+  isCovered?: boolean;
 }
+
+/** How long to wait for the event of a write that the view may omit. */
+const echoWaitMs = 250;
 
 export class Mirror<Row> {
   /** Always as the stream was at some number: while they are read anew, the old ones stay. */
   rows = new Map<string, Row>();
-  readonly #client: Pick<Client, "subscribe">;
-  readonly #stream: string;
+  readonly #client: CollectionClient;
+  readonly #source: TableSource;
+  readonly #view: View;
   readonly #watcher: MirrorWatcher<Row>;
   readonly #waiters = new Set<Waiter>();
-  readonly #subscription: Subscription<Row>;
+  /** The newest sequence number received from each stream of a pattern. */
+  readonly #cursors = new Map<string, number>();
+  #subscription: Subscription<Row> | PatternSubscription<Row>;
   /** What will replace the rows when it is whole. */
-  #draft: Map<string, Row> | undefined;
+  #draft: Map<string, Row> | undefined = new Map();
+  #echoTimer: ReturnType<typeof setTimeout> | undefined;
+  #isRestarting = false;
 
-  constructor(client: Pick<Client, "subscribe">, stream: string, watcher: MirrorWatcher<Row>) {
+  constructor(
+    client: CollectionClient,
+    source: TableSource,
+    options: TableOptions,
+    watcher: MirrorWatcher<Row>,
+  ) {
     this.#client = client;
-    this.#stream = stream;
+    this.#source = source;
+    this.#view = viewOf(options);
     this.#watcher = watcher;
-    this.#draft = new Map();
-    this.#subscription = this.#subscribe();
+    this.#subscription = this.#subscribe({ from: "latest" });
   }
 
   get state(): SubscriptionState {
@@ -45,13 +74,17 @@ export class Mirror<Row> {
   }
 
   get hasEnded(): boolean {
-    return this.#subscription.hasEnded === true;
+    return this.#ofStream?.hasEnded === true;
   }
 
-  /** Resolves when the rows have the event with this number or what came after it, or when nothing more will come. */
-  reach(sequence: number): Promise<void> {
+  get #ofStream(): Subscription<Row> | undefined {
+    return "match" in this.#subscription ? undefined : this.#subscription;
+  }
+
+  /** Resolves when the rows reflect this write or a later one, or when nothing more will come. */
+  reach({ stream, sequence }: Published): Promise<void> {
     return new Promise((resolve) => {
-      this.#waiters.add({ sequence, resolve });
+      this.#waiters.add({ stream, sequence, resolve });
       this.#release();
     });
   }
@@ -60,27 +93,71 @@ export class Mirror<Row> {
     this.#subscription.close();
   }
 
-  #subscribe(): Subscription<Row> {
-    const subscription = this.#client.subscribe<Row>(this.#stream, {
-      from: "latest",
-      onEvent: (event) => this.#take(event),
-      onGap: () => {
-        this.#draft = new Map();
-        // Their numbers may be of another log. What is left of their events is in the new rows.
-        for (const waiter of this.#waiters) waiter.sequence = 0;
-      },
-      onState: (state) => {
+  #subscribe(start: object) {
+    const options = {
+      ...start,
+      ...this.#view,
+      gap: "latest" as const,
+      onEvent: (event: StreamEvent<Row>) => this.#take(event),
+      onGap: (gap: Gap) => this.#handleGap(gap),
+      onState: (state: SubscriptionState) => {
+        if (this.#isRestarting) return;
         if (state === "live" || this.hasEnded) this.#adoptDraft();
         this.#release();
         this.#watcher.onState?.();
       },
-    });
+    };
+    const source = this.#source;
+    const subscription =
+      typeof source === "string"
+        ? this.#client.subscribe<Row>(source, options)
+        : this.#client.subscribeMatching?.<Row>(source.match, options);
+    if (!subscription) throw new TypeError("the client has no subscribeMatching method");
     subscription.closed.catch((error) => this.#watcher.onError(error));
     return subscription;
   }
 
-  #take({ key, deleted, payload }: StreamEvent<Row>): void {
+  /** Resumes from the current position. Catching up shows that a write whose event has not arrived was omitted. */
+  #restart(): void {
+    this.#echoTimer = undefined;
+    if (this.state !== "live") return;
+    const { position: after } = this.#subscription;
+    const { epoch, latestThrough = after } = this.#ofStream ?? {};
+    for (const waiter of this.#waiters) waiter.isCovered = true;
+    this.#isRestarting = true;
+    this.close();
+    this.#isRestarting = false;
+    this.#subscription = this.#subscribe(
+      this.#ofStream ? { after, epoch, latestThrough } : { after, removals: true },
+    );
+    this.#watcher.onState?.();
+  }
+
+  #handleGap({ match, stream, deleted }: Gap): void {
+    if (match !== undefined && deleted) {
+      this.#removeStream(stream);
+      return;
+    }
+    this.#draft = new Map();
+    this.#cursors.clear();
+    for (const waiter of this.#waiters) waiter.isCovered = true;
+  }
+
+  #removeStream(stream: string): void {
+    const rows = this.#draft ?? this.rows;
+    const removed = [...rows].filter(([id]) => locateRow(this.#source, id)[0] === stream);
+    for (const [id] of removed) rows.delete(id);
+    this.#cursors.delete(stream);
+    if (!this.#draft)
+      this.#watcher.onChanges(removed.map(([key, before]) => ({ key, before, after: undefined })));
+  }
+
+  #take({ stream, sequence, key, deleted, payload }: StreamEvent<Row>): void {
     if (key === undefined) return;
+    if (typeof this.#source !== "string") {
+      key = rowId(stream, key);
+      this.#cursors.set(stream, sequence);
+    }
     const rows = this.#draft ?? this.rows;
     const before = rows.get(key);
     if (deleted) rows.delete(key);
@@ -102,11 +179,18 @@ export class Mirror<Row> {
   }
 
   #release(): void {
-    const { state, position = 0, latestThrough: reached = position } = this.#subscription;
+    const { state } = this;
+    const { position, latestThrough = position } = this.#ofStream ?? {};
     for (const waiter of this.#waiters) {
-      if (state !== "closed" && (this.#draft || waiter.sequence > reached)) continue;
+      const reached = latestThrough ?? this.#cursors.get(waiter.stream) ?? 0;
+      const isReflected = waiter.sequence <= reached || (waiter.isCovered && state === "live");
+      if (state !== "closed" && (this.#draft || !isReflected)) continue;
       this.#waiters.delete(waiter);
       waiter.resolve();
+      clearTimeout(this.#echoTimer);
+      this.#echoTimer = undefined;
     }
+    if (this.#waiters.size > 0 && (isSparse(this.#view) || !this.#ofStream))
+      this.#echoTimer ??= setTimeout(() => this.#restart(), echoWaitMs);
   }
 }

@@ -1,6 +1,8 @@
 import { type Http, queryOf } from "./http.js";
 import type { EventPage } from "./records.js";
+import { begin } from "./subscription_state.js";
 import type { PatternPage, PatternReadOptions, ReadOptions, StreamEvent } from "./types.js";
+import { viewOf } from "./view.js";
 import {
   type Envelope,
   type GapSignal,
@@ -13,22 +15,19 @@ import {
 /** What the gateway gives at most. */
 const limitMax = 1000;
 
-interface Page extends Pick<EventPage, "next" | "head" | "oldestAvailable"> {
+interface Page extends Pick<EventPage, "after" | "next" | "head" | "oldestAvailable"> {
   readonly events: readonly Envelope[];
 }
 
-/**
- * The newest events before a number, oldest first. With a key they may lie far back: each look reaches ten times further
- * than the one before.
- */
+/** Returns the newest events before a sequence number, oldest first. */
 export async function readEvents(
   http: Http,
   stream: string,
-  { before, limit = 100, key, signal }: ReadOptions,
+  { before, limit = 100, signal, ...filter }: ReadOptions,
 ): Promise<StreamEvent[]> {
   const ask = (query: object) =>
     http.ask<Page>(
-      `${http.addresses.find("events", { stream })}?${queryOf({ ...query, key })}`,
+      `${http.addresses.find("events", { stream })}?${queryOf({ ...query, ...viewOf(filter) })}`,
       signal,
     );
   if (before === undefined) return (await readNewest(ask, limit)).map(toStreamEvent);
@@ -54,7 +53,7 @@ async function readNewest(
   let { events, next, head } = await ask({ last: limit, limit });
   while (next < head && events.length < limit) {
     const page = await ask({ after: next, limit: limit - events.length });
-    if (page.events.length === 0) break;
+    if (page.next <= next) break;
     events = [...events, ...page.events];
     next = page.next;
   }
@@ -71,9 +70,9 @@ interface MatchedPage {
 export async function readMatching(
   http: Http,
   match: string,
-  { signal, ...query }: PatternReadOptions,
+  { signal, limit, ...options }: PatternReadOptions,
 ): Promise<PatternPage> {
-  const url = `${http.addresses.base}events?${queryOf({ match, ...query })}`;
+  const url = `${http.addresses.base}events?${queryOf({ match, limit, ...begin(options).start, ...viewOf(options) })}`;
   const headers = { Accept: "application/json" };
   const { events, signals, next, caughtUp } = await http.ask<MatchedPage>(url, signal, { headers });
   return {

@@ -15,18 +15,24 @@ export class PatternReader extends Reader<string> implements PatternSubscription
   readonly #options: PatternOptions;
 
   constructor(match: string, options: PatternOptions, carrier: Carrier) {
-    // Another start than `after` is passed on, for the gateway to refuse.
     super({ match }, begin(options), options, carrier);
     this.match = match;
     this.#options = options;
     this.position = options.after || undefined;
   }
 
+  get #policy() {
+    return this.#options.gap ?? this.#options.from;
+  }
+
   take(news: PatternNews, size: number): boolean {
     const { "@type": type, position } = news;
     const isOurs = type === "Subscribed" ? this.isAnswered(news.ref) : this.progress.isAccepted;
     if (!isOurs) return true;
-    if (type === "GapSignal" && this.#options.gap === "stop") {
+    if (
+      type === "GapSignal" &&
+      (this.#policy === "stop" || (this.#policy === "latest" && !news.deleted))
+    ) {
       this.meetGap(news);
       return true;
     }
@@ -46,8 +52,10 @@ export class PatternReader extends Reader<string> implements PatternSubscription
   protected bridge(signal: GapSignal): Progress {
     const gap = toGap(signal);
     reportGap(this.#options, gap);
-    if (this.#options.gap === "stop") throw new GapError(gap);
-    return standAt(this.progress, 0);
+    if (this.#policy === "stop") throw new GapError(gap);
+    if (this.#policy !== "latest") return standAt(this.progress, 0);
+    this.position = undefined;
+    return { ...begin({ from: "latest" }), state: this.state };
   }
 
   #tell(news: PatternNews): void {

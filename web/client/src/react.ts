@@ -13,6 +13,7 @@ import {
   type StreamStore,
   type StreamView,
 } from "./store.js";
+import type { TableSource } from "./types.js";
 
 export type { CollectionOptions, CollectionView } from "./collection.js";
 export type { StoreOptions, StreamView } from "./store.js";
@@ -44,14 +45,16 @@ export function useStream<Payload = unknown>(
 export type CollectionHook<Row> = CollectionView<Row> &
   Pick<StreamCollection<Row>, "set" | "remove">;
 
-/** Returns the newest payload of each key of a stream, with this component's pending changes applied. */
+/** Returns the newest payload of each key of a stream or pattern, with this component's pending changes applied. */
 export function useCollection<Row = unknown>(
-  stream: string,
-  { client }: CollectionOptions = {},
+  source: TableSource,
+  { client, ...view }: CollectionOptions = {},
 ): CollectionHook<Row> {
-  const { subscribe, getSnapshot, set, remove } = useMemo(
-    () => createStreamCollection<Row>(stream, client && { client }),
-    [stream, client],
-  );
+  // The source and the view are compared by value.
+  const json = JSON.stringify({ source, view });
+  const { subscribe, getSnapshot, set, remove } = useMemo(() => {
+    const copy = JSON.parse(json);
+    return createStreamCollection<Row>(copy.source, { ...copy.view, client });
+  }, [json, client]);
   return { ...useSyncExternalStore(subscribe, getSnapshot, getSnapshot), set, remove };
 }

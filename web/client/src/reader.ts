@@ -10,8 +10,9 @@ import {
   stall,
   stop,
 } from "./subscription_state.js";
-import type { StreamEvent, SubscribeOptions, SubscriptionState } from "./types.js";
-import { type GapSignal, type News, type Start, type Subject, topicOf } from "./wire.js";
+import type { StreamEvent, SubscribeOptions, SubscriptionState, ViewOptions } from "./types.js";
+import { viewOf } from "./view.js";
+import { type GapSignal, type News, type Start, type Subject, topicOf, type View } from "./wire.js";
 
 /**
  * What waits to be iterated, at most: then the subscription is given up until three quarters of it are read. The log keeps
@@ -27,7 +28,7 @@ export interface Carrier {
   leave(reader: Reader): void;
 }
 
-type Options = Pick<SubscribeOptions, "key" | "signal" | "onEvent" | "onState">;
+type Options = ViewOptions & Pick<SubscribeOptions, "signal" | "onEvent" | "onState">;
 
 /** An event, or what is to be told between two events. */
 type Entry<Position> = { readonly position: Position; readonly size: number } & (
@@ -41,6 +42,7 @@ export abstract class Reader<Position = unknown> {
   readonly topic: string;
   position: Position | undefined;
   hasEnded = false;
+  view: View;
   protected progress: Progress;
   readonly #options: Options;
   readonly #carrier: Carrier;
@@ -61,6 +63,8 @@ export abstract class Reader<Position = unknown> {
     this.topic = topicOf(subject);
     this.progress = progress;
     this.#options = options;
+    this.view = viewOf(options);
+    this.#keepRemovals();
     this.#carrier = carrier;
     this.#over.promise.catch((error) => {
       // An unhandled rejection would end programs in Node that lived with the silence.
@@ -82,10 +86,6 @@ export abstract class Reader<Position = unknown> {
   get closed(): Promise<void> {
     this.#isWatched = true;
     return this.over;
-  }
-
-  get key(): string | undefined {
-    return this.#options.key;
   }
 
   get nextStart(): Start {
@@ -147,7 +147,7 @@ export abstract class Reader<Position = unknown> {
 
   /** Takes part in what `peer` asked for, if that is the same and not answered yet. */
   askAlong(peer: Reader): boolean {
-    const [own, other] = [this, peer].map((one) => JSON.stringify([one.key, one.nextStart]));
+    const [own, other] = [this, peer].map((one) => JSON.stringify([one.view, one.nextStart]));
     if (own !== other || !canAskAlong(this.progress, peer.progress)) return false;
     this.progress = askAlong(this.progress, peer.progress);
     return true;
@@ -159,7 +159,10 @@ export abstract class Reader<Position = unknown> {
 
   /** From now on what `peer` receives is for this one, too; false if it would miss something. */
   join(peer: Reader): boolean {
-    if (this.key !== peer.key || !this.canJoin(peer.progress)) return false;
+    // The gateway omits a removal if the peer never received the row, but with conflation this reader may have.
+    if (this.view.conflate && this.view.where) return false;
+    if (JSON.stringify(this.view) !== JSON.stringify(peer.view) || !this.canJoin(peer.progress))
+      return false;
     this.progress = join(this.progress, peer.progress);
     return true;
   }
@@ -228,6 +231,12 @@ export abstract class Reader<Position = unknown> {
     if (progress.state !== before) callOut(this.#options.onState, progress.state);
   }
 
+  /** `from: "latest"` implies removals, but a request that resumes the table has to ask for them. */
+  #keepRemovals(): void {
+    if (this.progress.latestThrough !== undefined && (this.view.where || this.subject.match))
+      this.view = { ...this.view, removals: true };
+  }
+
   #enqueue(entry: Entry<Position>): void {
     this.#queue.push(entry);
     this.#queueSize += entry.size;
@@ -250,6 +259,7 @@ export abstract class Reader<Position = unknown> {
     this.#gap = undefined;
     try {
       this.move(await this.bridge(signal));
+      this.#keepRemovals();
       if (this.state !== "closed") this.#carrier.enter(this);
     } catch (error) {
       this.#finish(error);

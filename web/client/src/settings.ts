@@ -15,7 +15,7 @@ export function settingsOf(options: ClientOptions): Settings {
     addresses: new Addresses(base),
     ways: waysOf(options, base),
     // `version` grows with the messages: an older tab's worker would not pass new ones on.
-    workerName: JSON.stringify({ transport, retry, hasToken: token !== undefined, version: 3 }),
+    workerName: JSON.stringify({ transport, retry, hasToken: token !== undefined, version: 4 }),
     Socket: socketOf(options),
     fetch: options.fetch ?? globalThis.fetch?.bind(globalThis),
     // One credential a request: the gateway takes no more.

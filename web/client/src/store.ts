@@ -12,13 +12,14 @@ import type {
   SubscribeOptions,
   Subscription,
   SubscriptionState,
+  ViewOptions,
 } from "./types.js";
 
 /** The state of a stream store. A view is immutable: each change creates a new one. */
 export interface StreamView<Payload = unknown> {
   /**
-   * The events, oldest first. Sequence numbers are consecutive unless you set `key` or `from: "latest"`. After a gap,
-   * the list restarts.
+   * The events, oldest first. Sequence numbers are consecutive unless you set a filter, `conflate` or
+   * `from: "latest"`. After a gap, the list restarts.
    */
   readonly events: readonly StreamEvent<Payload>[];
   readonly state: SubscriptionState;
@@ -37,12 +38,12 @@ export interface StreamView<Payload = unknown> {
   readonly isTruncated?: boolean;
 }
 
-type Starts = "after" | "last" | "since" | "from" | "consumer" | "key" | "epoch";
+type Starts = "after" | "last" | "since" | "from" | "consumer" | "epoch";
 
 /**
  * Options of `createStreamStore` and `useStream`. Without a start option, the list starts with the newest 100 events.
  */
-export interface StoreOptions extends Pick<SubscribeOptions, Starts> {
+export interface StoreOptions extends ViewOptions, Pick<SubscribeOptions, Starts> {
   /** The client to use. The default client connects to the page's origin without a token, and is shared by all tabs. */
   readonly client?: Pick<Client, "subscribe" | "read" | "publish">;
   /** How to continue after a gap. See `GapPolicy`. */
@@ -214,10 +215,10 @@ class Store<Payload> implements StreamStore<Payload> {
 
   async #load(): Promise<void> {
     const { signal } = this.#list;
-    const { key } = this.#options;
+    const { key, keyPrefix, where } = this.#options;
     const before = this.#before(this.#view.events);
     try {
-      const asked = { before, signal, ...(key !== undefined && { key }) };
+      const asked = { before, signal, keyPrefix, where, ...(key !== undefined && { key }) };
       const older = await this.#client.read(this.#stream, asked).catch((error) => {
         if (error?.code === "unknown-stream") return []; // It was deleted.
         throw error;

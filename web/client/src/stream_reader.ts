@@ -13,6 +13,7 @@ import {
   type Progress,
 } from "./subscription_state.js";
 import type { SubscribeOptions, Subscription } from "./types.js";
+import { isSparse } from "./view.js";
 import {
   type Frame,
   type GapSignal,
@@ -99,7 +100,7 @@ export class StreamReader extends Reader<number> implements Subscription {
   }
 
   #takeEvent({ event }: Frame, size: number): boolean {
-    const verdict = judge(this.progress, event.sequence, this.key !== undefined);
+    const verdict = judge(this.progress, event.sequence, isSparse(this.view));
     if (verdict === "next") {
       this.#isUnsure = this.epoch === undefined;
       this.progress = advance(this.progress, event.sequence);

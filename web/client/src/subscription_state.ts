@@ -87,7 +87,7 @@ export function refuse(progress: Progress): Progress {
   return { ...progress, refusals: progress.refusals + 1 };
 }
 
-/** What an event is to this subscription. Only a filter by key and a table leave numbers out. */
+/** What an event is to this subscription. Only filters, conflation and tables leave numbers out. */
 export function judge(
   { cursor, isAccepted, latestThrough }: Progress,
   sequence: number,

@@ -3,15 +3,16 @@
 
 import { report } from "./callout.js";
 import { type Change, Mirror } from "./mirror.js";
+import { locateRow, nameOf } from "./row_id.js";
 import { pageClient } from "./store.js";
-import type { CollectionClient } from "./types.js";
+import type { CollectionClient, TableOptions, TableSource } from "./types.js";
 
 /** Options of `streamCollectionOptions`. */
-export interface TanStackOptions<Row, Key> {
-  readonly stream: string;
+export interface TanStackOptions<Row, Key> extends TableOptions {
+  readonly stream: TableSource;
   /**
    * Returns a row's key. Converted to a string, it must equal the key of the row's event. Otherwise the row is skipped
-   * and an error is logged.
+   * and an error is logged. For a pattern, return `rowId(stream, key)`.
    */
   readonly getKey: (row: Row) => Key;
   /** The client to use. The default client connects to the page's origin without a token, and is shared by all tabs. */
@@ -58,7 +59,7 @@ export function streamCollectionOptions<Row extends object, Key extends string |
 
   const sync = (to: Sync<Row>) => {
     let isReady = false;
-    const opened = new Mirror<Row>(client(), stream, {
+    const opened = new Mirror<Row>(client(), stream, options, {
       onChanges(changes) {
         to.begin();
         for (const change of changes) write(to, change, options);
@@ -66,17 +67,19 @@ export function streamCollectionOptions<Row extends object, Key extends string |
         if (!isReady) to.markReady();
         isReady = true;
       },
-      onError: (error) => (to.markError && !isReady ? to.markError(error) : report(stream, error)),
+      onError: (error) =>
+        to.markError && !isReady ? to.markError(error) : report(nameOf(stream), error),
     });
     mirror = opened;
     return () => opened.close();
   };
 
-  const store = async ({ type, key, modified }: Mutation<Row>) => {
-    const { sequence } = await (type === "delete"
-      ? client().deleteKey(stream, `${key}`)
-      : client().publish(stream, modified, { key: `${key}` }));
-    await mirror?.reach(sequence);
+  const store = async ({ type, key: id, modified }: Mutation<Row>) => {
+    const [name, key] = locateRow(stream, `${id}`);
+    const published = await (type === "delete"
+      ? client().deleteKey(name, key)
+      : client().publish(name, modified, { key }));
+    await mirror?.reach(published);
   };
   const persist: Persist<Row> = async ({ transaction }) => {
     await Promise.all(transaction.mutations.map(store));
@@ -104,6 +107,6 @@ function write<Row>(
   if (isRow(before)) to.write({ type: "delete", value: before });
   if (after !== undefined)
     console.error(
-      `streamld: skipped a row of "${stream}" because getKey does not return its event's key "${key}"`,
+      `streamld: skipped a row of "${nameOf(stream)}" because getKey does not return its event's key "${key}"`,
     );
 }

@@ -43,7 +43,7 @@ export class Traffic {
   /** By topic. Those who read the same share one subscription of the gateway's. */
   readonly #groups = new Map<string, Set<Reader>>();
   readonly #requests = new Map<number, Pending>();
-  readonly #closes = new Map<string, Promise<void>>(); // The newest of each stream, until it is answered.
+  readonly #closes = new Map<string | undefined, Promise<void>>(); // The newest of each stream, until it is answered.
   readonly #retries = new Set<ReturnType<typeof setTimeout>>();
   #send: Send | undefined;
   #refs = 0;
@@ -256,12 +256,12 @@ export class Traffic {
       if (!slowest || reader.isBehind(slowest)) slowest = reader;
     }
     if (!slowest) return;
-    const { subject, key, nextStart } = slowest;
+    const { subject, view, nextStart } = slowest;
     this.#send?.({
       "@type": "SubscriptionRequest",
       ...subject,
       ...nextStart,
-      key,
+      ...view,
       ref,
     });
   }

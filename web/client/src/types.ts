@@ -64,11 +64,36 @@ export type GapPolicy = GapDecisionWord | ((gap: Gap) => GapDecision | Promise<G
 export type GapDecision = GapDecisionWord | { readonly after: number };
 type GapDecisionWord = "oldest" | "recover" | "latest" | "stop";
 
+/** Selects events at the gateway. An event must pass all filters. Filters are not access control. */
+export interface FilterOptions {
+  /** Only events with this key, or with any of these keys. The list must not be empty. */
+  readonly key?: string | readonly string[];
+  /** Only events whose key starts with this text. */
+  readonly keyPrefix?: string | undefined;
+  /**
+   * Only events whose payload has all of these values: `{ status: "paid", "/customer/tier": 2 }`. A name is a top-level
+   * field or a JSON Pointer, and undefined values are ignored. The gateway's syntax, `"/status=paid"`, is also accepted.
+   */
+  readonly where?:
+    | string
+    | readonly string[]
+    | Readonly<Record<string, string | number | boolean | null | undefined>>
+    | undefined;
+}
+
+/** Filters and conflation. With either, sequence numbers increase but are not consecutive. */
+export interface ViewOptions extends FilterOptions {
+  /** Receive an event with `deleted: true` when a key stops matching `where`. `from: "latest"` implies this. */
+  readonly removals?: boolean | undefined;
+  /** Receive only the newest event of each key in each interval of this length, such as `"1s"` or `"250ms"`. */
+  readonly conflate?: string | undefined;
+}
+
 /**
  * Set at most one start option: `after`, `last`, `since`, `from` or `consumer`. Without a start option, the
  * subscription receives only new events.
  */
-export interface SubscribeOptions<Payload = unknown> {
+export interface SubscribeOptions<Payload = unknown> extends ViewOptions {
   /** Start after this sequence number. 0 starts at event 1, and reports a gap if that event was removed. */
   readonly after?: number;
   /** Start with this many of the newest events. */
@@ -92,8 +117,6 @@ export interface SubscribeOptions<Payload = unknown> {
    * Start after the saved offset of this consumer. The client does not save offsets automatically: call `saveOffset`.
    */
   readonly consumer?: string;
-  /** Receive only events with this key. */
-  readonly key?: string;
   /**
    * The epoch that `after` belongs to. If the stream now has a different epoch, the subscription reports a gap. Without
    * this option, the client uses the first epoch that the gateway reports.
@@ -162,19 +185,31 @@ export interface Subscription<Payload = unknown> extends AsyncIterable<StreamEve
   close(): void;
 }
 
+/** Alternatives to `after` for a pattern. Set at most one start option. */
+export interface PatternStart extends Pick<SubscribeOptions, "last" | "since"> {
+  /** Start with the newest event of each key in each stream. To resume, pass `after` and `removals: true`. */
+  readonly from?: "latest";
+  /** Start after the position that `savePosition` saved for this consumer and pattern. */
+  readonly consumer?: string;
+}
+
 /** Options of `subscribeMatching`. */
 export interface PatternOptions<Payload = unknown>
-  extends Pick<SubscribeOptions<Payload>, "key" | "signal" | "onEvent" | "onGap" | "onState"> {
+  extends PatternStart,
+    ViewOptions,
+    Pick<SubscribeOptions<Payload>, "signal" | "onEvent" | "onGap" | "onState"> {
   /**
-   * Where to start: the `position` of a subscription, the `next` of a page, or 0 for all stored events. Without this
+   * Where to start: the `position` of a subscription, the `next` of a page, or 0 for all stored events. Without a start
    * option, the subscription receives only new events.
    */
   readonly after?: string | 0 | undefined;
   /**
    * - `oldest` (the default): continue with the remaining events. After a restore, receive all stored events again.
+   * - `latest` (the default with `from: "latest"`): read the newest event of each key in all streams again, unless the
+   *   gap only reports a deleted stream.
    * - `stop`: end the subscription with a GapError.
    */
-  readonly gap?: "oldest" | "stop";
+  readonly gap?: "oldest" | "latest" | "stop";
   /** Called after the last event of a closed stream. The subscription continues. */
   readonly onEnd?: (end: StreamClosed) => void;
 }
@@ -192,7 +227,10 @@ export interface PatternSubscription<Payload = unknown>
 }
 
 /** Options of `readMatching`. */
-export interface PatternReadOptions extends Omit<ReadOptions, "before"> {
+export interface PatternReadOptions
+  extends Omit<ReadOptions, "before">,
+    PatternStart,
+    Pick<ViewOptions, "removals"> {
   /** Start after this position. Without this option, the page starts with the oldest events. */
   readonly after?: string | 0 | undefined;
 }
@@ -256,13 +294,11 @@ export interface PublishOptions {
 }
 
 /** Options of `read`. */
-export interface ReadOptions {
+export interface ReadOptions extends FilterOptions {
   /** Read the events that precede this sequence number. By default, read the newest events. */
   readonly before?: number;
   /** The maximum number of events. The default is 100. */
   readonly limit?: number;
-  /** Read only events with this key. */
-  readonly key?: string;
   /** Cancels the request. Without a signal, the request times out after 30 seconds. */
   readonly signal?: AbortSignal;
 }
@@ -337,6 +373,14 @@ export interface OffsetSaved {
   /** The consumer's offset after the call. A saved offset never decreases. */
   readonly offset: number;
   /** True if the call increased the offset. */
+  readonly advanced: boolean;
+}
+
+/** The result of `savePosition`. */
+export interface PositionSaved {
+  /** The consumer's position after the call. A saved position never moves back. */
+  readonly position: string;
+  /** True if the call moved the position forward. */
   readonly advanced: boolean;
 }
 
@@ -458,6 +502,8 @@ export interface Client<Streams extends object = AnyStreams> {
   listRetention?(): Promise<RetentionRule[]>;
   /** Records that a consumer has processed all events up to and including the sequence number `offset`. */
   saveOffset(stream: string, consumer: string, offset: number): Promise<OffsetSaved>;
+  /** Records that a consumer has processed all events of a pattern up to `position`. */
+  savePosition?(match: string, consumer: string, position: string): Promise<PositionSaved>;
   /** The current connection status. */
   readonly status: ConnectionStatus;
   /** Calls the listener immediately and whenever the status changes. Returns a function that removes the listener. */
@@ -467,4 +513,11 @@ export interface Client<Streams extends object = AnyStreams> {
 }
 
 /** The client methods that a collection uses. */
-export type CollectionClient = Pick<Required<Client>, "subscribe" | "publish" | "deleteKey">;
+export type CollectionClient = Pick<Required<Client>, "subscribe" | "publish" | "deleteKey"> &
+  Pick<Client, "subscribeMatching">;
+
+/** The name of a stream, or `{ match }` for all streams that match a pattern. */
+export type TableSource = string | { readonly match: string };
+
+/** The filters and conflation of a table. A row that stops matching is removed. */
+export type TableOptions = Omit<ViewOptions, "removals">;

@@ -24,9 +24,13 @@ export type Start = Unsaid<
   "after" | "latestThrough" | "last" | "since" | "from" | "consumer" | "epoch"
 >;
 
-export interface SubscriptionRequest extends Start, Subject {
+export type View = Pick<
+  records.SubscriptionRequest,
+  "key" | "keyPrefix" | "where" | "removals" | "conflate"
+>;
+
+export interface SubscriptionRequest extends Start, Subject, View {
   readonly "@type": "SubscriptionRequest";
-  readonly key?: string | undefined;
   readonly ref: number;
 }
 
@@ -37,7 +41,7 @@ export type Publish = Omit<records.Publish, "stream" | "payload" | "ref"> & {
   readonly idempotencyKey: string;
 };
 
-export type SaveOffset = Omit<records.SaveOffset, "stream" | "ref"> & { readonly stream: string };
+export type SaveOffset = Omit<records.SaveOffset, "stream" | "ref"> & { readonly stream?: string };
 
 export type Request = Publish | SaveOffset;
 

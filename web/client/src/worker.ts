@@ -88,8 +88,12 @@ class Tab {
         break;
       }
       default: {
-        const { stream, consumer, offset, ref } = message;
-        this.#answer(ref, "OffsetSaved", this.#client.saveOffset(stream, consumer, offset));
+        const { stream = "", match, consumer, offset, position, ref } = message;
+        const saved =
+          match === undefined
+            ? this.#client.saveOffset(stream, consumer, offset as number)
+            : this.#client.savePosition(match, consumer, position as string);
+        this.#answer(ref, "OffsetSaved", saved);
       }
     }
   }
@@ -156,6 +160,7 @@ class Tab {
     const here = () => ({ match, position: subscription.position ?? "" });
     const subscription = this.#client.subscribeMatching(match, {
       ...(options as PatternOptions),
+      gap: "oldest", // The tab decides whether to reload a table.
       onEvent: (event): void => this.tell({ ...frameOf(event), ...here() }),
       onEnd: ({ stream, head }): void =>
         this.tell({ "@type": "StreamEnded", stream, cursor: head, ...here() }),
