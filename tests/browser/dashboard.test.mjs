@@ -131,7 +131,7 @@ describe("the dashboard", () => {
     await fill(gateway, "orders", 3000);
     const page = await open(t, linkTo(gateway, "orders"));
 
-    await page.getByLabel("Key").fill("eu");
+    await page.getByLabel("Key", { exact: true }).fill("eu");
     await page.keyboard.press("Enter");
     await page.getByRole("row", { name: /"from":"eu"/ }).waitFor();
     await publish(gateway, "orders", { from: "us" }, { query: "?key=us" });

@@ -1,5 +1,6 @@
 // What the address says is shown, so that each view can be linked to: `#/streams/orders?key=eu`.
 
+import { queryOf } from "../../client/src/http.js";
 import { type ReaderOrder, readerOrders } from "./readers/reader_list.js";
 import { type Order, orders } from "./streams/order.js";
 
@@ -10,6 +11,9 @@ export type Route =
       readonly view: "events";
       readonly stream: string;
       readonly key: string;
+      readonly keyPrefix?: string | undefined;
+      readonly where?: readonly string[] | undefined;
+      readonly conflate?: string;
       /** Text in payloads. */
       readonly find: string;
       readonly at: number | undefined;
@@ -46,11 +50,17 @@ function readersOf(stream: string, options: URLSearchParams): Route {
 }
 
 function eventsOf(stream: string, options: URLSearchParams): Route {
+  const keyPrefix = options.get("key-prefix");
+  const where = options.getAll("where");
+  const conflate = options.get("conflate");
   const at = options.get("at") ?? "";
   return {
     view: "events",
     stream,
     key: options.get("key") ?? "",
+    ...(keyPrefix && { keyPrefix }),
+    ...(where.length > 0 && { where }),
+    ...(conflate && { conflate }),
     find: options.get("find") ?? "",
     at: /^[1-9]\d{0,15}$/.test(at) ? Number(at) : undefined,
   };
@@ -61,7 +71,7 @@ export function formatRoute(route: Route): string {
     case "streams":
       return `#/streams${query({ search: route.search, order: route.order === "name" ? "" : route.order })}`;
     case "events":
-      return `#/streams/${encodeURIComponent(route.stream)}${query({ key: route.key, find: route.find, at: route.at })}`;
+      return `#/streams/${encodeURIComponent(route.stream)}${query({ key: route.key, keyPrefix: route.keyPrefix, where: route.where, conflate: route.conflate, find: route.find, at: route.at })}`;
     case "consumers":
     case "range":
     case "retention":
@@ -95,11 +105,10 @@ export function linkToStream(
   return formatRoute({ view: "events", stream, key, find: "", at });
 }
 
-function query(options: Readonly<Record<string, string | number | undefined>>): string {
+function query(options: object): string {
   const given = Object.entries(options).filter(([, value]) => value);
-  return given.length
-    ? `?${new URLSearchParams(given.map(([name, value]) => [name, String(value)]))}`
-    : "";
+  const text = `${queryOf(Object.fromEntries(given))}`;
+  return text && `?${text}`;
 }
 
 // A link typed by hand may hold a percent sign that is none.

@@ -17,6 +17,7 @@ import { emptiness } from "./no_events.js";
 import { openPublishForm, publishButton } from "./publish_form.js";
 import { searchFor } from "./search.js";
 import { type EventsRoute, fields, followControls } from "./tail_bar.js";
+import { viewFields } from "./view_fields.js";
 
 type Facts = Observable<StreamFacts | undefined>;
 
@@ -46,14 +47,14 @@ class EventsView {
   #hasBegun = false;
 
   constructor(route: EventsRoute, { client }: App, facts: Facts, signal: AbortSignal) {
-    const { stream, key, find } = route;
+    const { stream, key, keyPrefix, where, conflate, find } = route;
     this.#route = route;
     this.#facts = facts;
     this.#signal = signal;
     this.#keepPlace = atMostEvery(300, () => this.#rememberPlace(), signal);
     const options = {
       client,
-      of: { stream, key, search: searchFor(find) },
+      of: { stream, key, keyPrefix, where, conflate, search: searchFor(find) },
       head: () => this.#head,
       open: (event: EventRow) => this.#open(event),
       activate: (event: EventRow) => this.#side.isOpen && this.#open(event),
@@ -76,9 +77,10 @@ class EventsView {
       ...controls.elements,
       fields(route, options.head, signal),
     );
-    bar.append(publishButton(this.#side, stream));
+    const filters = viewFields(route);
+    bar.append(filters.toggle, publishButton(this.#side, stream));
     const split = element("div", "split", {}, nothing.element, grid.element, this.#side.element);
-    this.elements = [bar, split];
+    this.elements = [bar, filters.form, split];
     tail.state.watch(this.#show, signal);
     tail.searched.watch(this.#show, signal);
     facts.watch((known) => {

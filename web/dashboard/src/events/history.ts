@@ -1,5 +1,6 @@
 // Reads parts of a stream's past for the tail.
 
+import { queryOf } from "../../../client/src/http.js";
 import { envelopesOf, type PageText, readEnvelope, readPage } from "../gateway/event_text.js";
 import { readText, streamPath } from "../gateway/rest.js";
 import { wordsOf } from "./content.js";
@@ -11,6 +12,10 @@ export interface Selection {
   readonly stream: string;
   /** Empty for all. */
   readonly key: string;
+  readonly keyPrefix?: string | undefined;
+  readonly where?: readonly string[] | undefined;
+  /** Applies only to live events. */
+  readonly conflate?: string | undefined;
   readonly search: Search;
   readonly limit: number;
 }
@@ -25,6 +30,9 @@ export interface Page {
   readonly oldestAvailable: number | undefined;
 }
 
+export const isFiltered = ({ key, keyPrefix, where }: Omit<Selection, "limit">): boolean =>
+  Boolean(key || keyPrefix || where);
+
 const most = 1000; // Events that the gateway gives at once.
 
 /** Called while it looks further, with the number that it has come to. */
@@ -38,7 +46,7 @@ export async function readAfter(
 ): Promise<Page> {
   for (let from = after; ; ) {
     const page = await readRows(wanted, from, wanted.search ? most : wanted.limit, signal);
-    if (!wanted.search || page.rows.length > 0 || page.to >= page.head)
+    if (!(wanted.search || isFiltered(wanted)) || page.rows.length > 0 || page.to >= page.head)
       return { ...page, from: after + 1 };
     from = page.to;
     told(from);
@@ -56,7 +64,7 @@ export async function readBefore(
   told: Told = () => {},
 ): Promise<Page> {
   let reach = wanted.search ? most : wanted.limit;
-  for (let end = before; ; reach *= wanted.key ? 10 : 1) {
+  for (let end = before; ; reach *= isFiltered(wanted) ? 10 : 1) {
     const after = Math.max(0, end - 1 - reach);
     const found = await readBetween(wanted, after, end, signal);
     if (found.rows.length > 0 || after === 0 || after < (found.oldestAvailable ?? 1)) return found;
@@ -71,7 +79,7 @@ async function readBetween(
   before: number,
   signal: AbortSignal,
 ): Promise<Page> {
-  const limit = wanted.key ? most : Math.max(1, Math.min(most, before - 1 - from));
+  const limit = isFiltered(wanted) ? most : Math.max(1, Math.min(most, before - 1 - from));
   let rows: readonly EventRow[] = [];
   let isCut = false;
   for (let after = from; ; ) {
@@ -87,13 +95,12 @@ async function readBetween(
 }
 
 async function readRows(
-  { stream, key, search }: Selection,
+  { stream, key, keyPrefix, where, search }: Selection,
   after: number,
   limit: number,
   signal: AbortSignal,
 ): Promise<Page> {
-  const options = new URLSearchParams({ after: String(after), limit: String(limit) });
-  if (key) options.set("key", key);
+  const options = queryOf({ after, limit, key: key || undefined, keyPrefix, where });
   const page = readPage(await readText(streamPath(stream, `/events?${options}`), signal));
   const rows = rowsOf(page);
   const { next, head, epoch, oldestAvailable } = page;

@@ -20,13 +20,16 @@ export function emptiness(
     said = words;
     place.hidden = !words;
     list.grid.element.hidden = !place.hidden;
-    const { stream, key, find } = route;
-    place.replaceChildren(find ? nothingFound(words, stream) : firstSteps(words, stream, key));
+    const { stream, key, keyPrefix, where, find } = route;
+    place.replaceChildren(
+      find || keyPrefix || where ? nothingFound(words, stream) : firstSteps(words, stream, key),
+    );
   };
   return { element: place, show };
 }
 
-function whyEmpty({ key, find }: EventsRoute, head: number): string {
+function whyEmpty({ key, keyPrefix, where, find }: EventsRoute, head: number): string {
+  if (keyPrefix || where) return "No events match the filters";
   if (find) return `No payload contains “${find}”${key && ` among events with the key “${key}”`}`;
   if (key) return `No events with the key “${key}” yet`;
   return head > 0 ? "All events have been trimmed" : "No events yet";

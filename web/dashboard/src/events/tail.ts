@@ -8,7 +8,7 @@ import type { Envelope } from "../gateway/event_text.js";
 import { wordsOf } from "./content.js";
 import { rowOf } from "./event_row.js";
 import { EventWindow } from "./event_window.js";
-import { type Page, readAfter, readBefore, type Selection } from "./history.js";
+import { isFiltered, type Page, readAfter, readBefore, type Selection } from "./history.js";
 
 /** Paused by the reader it stays so; by scrolling, it goes on when the end is reached again. */
 export type TailState =
@@ -50,7 +50,7 @@ export class Tail {
     changed: () => void,
     signal: AbortSignal,
   ) {
-    this.window = new EventWindow(of.key === "" && !of.search);
+    this.window = new EventWindow(!isFiltered(of) && !of.conflate && !of.search);
     this.#client = client;
     this.#of = of;
     this.#changed = changed;
@@ -67,7 +67,7 @@ export class Tail {
   /** Goes on behind what is there, or at the end where that is too far. */
   follow(head: number): void {
     const { to: after } = this.window;
-    const { stream, key } = this.#of;
+    const { stream, key, keyPrefix, where, conflate } = this.#of;
     const epoch = this.#epoch;
     const goesOn = after !== undefined && head - after <= furthestCatchUp;
     this.#opened?.close();
@@ -75,6 +75,9 @@ export class Tail {
     const opened = this.#client.subscribe<string>(stream, {
       ...(goesOn ? { after, ...(epoch && { epoch }) } : { last: firstEvents }),
       ...(key && { key }),
+      keyPrefix,
+      where,
+      conflate,
       signal: this.#signal,
       gap: (gap) => this.#meet(gap),
       onEvent: (event) => this.#take(event),

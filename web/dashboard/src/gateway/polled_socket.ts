@@ -1,23 +1,29 @@
 // Speaks to the client as `/replication` does, by requests that end. Event streams would stay open, and a browser opens but
 // six connections to a gateway that speaks HTTP/1.1: the tabs after those would get no answer at all.
 
+import { parseDuration } from "../../../client/src/duration.js";
+import { queryOf } from "../../../client/src/http.js";
+import { isSparse, viewOf } from "../../../client/src/view.js";
+import type { View } from "../../../client/src/wire.js";
 import { delay } from "../dom/schedule.js";
 import { envelopesOf, type PageText, quotePayload, readPage } from "./event_text.js";
 import { ask, problemOf, streamPath } from "./rest.js";
 import type { Socket } from "./socket.js";
 
-interface Asked {
+interface Asked extends View {
   readonly "@type": string;
   readonly stream: string;
   readonly ref: number;
   readonly after?: number;
   readonly last?: number;
-  readonly key?: string;
   readonly epoch?: string;
 }
 
 const pause = 1000; // Milliseconds between two looks at a stream that rests.
 const pageLength = 1000;
+
+const intervalOf = ({ conflate = "" }: View) =>
+  Math.max(pause, 1000 * (parseDuration(conflate) ?? 0));
 
 export class PolledSocket implements Socket {
   onopen: Socket["onopen"] = null;
@@ -81,7 +87,7 @@ export class PolledSocket implements Socket {
       const isAtEnd = page.next >= page.head;
       if (isAtEnd && !isCaughtUp) this.#tell({ "@type": "CaughtUp", stream, cursor: page.next });
       isCaughtUp ||= isAtEnd;
-      if (isAtEnd) await delay(pause, signal);
+      if (isAtEnd) await delay(intervalOf(asked), signal);
       page = await this.#ask(
         { ...asked, after: page.next, ...(page.epoch && { epoch: page.epoch }) },
         signal,
@@ -89,11 +95,11 @@ export class PolledSocket implements Socket {
     }
   }
 
-  #hand({ stream, key }: Asked, page: PageText): void {
+  #hand({ stream, ...view }: Asked, page: PageText): void {
     if (gapOf(page)) return;
     const { events, next } = page;
     for (const envelope of envelopesOf(events)) this.#pass(envelope);
-    if (key) this.#tell({ "@type": "Position", stream, cursor: next });
+    if (isSparse(view)) this.#tell({ "@type": "Position", stream, cursor: next });
   }
 
   #pass(envelope: string): void {
@@ -106,14 +112,11 @@ export class PolledSocket implements Socket {
 
   /** Undefined where the gateway refuses, which is told. */
   async #ask(
-    { stream, ref, after, last, key, epoch }: Asked,
+    { stream, ref, after, last, epoch, ...view }: Asked,
     signal: AbortSignal,
   ): Promise<PageText | undefined> {
     const start = after === undefined ? { last } : { after, limit: pageLength };
-    const given = Object.entries({ ...start, key, epoch }).filter(
-      ([, value]) => value !== undefined,
-    );
-    const query = new URLSearchParams(given.map(([name, value]) => [name, String(value)]));
+    const query = queryOf({ ...start, epoch, ...viewOf(view) });
     const answer = await ask(streamPath(stream, `/events?${query}`), signal);
     const text = await answer.text();
     if (answer.ok) return readPage(text);

@@ -16,6 +16,18 @@ export const transportNames: Readonly<Record<Reader["transport"], string>> = {
 export const nameOf = ({ consumer, subject, client }: Reader): string =>
   consumer ?? subject ?? client;
 
+/** Describes the reader's filters and conflation. The result is empty if it receives every event. */
+export function describeView({ key, keyPrefix, where, removals, conflate }: Reader): string {
+  const parts = [
+    key && `key ${[key].flat().join(" or ")}`,
+    keyPrefix && `key prefix ${keyPrefix}`,
+    where && [where].flat().join(" and "),
+    removals && "removals",
+    conflate && `conflated every ${conflate}`,
+  ];
+  return parts.filter(Boolean).join(", ");
+}
+
 export function readerLine(): RowView<Reader> {
   const cell = (name: string) =>
     element("span", `grid__cell readers__${name}`, { role: "gridcell" });
@@ -28,7 +40,8 @@ export function readerLine(): RowView<Reader> {
     cell("since"),
   ];
   const show = (reader: Reader) => {
-    setText(name, nameOf(reader));
+    const view = describeView(reader);
+    setText(name, view ? `${nameOf(reader)} (${view})` : nameOf(reader));
     name.title = `${nameOf(reader)}, ${reader.client}`;
     setText(stream, reader.stream);
     stream.title = reader.stream;

@@ -1,8 +1,9 @@
 // Who reads at this gateway, as it tells it, and in which order that is shown.
 
+import type { View } from "../../../client/src/wire.js";
 import { readJson } from "../gateway/rest.js";
 
-export interface Reader {
+export interface Reader extends View {
   readonly id: number;
   readonly transport: "sse" | "websocket" | "longpoll" | "ndjson";
   readonly stream: string;
@@ -16,8 +17,6 @@ export interface Reader {
   /** Who its token says it is. */
   readonly subject?: string;
   readonly consumer?: string;
-  /** The only events that it gets. */
-  readonly key?: string;
 }
 
 export interface ReaderList {

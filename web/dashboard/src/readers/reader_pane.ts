@@ -4,7 +4,7 @@ import { button, element, setText } from "../dom/element.js";
 import { count, dateAndTime, named, plural } from "../dom/format.js";
 import type { Observable } from "../dom/observable.js";
 import { linkToStream } from "../route.js";
-import { nameOf, transportNames } from "./reader_line.js";
+import { describeView, nameOf, transportNames } from "./reader_line.js";
 import type { Reader } from "./reader_list.js";
 
 /** `shown`: as it was seen last; undefined once it has left. */
@@ -26,12 +26,14 @@ export function readerPane(
   if (reader.match === undefined) {
     add("Stream", element("a", "", { href: linkToStream(stream) }, named(stream)));
     add("Cursor", cursor);
-    if (key !== undefined)
+    if (typeof key === "string")
       add("Key filter", element("a", "", { href: linkToStream(stream, { key }) }, named(key)));
   } else {
     add("Pattern", named(reader.match));
-    if (key !== undefined) add("Key filter", named(key));
+    if (typeof key === "string") add("Key filter", named(key));
   }
+  if (Array.isArray(key) || reader.keyPrefix || reader.where || reader.conflate)
+    add("View", named(describeView(reader)));
   if (consumer !== undefined) add("Consumer", named(consumer));
   if (subject !== undefined) add("Token subject", subject);
   add("Client address", reader.client);
