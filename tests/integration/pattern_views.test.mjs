@@ -65,7 +65,7 @@ describe("views of a pattern", () => {
     await publishBatch(gateway, "l.b", [1, 2, 3]);
     await writeKeys(gateway, "other", "aaaaa");
     await writeKeys(gateway, "l.a", "a");
-    assert.equal(await read("match=l.*&last=0"), "");
+    assert.equal(await read("match=l.*&last=0&limit=9"), "");
     assert.equal(await read("match=l.*&last=3"), "l.b:2 l.b:3 l.a:3");
     assert.equal(await read("match=l.*&last=2&key=a"), "l.a:1 l.a:3");
     assert.equal(await read("match=l.*&last=99"), "l.a:1 l.a:2 l.b:1 l.b:2 l.b:3 l.a:3");
@@ -158,7 +158,10 @@ test("a token sees only its streams in a start, and uses only consumers of patte
 
   for (const start of ["last=1", "from=latest", "since=-1h"])
     assert.equal(summary((await ask("GET", `/events?prefix=p.&${start}`)).json.events), "p.a:1", start);
-  for (const [prefix, status] of [["p.", 403], ["p.a", 200]]) {
+  for (const [prefix, status] of [
+    ["p.", 403],
+    ["p.a", 200],
+  ]) {
     assert.equal((await ask("GET", `/events?prefix=${prefix}&consumer=c`)).status, status);
     assert.equal((await ask("PUT", `/consumers/c?prefix=${prefix}`, '{"position":"0"}')).status, status);
   }

@@ -12,7 +12,7 @@ namespace streamld::simulation {
 namespace {
 
 constexpr std::size_t steps_a_phase = 500;
-constexpr unsigned who_end = 12;
+constexpr unsigned who_end = 20;
 constexpr std::uint32_t how_end = 100'000;
 
 struct verb_row {

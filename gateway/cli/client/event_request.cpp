@@ -15,9 +15,9 @@ constexpr std::string_view event_options_help =
     "  --consumer NAME  start after this consumer's saved offset; the offset is not changed\n"
     "  --latest         start with the newest event of each key\n"
     "  --limit N        stop after N events\n"
-    "  --key KEY        print only events with this key\n"
+    "  --key KEY        print only events with this key; repeat it for several keys\n"
     "  --key-prefix P   print only events whose key starts with P\n"
-    "  --where COND     print only events whose payload meets a condition, such as /status=paid\n"
+    "  --where COND     print only payloads that match, such as /status=paid; can be repeated\n"
     "  --conflate TIME  print at most the newest event of each key per interval, such as 1s\n"
     "  --format FORMAT  text (sequence number, time, key and payload), json (one JSON object\n"
     "                   per event) or payload (only the payload) (default: text)\n"
@@ -30,17 +30,9 @@ command with_event_options(command definition) {
     definition.help += event_options_help;
     definition.options.insert(
         definition.options.begin(),
-        {"after",
-         "last",
-         "since",
-         "consumer",
-         "limit",
-         "key",
-         "key-prefix",
-         "where",
-         "conflate",
-         "format"}
+        {"after", "last", "since", "consumer", "limit", "key-prefix", "conflate", "format"}
     );
+    definition.lists.insert(definition.lists.begin(), {"key", "where"});
     definition.flags.insert(definition.flags.begin(), {"latest", "json"});
     definition.operands_min = definition.operands_max = 1;
     definition.missing_operand_error = missing_stream_error;
@@ -50,7 +42,9 @@ command with_event_options(command definition) {
 http_client::request
 request_events(const invocation& call, bool is_first, query_parameters others) {
     for (const char* const option : view_option_names)
-        others.emplace_back(option, call.text(option));
+        if (call.has(option))
+            for (const std::string& value : call.values.at(option))
+                others.emplace_back(option, value);
     if (is_first)
         for (const char* const beginning : {"after", "last", "since", "consumer"})
             others.emplace_back(beginning, call.text(beginning));

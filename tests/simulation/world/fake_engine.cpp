@@ -69,6 +69,20 @@ awaitable<store::position> fake_engine::locate(
     co_return place;
 }
 
+awaitable<std::vector<store::stream_info>> fake_engine::streams(
+    std::string prefix, std::string after, std::size_t limit, deadline_t deadline
+) {
+    std::vector<store::stream_info> found;
+    const auto work = [&] {
+        for (const auto& [name, log] : ledger_.now().streams)
+            if (log.bounds.exists && name.starts_with(prefix) && name > after &&
+                found.size() < limit)
+                found.push_back({name, log.bounds});
+    };
+    co_await calls_.make(call_kind::read, deadline, work);
+    co_return found;
+}
+
 awaitable<store::latest_offsets>
 fake_engine::find_latest(store::latest_request request, deadline_t deadline) {
     store::latest_offsets found;

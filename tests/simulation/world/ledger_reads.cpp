@@ -51,8 +51,12 @@ store::latest_offsets latest_of(const stream_log& log, const store::latest_reque
     store::latest_offsets found{.bounds = log.bounds};
     const offset_t first = std::max(request.after, log.bounds.floor()) + 1;
     const offset_t through = std::min(request.through, log.bounds.head);
+    offset_t keyless = 0;
+    for (offset_t number = log.bounds.horizon + 1; number <= through; ++number)
+        if (request.includes_keyless && log.at(number).key.empty()) keyless = number;
     for (offset_t number = first; number <= through; ++number)
-        if (found.offsets.size() < request.offsets_max && log.is_latest_of_key(number, through))
+        if (found.offsets.size() < request.offsets_max &&
+            (number == keyless || log.is_latest_of_key(number, through)))
             found.offsets.push_back(number);
     return found;
 }

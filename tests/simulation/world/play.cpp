@@ -3,6 +3,7 @@
 #include "simulation/manual_clock.hpp"
 #include "simulation/world/pattern_reader.hpp"
 #include "simulation/world/stream_reader.hpp"
+#include "simulation/world/view_reader.hpp"
 #include "simulation/world/writers.hpp"
 
 namespace streamld::simulation {
@@ -59,6 +60,18 @@ world::world(trace& seen, choices limits) : trace_(seen), limits_(limits) {
     add_pattern_reader("a.*", "k");
     add_pattern_reader("*", {}, "a.y");
     add_pattern_reader("*.y");
+    const std::vector<payload_condition> is_zero{{"", "0"}};
+    const std::chrono::milliseconds interval{100};
+    const view_options views[] = {
+        {.conditions = is_zero, .sends_removals = true},
+        {.keys = {"k"}, .conditions = is_zero, .sends_removals = true},
+        {.conflate = interval},
+        {.conditions = is_zero, .sends_removals = true, .conflate = interval},
+    };
+    for (const view_options& view : views) {
+        readers_.push_back(std::make_unique<stream_view_reader>(trace_, ledger_, "a.x", view));
+        readers_.push_back(std::make_unique<pattern_view_reader>(trace_, ledger_, "a.*", view));
+    }
 }
 
 void world::add_stream_reader(const std::string& stream, const std::string& key) {

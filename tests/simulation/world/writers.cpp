@@ -13,6 +13,8 @@ writers::make_request(const std::string& stream, unsigned events, choices& how) 
     request.stream = stream;
     for (unsigned i = 0; i < events; ++i) {
         store::new_event& event = request.events.emplace_back(std::to_string(++payloads_));
+        // These payloads are still unique as text, but all equal 0 for a filter.
+        if (payloads_ % 3 == 0) event.payload.insert(0, "0e");
         if (const char* const key = keys[how.below(4)]) event.key = key;
     }
     return request;

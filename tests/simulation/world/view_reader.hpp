@@ -1,0 +1,81 @@
+#pragma once
+// Readers that keep a filtered or conflated table, as a client would. They resume after every
+// disconnect, and load the table again only after a gap.
+
+#include "hub/pattern/pattern_subscription.hpp"
+#include "hub/stream_subscription.hpp"
+#include "simulation/world/ledger.hpp"
+#include "simulation/world/reader.hpp"
+
+namespace streamld::simulation {
+
+class view_reader : public reader {
+public:
+    view_reader(trace& seen, const ledger& truth, const std::string& names, view_options view)
+        : reader(seen, "view of " + names), names_(name_pattern::of(names)), view_(std::move(view)),
+          ledger_(truth) {}
+
+    bool ask_position() override;
+
+protected:
+    struct table {
+        std::map<std::string, std::string> rows; // Payloads by key.
+        offset_t last_event = 0;
+    };
+
+    void take_frame(const std::string& stream, std::string_view frame);
+    void check_is_complete() const override;
+
+    void stop(ending why) override { subscription_->stop(why); }
+
+    name_pattern names_;
+    view_options view_;
+    std::map<std::string, table> tables_;     // By stream.
+    std::set<std::string> streams_with_gaps_; // Of a pattern, until the next load.
+    subscription* subscription_ = nullptr;
+
+private:
+    const ledger& ledger_;
+};
+
+class stream_view_reader final : public view_reader, connected_sink<stream_sink> {
+public:
+    stream_view_reader(
+        trace& seen, const ledger& truth, const std::string& stream, view_options view
+    )
+        : view_reader(seen, truth, stream, std::move(view)), connected_sink(connection_) {}
+
+private:
+    boost::asio::awaitable<ending> subscribe(shard& at, choices how) override;
+    void frames(const frame_slice& slice) override;
+    void moved(offset_t scanned) override;
+    void gap(const gap_signal& signal) override;
+
+    void caught_up(offset_t /*head*/) override { connection_.is_caught_up = true; }
+
+    void ended(offset_t /*head*/) override { connection_.has_end = true; }
+
+    std::string epoch_; // Empty if the table must be loaded.
+    offset_t after_ = 0;
+    offset_t latest_through_ = 0;
+};
+
+class pattern_view_reader final : public view_reader, connected_sink<pattern_sink> {
+public:
+    pattern_view_reader(
+        trace& seen, const ledger& truth, const std::string& pattern, view_options view
+    )
+        : view_reader(seen, truth, pattern, std::move(view)), connected_sink(connection_) {}
+
+private:
+    boost::asio::awaitable<ending> subscribe(shard& at, choices how) override;
+    std::size_t items(const feed_block_ptr& block, std::size_t from, std::size_t to) override;
+    void caught_up(const journal_position& at) override;
+    void gap(store::verdict why) override;
+
+    void moved(const journal_position& to) override { position_ = position_text(to); }
+
+    std::string position_; // Empty if the table must be loaded.
+};
+
+} // namespace streamld::simulation
