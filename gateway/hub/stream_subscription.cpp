@@ -244,6 +244,10 @@ boost::asio::awaitable<std::optional<ending>> stream_subscription::wait_out(stor
 }
 
 std::optional<store::verdict> stream_subscription::lost_in(const frame_page& page) const {
+    // The table was empty because its stream was deleted, and a restore has brought its rows back.
+    const bool is_undeleted =
+        options_.epoch.empty() && page.bounds.exists && page.bounds.floor() < began_at_;
+    if (is_undeleted && cursor_.reads_table()) return store::verdict::foreign;
     const store::verdict now = cursor_.judge(options_.epoch, page.bounds);
     if (cursor_.has_compaction_gap(page.bounds)) return now;
     const bool may_skip = options_.is_read && cursor_.position() == began_at_;

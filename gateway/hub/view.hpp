@@ -17,6 +17,7 @@ struct payload_condition {
     std::string pointer; // A JSON Pointer.
     std::string value;   // A JSON scalar.
 
+    // NOLINTNEXTLINE(modernize-use-nullptr): clang-tidy 14 misreads a defaulted <=>.
     friend auto operator<=>(const payload_condition&, const payload_condition&) = default;
 };
 
@@ -50,6 +51,7 @@ struct view_options {
     /// Checks the key and the conditions. A tombstone meets all conditions.
     [[nodiscard]] bool matches(const store::event_view& event) const;
 
+    // NOLINTNEXTLINE(modernize-use-nullptr): clang-tidy 14 misreads a defaulted <=>.
     friend auto operator<=>(const view_options&, const view_options&) = default;
 };
 

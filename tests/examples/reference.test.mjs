@@ -45,10 +45,16 @@ test("sse.md: the examples, and the statuses that stop EventSource", async (t) =
   assert.equal(await resumeAfter(2), 204);
 });
 
-test("patterns.md: the examples, and a pattern has no consumers", async (t) => {
+test("patterns.md: the examples, and a pattern has no snapshots", async (t) => {
   const page = await runPage(t, "patterns.md");
 
-  assert.equal(await statusOf(page, "", "/events?prefix=orders.&consumer=billing"), 400);
+  assert.equal(await statusOf(page, "", "/events?prefix=orders.&from=snapshot"), 400);
+});
+
+test("live-views.md: the examples, and `before` excludes start options", async (t) => {
+  const page = await runPage(t, "../guides/live-views.md");
+
+  assert.equal(await statusOf(page, "", "/streams/orders/events?before=4&after=1"), 400);
 });
 
 test("authentication.md: the examples, and the requests that it says are rejected", async (t) => {
