@@ -217,6 +217,8 @@ boost::asio::awaitable<std::optional<ending>> stream_subscription::take_page() {
     if (const auto lost = lost_in(*page)) co_return tell_gap(*lost, page->bounds);
     if (successor) move_to(std::move(successor));
     if (options_.epoch.empty()) options_.epoch = page->bounds.epoch;
+    // A reader that has received nothing yet survives a restore, which can lower the head.
+    if (round_end > page->bounds.head) *round_ = conflation_round(page->bounds.head);
     give_page(*page);
     co_return std::nullopt;
 }

@@ -38,7 +38,7 @@ const errors = [
   [["read", "s", "--since", "noon"], /--since must be a time/],
   [["read", "s", "--limit", "0"], /--limit must be at least 1/],
   [["tail", "s", "--last", "1", "--latest"], /only one of --after, --last/],
-  [["tail", "s*", "--match", "--last", "1"], /--last cannot be used with --match/],
+  [["tail", "s*", "--match", "--last", "10001"], /at most 10000/],
   [["tail", "s*", "--match", "--after", "7"], /--after must be 0 or a position/],
 ];
 

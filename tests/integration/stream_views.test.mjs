@@ -110,6 +110,15 @@ describe("views of a stream", () => {
       assert.equal(summary((await get("back", query)).json.events), expected, query);
   });
 
+  test("a backward page that is too large keeps its newest events", async () => {
+    for (let n = 0; n < 11; n += 1) await writeKeys(gateway, "large", "a", "x".repeat(1_000_000));
+    for (const filter of ["", "&key-prefix=a"]) {
+      const { after, events } = (await get("large", `before=12${filter}`)).json;
+      assert.ok(after > 0);
+      assert.deepEqual([events[0].sequence, events.at(-1).sequence], [after + 1, 11]);
+    }
+  });
+
   test("invalid options are rejected", async () => {
     for (const query of [
       "where=paid",

@@ -127,6 +127,7 @@ boost::asio::awaitable<read_range> find_range(exchange& request, const subscribe
             request.shared.engine, last, asked.view, request.deadline()
         );
         range.after = found.after;
+        range.through = std::min(range.through, found.info.bounds.head);
         co_return range;
     }
     if (asked.start.kind == store::start_kind::oldest && !asked.is_from_latest() &&
@@ -161,6 +162,12 @@ fetch_page(exchange& request, const subscribe_request& asked, cursor reader, std
     return request.shared.engine.read(std::move(wanted), request.deadline());
 }
 
+/// Whether the page has ended before `through`, although it has fewer than `limit` events.
+bool is_cut_short(const store::event_page& page, store::offset_t through, std::size_t limit) {
+    return !page.events.empty() && page.events.size() < limit &&
+           page.scanned < std::min(through, page.bounds.head);
+}
+
 bool is_gap_reported(const cursor& reader, const store::stream_bounds& bounds, wire_format format) {
     if (reader.has_compaction_gap(bounds)) return true;
     // A batch has no `oldestAvailable` by which its reader could tell.
@@ -182,6 +189,13 @@ answer_t read_page(exchange& request, wire_format format) {
         page = co_await fetch_page(request, asked, range.start(asked.view), facts.limit);
         if (!asked.is_from_latest() || page.bounds.horizon <= range.through) break;
     }
+    // A backward page that is too large must lose its oldest events, not its newest.
+    const bool is_backward = request.query.find("before") != nullptr;
+    while (is_backward && is_cut_short(page, range.through, facts.limit)) {
+        range.after =
+            asked.view.is_filtered() ? page.scanned : range.through - std::ssize(page.events);
+        page = co_await fetch_page(request, asked, range.start(asked.view), facts.limit);
+    }
     require(page.bounds);
     facts.after = range.after.value_or(page.bounds.horizon);
     cursor reader = range.start(asked.view);
@@ -190,7 +204,7 @@ answer_t read_page(exchange& request, wire_format format) {
         co_return gap_response(gap_json(*gap, {}, format.is_jsonld()), format.is_jsonld());
     reader.extend_to_horizon(page.bounds);
     facts.bounds = page.bounds;
-    if (request.query.find("before") == nullptr) facts.set_head(reader.through());
+    if (!is_backward) facts.set_head(reader.through());
     facts.latest_through = range.latest_through;
     const bool has_snapshot = range.is_before_snapshot && facts.after >= page.bounds.horizon;
     facts.is_snapshot_trimmed = asked.start.kind == store::start_kind::snapshot && !has_snapshot &&

@@ -2,6 +2,7 @@
 
 #include "api/http/parameters.hpp"
 #include "base/moment.hpp"
+#include "hub/pattern/journal_position.hpp"
 #include "store/event.hpp"
 
 #include <algorithm>
@@ -30,10 +31,8 @@ std::string start_advice(const invocation& call) {
     if (call.has("latest")) given.emplace_back("latest");
     if (given.size() > 1) return std::string{single_start_advice};
 
-    if (call.has("match")) {
-        if (!call.text("key").empty()) given.emplace_back("key");
-        if (given.empty()) return {};
-        if (given.back() != "after") return "--" + given.back() + " cannot be used with --match";
+    if (call.has("match") && !call.text("after").empty()) {
+        if (parse_position(call.text("after"))) return {};
         return "with --match, --after must be 0 or a position that streamld tail printed, not '" +
                call.text("after") + "'";
     }

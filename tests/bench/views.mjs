@@ -1,0 +1,68 @@
+// The cost of filters and of conflation:
+//   STREAMLD_BIN=... node tests/bench/views.mjs [SUBSCRIBERS [SECONDS]]
+
+import assert from "node:assert/strict";
+import { setTimeout as pause } from "node:timers/promises";
+import { Gateway } from "../integration/support/gateway.mjs";
+import { call, publish } from "../integration/support/http.mjs";
+import { metric } from "../integration/support/metrics.mjs";
+import { WsClient } from "../integration/support/websocket.mjs";
+
+const [subscribers = 10_000, seconds = 20] = process.argv.slice(2).map(Number);
+const groups = 100;
+
+async function withCrowd(count, queryOf, use) {
+  const gateway = await new Gateway().start();
+  const crowd = [];
+  try {
+    while (crowd.length < count)
+      crowd.push(...(await Promise.all(Array.from({ length: groups }, (_, group) => WsClient.open(gateway, `?stream=s${queryOf(group)}`)))));
+    return await use(gateway, crowd);
+  } finally {
+    for (const one of crowd) one.terminate();
+    await gateway.discard();
+  }
+}
+
+/** In each round, every subscriber gets one event. With filters, that takes one publish per group. */
+const microsPerDelivery = (isFiltered) =>
+  withCrowd(
+    subscribers,
+    (group) => (isFiltered ? `&where=/group=${group}` : ""),
+    async (gateway, crowd) => {
+      const rounds = 10;
+      const before = await gateway.cpuSeconds();
+      for (let round = 0; round < rounds; round += 1) {
+        for (let group = 0; group < (isFiltered ? groups : 1); group += 1) await publish(gateway, "s", { text: "x".repeat(200), round, group });
+        for (const one of crowd) assert.equal((await one.next()).event.payload.round, round);
+      }
+      return (((await gateway.cpuSeconds()) - before) * 1e6) / rounds / crowd.length;
+    },
+  );
+
+for (let turn = 0; turn < 3; turn += 1) {
+  const plain = await microsPerDelivery(false);
+  const filtered = await microsPerDelivery(true);
+  console.log(`CPU per delivery: ${plain.toFixed(1)} us plain, ${filtered.toFixed(1)} us filtered, ratio ${(filtered / plain).toFixed(2)}`);
+}
+
+await withCrowd(
+  groups,
+  () => "&conflate=1s",
+  async (gateway, crowd) => {
+    const body = Array.from({ length: 1000 }, (_, n) => `{"key":"k${n % 100}","payload":${n}}\n`).join("");
+    const headers = { "content-type": "application/x-ndjson; profile=envelope" };
+    const began = performance.now();
+    const megabytes = [];
+    for (let batch = 1; batch <= seconds * 10; batch += 1) {
+      assert.equal((await call(gateway, "POST", "/streams/s/events", { headers, body })).status, 201);
+      await pause(Math.max(0, began + batch * 100 - performance.now()));
+      if (batch % 50 === 0) megabytes.push(Math.round((await gateway.rss()) / 1e6));
+    }
+    const elapsed = (performance.now() - began) / 1000;
+    const rate = (await metric(gateway, "streamld_events_delivered_total")) / crowd.length / elapsed;
+    console.log(
+      `conflate=1s: ${Math.round((seconds * 10_000) / elapsed)} updates/s, ${rate.toFixed(0)} events/s per reader, MB every 5 s: ${megabytes.join(" ")}`,
+    );
+  },
+);
