@@ -141,6 +141,29 @@ describe("the dashboard", () => {
     assert.deepEqual(await eventNumbers(page), [1, 3003]);
   });
 
+  test("the filters apply to stored and new events, and appear in the list of subscribers", async (t) => {
+    const gateway = await startGateway(t);
+    const put = (key, status) => publish(gateway, "orders", { key, status }, { query: `?key=${key}` });
+    await put("eu-1", "paid");
+    await put("eu-2", "open");
+    await put("us-1", "paid");
+    const page = await open(t, linkTo(gateway, "orders"));
+
+    await page.getByRole("button", { name: "Filters" }).click();
+    await page.getByLabel("Key prefix").fill("eu-");
+    await page.getByLabel("Where").fill("/status=paid");
+    await page.getByLabel("Conflation interval").fill("100ms");
+    await page.getByRole("button", { name: "Apply" }).click();
+    await until(async () => `${await eventNumbers(page)}` === "1", "the matching event");
+    await put("us-2", "paid");
+    await put("eu-3", "paid");
+
+    await page.getByRole("row", { name: /eu-3/ }).waitFor();
+    assert.deepEqual(await eventNumbers(page), [1, 5]);
+    const readers = await open(t, linkTo(gateway, "orders", "/readers"));
+    await readers.getByRole("row", { name: /key prefix eu-, \/status="?paid"?, conflated every 100ms/ }).waitFor();
+  });
+
   test("streams that are gone leave the list", async (t) => {
     const gateway = await startGateway(t);
     for (const stream of ["invoices", "orders"]) await fill(gateway, stream, 1);
