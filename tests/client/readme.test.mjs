@@ -61,7 +61,8 @@ describe("the README and the reference of the client", () => {
     const [, kilobytes] = /(\d+) KB compressed/.exec(readme);
     const compressed = gzipSync(await readFile(join(package_, "dist/index.js")));
 
-    assert.equal(Math.round(compressed.length / 1000), Number(kilobytes));
+    // The size varies with the release of Node, so either neighboring number of kilobytes is correct.
+    assert.ok(Math.abs(compressed.length / 1000 - Number(kilobytes)) < 1, `the client has ${compressed.length} bytes`);
   });
 
   it("has types that a strict compiler takes, in modules of both kinds", async () => {
