@@ -111,7 +111,7 @@ describe("views of a stream", () => {
   });
 
   test("a backward page that is too large keeps its newest events", async () => {
-    for (let n = 0; n < 11; n += 1) await writeKeys(gateway, "large", "a", "x".repeat(1_000_000));
+    for (let n = 0; n < 11; n += 1) await writeKeys(gateway, "large", "a", ["x".repeat(1_000_000)]);
     for (const filter of ["", "&key-prefix=a"]) {
       const { after, events } = (await get("large", `before=12${filter}`)).json;
       assert.ok(after > 0);

@@ -3,6 +3,7 @@
 #include "api/http/parameters.hpp"
 #include "base/moment.hpp"
 #include "hub/pattern/journal_position.hpp"
+#include "hub/pattern/pattern_start.hpp"
 #include "store/event.hpp"
 
 #include <algorithm>
@@ -43,6 +44,8 @@ std::string start_advice(const invocation& call) {
         return "--since must be a time such as 2026-01-31T08:00:00Z or a duration such as 15m, "
                "not '" +
                since + "'";
+    if (call.has("match") && api::parse_offset(call.text("last")) > pattern_last_max)
+        return "with --match, --last can be at most " + std::to_string(pattern_last_max);
     if (call.text("limit") == "0") return "--limit must be at least 1";
     return {};
 }

@@ -117,6 +117,7 @@ void join_pieces(
         store::event_page& page = *next_page++;
         if (page.bounds.epoch != entry.epoch) {
             gone.insert(entry.stream);
+            slice.is_outdated = true;
             continue;
         }
         const bool is_whole = page.scanned >= std::min(entry.through, page.bounds.head);

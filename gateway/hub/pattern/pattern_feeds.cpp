@@ -33,8 +33,8 @@ encode_slice(const feed_key& feed, const journal_position& from, const journal_s
     event_filter filter;
     for (const journal_slice::piece& piece : slice.pieces)
         block->add(feed, from, piece, filter);
-    const bool reaches_head =
-        !from.place.table_stream && slice.scanned >= journal_place{slice.head};
+    const bool reaches_head = !from.place.table_stream && !slice.is_outdated &&
+                              slice.scanned >= journal_place{slice.head};
     return {slice.verdict, slice.scanned, reaches_head, block};
 }
 

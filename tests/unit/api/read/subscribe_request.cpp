@@ -48,7 +48,7 @@ BOOST_AUTO_TEST_CASE(each_option_names_a_start) {
     BOOST_TEST(read("since=2026-01-31T12:00:00+01:00").start.value == 1'769'857'200'000);
     BOOST_TEST((read("from=snapshot").start.kind == start_kind::snapshot));
     BOOST_TEST(read("consumer=c").start.consumer == "c");
-    BOOST_TEST(read("key=k&epoch=0123456789abcdef").key == "k");
+    BOOST_TEST(read("key=k&epoch=0123456789abcdef").view.only_key() == "k");
 }
 
 BOOST_AUTO_TEST_CASE(two_starts_contradict_each_other) {
