@@ -32,17 +32,17 @@ enum class step {
 /// A cursor with `latest_through` belongs to a table reader (from=latest). Up to that number, the
 /// reader gets only the newest event of each key. After it, the reader gets every event that is
 /// still stored, so it continues through a compacted range, where other readers get a gap.
-/// A conflated reader counts as a table reader.
+/// With `keeps_table`, a reader without that first phase does the same.
 class cursor {
 public:
     cursor(
         offset_t position,
         offset_t through,
         std::optional<offset_t> latest_through = {},
-        bool is_conflated = false
+        bool keeps_table = false
     ) noexcept
         : position_(position), through_(through),
-          latest_through_(is_conflated ? latest_through.value_or(0) : latest_through) {}
+          latest_through_(keeps_table ? latest_through.value_or(0) : latest_through) {}
 
     [[nodiscard]] step next(const tail_view& tail) const noexcept;
 

@@ -260,7 +260,7 @@ hub::continued_epoch(std::string stream, std::string epoch, offset_t position) {
 void hub::judge(opening& found, const std::string& epoch) {
     learn(*found.tail, found.bounds);
     const cursor reader{
-        found.after, store::offset_max, found.latest_through, found.tail->format().is_conflated()};
+        found.after, store::offset_max, found.latest_through, found.tail->format().keeps_table()};
     const store::verdict verdict = reader.judge(epoch, found.bounds);
     if (verdict == store::verdict::resolvable) return;
     found.gap.emplace(found.tail->stream(), verdict, found.bounds);

@@ -10,7 +10,7 @@ stream_subscription::stream_subscription(
 )
     : subscription(owner, to, options.by), tail_(std::move(found.tail)), sink_(to),
       options_(std::move(options)),
-      cursor_(found.after, options_.through, found.latest_through, tail_->format().is_conflated()),
+      cursor_(found.after, options_.through, found.latest_through, tail_->format().keeps_table()),
       began_at_(found.after) {
     cursor_.expect_rows_through(found.bounds.head);
     if (options_.epoch.empty()) options_.epoch = std::move(found.bounds.epoch);

@@ -21,6 +21,8 @@ struct tail_format : wire_format {
 
     [[nodiscard]] bool is_conflated() const noexcept { return view && view->is_conflated(); }
 
+    [[nodiscard]] bool keeps_table() const noexcept { return view && view->keeps_table(); }
+
     /// The format in which the tail receives events. A view is applied on the shard, so that
     /// filters cannot delay the thread that commits.
     [[nodiscard]] wire_format input() const noexcept {

@@ -35,6 +35,9 @@ struct view_options {
 
     [[nodiscard]] bool is_conflated() const noexcept { return conflate.count() > 0; }
 
+    /// Such a reader needs only the newest event of a key, so it continues through compaction.
+    [[nodiscard]] bool keeps_table() const noexcept { return sends_removals || is_conflated(); }
+
     /// True for all events or those of one key, which the store and a plain tail can serve
     /// directly.
     [[nodiscard]] bool is_simple() const noexcept {

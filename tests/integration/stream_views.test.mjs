@@ -75,11 +75,12 @@ describe("views of a stream", () => {
       assert.equal(summary(await eventsUntilEnd(() => socket.next())), "1 2- 4 5-");
     }));
 
-  test("a conflated reader continues through a compacted range", async () => {
+  test("a reader with conflation or removals continues through a compacted range", async () => {
     await writeKeys(gateway, "kept", "abcaBa");
     await compact(gateway, "kept");
     await close("kept");
     await assertReads("kept", "after=3&conflate=1s", "5- 6");
+    await assertReads("kept", "after=3&where==2&removals=true", "5- 6-");
   });
 
   test("a live conflated reader gets a key at most once per interval", () =>

@@ -107,7 +107,7 @@ struct read_range {
     bool is_before_snapshot = false;
 
     [[nodiscard]] cursor start(const view_options& view) const noexcept {
-        return {after.value_or(0), through, latest_through, view.is_conflated()};
+        return {after.value_or(0), through, latest_through, view.keeps_table()};
     }
 };
 
@@ -131,7 +131,7 @@ boost::asio::awaitable<read_range> find_range(exchange& request, const subscribe
         co_return range;
     }
     if (asked.start.kind == store::start_kind::oldest && !asked.is_from_latest() &&
-        !asked.view.is_conflated())
+        !asked.view.keeps_table())
         co_return range;
     if (asked.start.kind == store::start_kind::after) {
         range.after = asked.start.value;

@@ -13,6 +13,8 @@ namespace {
 
 // Slows down a client that ignores `closed` and keeps polling after the last event.
 constexpr std::chrono::milliseconds pause_at_end{200};
+// The client paces its long-polls, so they must not wait for a long conflation interval.
+constexpr std::chrono::milliseconds poll_conflation_max{100};
 
 struct page_options {
     wire_format format;
@@ -94,6 +96,7 @@ answer_t answer_long_poll(exchange& request, wire_format format) {
     const auto wait = waits ? read_wait(request.query) : std::chrono::seconds(0);
     auto wanted =
         requested_read(request, waits ? store::start_kind::live : store::start_kind::oldest);
+    wanted.view.conflate = std::min(wanted.view.conflate, poll_conflation_max);
     const std::size_t limit = page_limit(request.query);
     opened_read opened =
         co_await open_read(request.shard, request.rights, std::move(wanted), format);

@@ -44,7 +44,7 @@ open_range(exchange& request, subscribe_request wanted, wire_format format) {
             "the stream does not exist; it was never created, or it was deleted"
         );
     const cursor first{
-        start.after, start.bounds.head, start.latest_through, wanted.view.is_conflated()};
+        start.after, start.bounds.head, start.latest_through, wanted.view.keeps_table()};
     opening found;
     found.gap = find_gap(request, wanted, start.bounds, first.has_compaction_gap(start.bounds));
     if (!found.gap && !request.is_head)
