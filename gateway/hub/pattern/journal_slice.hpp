@@ -27,8 +27,8 @@ struct journal_slice {
     store::journal_origins origins;
     journal_place scanned; // All that is wanted up to here is in the pieces.
     std::vector<piece> pieces;
-    bool is_outdated =
-        false; // A deletion or restore during the read has removed some of its events.
+    // A deletion or restore during the read has removed some of its events.
+    bool is_outdated = false;
 };
 
 using stream_predicate = std::function<bool(std::string_view stream)>;
