@@ -24,26 +24,23 @@ async function withCrowd(count, queryOf, use) {
   }
 }
 
-/** In each round, every subscriber gets one event. With filters, that takes one publish per group. */
-const microsPerDelivery = (isFiltered) =>
-  withCrowd(
-    subscribers,
-    (group) => (isFiltered ? `&where=/group=${group}` : ""),
-    async (gateway, crowd) => {
-      const rounds = 10;
-      const before = await gateway.cpuSeconds();
-      for (let round = 0; round < rounds; round += 1) {
-        for (let group = 0; group < (isFiltered ? groups : 1); group += 1) await publish(gateway, "s", { text: "x".repeat(200), round, group });
-        for (const one of crowd) assert.equal((await one.next()).event.payload.round, round);
-      }
-      return (((await gateway.cpuSeconds()) - before) * 1e6) / rounds / crowd.length;
-    },
-  );
+/** In each round, every subscriber gets one event, which takes `publishes` publishes. */
+const microsPerDelivery = (publishes, queryOf, streamOf = () => "s") =>
+  withCrowd(subscribers, queryOf, async (gateway, crowd) => {
+    const rounds = 10;
+    const before = await gateway.cpuSeconds();
+    for (let round = 0; round < rounds; round += 1) {
+      for (let group = 0; group < publishes; group += 1) await publish(gateway, streamOf(group), { text: "x".repeat(200), round, group });
+      for (const one of crowd) assert.equal((await one.next()).event.payload.round, round);
+    }
+    return ((((await gateway.cpuSeconds()) - before) * 1e6) / rounds / crowd.length).toFixed(1);
+  });
 
 for (let turn = 0; turn < 3; turn += 1) {
-  const plain = await microsPerDelivery(false);
-  const filtered = await microsPerDelivery(true);
-  console.log(`CPU per delivery: ${plain.toFixed(1)} us plain, ${filtered.toFixed(1)} us filtered, ratio ${(filtered / plain).toFixed(2)}`);
+  const plain = await microsPerDelivery(1, () => "");
+  const split = await microsPerDelivery(groups, String, (group) => `s${group}`);
+  const filtered = await microsPerDelivery(groups, (group) => `&where=/group=${group}`);
+  console.log(`CPU per delivery: ${plain} us with one stream, ${split} us with ${groups} streams, ${filtered} us with ${groups} filters`);
 }
 
 await withCrowd(
