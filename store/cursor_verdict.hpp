@@ -24,6 +24,7 @@ struct stream_bounds {
     // The newest tombstone that compaction has purged, or 0. No tombstone up to here is kept.
     offset_t purged_through = 0;
     bool has_trimmed_snapshot = false; // A trim has passed a snapshot in this epoch.
+    bool is_abandoned = false; // A gateway has closed the stream because its writer was gone.
 
     /// No event up to here can be read. This is the horizon unless the stream is compacted.
     [[nodiscard]] offset_t floor() const noexcept {

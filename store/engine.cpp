@@ -132,4 +132,20 @@ engine::save_pattern_consumer(pattern_consumer, std::string, deadline_t) {
     throw error(errc::unavailable, "this engine cannot keep consumers of patterns");
 }
 
+boost::asio::awaitable<void> engine::lease_stream(lease_request, deadline_t) {
+    throw error(errc::unavailable, "this engine does not support leases");
+}
+
+boost::asio::awaitable<void> engine::renew_leases(std::vector<lease_request>, deadline_t) {
+    throw error(errc::unavailable, "this engine does not support leases");
+}
+
+boost::asio::awaitable<expiry_outcome> engine::expire_due(std::size_t, deadline_t) {
+    throw error(errc::unavailable, "this engine cannot expire keys");
+}
+
+boost::asio::awaitable<bool> engine::abandon(stream_info, deadline_t) {
+    throw error(errc::unavailable, "this engine cannot close abandoned streams");
+}
+
 } // namespace streamld::store

@@ -57,6 +57,10 @@ struct append_request {
     // The stream ends behind these events: errc::stream_closed to every later publish. Without
     // events it may be repeated.
     bool closes = false;
+    // If positive, the key of each event gets a tombstone after this time, unless the key has a
+    // newer event by then. All events must have keys. See engine::expire_due().
+    std::chrono::milliseconds ttl{0};
+    std::int64_t lease_owner = 0; // Lets engine::renew_leases() change that time.
 
     append_request() = default;
 
@@ -185,6 +189,23 @@ struct pattern_consumer {
     std::string pattern;
     std::string consumer;
     std::string position; // Empty if none is saved.
+};
+
+inline constexpr std::chrono::seconds ttl_max = std::chrono::days(365);
+
+/// A writer's claim to a key or a stream. When it expires, the key gets a tombstone, or the stream
+/// is closed as abandoned. Each key and each stream has at most one lease: the newest.
+struct lease_request {
+    std::string stream;
+    std::string key;                        // Empty for the stream itself.
+    std::int64_t owner = 0;                 // A random positive number that identifies the writer.
+    std::chrono::milliseconds remaining{0}; // Counted from now, on the store's clock.
+};
+
+struct expiry_outcome {
+    std::size_t expired_keys = 0;
+    std::size_t closed_streams = 0;
+    std::size_t processed = 0; // Also counts expiries that had become obsolete.
 };
 
 struct save_outcome {
@@ -466,6 +487,19 @@ public:
     /// for a new consumer. An empty new position deletes the consumer.
     virtual boost::asio::awaitable<bool>
     save_pattern_consumer(pattern_consumer consumer, std::string expected, deadline_t deadline);
+
+    /// Replaces the lease of a stream, and creates the stream if necessary. The key is ignored.
+    virtual boost::asio::awaitable<void> lease_stream(lease_request request, deadline_t deadline);
+    /// Sets the expiry times of those leases that still belong to their owners.
+    virtual boost::asio::awaitable<void>
+    renew_leases(std::vector<lease_request> requests, deadline_t deadline);
+    /// Processes at most `limit` keys and streams that have expired, each exactly once among all
+    /// processes. Nothing expires unless someone calls this. It writes only if something is due.
+    virtual boost::asio::awaitable<expiry_outcome>
+    expire_due(std::size_t limit, deadline_t deadline);
+    /// Closes a stream as abandoned. Returns false and changes nothing if the stream is missing,
+    /// closed or a mirror's copy, or if its epoch or head differs from `expected`.
+    virtual boost::asio::awaitable<bool> abandon(stream_info expected, deadline_t deadline);
 
     [[nodiscard]] virtual engine_figures figures() const noexcept = 0;
 

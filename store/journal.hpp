@@ -32,6 +32,7 @@ struct journal_entry {
     std::string epoch; // The stream's; empty for a deletion.
     offset_t after = 0;
     offset_t through = 0;
+    bool is_abandoned = false; // Only for an end; see stream_bounds.
 };
 
 struct journal_request {

@@ -34,6 +34,7 @@ struct retention_rule {
     bool keep_latest = false;                  // Trims keep the newest event of each key.
     bool keep_from_snapshot = false;           // Trims stop before the newest snapshot.
     std::optional<std::int64_t> tombstone_age; // Seconds; see trim_request::tombstone_age.
+    std::optional<std::int64_t> close_after;   // Seconds without an event: the stream is closed.
 
     friend bool operator==(const retention_rule&, const retention_rule&) = default;
 };
