@@ -113,6 +113,17 @@ export const terms = {
     default: false,
     description: "Mark `key` as deleted. Omit `payload`.",
   },
+  ttl: {
+    type: "integer",
+    minimum: 1,
+    description: "Delete `key` after this many seconds, unless it is published again.",
+  },
+  untilDisconnect: {
+    type: "boolean",
+    default: false,
+    description:
+      "Delete `key` when this connection ends, unless it is published again. Cannot be combined with `ttl`. A connection can hold 1,000 such keys.",
+  },
   closed: { const: true, description: "Present if this publish closed the stream." },
   offset: value("Offset"),
   advanced: { type: "boolean", description: "False if the saved offset did not increase." },

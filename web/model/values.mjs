@@ -67,6 +67,12 @@ export const values = {
     description:
       "Up to this sequence number, only the newest event of each key is sent. To resume a `from=latest` read, pass it together with `after`.",
   },
+  EndReason: {
+    type: "string",
+    enum: ["abandoned"],
+    description:
+      "Present if the gateway closed the stream because its writer disconnected or fell silent.",
+  },
   Payload: {
     description:
       'Any JSON value with at most 64 levels of nesting. A payload that is not JSON is delivered as `{"@type":"xsd:base64Binary","@value":"..."}`.',
@@ -83,6 +89,7 @@ export const httpValues = {
   Pattern: { ...values.Pattern },
   Position: { ...values.Position },
   LatestThrough: { ...values.LatestThrough },
+  EndReason: { ...values.EndReason },
   Time: {
     type: "integer",
     description: "Unix time in seconds, from the store's clock. Do not order events by it.",

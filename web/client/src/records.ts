@@ -49,6 +49,8 @@ export interface Publish {
   readonly idempotencyKey?: string;
   readonly close?: boolean;
   readonly tombstone?: boolean;
+  readonly ttl?: number;
+  readonly untilDisconnect?: boolean;
   readonly ref?: string | number;
 }
 
@@ -93,6 +95,7 @@ export interface StreamEnded {
   readonly "@type": "StreamEnded";
   readonly stream: string;
   readonly cursor: number;
+  readonly reason?: "abandoned";
   readonly match?: string;
   readonly position?: string;
   readonly event?: object;
@@ -211,6 +214,7 @@ export interface EventPage {
   readonly snapshotTrimmed?: boolean;
   readonly oldestAvailable?: number;
   readonly closed?: boolean;
+  readonly reason?: "abandoned";
 }
 
 export interface PatternPage {
