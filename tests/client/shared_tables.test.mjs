@@ -59,4 +59,24 @@ describe("through the shared worker", () => {
     const rest = await connect(t, gateway).readMatching("job.*", { after: await page.evaluate(() => window.jobs.position) });
     assert.deepEqual([rest.events, rest.gaps], [[], []]);
   });
+
+  it("a key with untilDisconnect leaves with its tab, although another tab keeps the worker", async (t) => {
+    const ada = await open(t, `${gateway.base}/healthz`);
+    const bob = await ada.context().newPage();
+    await bob.goto(ada.url());
+    const shows = (page, keys) => page.waitForFunction((expected) => window.keys === expected, keys, { polling: 20 });
+    for (const page of [ada, bob]) {
+      await page.evaluate(async () => {
+        const { createStreamCollection } = await import("/streamld/collection.js");
+        window.room = createStreamCollection("room");
+        window.room.subscribe(({ rows, isReady }) => (window.keys = isReady && `${[...rows.keys()]}`));
+      });
+      await shows(page, "");
+    }
+
+    await bob.evaluate(() => window.room.set("bob", {}, { untilDisconnect: true }));
+    await shows(ada, "bob");
+    await bob.close();
+    await shows(ada, "");
+  });
 });

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { createStreamCollection, rowId } from "../../web/client/dist/collection.js";
 import { sharedGateway } from "../integration/support/gateway.mjs";
-import { at, call, publish } from "../integration/support/http.mjs";
+import { assertSequences, at, call, fill, publish } from "../integration/support/http.mjs";
 import { until } from "../integration/support/wait.mjs";
 import { connectWithAbsence } from "./support/absence.mjs";
 import { connect, record, transports } from "./support/client.mjs";
@@ -84,7 +84,17 @@ describe("live views", () => {
   it("read applies filters to the events before a sequence number", async (t) => {
     for (const key of "abcabc") await put("past", key, "open");
     const events = await connect(t, gateway).read("past", { before: 5, limit: 2, key: ["a", "b"] });
-    assert.equal(events.at(-1).sequence, 4);
-    assert.ok(events.every(({ key }) => key !== "c"));
+    assert.deepEqual(
+      events.map(({ sequence }) => sequence),
+      [2, 4],
+    );
+  });
+
+  it("read goes back through several pages, and stops at the oldest event", async (t) => {
+    await fill(gateway, "long", 1500, 100);
+    const client = connect(t, gateway);
+    assertSequences(await client.read("long", { before: 1401, limit: 1200 }), 201, 1400);
+    assertSequences(await client.read("long", { before: 9999, limit: 5000 }), 101, 1500);
+    assert.deepEqual(await client.read("long", { before: 50 }), []);
   });
 });

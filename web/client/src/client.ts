@@ -7,6 +7,7 @@ import { PatternReader } from "./pattern_reader.js";
 import type { Carrier, Reader } from "./reader.js";
 import { settingsOf } from "./settings.js";
 import { StreamReader } from "./stream_reader.js";
+import { type PublishSource, publishEach } from "./streaming_publish.js";
 import type {
   AnyStreams,
   Client,
@@ -19,6 +20,7 @@ import type {
   PatternReadOptions,
   PatternSubscription,
   PositionSaved,
+  PublishEachOptions,
   Published,
   PublishOptions,
   ReadOptions,
@@ -31,8 +33,7 @@ import type {
   Subscription,
 } from "./types.js";
 import { deleteStream, listRules, ruleUrl } from "./upkeep.js";
-
-import type { Answer } from "./wire.js";
+import { type Answer, toJson } from "./wire.js";
 
 type Told<Type> = Extract<Answer, { readonly "@type": Type }>;
 
@@ -87,10 +88,17 @@ class StreamldClient implements Required<Client>, Carrier {
     payload: unknown,
     options: PublishOptions = {},
   ): Promise<Published> {
-    const json = JSON.stringify(payload);
-    if (json === undefined) throw new TypeError("the payload cannot be serialized as JSON");
-    const { sequence, replayed = false } = await this.#write(stream, json, options);
+    const { sequence, replayed = false } = await this.#write(stream, toJson(payload), options);
     return { stream, sequence, replayed };
+  }
+
+  publishEach(stream: string, source: PublishSource, options: PublishEachOptions = {}) {
+    // The request cannot be repeated, so it must not use a cached token that may have expired.
+    this.#settings.credentials.forget();
+    return this.#ask(
+      (http) => publishEach(http, stream, source, options, this.#over.signal),
+      false,
+    );
   }
 
   async closeStream(
@@ -107,8 +115,10 @@ class StreamldClient implements Required<Client>, Carrier {
     return { stream, sequence, replayed };
   }
 
-  deleteStream(stream: string, options: DeleteOptions = {}): Promise<boolean> {
-    return this.#ask((http) => deleteStream(http, stream, options));
+  async deleteStream(stream: string, options: DeleteOptions = {}): Promise<boolean> {
+    const existed = await this.#ask((http) => deleteStream(http, stream, options));
+    this.#main.traffic.forgetPresence(stream);
+    return existed;
   }
 
   async setRetention(target: RetentionTarget, retention: Retention): Promise<void> {
@@ -155,7 +165,7 @@ class StreamldClient implements Required<Client>, Carrier {
   }
 
   close(): void {
-    this.#over.abort();
+    this.#over.abort(new StreamldError("closed", "the client was closed"));
     for (const connection of this.#connections) connection.close();
     for (const reader of this.#readers) reader.close();
   }
@@ -185,7 +195,7 @@ class StreamldClient implements Required<Client>, Carrier {
   }
 
   /** By plain requests; once more with a new token where the old one is refused. */
-  async #ask<Result>(work: (http: Http) => Promise<Result>): Promise<Result> {
+  async #ask<Result>(work: (http: Http) => Promise<Result>, canRepeat = true): Promise<Result> {
     this.#throwIfClosed();
     const { addresses, fetch, credentials } = this.#settings;
     const http = new Http(addresses, fetch);
@@ -195,6 +205,7 @@ class StreamldClient implements Required<Client>, Carrier {
     } catch (error) {
       if ((error as StreamldError).code !== "unauthorized" || !credentials.canRenew) throw error;
       credentials.forget();
+      if (!canRepeat) throw error;
       http.token = await credentials.current();
       return work(http);
     }
@@ -207,10 +218,14 @@ class StreamldClient implements Required<Client>, Carrier {
       idempotencyKey = `${this.#name}-${++this.#published}`,
       ...rest
     } = options;
+    if (rest.untilDisconnect && (rest.key === undefined || rest.ttl !== undefined))
+      throw new TypeError("untilDisconnect needs a key, and cannot be combined with ttl");
     // Only a gateway that knows of ends must hear of them.
     const end = close && { close };
+    // A replayed publish would not tie the key to the new connection.
+    const once = !rest.untilDisconnect && { idempotencyKey };
     return this.#main.traffic.request(
-      { "@type": "Publish", stream, payload, ...rest, ...end, idempotencyKey },
+      { "@type": "Publish", stream, payload, ...rest, ...end, ...once },
       signal,
     ) as Promise<Told<"Published">>;
   }

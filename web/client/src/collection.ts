@@ -7,6 +7,7 @@ import { locateRow } from "./row_id.js";
 import { pageClient } from "./store.js";
 import type {
   CollectionClient,
+  EndReason,
   Published,
   PublishOptions,
   SubscriptionState,
@@ -30,6 +31,8 @@ export interface CollectionView<Row = unknown> {
   readonly error: Error | undefined;
   /** True if the stream is closed, so the rows are final. */
   readonly hasEnded: boolean;
+  /** Set with `hasEnded` if the writer did not close the stream itself. */
+  readonly endReason?: EndReason;
 }
 
 /** Options of `createStreamCollection` and `useCollection`. */
@@ -38,8 +41,11 @@ export interface CollectionOptions extends TableOptions {
   readonly client?: CollectionClient;
 }
 
-/** Options of `set` and `remove`. */
+/** Options of `remove`. */
 export type ChangeOptions = Pick<PublishOptions, "signal">;
+
+/** Options of `set`. */
+export type SetOptions = Pick<PublishOptions, "signal" | "ttl" | "untilDisconnect">;
 
 /** A table with one row per key of a stream. It works as a Svelte store and with `useSyncExternalStore`. */
 export interface StreamCollection<Row = unknown> {
@@ -55,7 +61,7 @@ export interface StreamCollection<Row = unknown> {
    * Updates the row immediately and publishes it. Resolves when the event has arrived through the subscription. If the
    * gateway rejects the event, the change is rolled back and the promise rejects.
    */
-  set(key: string, row: Row, options?: ChangeOptions): Promise<Published>;
+  set(key: string, row: Row, options?: SetOptions): Promise<Published>;
   /** Removes the row immediately and publishes a tombstone. Resolves and rejects as `set` does. */
   remove(key: string, options?: ChangeOptions): Promise<Published>;
 }
@@ -111,7 +117,7 @@ class Collection<Row> implements StreamCollection<Row> {
     };
   };
 
-  readonly set = async (id: string, row: Row, options?: ChangeOptions): Promise<Published> => {
+  readonly set = async (id: string, row: Row, options?: SetOptions): Promise<Published> => {
     const [stream, key] = locateRow(this.#source, id);
     return this.#change(id, row, this.#client.publish(stream, row, { ...options, key }));
   };
@@ -174,7 +180,19 @@ class Collection<Row> implements StreamCollection<Row> {
       else rows.set(key, row);
     }
     const error = this.#error;
-    const { state = error ? "closed" : "connecting", hasEnded = false } = this.#mirror ?? {};
-    return { rows, pending, isReady: this.#stored !== undefined, state, error, hasEnded };
+    const {
+      state = error ? "closed" : "connecting",
+      hasEnded = false,
+      endReason,
+    } = this.#mirror ?? {};
+    return {
+      rows,
+      pending,
+      isReady: this.#stored !== undefined,
+      state,
+      error,
+      hasEnded,
+      ...(endReason && { endReason }),
+    };
   }
 }

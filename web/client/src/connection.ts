@@ -3,6 +3,7 @@ import { type Credentials, renewalDelay } from "./credentials.js";
 import { explain, StreamldError } from "./errors.js";
 import { type HttpAccess, HttpLink } from "./http_link.js";
 import type { Link, LinkEnd, LinkEvents } from "./link.js";
+import { presenceRenewalMs } from "./presence.js";
 import type { Reader } from "./reader.js";
 import { openSharedLink } from "./shared_link.js";
 import { type Carriage, Traffic } from "./traffic.js";
@@ -82,9 +83,15 @@ export class Connection {
     this.traffic.end(error);
   }
 
+  get #ways(): readonly Way[] {
+    return this.#settings.ways.filter((way) => way !== "shared" || this.traffic.canShare);
+  }
+
   #start(): void {
     clearTimeout(this.#timers.get("rest"));
-    if (!this.#link && this.status.state === "idle") void this.#open();
+    const { state } = this.status;
+    const mustLeaveWorker = this.#way === "shared" && !this.traffic.canShare && state !== "closed";
+    if (mustLeaveWorker || (!this.#link && state === "idle")) void this.#open();
   }
 
   #rest(): void {
@@ -97,7 +104,7 @@ export class Connection {
 
   // ---- links
 
-  async #open(way = this.#settings.ways[0] ?? "sse"): Promise<void> {
+  async #open(way = this.#ways[0] ?? "sse"): Promise<void> {
     this.#shut();
     const attempt = this.#attempt;
     this.#heardAt = 0;
@@ -135,6 +142,14 @@ export class Connection {
   #begin(token: string | undefined): void {
     if (token !== undefined) this.#authenticate(token);
     this.traffic.begin((message) => this.#link?.send(message));
+    if (this.#way === "sse") this.#renewPresenceLater();
+  }
+
+  #renewPresenceLater(): void {
+    this.#after("presence", presenceRenewalMs, () => {
+      this.#renewPresenceLater();
+      this.traffic.renewPresence();
+    });
   }
 
   /** Shows the token, and the next one before it expires. */
@@ -161,7 +176,7 @@ export class Connection {
     const isFirst = this.#heardAt === 0;
     this.#heardAt = Date.now();
     if (!isFirst) return;
-    this.#hasWorked ||= this.#way === this.#settings.ways[0];
+    this.#hasWorked ||= this.#way === this.#ways[0];
     this.#watch();
     if (this.#way !== "shared") this.#tell({ state: "open", transport: this.#way });
   }

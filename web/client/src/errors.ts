@@ -1,11 +1,11 @@
-import type { Gap } from "./types.js";
+import type { Gap, StoredRange } from "./types.js";
 
 /**
  * An error from the gateway or the client. `code` is one of:
  * - an error slug of the gateway, such as `forbidden`, `invalid-payload` or `payload-too-large`;
  * - `closed`: the client was closed;
  * - `gap`: the error is a GapError;
- * - `unreachable`: a read, deletion or retention call did not reach the gateway. The client does not retry these calls;
+ * - `unreachable`: a read, deletion, retention call or `publishEach` got no response. The client does not retry these;
  * - `http-` and a status, such as `http-413`: a proxy rejected the request.
  */
 export class StreamldError extends Error {
@@ -14,6 +14,8 @@ export class StreamldError extends Error {
   readonly code: string;
   /** Set for `schema-violation`: each validation error, with a JSON Pointer to its location in the payload. */
   declare readonly errors?: readonly { readonly pointer: string; readonly detail: string }[];
+  /** Set if the gateway rejected a `publishEach` part of the way through: the events that it stored. */
+  declare readonly stored?: StoredRange;
 
   constructor(code: string, message: string, errors?: readonly object[]) {
     super(message);

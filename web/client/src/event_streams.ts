@@ -2,6 +2,7 @@ import { reasonOf } from "./errors.js";
 import { type Block, eventStreamParser, type Place, readId } from "./event_stream_parser.js";
 import { type Followed, placeOf, positionOf, requestOf, shareOut } from "./event_stream_request.js";
 import { type Http, readRefusal } from "./http.js";
+import { viewOf } from "./view.js";
 import {
   type Frame,
   type GapSignal,
@@ -96,7 +97,7 @@ export class EventStreams {
         headers: { Accept: "text/event-stream", ...positionOf(group) },
         signal,
       });
-      if (response.status === 204) this.#endAll(feed);
+      if (response.status === 204) this.#requestEnds(feed);
       else if (response.ok) await this.#read(feed, response);
       else await this.#refuse(feed, response);
     } catch (error) {
@@ -209,11 +210,23 @@ export class EventStreams {
     if (followed) this.#host.onMessage({ ...end, ref: followed.asked.ref }, 0);
   }
 
-  /** What `EventSource` needs in place of the ends that it was told before. */
-  #endAll(feed: Feed): void {
+  /** Status 204 means that all streams have ended. A request without `Last-Event-ID` also gets the reason. */
+  #requestEnds(feed: Feed): void {
     this.#host.onAlive();
-    for (const [stream, { place }] of feed.streams)
-      this.#end(feed, { "@type": "StreamEnded", stream, cursor: place?.cursor ?? 0 });
+    for (const [stream, followed] of feed.streams) {
+      if (!followed.place) throw new Error("a proxy responded with HTTP status 204");
+      const { cursor: after, ...log } = followed.place;
+      const { ref } = followed.asked;
+      const asked = {
+        stream,
+        ref,
+        after,
+        ...log,
+        ...viewOf(followed.asked),
+      } as SubscriptionRequest;
+      void this.#open([{ ...followed, asked, place: undefined }]);
+    }
+    this.#feeds.delete(feed);
   }
 
   #gatherSoon(): void {

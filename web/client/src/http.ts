@@ -32,8 +32,8 @@ export class Http {
       const response = await this.send(url, { ...init, signal });
       if (response.ok) return response.status === 204 ? (undefined as Body) : await response.json();
       if (response.status === 409 && !init.method) throw new GapError(toGap(await response.json()));
-      const { type, detail } = await readRefusal(response, 0);
-      throw new StreamldError(type, detail);
+      const { type, detail, errors, stored } = await readRefusal(response, 0);
+      throw Object.assign(new StreamldError(type, detail, errors), stored && { stored });
     } catch (error) {
       if (signal.aborted || error instanceof StreamldError) throw error;
       throw new StreamldError("unreachable", reasonOf(error));
@@ -51,7 +51,10 @@ export function queryOf(parameters: object): URLSearchParams {
 }
 
 /** What the gateway refuses it explains. Any other answer is a proxy's: it refuses itself, or cannot reach the gateway. */
-export async function readRefusal(response: Response, ref: number): Promise<Refusal> {
+export async function readRefusal(
+  response: Response,
+  ref: number,
+): Promise<Refusal & Pick<StreamldError, "stored">> {
   const { status, headers } = response;
   if (!headers.get("Content-Type")?.startsWith("application/problem+json")) {
     const detail = `a proxy responded with HTTP status ${status}`;

@@ -3,6 +3,7 @@ import { reasonOf } from "./errors.js";
 import { EventStreams, type EventStreamsHost } from "./event_streams.js";
 import { Http, queryOf, readRefusal } from "./http.js";
 import type { Link, LinkEvents } from "./link.js";
+import { presenceTtlSeconds } from "./presence.js";
 import {
   type ClientMessage,
   type Publish,
@@ -109,12 +110,13 @@ export class HttpLink implements Link {
   }
 
   #publish({ stream, key, isSnapshot, close, tombstone, ...event }: Publish): Promise<Response> {
-    const query = queryOf({ key, snapshot: isSnapshot, close, tombstone });
+    const { idempotencyKey, ttl = event.untilDisconnect ? presenceTtlSeconds : undefined } = event;
+    const query = queryOf({ key, ttl, snapshot: isSnapshot, close, tombstone });
     return this.#http.send(`${this.#http.addresses.find("events", { stream })}?${query}`, {
       method: "POST",
       headers: {
         "Content-Type": event.contentType ?? "application/json",
-        "Idempotency-Key": event.idempotencyKey,
+        ...(idempotencyKey !== undefined && { "Idempotency-Key": idempotencyKey }),
       },
       body: event.payload ?? null,
       signal: this.#over.signal,

@@ -3,6 +3,7 @@
 import { locateRow, rowId } from "./row_id.js";
 import type {
   CollectionClient,
+  EndReason,
   Gap,
   PatternSubscription,
   Published,
@@ -75,6 +76,10 @@ export class Mirror<Row> {
 
   get hasEnded(): boolean {
     return this.#ofStream?.hasEnded === true;
+  }
+
+  get endReason(): EndReason | undefined {
+    return this.#ofStream?.endReason;
   }
 
   get #ofStream(): Subscription<Row> | undefined {

@@ -12,9 +12,6 @@ import {
   toStreamEvent,
 } from "./wire.js";
 
-/** What the gateway gives at most. */
-const limitMax = 1000;
-
 interface Page extends Pick<EventPage, "after" | "next" | "head" | "oldestAvailable"> {
   readonly events: readonly Envelope[];
 }
@@ -31,18 +28,14 @@ export async function readEvents(
       signal,
     );
   if (before === undefined) return (await readNewest(ask, limit)).map(toStreamEvent);
-  for (let reach = limit; ; reach *= 10) {
-    const begin = Math.max(0, before - 1 - reach);
-    let found: Envelope[] = [];
-    let page: Page | undefined;
-    for (let after = begin; after < before - 1 && after < (page?.head ?? before); ) {
-      page = await ask({ after, limit: Math.min(limitMax, before - 1 - after) });
-      found = [...found, ...page.events.filter(({ sequence }) => sequence < before)].slice(-limit);
-      after = page.next;
-    }
-    if (found.length > 0 || begin < (page?.oldestAvailable ?? before))
-      return found.map(toStreamEvent);
+  let events: readonly Envelope[] = [];
+  for (let end = before; end > 1 && events.length < limit; ) {
+    const page = await ask({ before: end, limit: limit - events.length });
+    events = [...page.events, ...events];
+    if (page.after < (page.oldestAvailable ?? Infinity)) break;
+    end = page.after + 1;
   }
+  return events.map(toStreamEvent);
 }
 
 /** A page ends at the gateway's limits for count and size, so the newest events may need several. */

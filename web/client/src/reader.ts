@@ -10,7 +10,13 @@ import {
   stall,
   stop,
 } from "./subscription_state.js";
-import type { StreamEvent, SubscribeOptions, SubscriptionState, ViewOptions } from "./types.js";
+import type {
+  EndReason,
+  StreamEvent,
+  SubscribeOptions,
+  SubscriptionState,
+  ViewOptions,
+} from "./types.js";
 import { viewOf } from "./view.js";
 import { type GapSignal, type News, type Start, type Subject, topicOf, type View } from "./wire.js";
 
@@ -42,6 +48,7 @@ export abstract class Reader<Position = unknown> {
   readonly topic: string;
   position: Position | undefined;
   hasEnded = false;
+  endReason: EndReason | undefined;
   view: View;
   protected progress: Progress;
   readonly #options: Options;
@@ -189,7 +196,8 @@ export abstract class Reader<Position = unknown> {
   }
 
   /** The stream is over. What was received is handed out all the same. */
-  end(): void {
+  end(reason: EndReason | undefined): void {
+    this.endReason = reason;
     this.hasEnded = true;
     this.#finish();
   }

@@ -1,4 +1,5 @@
 import type { Link, LinkEvents } from "./link.js";
+import { isPresence } from "./presence.js";
 import { encode, probe } from "./wire.js";
 
 /**
@@ -25,6 +26,7 @@ export function openSharedLink(script: string, name: string, events: LinkEvents)
   };
   navigator.locks.request(seat, hold);
   const send: Link["send"] = (message) => {
+    if (isPresence(message)) return; // The connection is about to replace this link with its own.
     // The worker of an older gateway takes any Publish without a payload for a close. Another type it refuses.
     if ("tombstone" in message)
       port.postMessage(JSON.stringify({ ...message, "@type": "Tombstone" }));

@@ -5,6 +5,7 @@ import { createClient } from "./index.js";
 import { lingering, noticeEvery } from "./pace.js";
 import type {
   Client,
+  EndReason,
   Gap,
   Published,
   PublishOptions,
@@ -29,6 +30,8 @@ export interface StreamView<Payload = unknown> {
   readonly hasOlder: boolean;
   /** True if the stream is closed and its last event has arrived. */
   readonly hasEnded?: boolean;
+  /** Set with `hasEnded` if the writer did not close the stream itself. */
+  readonly endReason?: EndReason;
   /**
    * The most recent gap: events were trimmed, or the stream was deleted or restored. `events` contains only what
    * followed the gap.
@@ -257,6 +260,7 @@ class Store<Payload> implements StreamStore<Payload> {
       error: this.#error,
       hasOlder: this.#options.from !== "latest" && this.#before(events) > this.#begin,
       ...(this.#subscription?.hasEnded && { hasEnded: true }),
+      ...(this.#subscription?.endReason && { endReason: this.#subscription.endReason }),
       ...(this.#gap && { gap: this.#gap }),
       ...(this.#before(events) > (this.#firstReceived ?? Infinity) && { isTruncated: true }),
     };

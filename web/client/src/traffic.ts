@@ -3,6 +3,7 @@
 import { type Backoff, retryDelay } from "./backoff.js";
 import { type Deferred, deferred } from "./callout.js";
 import { StreamldError, willPass } from "./errors.js";
+import { isPresence, Presence } from "./presence.js";
 import type { Reader } from "./reader.js";
 import {
   type Answer,
@@ -39,6 +40,12 @@ interface Pending extends Deferred<Answer> {
 }
 
 export class Traffic {
+  /** False once a key is tied to this connection, which must then end with its tab. */
+  canShare = true;
+  readonly #presence = new Presence({
+    pending: () => [...this.#requests.values()].map(({ request }) => request),
+    send: (request, signal) => this.request(request, signal),
+  });
   readonly #carriage: Carriage;
   /** By topic. Those who read the same share one subscription of the gateway's. */
   readonly #groups = new Map<string, Set<Reader>>();
@@ -54,7 +61,7 @@ export class Traffic {
   }
 
   get isIdle(): boolean {
-    return this.#groups.size === 0 && this.#requests.size === 0;
+    return this.#groups.size === 0 && this.#requests.size === 0 && this.#presence.isEmpty;
   }
 
   hasRoomFor(topic: string): boolean {
@@ -102,6 +109,8 @@ export class Traffic {
   /** Sent again with each link until it is answered. */
   async request(request: Request, signal?: AbortSignal): Promise<Answer> {
     signal?.throwIfAborted();
+    this.#presence.supersede(request);
+    if (isPresence(request)) this.canShare = false;
     const pending: Pending = { ...deferred<Answer>(), request, tries: 0 };
     const close = "close" in request ? deferred<void>() : undefined;
     const ref = ++this.#refs;
@@ -115,7 +124,13 @@ export class Traffic {
       this.#requests.set(ref, pending);
       this.#send?.({ ...request, ref });
       this.#carriage.onLoad(false);
-      return await pending.promise;
+      const answer = await pending.promise;
+      this.#presence.confirm(request);
+      return answer;
+    } catch (error) {
+      this.#requests.delete(ref);
+      if (!this.#ended) this.#presence.fail(request, error);
+      throw error;
     } finally {
       signal?.removeEventListener("abort", abort);
       this.#requests.delete(ref);
@@ -142,7 +157,18 @@ export class Traffic {
   begin(send: Send): void {
     this.#send = send;
     for (const [ref, { request }] of this.#requests) send({ ...request, ref });
+    this.renewPresence();
     for (const group of this.#groups.values()) this.#subscribe(group);
+  }
+
+  renewPresence(): void {
+    this.#presence.renew();
+  }
+
+  forgetPresence(stream: string): void {
+    if (this.#presence.isEmpty) return;
+    this.#presence.forget(stream);
+    this.#carriage.onLoad(this.isIdle);
   }
 
   interrupt(): void {
@@ -232,7 +258,7 @@ export class Traffic {
     this.#groups.delete(topic);
     this.#carriage.onLoad(this.isIdle);
     for (const reader of readers) {
-      if (signal["@type"] === "StreamEnded") reader.end();
+      if (signal["@type"] === "StreamEnded") reader.end(signal.reason);
       // The gateway judged the position of the slowest.
       else if (readers.some((other) => other.isBehind(reader))) reader.enterAgain();
       else reader.meetGap(signal);

@@ -89,6 +89,9 @@ export interface ViewOptions extends FilterOptions {
   readonly conflate?: string | undefined;
 }
 
+/** `abandoned`: the gateway closed the stream because its writer disconnected or fell silent. */
+export type EndReason = "abandoned";
+
 /**
  * Set at most one start option: `after`, `last`, `since`, `from` or `consumer`. Without a start option, the
  * subscription receives only new events.
@@ -181,6 +184,8 @@ export interface Subscription<Payload = unknown> extends AsyncIterable<StreamEve
   readonly closed: Promise<void>;
   /** True if the subscription ended because the stream is closed and the client has received its last event. */
   readonly hasEnded?: boolean;
+  /** Set with `hasEnded` if the writer did not close the stream itself. */
+  readonly endReason?: EndReason | undefined;
   /** Ends the subscription and discards buffered events. */
   close(): void;
 }
@@ -284,6 +289,13 @@ export interface PublishOptions {
    * call, so its own retries never create duplicates.
    */
   readonly idempotencyKey?: string;
+  /** The gateway deletes `key` after this many whole seconds, unless the key is published again. */
+  readonly ttl?: number;
+  /**
+   * The gateway deletes `key` when this client disconnects. After a reconnect, the client publishes the key's last
+   * payload again. Such a publish can therefore be stored more than once, and `idempotencyKey` does not apply to it.
+   */
+  readonly untilDisconnect?: boolean;
   /** Closes the stream permanently, with this event as its last. */
   readonly close?: boolean;
   /**
@@ -291,6 +303,30 @@ export interface PublishOptions {
    * client retries until it is closed.
    */
   readonly signal?: AbortSignal;
+}
+
+/** Options of `publishEach`. `key` and `ttl` apply to every event. */
+export interface PublishEachOptions extends Pick<PublishOptions, "key" | "ttl"> {
+  /** Closes the stream after the last event. If the request breaks off and is not retried, the stream is abandoned. */
+  readonly close?: boolean;
+  /** If you repeat the call with the same key and the same events, the gateway skips those that it has stored. */
+  readonly idempotencyKey?: string;
+  /** Aborts the request. Events that were already stored remain. */
+  readonly signal?: AbortSignal;
+}
+
+/** The events that a streaming publish stored. Events of other writers can lie between `first` and `last`. */
+export interface StoredRange {
+  readonly count: number;
+  /** The sequence number of the first event. Absent if `count` is 0. */
+  readonly first?: number;
+  /** The sequence number of the last event. Absent if `count` is 0. */
+  readonly last?: number;
+}
+
+/** The result of `publishEach`. */
+export interface PublishedRange extends StoredRange {
+  readonly stream: string;
 }
 
 /** Options of `read`. */
@@ -317,6 +353,8 @@ export interface StreamClosed {
   readonly stream: string;
   /** The sequence number of the stream's last event, or 0 if the stream never had an event. */
   readonly head: number;
+  /** Present if the writer did not close the stream itself. */
+  readonly reason?: EndReason;
 }
 
 /** Options of `deleteStream`. */
@@ -341,6 +379,8 @@ export interface Retention {
   readonly bytes?: number;
   /** Delete the stream after this many seconds without a new event. */
   readonly expireAfter?: number;
+  /** Close the stream as abandoned after this many seconds without a new event. */
+  readonly closeAfter?: number;
   /** Delete the stream at this time, in milliseconds since 1970. */
   readonly expireAt?: number;
   /** Keep events that any consumer has not processed yet, even if they exceed a limit. */
@@ -474,6 +514,15 @@ export interface Client<Streams extends object = AnyStreams> {
     payload: Streams[Name],
     options?: PublishOptions,
   ): Promise<Published>;
+  /**
+   * Publishes each payload of an iterable, or each line or SSE message of a response, as it arrives. The client sends
+   * one streaming request and does not retry it. This works in Node, and in Chromium over HTTP/2 or later.
+   */
+  publishEach?<Name extends keyof Streams & string>(
+    stream: Name,
+    source: AsyncIterable<Streams[Name]> | Iterable<Streams[Name]> | Response,
+    options?: PublishEachOptions,
+  ): Promise<PublishedRange>;
   /** Closes a stream permanently. Later publishes reject with `stream-closed`. Closing a closed stream succeeds. */
   closeStream?(
     stream: keyof Streams & string,

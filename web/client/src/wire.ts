@@ -38,7 +38,6 @@ export type Publish = Omit<records.Publish, "stream" | "payload" | "ref"> & {
   readonly stream: string;
   /** As JSON text: a second try must be the same, whatever has become of the value. None: a tombstone, or a close alone. */
   readonly payload?: string | undefined;
-  readonly idempotencyKey: string;
 };
 
 export type SaveOffset = Omit<records.SaveOffset, "stream" | "ref"> & { readonly stream?: string };
@@ -123,7 +122,17 @@ export function toGap({ "@type": _, ref, position, ...told }: GapSignal, after =
   return { stream: "", head: 0, ...told, after };
 }
 
-export const toEnd = ({ stream, cursor }: StreamEnded): StreamClosed => ({ stream, head: cursor });
+export const toEnd = ({ stream, cursor, reason }: StreamEnded): StreamClosed => ({
+  stream,
+  head: cursor,
+  ...(reason && { reason }),
+});
+
+export function toJson(payload: unknown): string {
+  const json = JSON.stringify(payload);
+  if (json === undefined) throw new TypeError("the payload cannot be serialized as JSON");
+  return json;
+}
 
 export function encode(message: ClientMessage): string {
   const { payload, ...rest } = message as Partial<Publish>;

@@ -25,6 +25,7 @@ type Message =
   | (Omit<Publish, "@type"> & {
       readonly "@type": "Tombstone";
       readonly key: string;
+      readonly idempotencyKey: string;
       readonly ref: number;
     })
   | { readonly "@type": "Seat"; readonly seat: string }
@@ -98,15 +99,9 @@ class Tab {
     }
   }
 
-  #publish({ stream, payload, key, isSnapshot, contentType, close, idempotencyKey }: Publish) {
+  #publish({ "@type": _, ref, stream, payload, ...options }: Publish & { readonly ref: number }) {
     if (payload === undefined) return this.#client.closeStream(stream);
-    return this.#client.publish(stream, payload, {
-      idempotencyKey,
-      ...(close && { close }),
-      ...(key !== undefined && { key }),
-      ...(isSnapshot && { isSnapshot }),
-      ...(contentType !== undefined && { contentType }),
-    });
+    return this.#client.publish(stream, payload, options);
   }
 
   async #answer(ref: number, type: "Published" | "OffsetSaved", result: Promise<object>) {
@@ -147,8 +142,9 @@ class Tab {
     this.#subscriptions.set(stream, subscription);
     subscription.closed.then(
       () => {
-        const { hasEnded, position: cursor = 0 } = subscription;
-        if (hasEnded) this.tell({ "@type": "StreamEnded", stream, cursor, ref });
+        const { hasEnded, endReason: reason, position: cursor = 0 } = subscription;
+        if (hasEnded)
+          this.tell({ "@type": "StreamEnded", stream, cursor, ref, ...(reason && { reason }) });
       },
       (error) => {
         if (error.code !== "gap") this.#refuse(ref, error);
@@ -162,8 +158,8 @@ class Tab {
       ...(options as PatternOptions),
       gap: "oldest", // The tab decides whether to reload a table.
       onEvent: (event): void => this.tell({ ...frameOf(event), ...here() }),
-      onEnd: ({ stream, head }): void =>
-        this.tell({ "@type": "StreamEnded", stream, cursor: head, ...here() }),
+      onEnd: ({ head, ...end }): void =>
+        this.tell({ "@type": "StreamEnded", ...end, cursor: head, ...here() }),
       onGap: (gap) => {
         const isOfAll = gap.stream === "";
         this.tell({ "@type": "GapSignal", ...gap, ...here(), ...(isOfAll && { ref }) });

@@ -1,0 +1,92 @@
+// Publishes events in one request whose body is sent while it is being produced.
+
+import { type Http, queryOf } from "./http.js";
+import type { PublishEachOptions, PublishedRange } from "./types.js";
+import { toJson } from "./wire.js";
+
+export type PublishSource = AsyncIterable<unknown> | Iterable<unknown> | Response;
+
+const ndjson = "application/x-ndjson";
+
+// To be able to follow a redirect, fetch would keep a copy of the entire body.
+const upload = { method: "POST", duplex: "half", redirect: "error", window: null } as const;
+
+export async function publishEach(
+  http: Http,
+  stream: string,
+  source: PublishSource,
+  { key, ttl, close, idempotencyKey, signal }: PublishEachOptions,
+  closed: AbortSignal,
+): Promise<PublishedRange> {
+  const query = queryOf({ each: "line", key, ttl, close });
+  const url = `${http.addresses.find("events", { stream })}?${query}`;
+  // A fetch without streaming uploads converts the body to the text "[object ReadableStream]".
+  if (new Request(url, { ...upload, body: new ReadableStream() }).headers.has("Content-Type"))
+    throw new TypeError("fetch cannot stream a request here; call publish for each event");
+  const { contentType, bytes } = contentOf(source);
+  const headers = {
+    "Content-Type": contentType,
+    ...(idempotencyKey && { "Idempotency-Key": idempotencyKey }),
+  };
+  const chunks = bytes.getReader();
+  const stop = new AbortController();
+  stop.signal.onabort = () => chunks.cancel().catch(() => {});
+  const abort = (event: Event) => stop.abort((event.target as AbortSignal).reason);
+  try {
+    for (const cause of [signal, closed]) {
+      cause?.throwIfAborted();
+      cause?.addEventListener("abort", abort);
+    }
+    const body = await bodyOf(chunks, stop);
+    return await http.ask(url, stop.signal, { ...upload, headers, body });
+  } catch (error) {
+    throw stop.signal.reason ?? error;
+  } finally {
+    for (const cause of [signal, closed]) cause?.removeEventListener("abort", abort);
+    stop.abort(); // Cancels the source if the gateway responded before its end.
+  }
+}
+
+function contentOf(source: PublishSource) {
+  if (!("ok" in source)) return { contentType: ndjson, bytes: linesOf(source) };
+  if (!source.ok) throw new TypeError(`the source has HTTP status ${source.status}`);
+  return {
+    contentType: source.headers.get("Content-Type") ?? ndjson,
+    bytes: source.body ?? linesOf([]),
+  };
+}
+
+/** If the source fails, `stop` is aborted with its error. */
+async function bodyOf(chunks: ReadableStreamDefaultReader<Uint8Array>, stop: AbortController) {
+  // Node sends the headers with the first chunk, and the gateway closes a connection that stays silent before them.
+  const first = await chunks.read();
+  const pass = (body: ReadableStreamDefaultController, { done, value }: typeof first) => {
+    // A canceled source also reports `done`, but the gateway must not see a complete body.
+    if (stop.signal.aborted) return;
+    if (done) body.close();
+    else body.enqueue(value);
+  };
+  return new ReadableStream({
+    start: (body) => pass(body, first),
+    pull: (body) =>
+      chunks.read().then(
+        (chunk) => pass(body, chunk),
+        (error) => stop.abort(error),
+      ),
+  });
+}
+
+function linesOf(payloads: Exclude<PublishSource, Response>): ReadableStream<Uint8Array> {
+  const lines = (async function* () {
+    for await (const payload of payloads) {
+      if (payload instanceof Uint8Array)
+        throw new TypeError("to publish a stream of bytes, wrap it in a Response");
+      yield new TextEncoder().encode(`${toJson(payload)}\n`);
+    }
+  })();
+  return new ReadableStream({
+    pull: (body) =>
+      lines.next().then(({ done, value }) => (done ? body.close() : body.enqueue(value))),
+    cancel: async () => void (await lines.return()),
+  });
+}
