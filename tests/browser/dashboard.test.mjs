@@ -164,6 +164,41 @@ describe("the dashboard", () => {
     await readers.getByRole("row", { name: /key prefix eu-, \/status="?paid"?, conflated every 100ms/ }).waitFor();
   });
 
+  test("an event that is published with a time to live gets a tombstone", async (t) => {
+    const gateway = await startGateway(t);
+    const page = await open(t, linkTo(gateway, "online"));
+    await page.getByRole("button", { name: "Publish" }).click();
+    const form = page.locator(".pane");
+    await form.getByLabel("Payload").fill("{}");
+    await form.getByLabel("Time to live").fill("1 s");
+    await page.keyboard.press("Enter");
+    await form.getByText("needs a key").waitFor();
+    await form.getByLabel("Key").fill("ada");
+    await page.keyboard.press("Enter");
+
+    await until(async () => `${await eventNumbers(page)}` === "1,2", "the event and its tombstone");
+    assert.equal((await call(gateway, "GET", at("online", "/events/2"))).json.deleted, true);
+  });
+
+  test("the consumers of a pattern are listed, and one is deleted", async (t) => {
+    const gateway = await startGateway(t);
+    await publish(gateway, "a&b.eu", 1);
+    const position = (await call(gateway, "GET", "/events?match=a%26b.*&after=0")).json.next;
+    for (const name of ["billing", "<b>mail/er"])
+      await call(gateway, "PUT", `/consumers/${encodeURIComponent(name)}?match=a%26b.*`, { body: JSON.stringify({ position }) });
+    const page = await open(t, linkTo(gateway, "a&b.eu", "/consumers"));
+
+    await page.getByRole("link", { name: "Look up a pattern" }).click();
+    await page.getByRole("searchbox", { name: "Pattern" }).fill("a&b.*");
+    await page.keyboard.press("Enter");
+    await page.getByRole("row", { name: `<b>mail/er ${position}` }).click();
+    await page.getByRole("button", { name: "Delete consumer" }).click();
+    await page.getByRole("button", { name: "Confirm deletion" }).click();
+
+    await page.getByText("1 consumer").waitFor();
+    assert.deepEqual((await call(gateway, "GET", "/consumers?match=a%26b.*")).json.consumers, [{ consumer: "billing", position }]);
+  });
+
   test("streams that are gone leave the list", async (t) => {
     const gateway = await startGateway(t);
     for (const stream of ["invoices", "orders"]) await fill(gateway, stream, 1);

@@ -56,4 +56,22 @@ describe("in the dashboard, a stream that is closed", () => {
 
     await assertEnded(page, [1, 2]);
   });
+
+  test("is marked as abandoned if it was idle for the time in its rule", async (t) => {
+    await publish(gateway, "idle", 1);
+    const page = await open(t, linkTo(gateway, "idle", "/retention"));
+    await page.getByLabel("Close stream if idle for").fill("1 s");
+    await page.getByRole("button", { name: "Preview" }).click();
+    await page.getByRole("button", { name: "Save rule" }).click();
+    await page.getByText("Rule saved.").waitFor();
+
+    await page.getByRole("link", { name: "Events" }).click();
+    await page.getByText("Stream abandoned").waitFor();
+    const base = await startPrefixProxy(t, gateway, "/prefix", { passesSockets: false });
+    await page.goto(`${base}#/streams/idle`);
+    await page.getByText("Stream abandoned").waitFor();
+    await page.locator(".stream__facts").getByText("abandoned").waitFor();
+    await page.getByRole("link", { name: "Streams" }).click();
+    await page.getByRole("row", { name: "idle" }).getByText("abandoned").waitFor();
+  });
 });

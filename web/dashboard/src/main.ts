@@ -6,6 +6,7 @@ import { noHistory, record } from "./activity/history.js";
 import { parseMetrics } from "./activity/metrics.js";
 import type { App } from "./app.js";
 import { describeConnection } from "./connection.js";
+import { showPatternConsumers } from "./consumers/pattern_consumers_view.js";
 import { button, element, setAttribute, setText } from "./dom/element.js";
 import { Observable } from "./dom/observable.js";
 import { repeat } from "./dom/schedule.js";
@@ -95,12 +96,15 @@ function show(): void {
   else if (route.view === "streams") showStreams(outlet, route, shown.signal);
   else if (route.view === "activity") showActivity(outlet, app, shown.signal);
   else if (route.view === "readers" && !route.stream) showReaders(outlet, route, shown.signal);
+  else if (route.view === "pattern-consumers")
+    showPatternConsumers(outlet, route.match, shown.signal);
   else showStream(outlet, route, app, shown.signal);
 }
 
 function titleOf(route: Route): string {
   if (route.view === "overview") return "Overview";
   if (route.view === "streams") return "Streams";
+  if (route.view === "pattern-consumers") return "Consumers of a pattern";
   return route.view === "activity" ? "Activity" : route.stream || "Subscribers";
 }
 

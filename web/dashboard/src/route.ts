@@ -19,6 +19,7 @@ export type Route =
       readonly at: number | undefined;
     }
   | { readonly view: "consumers"; readonly stream: string }
+  | { readonly view: "pattern-consumers"; readonly match: string }
   | { readonly view: "range"; readonly stream: string }
   | { readonly view: "retention"; readonly stream: string }
   | { readonly view: "schema"; readonly stream: string }
@@ -33,15 +34,18 @@ export function parseRoute(hash: string): Route {
   const stream = decode(name ?? "");
   if (view === "overview" || (!view && !query)) return { view: "overview" };
   if (view === "activity") return { view: "activity" };
+  if (view === "consumers") return { view: "pattern-consumers", match: options.get("match") ?? "" };
   if (view === "readers") return readersOf("", options);
-  if (!stream) {
-    const order = orders.find((known) => known === options.get("order")) ?? "name";
-    return { view: "streams", search: options.get("search") ?? "", order };
-  }
+  if (!stream) return streamsOf(options);
   if (part === "readers") return readersOf(stream, options);
   if (part === "consumers" || part === "range" || part === "retention" || part === "schema")
     return { view: part, stream };
   return eventsOf(stream, options);
+}
+
+function streamsOf(options: URLSearchParams): Route {
+  const order = orders.find((known) => known === options.get("order")) ?? "name";
+  return { view: "streams", search: options.get("search") ?? "", order };
 }
 
 function readersOf(stream: string, options: URLSearchParams): Route {
@@ -77,6 +81,8 @@ export function formatRoute(route: Route): string {
     case "retention":
     case "schema":
       return `#/streams/${encodeURIComponent(route.stream)}/${route.view}`;
+    case "pattern-consumers":
+      return `#/consumers${query({ match: route.match })}`;
     case "readers": {
       const place = route.stream ? `#/streams/${encodeURIComponent(route.stream)}` : "#";
       return `${place}/readers${query({ order: route.order === "lag" ? "" : route.order })}`;

@@ -60,7 +60,8 @@ export function showConsumers(
   );
   const side = new SidePane(() => grid.element, signal);
   const split = element("div", "split", {}, none, grid.element, side.element);
-  outlet.append(element("div", "bar", {}, total), split);
+  const patterns = element("a", "", { href: "#/consumers" }, "Look up a pattern");
+  outlet.append(element("div", "bar", {}, total, patterns), split);
 
   const complain = (error: unknown) => {
     const complaint = complaintOf(error);

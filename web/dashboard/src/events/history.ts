@@ -45,7 +45,7 @@ export async function readAfter(
   told: Told = () => {},
 ): Promise<Page> {
   for (let from = after; ; ) {
-    const page = await readRows(wanted, from, wanted.search ? most : wanted.limit, signal);
+    const page = await readRows(wanted, { after: from }, signal);
     if (!(wanted.search || isFiltered(wanted)) || page.rows.length > 0 || page.to >= page.head)
       return { ...page, from: after + 1 };
     from = page.to;
@@ -53,57 +53,40 @@ export async function readAfter(
   }
 }
 
-/**
- * The events just before a number. Those of one key may lie far back: each look reaches ten times further than the one
- * before, and the newest of what it finds are taken.
- */
+/** Returns the selected events just before a sequence number. A search reads pages until it finds one. */
 export async function readBefore(
   wanted: Selection,
   before: number,
   signal: AbortSignal,
   told: Told = () => {},
 ): Promise<Page> {
-  let reach = wanted.search ? most : wanted.limit;
-  for (let end = before; ; reach *= isFiltered(wanted) ? 10 : 1) {
-    const after = Math.max(0, end - 1 - reach);
-    const found = await readBetween(wanted, after, end, signal);
-    if (found.rows.length > 0 || after === 0 || after < (found.oldestAvailable ?? 1)) return found;
-    end = after + 1;
+  for (let end = before; ; ) {
+    const page = await readRows(wanted, { before: end }, signal);
+    if (page.rows.length > 0 || page.from <= (page.oldestAvailable ?? Infinity)) {
+      const omitted = page.rows.at(-wanted.limit - 1);
+      const from = omitted ? omitted.sequence + 1 : page.from;
+      return { ...page, rows: page.rows.slice(-wanted.limit), from, to: before - 1 };
+    }
+    end = page.from;
     told(end);
   }
 }
 
-async function readBetween(
-  wanted: Selection,
-  from: number,
-  before: number,
-  signal: AbortSignal,
-): Promise<Page> {
-  const limit = isFiltered(wanted) ? most : Math.max(1, Math.min(most, before - 1 - from));
-  let rows: readonly EventRow[] = [];
-  let isCut = false;
-  for (let after = from; ; ) {
-    const page = await readRows(wanted, after, limit, signal);
-    const found = [...rows, ...page.rows.filter((row) => row.sequence < before)];
-    isCut ||= found.length > wanted.limit;
-    rows = found.slice(-wanted.limit);
-    after = page.to;
-    if (after < before - 1 && after < page.head) continue;
-    const first = isCut ? (rows[0]?.sequence ?? from + 1) : from + 1;
-    return { ...page, rows, from: first, to: before - 1 };
-  }
-}
-
 async function readRows(
-  { stream, key, keyPrefix, where, search }: Selection,
-  after: number,
-  limit: number,
+  { stream, key, keyPrefix, where, search, limit }: Selection,
+  start: { readonly after: number } | { readonly before: number },
   signal: AbortSignal,
 ): Promise<Page> {
-  const options = queryOf({ after, limit, key: key || undefined, keyPrefix, where });
+  const options = queryOf({
+    ...start,
+    limit: search ? most : limit,
+    key: key || undefined,
+    keyPrefix,
+    where,
+  });
   const page = readPage(await readText(streamPath(stream, `/events?${options}`), signal));
   const rows = rowsOf(page);
-  const { next, head, epoch, oldestAvailable } = page;
+  const { after, next, head, epoch, oldestAvailable } = page;
   const wanted = search ? rows.filter((row) => search(wordsOf(row))) : rows;
   return { rows: wanted, from: after + 1, to: next, head, epoch, oldestAvailable };
 }

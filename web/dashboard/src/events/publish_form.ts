@@ -6,6 +6,7 @@ import { field, Outcome, onSubmit } from "../dom/form_parts.js";
 import { bytes, count } from "../dom/format.js";
 import type { SidePane } from "../dom/side_pane.js";
 import { publish } from "../gateway/commands.js";
+import { readAmount, times } from "../retention/rule.js";
 import { linkToStream } from "../route.js";
 import { bytesOf, type Content, sizeOf } from "./content.js";
 import type { EventRow } from "./event_row.js";
@@ -34,6 +35,7 @@ function publishForm(stream: string, draft: Draft): HTMLElement {
   const { contentType = usualType } = draft;
   const name = textField("stream", { required: true, value: stream });
   const key = textField("key", { placeholder: "optional", value: draft.key });
+  const ttl = textField("ttl", { placeholder: "optional, such as 30 s" });
   const payload = payloadField(draft, contentType);
   const isSnapshot = element("input", "", { name: "snapshot", type: "checkbox" });
   isSnapshot.checked = draft.isSnapshot;
@@ -45,7 +47,7 @@ function publishForm(stream: string, draft: Draft): HTMLElement {
     {},
     field("Stream", name),
     payload.element,
-    field("Key", key),
+    element("div", "range__fields", {}, field("Key", key), field("Time to live", ttl)),
     element(
       "label",
       "pane__check",
@@ -64,7 +66,13 @@ function publishForm(stream: string, draft: Draft): HTMLElement {
     if (pressed === "Enter" && (ctrlKey || metaKey)) form.requestSubmit();
   });
   onSubmit(form, outcome, async () => {
-    const options = { key: key.value, isSnapshot: isSnapshot.checked, contentType, attempt };
+    const options = {
+      key: key.value,
+      ttl: readTtl(ttl.value, key.value),
+      isSnapshot: isSnapshot.checked,
+      contentType,
+      attempt,
+    };
     const { sequence } = await publish(name.value, payload.read(), options);
     attempt = newAttempt();
     const link = element("a", "", { href: linkToStream(name.value) }, name.value);
@@ -102,6 +110,14 @@ const textField = (
   name: string,
   attributes: Readonly<Record<string, string | boolean | undefined>>,
 ): HTMLInputElement => element("input", "field__input", { name, maxlength: 512, ...attributes });
+
+function readTtl(text: string, key: string): number | undefined {
+  if (!text.trim()) return undefined;
+  const seconds = readAmount(text, times);
+  if (!seconds) throw new Error("Time to live: enter a value such as 30 s or 5 min.");
+  if (!key) throw new Error("An event with a time to live needs a key.");
+  return seconds;
+}
 
 function checkJson(text: string): void {
   if (!text.trim()) throw new Error("Enter a payload.");

@@ -126,11 +126,15 @@ export class Tail {
 
   #tell(reason = ""): void {
     if (!this.#isLive || !this.#opened) return;
-    const { state, position, epoch, hasEnded } = this.#opened;
+    const { state, position, epoch, hasEnded, endReason } = this.#opened;
     this.#hasRead ||= state === "live" || hasEnded === true;
     this.#epoch = epoch ?? this.#epoch;
     if (position !== undefined) this.window.startAt(position + 1);
-    this.state.set({ mode: "live", subscription: hasEnded ? "ended" : state, reason });
+    this.state.set({
+      mode: "live",
+      subscription: hasEnded ? "ended" : state,
+      reason: endReason ?? reason,
+    });
   }
 
   /** Returns how many rows are new above the old ones. */

@@ -56,7 +56,7 @@ function wordsFor(state: TailState): string {
     case "live":
       return "Live";
     case "ended":
-      return "Stream closed";
+      return state.reason === "abandoned" ? "Stream abandoned" : "Stream closed";
     case "closed":
       return state.reason ? `Stopped: ${state.reason}` : "Stopped";
   }

@@ -5,6 +5,8 @@ import { ask, GatewayError, problemOf, streamPath } from "./rest.js";
 
 export interface PublishOptions {
   readonly key: string;
+  /** In seconds. */
+  readonly ttl: number | undefined;
   readonly isSnapshot: boolean;
   readonly contentType: string;
   /** The same again for another try of the same event, which is stored once. */
@@ -25,6 +27,7 @@ export async function publish(
     );
   const query = new URLSearchParams();
   if (options.key) query.set("key", options.key);
+  if (options.ttl) query.set("ttl", String(options.ttl));
   if (options.isSnapshot) query.set("snapshot", "true");
   const headers = { "Content-Type": options.contentType, "Idempotency-Key": options.attempt };
   return order("POST", streamPath(stream, `/events?${query}`), { headers, body: payload });
@@ -88,6 +91,9 @@ export async function moveConsumer(
 
 export const forgetConsumer = (stream: string, consumer: string): Promise<void> =>
   order("DELETE", consumerPath(stream, consumer));
+
+export const forgetPatternConsumer = (match: string, consumer: string): Promise<void> =>
+  order("DELETE", `./consumers/${encodeURIComponent(consumer)}?${new URLSearchParams({ match })}`);
 
 const consumerPath = (stream: string, consumer: string): string =>
   streamPath(stream, `/consumers/${encodeURIComponent(consumer)}`);

@@ -34,6 +34,7 @@ export interface PageText {
   readonly oldestAvailable?: number;
   /** The stream ends with this page. */
   readonly closed?: boolean;
+  readonly reason?: "abandoned";
   /** The envelopes with commas between them. */
   readonly events: string;
 }

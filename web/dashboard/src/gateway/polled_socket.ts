@@ -133,7 +133,9 @@ export class PolledSocket implements Socket {
 function endOf(page: PageText): object | undefined {
   const gap = gapOf(page);
   if (gap) return { "@type": "GapSignal", ...gap };
-  return page.closed ? { "@type": "StreamEnded", cursor: page.next } : undefined;
+  return page.closed
+    ? { "@type": "StreamEnded", cursor: page.next, reason: page.reason }
+    : undefined;
 }
 
 /** A page begins with the oldest event that is left, and does not say that others were before it. */

@@ -17,6 +17,7 @@ export interface StreamInfo {
   readonly lastEventAt?: number;
   /** It has ended: no event will follow. */
   readonly closed?: boolean;
+  readonly reason?: "abandoned";
 }
 
 /** `pace`: how many events come. */

@@ -3,7 +3,7 @@
 import { button, element, setText } from "../dom/element.js";
 import { count, dateAndTime, named, plural } from "../dom/format.js";
 import type { Observable } from "../dom/observable.js";
-import { linkToStream } from "../route.js";
+import { formatRoute, linkToStream } from "../route.js";
 import { describeView, nameOf, transportNames } from "./reader_line.js";
 import type { Reader } from "./reader_list.js";
 
@@ -29,7 +29,8 @@ export function readerPane(
     if (typeof key === "string")
       add("Key filter", element("a", "", { href: linkToStream(stream, { key }) }, named(key)));
   } else {
-    add("Pattern", named(reader.match));
+    const href = formatRoute({ view: "pattern-consumers", match: reader.match });
+    add("Pattern", element("a", "", { href, title: "Show its consumers" }, named(reader.match)));
     if (typeof key === "string") add("Key filter", named(key));
   }
   if (Array.isArray(key) || reader.keyPrefix || reader.where || reader.conflate)

@@ -63,6 +63,11 @@ export function sentencesOf(rule: Retention): readonly string[] {
     rule.expireAfter,
     (rest) => `Deletes the stream after ${writeAmount(rest, times)} without a new event.`,
   );
+  say(
+    rule.closeAfter,
+    (idle) =>
+      `Closes the stream as abandoned after ${writeAmount(idle, times)} without a new event.`,
+  );
   say(rule.expireAt, (at) => `Deletes the stream on ${dateAndTime(Math.min(at, timeMax) / 1000)}.`);
   if (said.length === 0) return ["Keeps all events."];
   if (rule.guardConsumers) said.push("Keeps events until all consumers have processed them.");

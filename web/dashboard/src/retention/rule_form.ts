@@ -25,6 +25,7 @@ const amounts = [
     units: times,
     example: "15 min, 12 h or 7 d",
   },
+  { name: "closeAfter", label: "Close stream if idle for", units: times, example: "30 s or 5 min" },
 ] as const;
 
 const keepLatestLabel = "Keep the newest event of each key";

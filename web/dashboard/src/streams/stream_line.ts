@@ -23,7 +23,7 @@ export function streamLine(): RowView<CatalogueEntry> {
     setText(link, named(info.stream));
     link.href = linkToStream(info.stream);
     link.title = info.stream;
-    setText(pace, perSecond ? rate(perSecond) : info.closed ? "closed" : "–");
+    setText(pace, perSecond ? rate(perSecond) : info.closed ? (info.reason ?? "closed") : "–");
     pace.classList.toggle("is-quiet", !perSecond);
     setText(head, count(info.head));
     setText(retained, retainedRange(info));

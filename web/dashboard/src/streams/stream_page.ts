@@ -68,7 +68,10 @@ function showFigures(list: HTMLElement): (facts: StreamFacts | undefined) => voi
     const info = facts?.info;
     setText(head, info ? count(info.head) : "–");
     const perSecond = facts?.pace.perSecond;
-    setText(pace, info?.closed ? "closed" : perSecond === undefined ? "–" : rate(perSecond));
+    setText(
+      pace,
+      info?.closed ? (info.reason ?? "closed") : perSecond === undefined ? "–" : rate(perSecond),
+    );
     setText(kept, info ? retainedRange(info) : "–");
     setText(last, info?.lastEventAt ? ago(info.lastEventAt) : "–");
   };
