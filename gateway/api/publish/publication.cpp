@@ -20,6 +20,7 @@ namespace streamld::api {
 namespace {
 
 constexpr std::size_t idempotency_key_bytes_max = 512;
+constexpr std::chrono::seconds publish_ttl_max = std::chrono::days(365);
 
 void check_encoding(std::string_view content_encoding) {
     if (content_encoding.empty() || equals_ignoring_case(content_encoding, "identity")) return;
@@ -190,6 +191,7 @@ read_publication(const net::request& head, const parameters& query, std::string 
     }
     wanted.key = read_key(single_header(head, "StreamLD-Key"), query.find("key"));
     wanted.is_snapshot = query.flag("snapshot");
+    if (const auto* ttl = query.find("ttl")) wanted.request.ttl = read_ttl(*ttl);
     wanted.wants_cloud_events = query.flag("cloudevents");
     if (wanted.wants_cloud_events && wanted.request.content_type == cloud_batch_type)
         wanted.request.is_batch = true;
@@ -263,6 +265,30 @@ std::string read_idempotency_key(std::optional<std::string_view> text) {
             kind::invalid_parameter, "Idempotency-Key must be 1 to 512 visible ASCII characters"
         );
     return std::string(*text);
+}
+
+std::chrono::seconds read_ttl(std::string_view text) {
+    const std::chrono::seconds ttl(parse_offset(text).value_or(0));
+    if (ttl.count() == 0 || ttl > publish_ttl_max)
+        throw problem(
+            kind::invalid_parameter,
+            "`ttl` must be a whole number of seconds from 1 to " +
+                std::to_string(publish_ttl_max.count())
+        );
+    return ttl;
+}
+
+void check_ttl(const store::append_request& request) {
+    if (request.ttl.count() == 0) return;
+    if (request.content_type == store::tombstone_content_type)
+        throw problem(kind::invalid_parameter, "a tombstone cannot expire; omit `ttl`");
+    const auto lacks_key = [](const store::new_event& event) { return !event.key; };
+    if (request.events.empty() ||
+        std::any_of(request.events.begin(), request.events.end(), lacks_key))
+        throw problem(
+            kind::invalid_parameter,
+            "`ttl` requires events that have a key; specify `key`, or omit `ttl`"
+        );
 }
 
 void check_payload(std::string_view json, const publication& wanted) {

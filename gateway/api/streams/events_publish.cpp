@@ -66,6 +66,7 @@ void add_body(exchange& request, const auth::webhook_secret* signer, publication
         add_cloud_events(wanted, request.request(), std::move(body), request.shard.settings);
     else
         add_events(wanted, std::move(body), request.shard.settings);
+    check_ttl(wanted.request);
     mark_multiline_text(wanted);
     // A request that also has a token has the rights of that token.
     if (signer != nullptr && !request.rights.allowed())

@@ -1,6 +1,7 @@
 // streamld publish: the words and the input of it; publisher sends them.
 
 #include "base/ascii.hpp"
+#include "base/units.hpp"
 #include "cli/client/answer.hpp"
 #include "cli/client/command.hpp"
 #include "cli/client/input_diagnosis.hpp"
@@ -10,6 +11,7 @@
 #include "cli/common/target_options.hpp"
 #include "store/event.hpp"
 
+#include <chrono>
 #include <iostream>
 #include <limits>
 #include <unistd.h>
@@ -39,6 +41,8 @@ constexpr std::string_view publish_help =
     "  --batch N              maximum events per request with --ndjson or --envelope\n"
     "                         (default: 1000)\n"
     "  --key KEY              set the key of the events; readers can filter by key\n"
+    "  --ttl DURATION         delete the key after this time, such as 30s, unless it is\n"
+    "                         published again\n"
     "  --snapshot             mark the event as a snapshot, which summarizes earlier events\n"
     "  --type TYPE            content type of the payload (default: application/json)\n"
     "  --if-match N           publish only if the newest event has sequence number N; use 0\n"
@@ -48,6 +52,19 @@ constexpr std::string_view publish_help =
     "                         without an event, use `streamld close`\n"
     "  --json                 print the gateway's responses as JSON\n";
 
+std::optional<std::int64_t> read_ttl_option(const invocation& call) {
+    const std::string text = call.text("ttl");
+    if (text.empty()) return std::nullopt;
+    // A number without a unit means seconds, as in the HTTP API.
+    const bool has_unit = text.find_first_not_of("0123456789") != std::string::npos;
+    const auto ttl = parse_duration(has_unit ? text : text + "s");
+    if (!ttl || ttl->count() <= 0 || ttl->count() % 1000 != 0 || *ttl > std::chrono::days(365))
+        throw usage_error("--ttl " + duration_error(text, "from 1s to 365d in whole seconds"));
+    if (call.text("key").empty() && !call.has("envelope"))
+        throw usage_error("--ttl requires --key, the key that expires");
+    return ttl->count() / 1000;
+}
+
 publish_wish read_wish(const invocation& call) {
     publish_wish wish;
     wish.stream = call.operands.front();
@@ -55,6 +72,7 @@ publish_wish read_wish(const invocation& call) {
     wish.content_type = call.text("type");
     wish.idempotency_key = call.text("idempotency-key");
     wish.expected_head = call.number("if-match");
+    wish.ttl_seconds = read_ttl_option(call);
     wish.is_snapshot = call.has("snapshot");
     wish.closes = call.has("close");
     return wish;
@@ -134,7 +152,7 @@ command publish_command() {
         .synopsis = "STREAM [JSON...]",
         .summary = "publish events from arguments or standard input",
         .help = std::string(publish_help),
-        .options = {"batch", "key", "type", "if-match", "idempotency-key"},
+        .options = {"batch", "key", "ttl", "type", "if-match", "idempotency-key"},
         .flags = {"ndjson", "envelope", "snapshot", "close", "json"},
         .operands_min = 1,
         .operands_max = std::numeric_limits<std::size_t>::max(),

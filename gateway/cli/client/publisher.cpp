@@ -68,6 +68,8 @@ published_range publisher::publish(single_event body, std::string_view part, boo
     if (body.is_tombstone) query.emplace_back("tombstone", "true");
     if (!body.payload.empty() && (body.is_snapshot || wish_.is_snapshot))
         query.emplace_back("snapshot", "true");
+    if (wish_.ttl_seconds && !body.is_tombstone && !body.payload.empty())
+        query.emplace_back("ttl", std::to_string(*wish_.ttl_seconds));
     if (body.content_type.empty()) body.content_type = store::default_content_type;
     http_client::request what;
     what.method = "POST";

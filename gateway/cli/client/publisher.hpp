@@ -19,6 +19,7 @@ struct publish_wish {
     std::string content_type;                  // Of each event; empty: JSON.
     std::string idempotency_key;               // Empty: a new one.
     std::optional<std::int64_t> expected_head; // Only if the stream's newest event is this.
+    std::optional<std::int64_t> ttl_seconds;   // The keys expire after this time.
     bool is_snapshot = false;
     bool closes = false; // The last event, or close(), ends the stream.
 };
