@@ -209,6 +209,28 @@ public:
         return inner_->save_pattern_consumer(std::move(consumer), std::move(expected), deadline);
     }
 
+    awaitable<void> lease_stream(lease_request request, deadline_t deadline) override {
+        require_valid(request);
+        return inner_->lease_stream(std::move(request), deadline);
+    }
+
+    awaitable<void>
+    renew_leases(std::vector<lease_request> requests, deadline_t deadline) override {
+        for (const lease_request& request : requests)
+            require_valid(request);
+        return inner_->renew_leases(std::move(requests), deadline);
+    }
+
+    awaitable<expiry_outcome> expire_due(std::size_t limit, deadline_t deadline) override {
+        return inner_->expire_due(limit, deadline);
+    }
+
+    awaitable<bool> abandon(stream_info expected, deadline_t deadline) override {
+        require_stream_name(expected.stream);
+        require_storable_text(expected.bounds.epoch, "epoch");
+        return inner_->abandon(std::move(expected), deadline);
+    }
+
     awaitable<void> close() override { return inner_->close(); }
 
     [[nodiscard]] engine_figures figures() const noexcept override { return inner_->figures(); }

@@ -41,7 +41,13 @@ void require_settable(const retention_scope& scope) {
 
 void require_limits(const retention_rule& rule) {
     for (const auto& limit :
-         {rule.count, rule.age, rule.bytes, rule.expire_after, rule.expire_at, rule.tombstone_age})
+         {rule.count,
+          rule.age,
+          rule.bytes,
+          rule.expire_after,
+          rule.expire_at,
+          rule.tombstone_age,
+          rule.close_after})
         if (limit && (*limit < 0 || *limit > offset_max))
             throw error(errc::invalid_payload, "a limit must be a number from 0 to 2^53-1");
     if (rule.expire_at && *rule.expire_at < expire_at_min)
@@ -49,6 +55,11 @@ void require_limits(const retention_rule& rule) {
             errc::invalid_payload,
             "the expiry time is before 1973; specify it in milliseconds, not seconds"
         );
+}
+
+void require_ttl(std::chrono::milliseconds ttl) {
+    if (ttl.count() < 0 || ttl > ttl_max)
+        throw error(errc::invalid_payload, "a time to live must be from 0 to 365 days");
 }
 
 bool is_storable_text(std::string_view text) {
@@ -100,7 +111,16 @@ void require_valid(const append_request& request) {
     for (const auto& event : request.events) {
         if (event.key) require_key(*event.key);
         require_payload(event, is_json, is_object);
+        if (request.ttl.count() > 0 && (!event.key || type == tombstone_content_type))
+            throw error(errc::invalid_payload, "only an event that sets a key can expire");
     }
+    require_ttl(request.ttl);
+}
+
+void require_valid(const lease_request& request) {
+    require_stream_name(request.stream);
+    if (!request.key.empty()) require_key(request.key);
+    require_ttl(request.remaining);
 }
 
 void require_valid(const read_request& request) {

@@ -15,6 +15,7 @@ void require_valid(const append_request& request);
 
 /// The name and the numbers of a trim.
 void require_valid(const trim_request& request);
+void require_valid(const lease_request& request);
 void require_valid(const read_request& request);
 void require_valid(const delete_request& request);
 void require_valid(const retention_scope& scope);

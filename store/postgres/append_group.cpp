@@ -2,8 +2,10 @@
 
 #include "store/common/refusals.hpp"
 #include "store/postgres/event_columns.hpp"
+#include "store/postgres/libpq/column_arrays.hpp"
 #include "store/postgres/queries.hpp"
 
+#include <algorithm>
 #include <map>
 #include <string_view>
 
@@ -140,6 +142,54 @@ void add_group(query& call, const std::vector<const checked_append*>& group) {
     events.contents.move_to(call);
 }
 
+// Wraps a call of append_events(), and records the expiry of each key that it has stored. Unlike
+// the statement itself, lock_stream() sees a stream that the call has created.
+constexpr const char* save_expiries = R"(
+), saved AS (
+    INSERT INTO streamld.key_expiry (stream_id, key, sequence, expires_at, owner)
+    SELECT DISTINCT ON (u.stream, u.key)
+        (streamld.lock_stream(u.stream)).id, u.key, a.first + u.place, a.created_at_ms + u.ttl, nullif(u.owner, 0)
+    FROM expiring AS u
+    JOIN (SELECT *, row_number() OVER () AS run FROM appended) AS a USING (run)
+    WHERE a.status = 0
+    ORDER BY u.stream, u.key, 3 DESC
+    ON CONFLICT (stream_id, key) DO UPDATE
+    SET sequence = excluded.sequence, expires_at = excluded.expires_at, owner = excluded.owner
+)
+TABLE appended)";
+
+query with_expiries(query call, const std::vector<const checked_append*>& group) {
+    const auto expires = [](const checked_append* publish) {
+        return publish->request.ttl.count() > 0;
+    };
+    if (std::none_of(group.begin(), group.end(), expires)) return call;
+
+    using enum type_oid;
+    column_arrays keys{int8, int8, text, text, int8, int8};
+    std::int64_t run_number = 0;
+    for (const publish_run& run : runs_in(group)) {
+        ++run_number;
+        std::int64_t place = 0;
+        for (const std::size_t member : run.members) {
+            const append_request& request = group[member]->request;
+            const std::int64_t ttl = request.ttl.count();
+            for (const new_event& event : request.events) {
+                if (ttl > 0)
+                    keys.add_row(
+                        run_number, place, request.stream, *event.key, ttl, request.lease_owner
+                    );
+                ++place;
+            }
+        }
+    }
+    const std::string arrays = keys.bind_to(call);
+    call.set_sql(
+        "WITH expiring (run, place, stream, key, ttl, owner) AS (SELECT * FROM unnest(" + arrays +
+        ")), appended AS MATERIALIZED (" + call.sql() + save_expiries
+    );
+    return call;
+}
+
 append_answer answer_in(const result& rows, int row) {
     append_answer answer;
     answer.verdict = static_cast<append_verdict>(rows.integer(row, 0));
@@ -161,13 +211,13 @@ query append_query(
     query call(queries::append);
     add_group(call, group);
     call.small(static_cast<std::int32_t>(wait.count()));
-    return call;
+    return with_expiries(std::move(call), group);
 }
 
 query append_awaited_query(const std::vector<const checked_append*>& group) {
     query call(queries::append_awaited);
     add_group(call, group);
-    return call;
+    return with_expiries(std::move(call), group);
 }
 
 std::vector<append_answer> answers_of(const result& rows) {

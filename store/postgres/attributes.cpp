@@ -23,7 +23,7 @@ SELECT
     )" STREAMLD_BOUNDS R"(, s.created_at, s.last_event_at,
     a.name, a.value,
     r.is_prefix, r.name, r.count, r.age, r.bytes, r.expire_after, r.expire_at, r.guard_consumers,
-    r.keep_latest, r.keep_from_snapshot, r.tombstone_age
+    r.keep_latest, r.keep_from_snapshot, r.tombstone_age, r.close_after
 FROM (SELECT) AS always
 LEFT JOIN )" STREAMLD_STREAMS R"( AS s ON s.name = $1
 LEFT JOIN LATERAL (

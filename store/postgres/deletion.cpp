@@ -14,7 +14,7 @@ namespace {
 // The epoch is anybody's bytes, and the server takes only UTF-8 as text.
 constexpr const char* delete_statement = R"(
 SELECT s.status, s.id, )" STREAMLD_BOUNDS R"(, s.created_at, s.last_event_at
-FROM streamld.remove_stream($1, $2, nullif(encode($3, 'escape'), ''), $4, false) AS s)";
+FROM streamld.remove_stream($1, $2, nullif(encode($3, 'escape'), ''), $4, false) AS s)" STREAMLD_JOIN_CLOSE_REASON;
 
 constexpr const char* find_deleted_head = R"(
 SELECT head

@@ -1,6 +1,7 @@
 #include "store/postgres/journal.hpp"
 
 #include "store/common/json_text.hpp"
+#include "store/postgres/queries.hpp"
 #include "store/postgres/writes.hpp"
 
 #include <algorithm>
@@ -27,7 +28,9 @@ SELECT place, kind, stream, epoch, after, through,
         SELECT left(encode(sha256(convert_to(concat(min(value COLLATE "C"), ' ', max(value COLLATE "C")), 'UTF8')), 'hex'), 16)
         FROM streamld.meta
         WHERE key IN ('journal_epoch', 'epochs_renewed')) END,
-    CASE WHEN kind IS NULL THEN (SELECT value FROM streamld.meta WHERE key = 'journal_origins') END
+    CASE WHEN kind IS NULL THEN (SELECT value FROM streamld.meta WHERE key = 'journal_origins') END,
+    CASE WHEN kind = 1 THEN (SELECT close_reason FROM )" STREAMLD_STREAMS
+                                          R"( AS s WHERE name = stream) END
 FROM streamld.read_journal($1, $2, $3))";
 
 journal_entry journal_entry_in(const result& rows, int row) {
@@ -38,6 +41,7 @@ journal_entry journal_entry_in(const result& rows, int row) {
     entry.epoch = rows.text(row, 3);
     entry.after = rows.integer(row, 4);
     entry.through = rows.integer(row, 5);
+    entry.is_abandoned = !rows.is_null(row, 9);
     return entry;
 }
 

@@ -61,7 +61,14 @@ WHERE s.name = $1
 ORDER BY e.sequence)";
 
 constexpr const char* pages_statement =
-    "SELECT * FROM streamld.read_pages($1, $2, $3, $4, $5, $6, $7)";
+    R"(
+SELECT epoch, head, horizon, is_closed, floor, purged_through, has_trimmed_snapshot,
+    CASE WHEN is_closed AND epoch = ANY (ARRAY(
+        SELECT epoch FROM )" STREAMLD_STREAMS
+    R"( AS s WHERE name = ANY ($1) AND close_reason IS NOT NULL)) THEN 'abandoned' END,
+    sequence, created_at, millisecond, is_snapshot, is_validated, content_type, key, payload, attributes, has_json_wrapper,
+    scanned
+FROM streamld.read_pages($1, $2, $3, $4, $5, $6, $7))";
 
 // Returns the offsets as one comma-separated text, which is much cheaper than a row for each.
 constexpr const char* latest_statement = R"(

@@ -7,6 +7,7 @@
 #include "store/postgres/attributes.hpp"
 #include "store/postgres/caller_lane.hpp"
 #include "store/postgres/deletion.hpp"
+#include "store/postgres/expiry.hpp"
 #include "store/postgres/journal.hpp"
 #include "store/postgres/notifier.hpp"
 #include "store/postgres/pages.hpp"
@@ -198,11 +199,11 @@ public:
     }
 
     awaitable<void> set_rule(retention_rule rule, deadline_t deadline) override {
-        return change_rule(set_rule_query(rule), deadline);
+        return run_write(set_rule_query(rule), deadline);
     }
 
     awaitable<void> remove_rule(retention_scope scope, deadline_t deadline) override {
-        return change_rule(remove_rule_query(scope), deadline);
+        return run_write(remove_rule_query(scope), deadline);
     }
 
     awaitable<std::optional<schema_rules>>
@@ -222,11 +223,11 @@ public:
     }
 
     awaitable<void> set_schema(schema_rule rule, deadline_t deadline) override {
-        return change_rule(set_schema_query(rule), deadline);
+        return run_write(set_schema_query(rule), deadline);
     }
 
     awaitable<void> remove_schema(retention_scope scope, deadline_t deadline) override {
-        return change_rule(remove_schema_query(scope), deadline);
+        return run_write(remove_schema_query(scope), deadline);
     }
 
     awaitable<described_stream>
@@ -309,6 +310,29 @@ public:
         return lane_.write<bool>(std::move(work), deadline);
     }
 
+    awaitable<void> lease_stream(lease_request request, deadline_t deadline) override {
+        return run_write(lease_stream_query(request), deadline);
+    }
+
+    awaitable<void>
+    renew_leases(std::vector<lease_request> requests, deadline_t deadline) override {
+        return run_write(renew_leases_query(requests), deadline);
+    }
+
+    awaitable<expiry_outcome> expire_due(std::size_t limit, deadline_t deadline) override {
+        auto work = [this, limit, deadline](connection& db) {
+            return postgres::expire_due(db, actions(false), limit, deadline);
+        };
+        return lane_.write<expiry_outcome>(std::move(work), deadline);
+    }
+
+    awaitable<bool> abandon(stream_info expected, deadline_t deadline) override {
+        auto work = [this, expected = std::move(expected), deadline](connection& db) {
+            return abandon_stream(db, actions(false), expected, deadline);
+        };
+        return lane_.write<bool>(std::move(work), deadline);
+    }
+
     awaitable<void>
     transaction(std::function<awaitable<void>(tx_handle&)> work, deadline_t deadline) override {
         co_await transactions_.run(std::move(work), deadline);
@@ -355,7 +379,7 @@ private:
         return what;
     }
 
-    awaitable<void> change_rule(query change, deadline_t deadline) {
+    awaitable<void> run_write(query change, deadline_t deadline) {
         auto work = [change, deadline](connection& db) {
             return write_patiently(db, change, deadline);
         };

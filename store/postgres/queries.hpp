@@ -30,11 +30,22 @@ FROM streamld.append_events($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $
 
 // The columns that fill_bounds() reads, from the relation `s`.
 #define STREAMLD_BOUNDS                                                                            \
-    "s.epoch, s.head, s.horizon, s.is_closed, s.floor, s.purged_through, s.has_trimmed_snapshot"
+    "s.epoch, s.head, s.horizon, s.is_closed, s.floor, s.purged_through, s.has_trimmed_snapshot, " \
+    "close_reason"
+
+// Follows the call of a function that returns the other bounds of the stream $1.
+#define STREAMLD_JOIN_CLOSE_REASON                                                                 \
+    " LEFT JOIN (SELECT close_reason FROM " STREAMLD_STREAMS " AS t WHERE name = $1) AS r ON true"
 
 inline constexpr const char* create_stream = R"(
 SELECT s.is_new, )" STREAMLD_BOUNDS R"(, s.created_at, s.last_event_at
-FROM streamld.create_stream($1) AS s)";
+FROM streamld.create_stream($1) AS s)" STREAMLD_JOIN_CLOSE_REASON;
+
+// For the streams $1, which this transaction has closed.
+inline constexpr const char* mark_abandoned = R"(
+UPDATE streamld.stream_head
+SET close_reason = 'abandoned'
+WHERE ctid = ANY (ARRAY(SELECT (streamld.lock_stream(name)).head_row FROM unnest($1) AS name)))";
 
 inline constexpr const char* save_consumer = R"(
 SELECT status, saved, advanced, head
@@ -54,7 +65,7 @@ FROM known)";
 
 inline constexpr const char* trim = R"(
 SELECT s.status, s.removed, )" STREAMLD_BOUNDS R"(, s.created_at, s.last_event_at
-FROM streamld.trim_stream($1, $2, $3, $4, $5, $6, $7) AS s)";
+FROM streamld.trim_stream($1, $2, $3, $4, $5, $6, $7) AS s)" STREAMLD_JOIN_CLOSE_REASON;
 
 // Who is below the horizon that a trim up to $2 leads to; in the trim's own transaction, which
 // holds the stream's row.

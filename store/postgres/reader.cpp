@@ -32,6 +32,7 @@ void fill_bounds(stream_bounds& bounds, const result& rows, int row, int first) 
     bounds.kept_after = floor < bounds.horizon ? floor : offset_max;
     bounds.purged_through = rows.integer(row, first + 5);
     bounds.has_trimmed_snapshot = rows.boolean(row, first + 6);
+    bounds.is_abandoned = bounds.is_closed && !rows.is_null(row, first + 7);
 }
 
 void fill_info(stream_info& info, const result& rows, int row, int first) {

@@ -43,7 +43,7 @@ list_consumers(connection& db, std::string stream, deadline_t deadline);
 boost::asio::awaitable<std::vector<consumer_progress>>
 list_consumers_by_lag(connection& db, std::size_t limit, deadline_t deadline);
 
-inline constexpr int bounds_columns = 7;
+inline constexpr int bounds_columns = 8;
 inline constexpr int info_columns = bounds_columns + 2;
 
 /// Reads the columns of STREAMLD_BOUNDS, starting at `first`.

@@ -10,7 +10,7 @@ namespace {
 
 constexpr const char* rules_statement = R"(
 SELECT is_prefix, name, count, age, bytes, expire_after, expire_at, guard_consumers,
-    keep_latest, keep_from_snapshot, tombstone_age
+    keep_latest, keep_from_snapshot, tombstone_age, close_after
 FROM streamld.retention_rule
 WHERE is_prefix = $1 AND name >= $2
 ORDER BY name
@@ -58,14 +58,16 @@ query query_about(const retention_scope& scope, const char* statement) {
 } // namespace
 
 query set_rule_query(const retention_rule& rule) {
-    query call = query_about(
-        rule.scope,
-        "SELECT FROM streamld.set_retention($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11)"
-    );
+    // The function lacks close_after until the owner of the schema has applied update_sql().
+    std::string sql =
+        "SELECT FROM streamld.set_retention($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11";
+    sql += rule.close_after ? ", close_after => $12)" : ")";
+    query call = query_about(rule.scope, sql.c_str());
     for (const auto& limit : {rule.count, rule.age, rule.bytes, rule.expire_after, rule.expire_at})
         call.integer_or_null(limit);
     call.boolean(rule.guard_consumers).boolean(rule.keep_latest).boolean(rule.keep_from_snapshot);
     call.integer_or_null(rule.tombstone_age);
+    if (rule.close_after) call.integer(*rule.close_after);
     return call;
 }
 
@@ -86,6 +88,7 @@ retention_rule rule_in(const result& rows, int row, int first) {
     rule.keep_latest = rows.boolean(row, column + 1);
     rule.keep_from_snapshot = rows.boolean(row, column + 2);
     if (!rows.is_null(row, column + 3)) rule.tombstone_age = rows.integer(row, column + 3);
+    if (!rows.is_null(row, column + 4)) rule.close_after = rows.integer(row, column + 4);
     return rule;
 }
 

@@ -11,7 +11,7 @@ namespace streamld::store::postgres {
 [[nodiscard]] query set_rule_query(const retention_rule& rule);
 [[nodiscard]] query remove_rule_query(const retention_scope& scope);
 
-/// Reads the columns of retention_rule from is_prefix to tombstone_age, starting at `first`.
+/// Reads the columns of retention_rule from is_prefix to close_after, starting at `first`.
 [[nodiscard]] retention_rule rule_in(const result& rows, int row, int first);
 
 /// Those of the kind of `from`, from its name on.

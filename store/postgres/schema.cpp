@@ -164,6 +164,7 @@ prepare_database(const dsn& where, const open_options& options, store_observer& 
     await_promotion(db, until, observer);
     if (read_format(db) == 0) create_schema(db);
     if (read_format(db) < current_format) migrate_if_unused(db, options);
+    if (options.may_migrate) update_if_permitted(db, observer);
     repair_sequences(db);
     return read_or_create_secret(db);
 }
@@ -187,7 +188,8 @@ std::string additions_script() {
     const std::string header =
         "-- Migrates a streamld schema, as `streamld migrate` does. Older gateways stop working.\n"
         "--   streamld sql --engine postgres --additions | psql -v ON_ERROR_STOP=1 <database>\n\n";
-    return header + begin_schema_change + "\n" + migration_sql() + "\nCOMMIT;\n";
+    return header + begin_schema_change + "\n" + migration_sql() + "\n" + update_sql() +
+           "\nCOMMIT;\n";
 }
 
 } // namespace streamld::store::postgres

@@ -1,6 +1,7 @@
 #include "store/postgres/writes.hpp"
 
 #include "store/common/refusals.hpp"
+#include "store/postgres/expiry.hpp"
 #include "store/postgres/queries.hpp"
 #include "store/postgres/reader.hpp"
 
@@ -122,6 +123,10 @@ awaitable<trim_outcome> trim(connection& db, trim_request request, deadline_t de
     behind.text(request.stream).integer(request.through);
     auto pipeline = patiently(trim_query(request), deadline);
     pipeline.insert(std::prev(pipeline.end()), std::move(behind));
+    if (!request.dry_run)
+        pipeline.insert(
+            std::prev(pipeline.end()), delete_superseded_expiries_query(request.stream)
+        );
     const std::vector<result> results = co_await db.exchange(std::move(pipeline), deadline);
     const result& moved = results.at(2);
     if (moved.integer(0, 0) == 1) throw unknown_stream();

@@ -23,7 +23,8 @@ constexpr const char* journal_rows = R"(
             WHEN j.position <= d.position THEN j.position = d.position
             WHEN j.kind = 0 THEN j.head >= s.horizon
             ELSE j.head = s.head AND s.is_closed
-        END
+        END,
+        s.close_reason
     FROM streamld_journal AS j
     LEFT JOIN streamld_stream AS s ON s.name = j.stream
     LEFT JOIN streamld_deleted AS d ON d.name = j.stream
@@ -42,6 +43,7 @@ journal_entry entry_of_row(const statement& row) {
     entry.after = row.integer(3);
     entry.through = row.integer(4);
     if (entry.kind != journal_kind::deletion) entry.epoch = row.bytes(5);
+    entry.is_abandoned = entry.kind == journal_kind::end && !row.is_null(8);
     return entry;
 }
 

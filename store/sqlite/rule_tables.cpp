@@ -22,7 +22,7 @@ std::vector<retention_rule>
 list_rules(connection& db, bool of_prefixes, const std::string& from, std::size_t limit) {
     constexpr const char* sql = R"(
         SELECT name, count, age, bytes, expire_after, expire_at, guard_consumers, keep_latest,
-            keep_from_snapshot, tombstone_age
+            keep_from_snapshot, tombstone_age, close_after
         FROM streamld_rule
         WHERE is_prefix = ?1 AND name >= ?2
         ORDER BY name
@@ -40,6 +40,7 @@ list_rules(connection& db, bool of_prefixes, const std::string& from, std::size_
             .keep_latest = row->integer(7) != 0,
             .keep_from_snapshot = row->integer(8) != 0,
             .tombstone_age = row->integer_or_null(9),
+            .close_after = row->integer_or_null(10),
         });
     return found;
 }
@@ -54,11 +55,15 @@ void save_rule(connection& db, const retention_rule& rule) {
     statement& insert = db.prepared(R"(
         INSERT OR REPLACE INTO streamld_rule (
             is_prefix, name, count, age, bytes, expire_after, expire_at, guard_consumers,
-            keep_latest, keep_from_snapshot, tombstone_age)
-        VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11))");
+            keep_latest, keep_from_snapshot, tombstone_age, close_after)
+        VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11, ?12))");
     insert.bind_from(1, rule.scope.is_prefix, rule.scope.name, rule.count, rule.age, rule.bytes);
     insert.bind_from(6, rule.expire_after, rule.expire_at, rule.guard_consumers);
-    insert.bind_from(9, rule.keep_latest, rule.keep_from_snapshot, rule.tombstone_age).run();
+    insert
+        .bind_from(
+            9, rule.keep_latest, rule.keep_from_snapshot, rule.tombstone_age, rule.close_after
+        )
+        .run();
 }
 
 void delete_rule(connection& db, const retention_scope& scope) {

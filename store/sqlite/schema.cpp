@@ -83,7 +83,27 @@ void drop_unusable_tables(connection& db, const std::string& path, reference_sch
     }
 }
 
+/// Returns the SQL that recreates the user's own triggers on the view.
+std::string drop_outdated_view(connection& db, const reference_schema& reference) {
+    const std::string view = outdated_view(db);
+    if (view.empty()) return {};
+    std::string users_triggers;
+    for (const schema_object& object : schema_objects(db))
+        if (object.table == view && find_object(reference.objects, object.name) == nullptr)
+            users_triggers += object.sql + "\n;";
+    db.execute(("DROP VIEW " + view).c_str());
+    return users_triggers;
+}
+
 } // namespace
+
+std::string outdated_view(connection& db) {
+    constexpr const char* sql = R"(
+        SELECT name
+        FROM sqlite_schema
+        WHERE type = 'view' AND name = 'streamld_retention' AND instr(sql, 'close_after') = 0)";
+    return db.text(sql).value_or("");
+}
 
 reference_schema::reference_schema() {
     db.execute(schema_sql().c_str());
@@ -159,14 +179,16 @@ std::string prepare_schema(connection& db, const std::string& path) {
         if (object.is_table())
             has_tables &= found != nullptr && missing_feature(db, reference, *found).empty();
     }
-    if (has_tables && has_all) return {};
+    if (has_tables && has_all && outdated_view(db).empty()) return {};
     try {
         db.execute("BEGIN IMMEDIATE");
         supported_format(db, path); // Another process may have been faster.
         // A database that an application created keeps its own mark.
         if (db.integer_of("SELECT count(*) FROM sqlite_schema") == 0) db.execute(mark_file);
         drop_unusable_tables(db, path, reference);
+        const std::string users_triggers = drop_outdated_view(db, reference);
         create_missing_objects(db, reference);
+        db.execute(users_triggers.c_str());
         db.execute("COMMIT");
         return {};
     } catch (const storage_fault&) {

@@ -45,6 +45,10 @@ void require_nothing_lost(
     connection& db, const std::string& path, const std::string& missing_table
 );
 
+/// Returns the name of a view that lacks a newer column, or an empty string. prepare_schema()
+/// replaces that view and its triggers.
+[[nodiscard]] std::string outdated_view(connection& db);
+
 /// Creates the missing objects and records the format, in the caller's transaction.
 void create_missing_objects(connection& db, const reference_schema& reference);
 

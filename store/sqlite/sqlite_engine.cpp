@@ -2,6 +2,7 @@
 
 #include "store/common/closer.hpp"
 #include "store/common/silent_observer.hpp"
+#include "store/sqlite/expiry_table.hpp"
 #include "store/sqlite/file/checkpointer.hpp"
 #include "store/sqlite/journal_table.hpp"
 #include "store/sqlite/pattern_consumers.hpp"
@@ -200,6 +201,25 @@ public:
         return run_write<&sqlite::save_pattern_consumer>(
             deadline, std::move(consumer), std::move(expected)
         );
+    }
+
+    awaitable<void> lease_stream(lease_request request, deadline_t deadline) override {
+        return run_update<&write_transaction::lease_stream>(deadline, std::move(request));
+    }
+
+    awaitable<void>
+    renew_leases(std::vector<lease_request> requests, deadline_t deadline) override {
+        return run_update<&write_transaction::renew_leases>(deadline, std::move(requests));
+    }
+
+    awaitable<expiry_outcome> expire_due(std::size_t limit, deadline_t deadline) override {
+        const bool is_due = co_await run_read<&has_due_expiry>(deadline);
+        if (!is_due) co_return expiry_outcome();
+        co_return co_await run_write<&write_transaction::expire_due>(deadline, limit);
+    }
+
+    awaitable<bool> abandon(stream_info expected, deadline_t deadline) override {
+        return run_write<&write_transaction::abandon>(deadline, std::move(expected));
     }
 
     awaitable<void> set_rule(retention_rule rule, deadline_t deadline) override {

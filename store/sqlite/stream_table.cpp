@@ -12,7 +12,7 @@ std::string select_streams(const char* clauses) {
     return std::string(R"(
         SELECT id, name, epoch, head, horizon, is_closed, kept_after, purged_through,
             has_trimmed_snapshot, created_at, last_published_at, change_number, last_position,
-            staged_count, last_staged
+            staged_count, last_staged, close_reason
         FROM streamld_stream )") +
            clauses;
 }
@@ -36,6 +36,7 @@ stream_row stream_of_row(const statement& row) {
     stream.last_position = row.integer(12);
     stream.staged_count = row.integer(13);
     stream.last_staged = row.integer(14);
+    bounds.is_abandoned = !row.is_null(15);
     return stream;
 }
 
@@ -131,6 +132,11 @@ void save_horizon(connection& db, const stream_row& stream) {
         WHERE id = ?1)";
     const stream_bounds& now = stream.info.bounds;
     db.run(sql, stream.id, now.horizon, now.floor(), now.purged_through, now.has_trimmed_snapshot);
+}
+
+void mark_abandoned(connection& db, stream_row& stream) {
+    db.run("UPDATE streamld_stream SET close_reason = 'abandoned' WHERE id = ?1", stream.id);
+    stream.info.bounds.is_abandoned = true;
 }
 
 void delete_stream(connection& db, const std::string& name) {

@@ -66,6 +66,8 @@ void save_head(connection& db, const stream_row& stream);
 /// Writes the members that a trim changes. The horizon must not pass a staged event.
 void save_horizon(connection& db, const stream_row& stream);
 
+/// The transaction must also close the stream.
+void mark_abandoned(connection& db, stream_row& stream);
 /// Takes the next change number. Does nothing if the stream does not exist.
 void delete_stream(connection& db, const std::string& name);
 

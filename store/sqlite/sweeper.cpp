@@ -133,6 +133,8 @@ bool sweeper::sweep_deleted(std::int64_t id) {
            AND token IN (SELECT token FROM streamld_idempotency WHERE stream = ?1 LIMIT ?2))",
         R"(DELETE FROM streamld_consumer WHERE stream = ?1
            AND name IN (SELECT name FROM streamld_consumer WHERE stream = ?1 LIMIT ?2))",
+        R"(DELETE FROM streamld_key_expiry WHERE stream = ?1
+           AND key IN (SELECT key FROM streamld_key_expiry WHERE stream = ?1 LIMIT ?2))",
         R"(DELETE FROM streamld_attribute WHERE stream = ?1
            AND name IN (SELECT name FROM streamld_attribute WHERE stream = ?1 LIMIT ?2))",
     };

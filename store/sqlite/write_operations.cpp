@@ -4,6 +4,7 @@
 #include "store/common/fingerprint.hpp"
 #include "store/common/refusals.hpp"
 #include "store/sqlite/event_table.hpp"
+#include "store/sqlite/expiry_table.hpp"
 #include "store/sqlite/rule_tables.hpp"
 #include "store/sqlite/write_transaction.hpp"
 
@@ -76,6 +77,7 @@ append_outcome write_transaction::append(const checked_append& publish) {
     const bool closes = request.closes && !stream.is_closed();
     if (count > 0 || closes) {
         promote(stream);
+        if (request.ttl.count() > 0) schedule_expiry(stream, request);
         streams_.add(stream, publish);
     }
     if (count > 0)
@@ -187,6 +189,7 @@ trim_outcome write_transaction::trim(const trim_request& request) {
         return outcome;
     bounds = trimmed;
     save_horizon(*db_, stream.row);
+    delete_superseded_expiries(*db_, stream.row);
     plan_.streams.insert(stream.row.id);
     return outcome;
 }

@@ -67,6 +67,7 @@ bool write_transaction::begin() {
 
 bool write_transaction::lock() {
     news_.clear();
+    expired_.clear();
     has_run_users_write_ = false;
     has_written_ = false;
     db_->run("BEGIN IMMEDIATE");

@@ -2,11 +2,14 @@
 // The writer's connection and its current transaction. It implements every kind of write, both for
 // group commits and for the transactions of library users. Only the writer's thread uses it.
 
+#include "store/common/expiry_batch.hpp"
 #include "store/sqlite/commit_news.hpp"
 #include "store/sqlite/file/database_file.hpp"
 #include "store/sqlite/restore_detector.hpp"
 #include "store/sqlite/stream_cache.hpp"
 #include "store/sqlite/sweeper.hpp"
+
+#include <list>
 
 namespace streamld::store::sqlite {
 
@@ -50,6 +53,10 @@ public:
     trim_outcome trim(const trim_request& request);
     stream_info delete_stream(const delete_request& request);
 
+    void lease_stream(const lease_request& request);
+    void renew_leases(const std::vector<lease_request>& requests);
+    expiry_outcome expire_due(std::size_t limit);
+    bool abandon(const stream_info& expected);
     /// Also returns the events that this transaction has published.
     event_page read(const read_request& request);
 
@@ -93,6 +100,10 @@ private:
     std::optional<append_outcome>
     find_original(cached_stream& stream, const checked_append& publish);
     void promote(cached_stream& stream);
+    /// Must precede the publish.
+    void schedule_expiry(const cached_stream& stream, const append_request& request);
+    cached_stream* find_expirable(const std::string& name);
+    expiry_outcome publish_expired(expiry_batch batch);
     std::vector<consumer_offset> consumers_below(const stream_row& stream, offset_t offset);
     void schedule_drain(std::optional<std::int64_t> oldest_staged_at);
 
@@ -103,6 +114,7 @@ private:
     stream_cache streams_;
     sweeper sweeper_;
     commit_news news_;
+    std::list<expiry_batch> expired_; // streams_ and news_ refer to these publishes.
     std::int64_t now_ms_ = 0;
     std::int64_t data_version_ = -1;
     std::optional<bool> has_user_triggers_; // Empty if the schema may have changed.

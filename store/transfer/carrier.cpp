@@ -17,6 +17,7 @@ stream_info read_stream_row(const row_cursor& row) {
     if (row.integer(7) < row.integer(3)) bounds.kept_after = row.integer(7);
     bounds.purged_through = row.integer(8);
     bounds.has_trimmed_snapshot = row.flag(9);
+    bounds.is_abandoned = !row.bytes(10).empty();
     return info;
 }
 
@@ -48,6 +49,7 @@ std::optional<stream_info> state_after(const stream_piece& piece, const stream_i
     after.horizon = std::max(before.horizon, wanted.horizon);
     after.kept_after = std::max(before.floor(), wanted.floor());
     after.purged_through = std::max(before.purged_through, wanted.purged_through);
+    if (wanted.is_closed && !before.is_closed) after.is_abandoned = wanted.is_abandoned;
     after.is_closed |= wanted.is_closed;
     if (after.horizon > before.horizon) after.has_trimmed_snapshot |= wanted.has_trimmed_snapshot;
     if (after.epoch != before.epoch) next.created_at = piece.stream.created_at;

@@ -35,18 +35,21 @@ public:
 /// other columns. Rows are in byte order of columns 0 and 1, unless a comment says otherwise.
 enum class export_table {
     // epoch, head, horizon, is_closed, created_at, last_event_at, floor, purged_through,
-    // has_trimmed_snapshot, number of kept events
+    // has_trimmed_snapshot, close_reason, number of kept events
     streams,
     // kind, position, after, through. For each stream its end, then its events in ascending order.
     journal,
     consumers,        // name, offset
     idempotency_keys, // key, fingerprint, first, last, created_at
     attributes,       // name, value. The attributes of copy_marks.hpp are omitted.
+    expiries,         // key, sequence, expires_at. Only for open streams.
     deletions,        // head, position, whether the stream exists again
-    // is_prefix, count, age, bytes, expire_after, expire_at, tombstone_age, guard_consumers,
-    // keep_latest, keep_from_snapshot. The rules of streams precede those of prefixes.
+    // is_prefix, count, age, bytes, expire_after, expire_at, tombstone_age, close_after,
+    // guard_consumers, keep_latest, keep_from_snapshot. The rules of streams precede those of
+    // prefixes.
     rules,
-    schemas, // is_prefix, schema, is_enforced
+    pattern_consumers, // name, position
+    schemas,           // is_prefix, schema, is_enforced
 };
 
 /// Reads a row of export_table::streams. A stream without an epoch does not exist.
@@ -102,6 +105,7 @@ struct stream_piece {
     offset_t replaced_through = 0;
     std::vector<consumer_offset> consumers;
     std::vector<idempotency_record> idempotency_keys;
+    std::vector<expiry_record> expiries;
     stream_attributes attributes;       // Other attributes are kept.
     std::optional<epoch_change> change; // Applied before the rest.
 };
@@ -127,6 +131,7 @@ struct transfer_batch {
     std::vector<stream_piece> pieces;      // At most one for each stream.
     std::vector<retention_rule> rules;
     std::vector<schema_rule> schemas;
+    std::vector<pattern_consumer> pattern_consumers;
 };
 
 enum class carrier_use {

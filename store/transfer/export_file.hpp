@@ -42,6 +42,7 @@ inline constexpr std::array exported_limits{
     std::pair{"expireAfter", &retention_rule::expire_after},
     std::pair{"expireAt", &retention_rule::expire_at},
     std::pair{"tombstoneAge", &retention_rule::tombstone_age},
+    std::pair{"closeAfter", &retention_rule::close_after},
 };
 
 inline constexpr std::array exported_flags{
@@ -60,6 +61,8 @@ public:
     void add(const consumer_offset& consumer);
     void add(const idempotency_record& record);
     void add(const exported_attribute& attribute);
+    void add(const expiry_record& expiry);
+    void add(const pattern_consumer& consumer);
     void add(const deleted_stream& stream);
     void add(const retention_rule& rule);
     void add(const schema_rule& rule);
@@ -92,6 +95,8 @@ using export_record = std::variant<
     consumer_offset,
     idempotency_record,
     exported_attribute,
+    expiry_record,
+    pattern_consumer,
     deleted_stream,
     retention_rule,
     schema_rule,

@@ -115,6 +115,7 @@ exported_stream stream_of(const members& line) {
     stream.bounds.horizon =
         line.has("oldestAvailable") ? line.number("oldestAvailable") - 1 : stream.bounds.head;
     stream.bounds.is_closed = line.has("closed");
+    stream.bounds.is_abandoned = stream.bounds.is_closed && line.has("abandoned");
     stream.created_at = line.number("createdAt");
     if (line.has("lastEventAt")) stream.last_event_at = line.number("lastEventAt");
     if (line.has("keptAfter")) stream.bounds.kept_after = line.number("keptAfter");
@@ -182,7 +183,7 @@ export_reader::export_reader(std::istream& from) : from_(from) {
     if (!first.has("format") || first.text("format") != "streamld-export")
         refuse("is not the header of a streamld export");
     header_.version = first.number("version");
-    if (header_.version < 1 || header_.version > 4)
+    if (header_.version < 1 || header_.version > 5)
         refuse("specifies an export format that this version does not support; use a newer streamld"
         );
     header_.streams = static_cast<std::uint64_t>(first.number("streams"));
@@ -228,6 +229,11 @@ export_record parse_export_line(std::string_view text, std::uint64_t number) {
     if (line.has("sha256")) return export_checksum{line.text("sha256"), line.has("end")};
     if (line.has("attribute"))
         return exported_attribute{line.text("attribute"), line.text("value")};
+    if (line.has("expiringKey"))
+        return expiry_record{
+            line.text("expiringKey"), line.number("event"), line.number("expiresAtMs")};
+    if (line.has("pattern"))
+        return pattern_consumer{line.text("pattern"), line.text("consumer"), line.text("position")};
     if (line.has("deletedStream"))
         return deleted_stream{
             line.text("deletedStream"), line.number("head"), line.position("position")};

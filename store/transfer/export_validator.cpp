@@ -1,5 +1,6 @@
 #include "store/transfer/export_validator.hpp"
 
+#include "store/common/json_text.hpp"
 #include "store/common/validation.hpp"
 
 #include <algorithm>
@@ -96,6 +97,25 @@ void export_validator::operator()(const exported_attribute& attribute) {
     request.append.stream = stream_.stream;
     request.attributes.emplace(attribute.name, attribute.value);
     require(stream_.bounds.exists && is_storable(request), "has an invalid or misplaced attribute");
+}
+
+void export_validator::operator()(const expiry_record& expiry) {
+    end_events();
+    require(
+        stream_.bounds.exists && (expiry.key.empty() || is_valid_key(expiry.key)) &&
+            expiry.offset <= stream_.bounds.head,
+        "has an invalid or misplaced expiry"
+    );
+}
+
+void export_validator::operator()(const pattern_consumer& consumer) {
+    end_stream();
+    require(
+        is_utf8(consumer.pattern) && consumer.pattern.find('\0') == std::string::npos &&
+            is_valid_name(consumer.consumer) && !consumer.position.empty() &&
+            is_plain_utf8(consumer.position),
+        "has an invalid consumer of a pattern"
+    );
 }
 
 void export_validator::operator()(const deleted_stream& deletion) {

@@ -15,6 +15,8 @@ public:
     void operator()(const consumer_offset& consumer);
     void operator()(const idempotency_record& record);
     void operator()(const exported_attribute& attribute);
+    void operator()(const expiry_record& expiry);
+    void operator()(const pattern_consumer& consumer);
     void operator()(const deleted_stream& deletion);
     void operator()(const retention_rule& rule);
     void operator()(const schema_rule& rule);

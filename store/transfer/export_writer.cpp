@@ -53,6 +53,7 @@ void export_writer::add(const exported_stream& exported) {
     if (const auto oldest = bounds.oldest_available())
         line_ += ",\"oldestAvailable\":" + std::to_string(*oldest);
     if (bounds.is_closed) line_ += ",\"closed\":true";
+    if (bounds.is_abandoned) line_ += ",\"abandoned\":true";
     line_ += ",\"createdAt\":" + std::to_string(stream.created_at);
     if (stream.last_event_at) line_ += ",\"lastEventAt\":" + std::to_string(*stream.last_event_at);
     if (bounds.floor() < bounds.horizon)
@@ -108,6 +109,20 @@ void export_writer::add(const idempotency_record& record) {
 void export_writer::add(const exported_attribute& attribute) {
     line_ = "{\"attribute\":" + quoted_json(attribute.name) +
             ",\"value\":" + quoted_json(attribute.value) + "}";
+    write_line();
+}
+
+void export_writer::add(const expiry_record& expiry) {
+    line_ = "{\"expiringKey\":" + quoted_json(expiry.key) +
+            ",\"event\":" + std::to_string(expiry.offset) +
+            ",\"expiresAtMs\":" + std::to_string(expiry.expires_at) + "}";
+    write_line();
+}
+
+void export_writer::add(const pattern_consumer& consumer) {
+    line_ = "{\"pattern\":" + quoted_json(consumer.pattern) +
+            ",\"consumer\":" + quoted_json(consumer.consumer) +
+            ",\"position\":" + quoted_json(consumer.position) + "}";
     write_line();
 }
 

@@ -70,13 +70,16 @@ export_header make_header(carrier& from, const std::string& prefix) {
         const stream_bounds bounds = read_stream_row(*rows).bounds;
         ++header.streams;
         header.events +=
-            static_cast<std::uint64_t>(bounds.head - bounds.horizon + rows->integer(10));
+            static_cast<std::uint64_t>(bounds.head - bounds.horizon + rows->integer(11));
         if (bounds.floor() < bounds.horizon) require_version(4);
     }
     for (const auto rows = from.scan(export_table::rules, prefix); rows->next();) {
         const retention_rule rule = read_rule_row(*rows);
         require_version(rule.keep_latest || rule.keep_from_snapshot || rule.tombstone_age ? 4 : 2);
+        if (rule.close_after) require_version(5);
     }
+    for (const export_table table : {export_table::expiries, export_table::pattern_consumers})
+        if (from.scan(table, prefix)->next()) require_version(5);
     if (from.scan(export_table::schemas, prefix)->next()) require_version(3);
     if (from.scan(export_table::attributes, prefix)->next()) require_version(2);
     for (const auto rows = from.scan(export_table::deletions, prefix);
@@ -107,6 +110,8 @@ public:
             writer_.add(read_rule_row(*rows));
         for (const auto rows = scan(export_table::schemas); rows->next();)
             writer_.add(schema_rule{{rows->text(0), rows->flag(1)}, rows->text(2), rows->flag(3)});
+        for (const auto rows = scan(export_table::pattern_consumers); rows->next();)
+            writer_.add(pattern_consumer{rows->text(0), rows->text(1), rows->text(2)});
         writer_.finish();
         return {header_.streams, events_written_};
     }
@@ -166,6 +171,9 @@ private:
         }
         for (; attributes_.seek(stream); attributes_.advance())
             writer_.add(exported_attribute{attributes_->text(1), attributes_->text(2)});
+        for (; expiries_.seek(stream); expiries_.advance())
+            writer_.add(expiry_record{
+                expiries_->text(1), expiries_->integer(2), expiries_->integer(3)});
     }
 
     /// A publish with SQL stores no fingerprint on SQLite, but Postgres needs one.
@@ -192,6 +200,7 @@ private:
     grouped_rows consumers_{scan(export_table::consumers)};
     grouped_rows keys_{scan(export_table::idempotency_keys)};
     grouped_rows attributes_{scan(export_table::attributes)};
+    grouped_rows expiries_{scan(export_table::expiries)};
     std::unique_ptr<event_cursor> events_ = from_.scan_events(prefix_);
     std::optional<named_event> next_ = events_->next();
     std::uint64_t events_written_ = 0;

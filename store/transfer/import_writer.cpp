@@ -76,6 +76,10 @@ void import_writer::store_line(const import_step& step) {
         piece_for(step).idempotency_keys.push_back(std::move(*key));
     } else if (auto* const attribute = std::get_if<exported_attribute>(&record)) {
         piece_for(step).attributes[attribute->name] = std::move(attribute->value);
+    } else if (auto* const expiry = std::get_if<expiry_record>(&record)) {
+        piece_for(step).expiries.push_back(std::move(*expiry));
+    } else if (auto* const saved = std::get_if<pattern_consumer>(&record)) {
+        batch_.pattern_consumers.push_back(std::move(*saved));
     } else if (auto* const deletion = std::get_if<deleted_stream>(&record)) {
         add_deletion(std::move(*deletion));
     } else if (auto* const rule = std::get_if<retention_rule>(&record)) {

@@ -177,7 +177,7 @@ private:
     /// Rules come last, so that a running gateway does not apply them to an incomplete stream.
     template <class Record>
     void plan(const Record& /*record*/) {
-        if constexpr (std::is_same_v<Record, retention_rule> || std::is_same_v<Record, schema_rule>)
+        if constexpr (std::is_same_v<Record, retention_rule> || std::is_same_v<Record, schema_rule> || std::is_same_v<Record, pattern_consumer>)
             steps_.push_back({offset_max, import_action::store_line, 0, {}, line_});
         else
             add_step(import_action::store_line);

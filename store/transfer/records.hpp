@@ -14,6 +14,12 @@ struct idempotency_record {
     std::int64_t created_at = 0;
 };
 
+struct expiry_record {
+    std::string key;             // Empty if the stream closes.
+    offset_t offset = 0;         // A newer event with the key cancels the expiry.
+    std::int64_t expires_at = 0; // In milliseconds since 1970.
+};
+
 struct transfer_event {
     offset_t offset = 0;
     std::int64_t created_at = 0;

@@ -3,9 +3,10 @@
 #include "store/common/refusals.hpp"
 #include "store/common/silent_observer.hpp"
 #include "store/options.hpp"
-#include "store/postgres/admin/column_arrays.hpp"
 #include "store/postgres/admin/transfer_reader.hpp"
 #include "store/postgres/event_columns.hpp"
+#include "store/postgres/libpq/column_arrays.hpp"
+#include "store/postgres/queries.hpp"
 #include "store/postgres/rules.hpp"
 #include "store/postgres/schema.hpp"
 
@@ -25,7 +26,7 @@ FROM unnest(ARRAY['enable_seqscan', 'enable_bitmapscan', 'enable_hashjoin', 'ena
 std::string find_streams(const std::string& locking) {
     return R"(
 SELECT u.name, i.epoch, coalesce(h.head, d.head), coalesce(h.horizon, d.head), h.is_closed, i.created_at,
-    h.last_event_at, coalesce(h.floor, d.head), h.purged_through, h.has_trimmed_snapshot,
+    h.last_event_at, coalesce(h.floor, d.head), h.purged_through, h.has_trimmed_snapshot, h.close_reason,
     i.id, h.head IS NOT NULL, i.xmin = pg_current_xact_id_if_assigned()::xid AND i.id > coalesce(d.stream_id, 0)
 FROM unnest($1::text[]) AS u (name)
 LEFT JOIN LATERAL (SELECT *, xmin FROM streamld.stream_identity WHERE name = u.name LIMIT 1) AS i ON true
@@ -96,6 +97,16 @@ INSERT INTO streamld.attribute AS a (stream_id, name, value)
 SELECT * FROM unnest($1::bigint[], $2::text[], $3::text[])
 ON CONFLICT (stream_id, name) DO UPDATE SET value = excluded.value WHERE a.value <> excluded.value)";
 
+constexpr const char* upsert_expiries = R"(
+INSERT INTO streamld.key_expiry (stream_id, key, sequence, expires_at)
+SELECT * FROM unnest($1::bigint[], $2::text[], $3::bigint[], $4::bigint[])
+ON CONFLICT (stream_id, key) DO UPDATE SET sequence = excluded.sequence, expires_at = excluded.expires_at, owner = NULL)";
+
+constexpr const char* upsert_pattern_consumers = R"(
+INSERT INTO streamld.pattern_consumer (pattern, name, position)
+SELECT * FROM unnest($1::text[], $2::text[], $3::text[])
+ON CONFLICT (pattern, name) DO UPDATE SET position = excluded.position)";
+
 constexpr const char* find_attribute = R"(
 SELECT value
 FROM streamld.attribute
@@ -137,6 +148,7 @@ public:
                 bounds.purged_through,
                 bounds.has_trimmed_snapshot
             );
+        if (bounds.is_abandoned && !current.bounds.is_abandoned) abandoned_.add_row(next.stream);
         add_contents(piece, id);
         return next;
     }
@@ -152,6 +164,8 @@ public:
         contents_.move_to(queries.emplace_back(events_.to_query(transfer_sql::insert_events)));
         consumers_.append_query(queries, transfer_sql::upsert_consumers);
         keys_.append_query(queries, transfer_sql::insert_idempotency_keys);
+        expiries_.append_query(queries, transfer_sql::upsert_expiries);
+        abandoned_.append_query(queries, postgres::queries::mark_abandoned);
         return queries;
     }
 
@@ -178,6 +192,8 @@ private:
             keys_.add_row(id, key.key, key.fingerprint, key.first, key.last, key.created_at);
         for (const auto& [name, value] : piece.attributes)
             attributes_.add_row(id, name, value);
+        for (const auto& [key, offset, expires_at] : piece.expiries)
+            expiries_.add_row(id, key, offset, expires_at);
     }
 
     column_arrays epochs_{int8, text, int8};
@@ -189,6 +205,8 @@ private:
     column_arrays consumers_{int8, text, int8};
     column_arrays keys_{int8, text, bytes, int8, int8, int8};
     column_arrays attributes_{int8, text, text};
+    column_arrays expiries_{int8, text, int8, int8};
+    column_arrays abandoned_{text};
 };
 
 class postgres_carrier final : public carrier {
@@ -263,12 +281,12 @@ public:
         for (const stream_piece& piece : batch.pieces) {
             if (!piece.stream.bounds.exists) continue;
             // Without a head row, the stream is either new or has just been deleted.
-            if (!locked->next() || (!locked->flag(11) && !locked->flag(12)))
+            if (!locked->next() || (!locked->flag(12) && !locked->flag(13)))
                 throw somebody_else_publishes(piece.stream.stream);
             const stream_info current = read_stream_row(*locked);
-            stream_ids_[current.stream] = locked->integer(10);
+            stream_ids_[current.stream] = locked->integer(11);
             add_entries(
-                entries, current, rows.add(piece, current, locked->integer(10), !locked->flag(11))
+                entries, current, rows.add(piece, current, locked->integer(11), !locked->flag(12))
             );
         }
         std::vector<query> queries = rows.take_queries();
@@ -276,6 +294,10 @@ public:
             queries.push_back(set_rule_query(rule));
         for (const schema_rule& rule : batch.schemas)
             queries.push_back(set_schema_query(rule));
+        column_arrays saved{type_oid::text, type_oid::text, type_oid::text};
+        for (const auto& [pattern, consumer, position] : batch.pattern_consumers)
+            saved.add_row(pattern, consumer, position);
+        saved.append_query(queries, transfer_sql::upsert_pattern_consumers);
         queries.push_back(notification(entries));
         db_.ask(std::move(queries));
         return entries;

@@ -2,6 +2,7 @@
 
 #include "store/common/embedded_sql.hpp"
 #include "store/common/silent_observer.hpp"
+#include "store/postgres/libpq/fault.hpp"
 #include "store/postgres/schema.hpp"
 #include "store/postgres/sequence_repair.hpp"
 
@@ -129,6 +130,26 @@ void run_migration(const operator_session& db, const job_watch& watch, bool must
     db.run("COMMIT");
 }
 
+bool lacks_update(const operator_session& db) {
+    return db.value(R"(
+        SELECT count(*)
+        FROM pg_proc
+        WHERE pronamespace = 'streamld'::regnamespace AND proname = 'set_retention' AND pronargs = 11)"
+           ) != "0";
+}
+
+/// Returns the statement of schema.sql that creates `object`, with OR REPLACE.
+std::string replacement_of(const std::string& object, std::string_view terminator) {
+    std::string_view schema = embedded_sql("postgres/sql/schema.sql");
+    schema.remove_prefix(schema.find(object));
+    return "CREATE OR REPLACE " +
+           std::string(schema.substr(0, schema.find(terminator) + terminator.size()));
+}
+
+void run_update(const operator_session& db) {
+    db.run(begin_schema_change + update_sql() + "COMMIT");
+}
+
 } // namespace
 
 schema_state schema_state_of(const std::string& url) {
@@ -138,6 +159,7 @@ schema_state schema_state_of(const std::string& url) {
     if (state.version == 0) throw db.refusal(errc::foreign, "streamld's tables are missing");
     const std::string count = db.value("SELECT value FROM streamld.meta WHERE key = 'additions'");
     std::from_chars(count.data(), count.data() + count.size(), state.additions);
+    state.lacks_update = lacks_update(db);
     return state;
 }
 
@@ -145,6 +167,7 @@ void migrate_store(const std::string& url, const job_watch& watch) {
     silent_observer nobody;
     const auto db = open_setup_session(dsn::parse(url), postgres_options().start_patience, nobody);
     if (read_format(db) < current_format) run_migration(db, watch, false);
+    if (lacks_update(db)) run_update(db);
     repair_sequences(db);
 }
 
@@ -159,6 +182,27 @@ void migrate_if_unused(const operator_session& db, const open_options& options) 
             errc::foreign, failure.detail() + ". Correct this, and run `streamld migrate STORE`"
         );
     }
+}
+
+void update_if_permitted(const operator_session& db, store_observer& observer) {
+    if (!lacks_update(db)) return;
+    try {
+        run_update(db);
+    } catch (const error& failure) {
+        db.run("ROLLBACK");
+        observer.warning(std::string(close_after_advice) + " (" + failure.detail() + ")");
+    }
+}
+
+std::string update_sql() {
+    std::string update(embedded_sql("postgres/sql/migrations/add_close_after.sql"));
+    replace_every(
+        update,
+        "@SCHEMA@",
+        replacement_of("VIEW streamld.retention ", ";\n") +
+            replacement_of("FUNCTION streamld.set_retention(", "$$;")
+    );
+    return update;
 }
 
 std::string migration_sql() {

@@ -2,6 +2,7 @@
 // Migrates a store from format 1 in one transaction, and decides whether a starting gateway may do
 // so. Blocking. Throws store::error with a detail for the operator.
 
+#include "store/engine.hpp"
 #include "store/options.hpp"
 #include "store/schema_state.hpp"
 
@@ -22,5 +23,11 @@ void migrate_if_unused(const operator_session& db, const open_options& options);
 
 /// The migration as one statement, which must follow begin_schema_change.
 [[nodiscard]] std::string migration_sql();
+
+/// Updates the views and functions of format 2, or warns if it cannot. The store works without it.
+void update_if_permitted(const operator_session& db, store_observer& observer);
+
+/// That update as one statement, which must follow begin_schema_change.
+[[nodiscard]] std::string update_sql();
 
 } // namespace streamld::store::postgres

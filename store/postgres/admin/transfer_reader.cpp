@@ -2,7 +2,7 @@
 
 #include "store/attributed.hpp"
 #include "store/common/json_text.hpp"
-#include "store/postgres/admin/column_arrays.hpp"
+#include "store/postgres/libpq/column_arrays.hpp"
 
 #include <array>
 
@@ -25,11 +25,13 @@ constexpr auto table_definitions = std::to_array<table_definition>({
     {"heads", "stream_head.floor", "* FROM streamld.stream_head"},
     {"heads",
      "stream_head.is_closed",
-     "*, horizon AS floor, 0 AS purged_through, NULL::boolean AS has_trimmed_snapshot FROM "
+     "*, NULL AS close_reason, horizon AS floor, "
+     "0 AS purged_through, NULL::boolean AS has_trimmed_snapshot FROM "
      "streamld.stream_head"},
     {"heads",
      "",
-     "*, horizon AS floor, 0 AS purged_through, NULL::boolean AS has_trimmed_snapshot, false AS "
+     "*, NULL AS close_reason, horizon AS floor, "
+     "0 AS purged_through, NULL::boolean AS has_trimmed_snapshot, false AS "
      "is_closed FROM streamld.stream_head"},
     {"events", "event.attributes", "* FROM streamld.event"},
     {"events",
@@ -60,14 +62,18 @@ constexpr auto table_definitions = std::to_array<table_definition>({
      "0 AS position, 0 AS stream_id, 0 AS after, 0 AS through, 0 AS kind WHERE false"},
     {"attributes", "attribute.name", "* FROM streamld.attribute"},
     {"attributes", "", "0 AS stream_id, '' AS name, '' AS value WHERE false"},
+    {"expiries", "stream_head.floor", "* FROM streamld.key_expiry"},
+    {"expiries", "", "0 AS stream_id, '' AS key, 0 AS sequence, 0 AS expires_at WHERE false"},
+    {"pattern_consumers", "stream_head.floor", "* FROM streamld.pattern_consumer"},
+    {"pattern_consumers", "", "'' AS pattern, '' AS name, '' AS position WHERE false"},
     {"rules",
      "retention_rule.keep_latest",
-     "name, is_prefix, count, age, bytes, expire_after, expire_at, tombstone_age, guard_consumers, "
-     "keep_latest, keep_from_snapshot FROM streamld.retention_rule"},
+     "name, is_prefix, count, age, bytes, expire_after, expire_at, tombstone_age, close_after, "
+     "guard_consumers, keep_latest, keep_from_snapshot FROM streamld.retention_rule"},
     {"rules",
      "retention_rule.name",
-     "name, is_prefix, count, age, bytes, expire_after, expire_at, NULL, guard_consumers, false, "
-     "false FROM streamld.retention_rule"},
+     "name, is_prefix, count, age, bytes, expire_after, expire_at, NULL, NULL, guard_consumers, "
+     "false, false FROM streamld.retention_rule"},
     {"rules", "", "'' AS name, false AS is_prefix WHERE false"},
     {"schemas",
      "schema_rule.name",
@@ -122,6 +128,7 @@ std::string select_exported(export_table table) {
         return std::string(R"(
 SELECT i.name, i.epoch, h.head, h.horizon, h.is_closed, i.created_at, h.last_event_at, h.floor, h.purged_through,
     coalesce(h.has_trimmed_snapshot, h.horizon > coalesce((SELECT head FROM deleted WHERE name = i.name), 0)),
+    h.close_reason,
     CASE WHEN h.floor < h.horizon THEN (
         SELECT count(*)
         FROM events AS e
@@ -160,6 +167,16 @@ FROM streamld.stream_identity AS i
 JOIN attributes AS a ON a.stream_id = i.id
 WHERE ($1 = '' OR starts_with(i.name, $1)) AND a.name NOT IN ('streamld.mirrored', 'streamld.previous_epoch')
 ORDER BY 1, 2)";
+    case export_table::expiries:
+        return R"(
+SELECT i.name, x.key, x.sequence, x.expires_at
+FROM streamld.stream_identity AS i
+JOIN expiries AS x ON x.stream_id = i.id
+JOIN heads AS h ON h.stream_id = i.id AND NOT h.is_closed
+WHERE $1 = '' OR starts_with(i.name, $1)
+ORDER BY 1, 2)";
+    case export_table::pattern_consumers:
+        return "SELECT * FROM pattern_consumers WHERE starts_with(pattern, $1) ORDER BY 1, 2";
     case export_table::deletions:
         return R"(
 SELECT d.name, d.head, j.position, i.id IS NOT NULL

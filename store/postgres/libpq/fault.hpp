@@ -11,6 +11,10 @@ struct pg_conn;
 
 namespace streamld::store::postgres {
 
+inline constexpr const char* close_after_advice =
+    "the store cannot save closeAfter in a retention rule until the owner of the schema runs "
+    "`streamld migrate STORE`";
+
 class postgres_fault : public error {
 public:
     postgres_fault(errc code, const std::string& detail, std::string sqlstate, std::string words);

@@ -85,6 +85,9 @@ public:
     query& null(type_oid type) &;
     query& inferred(std::string_view value) &; // As text; the server decides the type.
 
+    /// Replaces the statement and keeps the parameters.
+    void set_sql(std::string sql) noexcept { sql_ = std::move(sql); }
+
     [[nodiscard]] const std::string& sql() const noexcept { return sql_; }
 
     [[nodiscard]] const std::vector<parameter>& parameters() const noexcept { return parameters_; }

@@ -38,8 +38,8 @@ CREATE TABLE streamld.stream_head (
     floor bigint NOT NULL DEFAULT 0,
     purged_through bigint NOT NULL DEFAULT 0,
     generation bigint NOT NULL DEFAULT 0,
-    close_at bigint,   -- Reserved: when the stream closes automatically, in milliseconds.
-    close_reason text, -- Reserved.
+    close_at bigint,   -- Unused.
+    close_reason text, -- 'abandoned' or NULL.
     CONSTRAINT stream_head_bounds CHECK (0 <= floor AND floor <= horizon AND horizon <= head AND head <= 9007199254740991)
 )
 WITH (
@@ -134,7 +134,8 @@ CREATE TABLE streamld.deleted_stream (
 CREATE INDEX deleted_stream_changed ON streamld.deleted_stream (changed);
 CREATE INDEX deleted_stream_id ON streamld.deleted_stream (stream_id);
 
--- Reserved for keys that expire. expires_at is in milliseconds.
+-- When a key gets a tombstone, unless it has an event after `sequence`. The key '' closes the stream instead. expires_at
+-- is in milliseconds, and the owner of a lease can change it.
 CREATE TABLE streamld.key_expiry (
     stream_id bigint NOT NULL,
     key text COLLATE "C" NOT NULL,
@@ -146,7 +147,7 @@ CREATE TABLE streamld.key_expiry (
 
 CREATE INDEX key_expiry_due ON streamld.key_expiry (expires_at);
 
--- Reserved for consumers of patterns.
+-- The saved positions of consumers that read a pattern.
 CREATE TABLE streamld.pattern_consumer (
     pattern text COLLATE "C" NOT NULL,
     name text COLLATE "C" NOT NULL,
@@ -169,7 +170,7 @@ CREATE TABLE streamld.retention_rule (
     keep_latest boolean NOT NULL DEFAULT false,
     keep_from_snapshot boolean NOT NULL DEFAULT false,
     tombstone_age bigint,
-    close_after bigint, -- Reserved.
+    close_after bigint,
     PRIMARY KEY (is_prefix, name)
 );
 
@@ -299,7 +300,8 @@ CREATE VIEW streamld.retention AS
 SELECT
     CASE WHEN NOT is_prefix THEN name END AS stream,
     CASE WHEN is_prefix THEN name END AS prefix,
-    count, age, bytes, expire_after, expire_at, guard_consumers, keep_latest, keep_from_snapshot, tombstone_age
+    count, age, bytes, expire_after, expire_at, guard_consumers, keep_latest, keep_from_snapshot, tombstone_age,
+    close_after
 FROM streamld.retention_rule;
 
 CREATE VIEW streamld.schemas AS
@@ -1146,15 +1148,16 @@ CREATE FUNCTION streamld.set_retention(
     guard_consumers boolean DEFAULT false,
     keep_latest boolean DEFAULT false,
     keep_from_snapshot boolean DEFAULT false,
-    tombstone_age bigint DEFAULT NULL
+    tombstone_age bigint DEFAULT NULL,
+    close_after bigint DEFAULT NULL
 )
 RETURNS void
 LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp
 AS $$
 BEGIN
     PERFORM streamld.check_scope(stream, prefix);
-    IF least(count, age, bytes, expire_after, expire_at, tombstone_age) < 0
-        OR greatest(count, age, bytes, expire_after, expire_at, tombstone_age) > 9007199254740991
+    IF least(count, age, bytes, expire_after, expire_at, tombstone_age, close_after) < 0
+        OR greatest(count, age, bytes, expire_after, expire_at, tombstone_age, close_after) > 9007199254740991
     THEN
         RAISE EXCEPTION 'streamld: a limit must be a number from 0 to 2^53-1'
             USING ERRCODE = 'invalid_parameter_value';
@@ -1167,16 +1170,18 @@ BEGIN
     END IF;
     INSERT INTO streamld.retention_rule (
         is_prefix, name, count, age, bytes, expire_after, expire_at, guard_consumers, keep_latest, keep_from_snapshot,
-        tombstone_age
+        tombstone_age, close_after
     )
     VALUES (
         stream IS NULL, coalesce(stream, prefix), count, age, bytes, expire_after, expire_at,
-        coalesce(guard_consumers, false), coalesce(keep_latest, false), coalesce(keep_from_snapshot, false), tombstone_age
+        coalesce(guard_consumers, false), coalesce(keep_latest, false), coalesce(keep_from_snapshot, false), tombstone_age,
+        close_after
     )
     ON CONFLICT (is_prefix, name) DO UPDATE
     SET count = excluded.count, age = excluded.age, bytes = excluded.bytes, expire_after = excluded.expire_after,
         expire_at = excluded.expire_at, guard_consumers = excluded.guard_consumers, keep_latest = excluded.keep_latest,
-        keep_from_snapshot = excluded.keep_from_snapshot, tombstone_age = excluded.tombstone_age;
+        keep_from_snapshot = excluded.keep_from_snapshot, tombstone_age = excluded.tombstone_age,
+        close_after = excluded.close_after;
 END
 $$;
 

@@ -4,6 +4,7 @@
 #include "store/sqlite/admin/outside.hpp"
 #include "store/sqlite/admin/transfer_reader.hpp"
 #include "store/sqlite/event_inserter.hpp"
+#include "store/sqlite/expiry_table.hpp"
 #include "store/sqlite/file/database_file.hpp"
 #include "store/sqlite/file/log_pages.hpp"
 #include "store/sqlite/format_1.hpp"
@@ -80,6 +81,10 @@ public:
             save_rule(*db_, rule);
         for (const schema_rule& rule : batch.schemas)
             save_schema(*db_, rule);
+        constexpr const char* save_position =
+            "REPLACE INTO streamld_pattern_consumer (pattern, name, position) VALUES (?1, ?2, ?3)";
+        for (const auto& [pattern, consumer, position] : batch.pattern_consumers)
+            db_->run(save_position, pattern, consumer, position);
         return entries;
     }
 
@@ -143,6 +148,7 @@ private:
         if (changed) row->info = *changed;
         row->change_number = newest_change(*db_) + 1;
         save_head(*db_, *row);
+        if (row->info.bounds.is_abandoned) mark_abandoned(*db_, *row);
         if (row->info.bounds.horizon > 0) save_horizon(*db_, *row);
         constexpr const char* set_epoch =
             "UPDATE streamld_stream SET epoch = ?2, created_at = ?3 WHERE id = ?1";
@@ -170,6 +176,8 @@ private:
         for (const auto& [key, fingerprint, first, last, created_at] : piece.idempotency_keys)
             db_->run(insert_key, row.id, key, blob{fingerprint}, first, last, created_at);
         save_attributes(*db_, row.id, piece.attributes);
+        for (const auto& [key, offset, expires_at] : piece.expiries)
+            save_expiry(*db_, {row.id, key, offset, expires_at});
     }
 
     std::unique_ptr<connection> db_;

@@ -9,7 +9,7 @@ namespace {
 
 constexpr const char* select_exported_streams = R"(
     SELECT name, epoch, head, horizon, is_closed, created_at, last_published_at,
-        coalesce(kept_after, horizon), purged_through, has_trimmed_snapshot,
+        coalesce(kept_after, horizon), purged_through, has_trimmed_snapshot, close_reason,
         CASE WHEN kept_after < horizon THEN (
             SELECT count(*)
             FROM streamld_event AS e
@@ -66,6 +66,16 @@ std::string select_exported(connection& db, export_table table) {
             CROSS JOIN streamld_attribute AS a ON a.stream = s.id
             WHERE s.name >= ?1 AND s.name < ?2 AND a.name NOT IN ('streamld.mirrored', 'streamld.previous_epoch')
             ORDER BY 1, 2)";
+    case export_table::expiries:
+        return R"(
+            SELECT s.name, x.key, x.sequence, x.expires_at
+            FROM streamld_stream AS s
+            CROSS JOIN streamld_key_expiry AS x ON x.stream = s.id
+            WHERE s.name >= ?1 AND s.name < ?2 AND NOT s.is_closed
+            ORDER BY 1, 2)";
+    case export_table::pattern_consumers:
+        return "SELECT pattern, name, position FROM streamld_pattern_consumer WHERE pattern >= ?1 "
+               "AND pattern < ?2 ORDER BY 1, 2";
     case export_table::deletions:
         return R"(
             SELECT name, head, position, EXISTS (SELECT 1 FROM streamld_stream WHERE name = d.name)
@@ -74,7 +84,7 @@ std::string select_exported(connection& db, export_table table) {
             ORDER BY name)";
     case export_table::rules:
         return R"(
-            SELECT name, is_prefix, count, age, bytes, expire_after, expire_at, tombstone_age,
+            SELECT name, is_prefix, count, age, bytes, expire_after, expire_at, tombstone_age, close_after,
                 guard_consumers, keep_latest, keep_from_snapshot
             FROM streamld_rule
             WHERE name >= ?1 AND name < ?2

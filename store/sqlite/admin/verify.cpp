@@ -73,7 +73,7 @@ private:
                     part +
                     (object.is_table() ? " is missing" : " is missing; opening the store adds it")
                 );
-            else if (is_code && here->sql != object.sql)
+            else if (is_code && here->sql != object.sql && object.table != outdated_view(db_))
                 report_.add_fault(part + " differs from streamld's definition");
         }
     }

@@ -17,7 +17,8 @@ CREATE TABLE streamld_meta (
 --   staged_count        how many of the newest events are in streamld_staged_event; none of them is trimmed
 --   last_staged         the slot of the newest staged event, or 0
 --   compacted_through   the sweeper has deleted all events that were superseded up to here
---   close_reason and close_at (milliseconds since 1970) are reserved for closing abandoned streams.
+--   close_reason        'abandoned' or NULL
+--   close_at            unused
 CREATE TABLE streamld_stream (
     id INTEGER PRIMARY KEY CHECK (id BETWEEN 1 AND 8388607),
     name TEXT NOT NULL UNIQUE COLLATE BINARY,
@@ -151,7 +152,7 @@ CREATE TABLE streamld_attribute (
     PRIMARY KEY (stream, name)
 ) WITHOUT ROWID;
 
--- See store/retention.hpp. close_after is reserved for closing abandoned streams.
+-- See store/retention.hpp.
 CREATE TABLE streamld_rule (
     is_prefix INTEGER NOT NULL,
     name TEXT NOT NULL COLLATE BINARY,
@@ -178,7 +179,8 @@ CREATE TABLE streamld_schema_rule (
     PRIMARY KEY (is_prefix, name)
 ) WITHOUT ROWID;
 
--- Reserved for keys that expire. expires_at is in milliseconds since 1970.
+-- When a key gets a tombstone, unless it has an event after `sequence`. The key '' closes the stream instead. expires_at
+-- is in milliseconds since 1970, and the owner of a lease can change it.
 CREATE TABLE streamld_key_expiry (
     stream INTEGER NOT NULL,
     key TEXT NOT NULL COLLATE BINARY,
@@ -190,7 +192,7 @@ CREATE TABLE streamld_key_expiry (
 
 CREATE INDEX streamld_key_expiry_due ON streamld_key_expiry (expires_at);
 
--- Reserved for the saved positions of consumers that read a pattern.
+-- The saved positions of consumers that read a pattern.
 CREATE TABLE streamld_pattern_consumer (
     pattern TEXT NOT NULL COLLATE BINARY,
     name TEXT NOT NULL COLLATE BINARY,
@@ -627,7 +629,8 @@ CREATE VIEW streamld_retention AS
 SELECT
     CASE is_prefix WHEN 0 THEN name END AS stream,
     CASE is_prefix WHEN 1 THEN name END AS prefix,
-    count, age, bytes, expire_after, expire_at, guard_consumers, keep_latest, keep_from_snapshot, tombstone_age
+    count, age, bytes, expire_after, expire_at, guard_consumers, keep_latest, keep_from_snapshot, tombstone_age,
+    close_after
 FROM streamld_rule;
 
 -- A limit can be a REAL, because some drivers bind every number as one.
@@ -641,7 +644,8 @@ BEGIN
         UNION ALL SELECT NEW.bytes
         UNION ALL SELECT NEW.expire_after
         UNION ALL SELECT NEW.expire_at
-        UNION ALL SELECT NEW.tombstone_age)
+        UNION ALL SELECT NEW.tombstone_age
+        UNION ALL SELECT NEW.close_after)
     WHERE typeof(given) IN ('text', 'blob') OR given <> CAST(given AS INTEGER) OR given NOT BETWEEN 0 AND 9007199254740991;
     SELECT RAISE(ABORT, 'streamld: expire_at is in milliseconds since 1970, not in seconds')
     WHERE NEW.expire_at < 100000000000;
@@ -652,11 +656,11 @@ BEGIN
 
     INSERT INTO streamld_rule (
         is_prefix, name, count, age, bytes, expire_after, expire_at,
-        guard_consumers, keep_latest, keep_from_snapshot, tombstone_age)
+        guard_consumers, keep_latest, keep_from_snapshot, tombstone_age, close_after)
     VALUES (
         NEW.stream IS NULL, coalesce(NEW.stream, NEW.prefix), NEW.count, NEW.age, NEW.bytes, NEW.expire_after,
         NEW.expire_at, coalesce(NEW.guard_consumers, 0), coalesce(NEW.keep_latest, 0),
-        coalesce(NEW.keep_from_snapshot, 0), NEW.tombstone_age);
+        coalesce(NEW.keep_from_snapshot, 0), NEW.tombstone_age, NEW.close_after);
 END;
 
 CREATE TRIGGER streamld_retention_update INSTEAD OF UPDATE ON streamld_retention
@@ -666,7 +670,7 @@ BEGIN
     INSERT INTO streamld_retention
     VALUES (
         NEW.stream, NEW.prefix, NEW.count, NEW.age, NEW.bytes, NEW.expire_after, NEW.expire_at,
-        NEW.guard_consumers, NEW.keep_latest, NEW.keep_from_snapshot, NEW.tombstone_age);
+        NEW.guard_consumers, NEW.keep_latest, NEW.keep_from_snapshot, NEW.tombstone_age, NEW.close_after);
 END;
 
 CREATE TRIGGER streamld_retention_delete INSTEAD OF DELETE ON streamld_retention

@@ -18,9 +18,19 @@ public:
 
     [[nodiscard]] query to_query(std::string sql) const {
         query statement(std::move(sql));
-        for (array_builder column : columns_)
-            statement.array(std::move(column));
+        bind_to(statement);
         return statement;
+    }
+
+    /// Adds the arrays as further parameters, and returns their placeholders, such as "$3, $4".
+    std::string bind_to(query& statement) const {
+        std::string placeholders;
+        for (array_builder column : columns_) {
+            statement.array(std::move(column));
+            placeholders += placeholders.empty() ? "$" : ", $";
+            placeholders += std::to_string(statement.parameters().size());
+        }
+        return placeholders;
     }
 
     /// Adds the statement unless there are no rows.

@@ -1,0 +1,23 @@
+#pragma once
+// Expiring keys and abandoned streams; see docs/development/storage.md. The functions implement
+// those of engine.hpp on the engine's loop, and throw store::error.
+
+#include "store/postgres/group_commit.hpp"
+
+#include <string>
+#include <vector>
+
+namespace streamld::store::postgres {
+
+[[nodiscard]] query lease_stream_query(const lease_request& request);
+[[nodiscard]] query renew_leases_query(const std::vector<lease_request>& requests);
+/// A trim must run this, because it can remove the newer event that has cancelled an expiry.
+[[nodiscard]] query delete_superseded_expiries_query(const std::string& stream);
+
+boost::asio::awaitable<expiry_outcome>
+expire_due(connection& db, group_commit::actions tell, std::size_t limit, deadline_t deadline);
+boost::asio::awaitable<bool> abandon_stream(
+    connection& db, group_commit::actions tell, stream_info expected, deadline_t deadline
+);
+
+} // namespace streamld::store::postgres
