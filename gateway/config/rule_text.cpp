@@ -87,7 +87,7 @@ void take_rule_word(std::string_view text, store::retention_rule& to) {
         throw std::invalid_argument(
             "'" + std::string(text) +
             "' is not a limit; use count=, age=, bytes=, expire-after=, expire-at=, "
-            "guard-consumers, keep-latest, tombstone-age= or keep-from-snapshot"
+            "close-after=, guard-consumers, keep-latest, tombstone-age= or keep-from-snapshot"
         );
     if (to.*limit->value)
         throw std::invalid_argument(std::string(limit->word) + " is specified twice");

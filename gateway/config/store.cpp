@@ -124,9 +124,17 @@ setting_group store_settings() {
                 "apply-retention",
                 "Whether this gateway deletes events and streams according to retention rules. "
                 "With `off`, it applies neither the rules in its settings nor the rules saved in "
-                "the store.",
+                "the store. It also leaves expired keys and abandoned streams to other gateways.",
                 [](auto& all) -> auto& { return all.retention.is_applied; }
             )),
+            duration_setting(
+                "abandon-timeout",
+                "How long a broken streaming publish with `close=true` can be resumed before its "
+                "stream is closed as abandoned. The `untilDisconnect` keys of a lost connection "
+                "also expire within this time.",
+                {std::chrono::seconds{1}, std::chrono::hours{1}},
+                [](auto& all) -> auto& { return all.retention.abandon_timeout; }
+            ),
             reloadable(list_setting(
                 {"schema", "RULE"},
                 "JSON Schema that validates the events of a stream or a name prefix, such as "

@@ -61,7 +61,9 @@ public:
 
     void gap(const gap_signal& signal) override { response_->gap(signal); }
 
-    void ended(offset_t head) override { response_->ended(index_, head); }
+    void ended(offset_t head, bool is_abandoned) override {
+        response_->ended(index_, head, is_abandoned);
+    }
 
 private:
     place& own() noexcept { return response_->places_[index_]; }
@@ -185,7 +187,7 @@ void sse_response::gap(const gap_signal& signal) {
 }
 
 /// A browser that returns by itself shows this id, and learns that there is no more.
-void sse_response::ended(std::size_t index, offset_t head) {
+void sse_response::ended(std::size_t index, offset_t head, bool is_abandoned) {
     places_[index].cursor = head;
     std::string id;
     append_id(id, options_.has_epoch_id);
@@ -193,7 +195,8 @@ void sse_response::ended(std::size_t index, offset_t head) {
         out_.push_copy(options_.position == position_form::line ? id : id + '\n');
         return;
     }
-    std::string data = end_json(places_[index].stream, head, {}, options_.format.is_jsonld());
+    std::string data =
+        end_json(places_[index].stream, head, is_abandoned, {}, options_.format.is_jsonld());
     // Clients that know no ends take each named event for a frame, and would stumble over one
     // without an event.
     if (!options_.format.is_jsonld()) data.insert(data.size() - 1, R"(,"event":{})");

@@ -63,7 +63,7 @@ private:
 
     void frames(std::size_t index, const frame_slice& slice);
     void gap(const gap_signal& signal);
-    void ended(std::size_t index, offset_t head);
+    void ended(std::size_t index, offset_t head, bool is_abandoned);
     void append_id(std::string& out, bool has_epochs) const;
     void append_position(std::string& out, bool has_heads) const;
     void append_position_data(std::string& out, bool has_heads) const;

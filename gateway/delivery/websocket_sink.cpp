@@ -41,8 +41,8 @@ void websocket_sink::gap(const gap_signal& signal) {
     connection_.send_text(gap_json(signal, ref_json_, is_jsonld_));
 }
 
-void websocket_sink::ended(offset_t head) {
-    connection_.send_text(end_json(stream_, head, ref_json_, is_jsonld_));
+void websocket_sink::ended(offset_t head, bool is_abandoned) {
+    connection_.send_text(end_json(stream_, head, is_abandoned, ref_json_, is_jsonld_));
 }
 
 } // namespace streamld

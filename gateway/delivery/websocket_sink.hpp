@@ -30,7 +30,7 @@ public:
     void passed_latest() override;
     void caught_up(offset_t head) override;
     void gap(const gap_signal& signal) override;
-    void ended(offset_t head) override;
+    void ended(offset_t head, bool is_abandoned) override;
     bool report_position() override;
 
 private:

@@ -52,12 +52,18 @@ std::string pattern_gap_json(
     return out;
 }
 
-std::string
-end_json(std::string_view stream, offset_t head, std::string_view ref_json, bool is_jsonld) {
+std::string end_json(
+    std::string_view stream,
+    offset_t head,
+    bool is_abandoned,
+    std::string_view ref_json,
+    bool is_jsonld
+) {
     std::string out;
     json_object object{out};
     if (is_jsonld) object.text("@context", jsonld_context_url());
     object.text("@type", "StreamEnded").text("stream", stream).number("cursor", head);
+    if (is_abandoned) object.text("reason", "abandoned");
     if (!ref_json.empty()) object.raw("ref", ref_json);
     object.close();
     return out;

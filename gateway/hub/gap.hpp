@@ -44,6 +44,7 @@ gap_json(const gap_signal& gap, std::string_view ref_json = {}, bool is_jsonld =
 [[nodiscard]] std::string end_json(
     std::string_view stream,
     store::offset_t head,
+    bool is_abandoned,
     std::string_view ref_json = {},
     bool is_jsonld = false
 );

@@ -300,7 +300,9 @@ bool hub::learn(stream_tail& tail, const store::stream_bounds& bounds) {
     if (tail.bounds.epoch == bounds.epoch) {
         // What was read earlier may come later; all of it only rises.
         const offset_t head = std::max(tail.bounds.head, bounds.head);
+        const bool was_abandoned = tail.bounds.is_abandoned;
         tail.bounds = bounds;
+        tail.bounds.is_abandoned |= was_abandoned;
         tail.bounds.horizon = horizon;
         tail.bounds.head = head;
         tail.bounds.is_closed |= was_closed;

@@ -59,7 +59,7 @@ public:
     virtual void gap(const gap_signal& /*signal*/) {}
 
     /// The stream is closed, and the cursor has reached its last event. No call follows.
-    virtual void ended(offset_t /*head*/) {}
+    virtual void ended(offset_t /*head*/, bool /*is_abandoned*/) {}
 };
 
 } // namespace streamld

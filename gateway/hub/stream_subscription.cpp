@@ -127,7 +127,7 @@ ending stream_subscription::why_over() const noexcept {
 }
 
 ending stream_subscription::tell_end() {
-    sink_.ended(cursor_.position());
+    sink_.ended(cursor_.position(), tail_->bounds.is_abandoned);
     return ending::finished;
 }
 

@@ -123,6 +123,7 @@ json::object stream_json(const stream_news& news) {
     out["createdAt"] = news.info.created_at;
     if (news.info.last_event_at) out["lastEventAt"] = *news.info.last_event_at;
     if (bounds.is_closed) out["closed"] = true;
+    if (bounds.is_abandoned) out["abandoned"] = true;
     if (bounds.floor() < bounds.horizon) out["keptAfter"] = bounds.floor();
     if (bounds.purged_through > 0) out["purgedThrough"] = bounds.purged_through;
     if (bounds.horizon > 0) out["snapshotTrimmed"] = bounds.has_trimmed_snapshot;
@@ -147,6 +148,7 @@ store::stream_info read_info(const json::value& from) {
     bounds.head = member<store::offset_t>(from, "head");
     bounds.horizon = bounds.exists ? member<store::offset_t>(from, "horizon") : bounds.head;
     bounds.is_closed = member<bool>(from, "closed");
+    bounds.is_abandoned = member<bool>(from, "abandoned");
     if (bounds.exists && from.as_object().contains("keptAfter"))
         bounds.kept_after = member<store::offset_t>(from, "keptAfter");
     bounds.purged_through = member<store::offset_t>(from, "purgedThrough");

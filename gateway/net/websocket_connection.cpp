@@ -193,7 +193,9 @@ void websocket_connection::look_for_life(clock::time_point now) {
         heard();
         return;
     }
-    if (now - heard_at_ < limits.ping_interval * (pings_unanswered_ + 1)) return;
+    const auto interval =
+        std::min(limits.ping_interval, silence_max_ / (limits.pings_unanswered_max + 1));
+    if (now - heard_at_ < interval * (pings_unanswered_ + 1)) return;
     if (pings_unanswered_ >= limits.pings_unanswered_max) {
         link_->out.close(ending::timed_out);
         link_->expire();

@@ -72,6 +72,9 @@ public:
     /// the peer's answer, or when its time is over. Any time, once; later calls are ignored.
     void start_close(close_cause cause, std::string_view reason);
 
+    /// Pings often enough to disconnect a peer that has been silent for this long.
+    void detect_silence_within(std::chrono::milliseconds time) noexcept { silence_max_ = time; }
+
     /// From now on messages may be so large.
     void allow_messages_of(std::size_t bytes) noexcept { parser_.allow_messages_of(bytes); }
 
@@ -114,6 +117,7 @@ private:
     // none waits.
     std::shared_ptr<websocket_connection*> listening_;
     clock::time_point heard_at_ = clock::now();
+    std::chrono::milliseconds silence_max_ = std::chrono::milliseconds::max();
     int pings_unanswered_ = 0;
     bool owes_room_ = false; // A pong filled the outbox.
     bool is_closing_ = false;

@@ -83,6 +83,11 @@ decision decide(
     wanted.waits_for_consumers = is_expired || allowed < through;
     wanted.next_at =
         std::min(is_expired ? never : expiry, next_too_old_at(rule, stream, found.ages, through));
+    if (rule.close_after && !bounds.is_closed) {
+        const auto close_at = silent_since(stream) + *rule.close_after * second_ms;
+        wanted.closes = now >= close_at;
+        if (!wanted.closes) wanted.next_at = std::min(wanted.next_at, close_at);
+    }
     if (rule.keep_latest && std::max(bounds.floor(), bounds.purged_through) < allowed) {
         wanted.purges_tombstones =
             wanted.trim_through || now >= next_purge_at(rule, stream, found.purged_at);

@@ -28,6 +28,7 @@ struct findings {
 
 struct decision {
     bool deletes = false;
+    bool closes = false;
     std::optional<store::offset_t> trim_through;
     bool purges_tombstones = false;   // A trim is due even if the horizon does not move.
     bool waits_for_consumers = false; // More would go, were it not for them.

@@ -29,7 +29,7 @@ boost::asio::awaitable<void> keeper::visit_all(std::vector<store::stream_info> s
     std::vector<visit> visits = begin_visits(std::move(streams));
     co_await for_each(visits, &keeper::judge);
     const auto others = std::stable_partition(visits.begin(), visits.end(), [](const visit& one) {
-        return one.wanted.removes() || one.wanted.purges_tombstones;
+        return one.wanted.removes() || one.wanted.purges_tombstones || one.wanted.closes;
     });
     const std::span<visit> removing(visits.begin(), others);
     if (!removing.empty() && !is_stopped_) {
@@ -111,11 +111,17 @@ boost::asio::awaitable<void> keeper::judge(visit& one) {
 
 boost::asio::awaitable<void> keeper::carry_out(visit& one) {
     co_await lookout_.refresh_own_rule(one.stream.stream);
-    if (is_stopped_ || lookout_.rules().rule_for(one.stream.stream) != one.by)
+    if (is_stopped_ || lookout_.rules().rule_for(one.stream.stream) != one.by) {
         one.wanted.next_at = now_;
-    else if (one.wanted.deletes)
+        co_return;
+    }
+    if (one.wanted.closes) {
+        const bool has_closed = co_await engine_.abandon(one.stream, call_deadline());
+        if (has_closed) ++registry_.abandoned_streams;
+    }
+    if (one.wanted.deletes)
         co_await expire(one);
-    else
+    else if (one.wanted.trim_through || one.wanted.purges_tombstones)
         co_await trim(one);
 }
 

@@ -95,7 +95,7 @@ boost::asio::awaitable<std::optional<stream_preview>> preview_stream(
         stream = current.front();
         by_limits = co_await known.decide_on(engine, unguarded, stream, now, deadline);
     }
-    if (!by_limits.removes()) co_return std::nullopt;
+    if (!by_limits.removes() && !by_limits.closes) co_return std::nullopt;
     const decision wanted = co_await known.decide_on(engine, rule, stream, now, deadline);
 
     const store::offset_t horizon = horizon_after(wanted, stream.bounds);
@@ -108,6 +108,7 @@ boost::asio::awaitable<std::optional<stream_preview>> preview_stream(
     result.keeps_latest = rule.keep_latest && !wanted.deletes;
     result.removes_kept =
         wanted.removes() && !result.keeps_latest && stream.bounds.floor() < stream.bounds.horizon;
+    result.closes = wanted.closes;
     result.expires = wanted.deletes;
     result.is_expiry_held = by_limits.deletes && !wanted.deletes;
     const auto consumers = co_await engine.consumers(stream.stream, deadline);

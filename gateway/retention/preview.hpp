@@ -26,6 +26,7 @@ struct stream_preview {
     std::int64_t held_events = 0; // The part of kept_events that only guard_consumers keeps.
     bool keeps_latest = false;    // Compaction keeps some of deleted_events for from=latest.
     bool removes_kept = false;    // Events that an earlier compaction kept would be deleted too.
+    bool closes = false;
     bool expires = false;
     bool is_expiry_held = false; // The stream would expire without guard_consumers.
     // Those that have not processed all deleted and held events.

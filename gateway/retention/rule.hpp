@@ -26,12 +26,13 @@ struct rule_limit {
 };
 
 /// The numeric fields of a rule. tombstoneAge only modifies keepLatest; see has_limit().
-inline constexpr std::array<rule_limit, 6> rule_limits{{
+inline constexpr std::array<rule_limit, 7> rule_limits{{
     {"count", "count", unit::events, &store::retention_rule::count},
     {"age", "age", unit::seconds, &store::retention_rule::age},
     {"bytes", "bytes", unit::bytes, &store::retention_rule::bytes},
     {"expireAfter", "expire-after", unit::seconds, &store::retention_rule::expire_after},
     {"expireAt", "expire-at", unit::moment, &store::retention_rule::expire_at},
+    {"closeAfter", "close-after", unit::seconds, &store::retention_rule::close_after},
     {"tombstoneAge", "tombstone-age", unit::seconds, &store::retention_rule::tombstone_age},
 }};
 
@@ -52,7 +53,7 @@ inline constexpr std::array<rule_flag, 3> rule_flags{{
 }
 
 [[nodiscard]] inline bool has_limit(const store::retention_rule& rule) noexcept {
-    return trims_events(rule) || rule.expire_after || rule.expire_at;
+    return trims_events(rule) || rule.expire_after || rule.expire_at || rule.close_after;
 }
 
 } // namespace streamld::retention

@@ -44,6 +44,16 @@ std::string rule_metrics(
     metric_writer out;
     keeper_figures figures = registry.figures();
     write_sums(out, figures, registry.removed_by_all());
+    out.counter(
+        "retention_expired_keys_total",
+        "Tombstones that this gateway published for keys with `ttl` or `untilDisconnect`.",
+        registry.expired_keys.load()
+    );
+    out.counter(
+        "retention_abandoned_streams_total",
+        "Streams that this gateway closed because their writer was gone.",
+        registry.abandoned_streams.load()
+    );
 
     auto& rules = figures.first_prefix_rules;
     std::erase_if(rules, [&](const auto& each) { return !is_visible(each.rule.scope.name); });

@@ -62,6 +62,10 @@ public:
     void report(keeper_figures now);
     [[nodiscard]] keeper_figures figures() const;
 
+    // For the metrics.
+    std::atomic<std::uint64_t> expired_keys{0};
+    std::atomic<std::uint64_t> abandoned_streams{0};
+
 private:
     using rule_key = std::tuple<std::string, bool, source>;
 

@@ -6,6 +6,7 @@
 
 #include "store/retention.hpp"
 
+#include <chrono>
 #include <vector>
 
 namespace streamld::retention {
@@ -13,6 +14,7 @@ namespace streamld::retention {
 struct settings {
     std::vector<store::retention_rule> rules; // --retention; no two of one scope.
     bool is_applied = true;                   // --apply-retention; also for the store's rules.
+    std::chrono::milliseconds abandon_timeout{30'000}; // --abandon-timeout
 };
 
 } // namespace streamld::retention

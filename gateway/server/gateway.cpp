@@ -51,20 +51,19 @@ gateway::gateway(
       engine_(open_store(settings, listener_)),
       keeper_(main_loop, *engine_, fanout_, rules_, calls_for_retention(settings)),
       mirror_(make_mirror(settings, *engine_, fanout_)),
-      watched_(*engine_, settings.metrics_streams),
-      schema_watch_(main_loop, *engine_, schemas_), services_{
-                                                        .engine = *engine_,
-                                                        .fanout = fanout_,
-                                                        .authenticator = who_,
-                                                        .retention_rules = rules_,
-                                                        .schema_rules = schemas_,
-                                                        .appends = appends_,
-                                                        .watched = watched_,
-                                                        .mirroring =
-                                                            mirror_ ? &mirror_->status() : nullptr,
-                                                        .metrics_text =
-                                                            [this] { return metrics_text(); },
-                                                    } {
+      watched_(*engine_, settings.metrics_streams), schema_watch_(main_loop, *engine_, schemas_),
+      services_{
+          .engine = *engine_,
+          .fanout = fanout_,
+          .authenticator = who_,
+          .retention_rules = rules_,
+          .schema_rules = schemas_,
+          .appends = appends_,
+          .watched = watched_,
+          .mirroring = mirror_ ? &mirror_->status() : nullptr,
+          .metrics_text = [this] { return metrics_text(); },
+      },
+      expirer_(main_loop, *engine_, services_.leases, rules_, settings.retention.abandon_timeout) {
     for (std::size_t i = 0; i < settings.shards; ++i)
         shards_.push_back(std::make_unique<shard>(settings, services_, identity_.get()));
     set_limits(settings);
@@ -87,6 +86,7 @@ void gateway::start() {
     for (const auto& one : shards_)
         one->start();
     keeper_.start();
+    expirer_.start();
     if (mirror_) mirror_->start();
 }
 
@@ -131,6 +131,7 @@ gateway::end(open_addresses& addresses, std::chrono::milliseconds limit) {
     keeper_.stop();
     if (mirror_) mirror_->stop();
     co_await drain(shards_, addresses, limit);
+    co_await expirer_.finish();
     co_await schema_watch_.join();
     co_await keeper_.join();
     if (mirror_) co_await mirror_->join();

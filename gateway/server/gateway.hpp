@@ -7,6 +7,7 @@
 #include "metrics/exposition.hpp"
 #include "net/tls_identity.hpp"
 #include "retention/change_listener.hpp"
+#include "retention/expirer.hpp"
 #include "retention/keeper.hpp"
 #include "retention/rule_registry.hpp"
 #include "schemas/schema_watch.hpp"
@@ -91,6 +92,7 @@ private:
     schemas::schema_registry schemas_;
     schemas::schema_watch schema_watch_;
     api::shared_services services_;
+    retention::expirer expirer_;
     shard_list shards_;
 };
 

@@ -36,7 +36,7 @@ public:
 
     void caught_up(offset_t head) override { report(head, progress_at(head)); }
 
-    void ended(offset_t head) override { report(head, progress::closed); }
+    void ended(offset_t head, bool /*is_abandoned*/) override { report(head, progress::closed); }
 
 private:
     /// The hub may not yet know all events that the store had at the start.

@@ -21,7 +21,7 @@ struct part_sink final : stream_sink {
 
     void gap(const gap_signal& signal) override { found_gap = signal; }
 
-    void ended(offset_t /*head*/) override { has_ended = true; }
+    void ended(offset_t /*head*/, bool /*is_abandoned*/) override { has_ended = true; }
 
     read_content content;
     std::optional<gap_signal> found_gap;

@@ -39,6 +39,7 @@ void append_stream(std::string& out, const store::stream_info& info) {
     object.number("count", bounds.head - bounds.horizon).number("createdAt", info.created_at);
     if (info.last_event_at) object.number("lastEventAt", *info.last_event_at);
     if (bounds.is_closed) object.boolean("closed", true);
+    if (bounds.is_abandoned) object.text("reason", "abandoned");
     object.close();
 }
 

@@ -18,7 +18,8 @@ inline constexpr std::string_view context_link =
 /// application/json with the link to the context, and no caching.
 [[nodiscard]] net::response json_answer(int status);
 
-/// `{"stream","epoch","head","oldestAvailable"?,"count","createdAt","lastEventAt"?,"closed"?}`
+/// `{"stream","epoch","head","oldestAvailable"?,"count","createdAt","lastEventAt"?,"closed"?,
+/// "reason"?}`
 void append_stream(std::string& out, const store::stream_info& info);
 
 /// That object as an answer, with the stream's ETag and the links of section 7.

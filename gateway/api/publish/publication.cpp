@@ -20,7 +20,6 @@ namespace streamld::api {
 namespace {
 
 constexpr std::size_t idempotency_key_bytes_max = 512;
-constexpr std::chrono::seconds publish_ttl_max = std::chrono::days(365);
 
 void check_encoding(std::string_view content_encoding) {
     if (content_encoding.empty() || equals_ignoring_case(content_encoding, "identity")) return;
@@ -269,11 +268,11 @@ std::string read_idempotency_key(std::optional<std::string_view> text) {
 
 std::chrono::seconds read_ttl(std::string_view text) {
     const std::chrono::seconds ttl(parse_offset(text).value_or(0));
-    if (ttl.count() == 0 || ttl > publish_ttl_max)
+    if (ttl.count() == 0 || ttl > store::ttl_max)
         throw problem(
             kind::invalid_parameter,
             "`ttl` must be a whole number of seconds from 1 to " +
-                std::to_string(publish_ttl_max.count())
+                std::to_string(store::ttl_max.count())
         );
     return ttl;
 }

@@ -117,7 +117,10 @@ net::response page_response(exchange& request, const page_facts& facts, std::str
     if (facts.is_snapshot_trimmed) body.boolean("snapshotTrimmed", true);
     if (const auto oldest = facts.bounds.oldest_available())
         body.number("oldestAvailable", *oldest);
-    if (facts.bounds.is_closed && next >= facts.bounds.head) body.boolean("closed", true);
+    if (facts.bounds.is_closed && next >= facts.bounds.head) {
+        body.boolean("closed", true);
+        if (facts.bounds.is_abandoned) body.text("reason", "abandoned");
+    }
     body.close();
 
     if (next < facts.bounds.head) answer.set("Link", next_link(request, facts, next));

@@ -15,6 +15,7 @@
 #include "hub/fanout.hpp"
 #include "hub/pattern/pattern_feeds.hpp"
 #include "hub/publisher.hpp"
+#include "retention/leases.hpp"
 
 #include <atomic>
 #include <functional>
@@ -55,6 +56,7 @@ struct shared_services {
     auth::tickets tickets{authenticator, engine.secret()};
     store_sampler sampler{engine};
     shared_limits limits;
+    retention::lease_registry leases;
     std::atomic<bool> is_leaving{false};  // SIGTERM has arrived, so /readyz fails.
     std::atomic<bool> is_draining{false}; // New work is rejected.
     std::atomic<std::uint64_t> last_reader_id{0};

@@ -70,6 +70,7 @@ void append_stream_preview(
         .number("held", preview.held_events);
     if (preview.keeps_latest) object.boolean("keepLatest", true);
     if (preview.removes_kept) object.boolean("removesKept", true);
+    if (preview.closes) object.boolean("closes", true);
     if (preview.expires) object.boolean("expires", true);
     if (preview.is_expiry_held) object.boolean("expiryHeld", true);
     object.raw("consumers", consumers + ']').close();

@@ -62,7 +62,7 @@ void read_rule_member(const json_member& member, store::retention_rule& to) {
             kind::invalid_payload,
             "unknown field " + api::quote_input(member.name) +
                 "; a retention rule accepts count, age, bytes, expireAfter, expireAt, "
-                "guardConsumers, keepLatest, tombstoneAge and keepFromSnapshot"
+                "closeAfter, guardConsumers, keepLatest, tombstoneAge and keepFromSnapshot"
         );
     }
 }

@@ -31,6 +31,8 @@ constexpr std::string_view publish_members[] = {
     "contentType",
     "idempotencyKey",
     "close",
+    "ttl",
+    "untilDisconnect",
     "tombstone"};
 constexpr std::string_view offset_members[] = {"stream", "consumer", "offset", "match", "position"};
 constexpr std::string_view token_members[] = {"token"};
@@ -302,6 +304,7 @@ websocket_message::to_append_request(const own_names& names, std::size_t payload
     check_members();
     store::append_request request;
     request.stream = stream(names);
+    if (const auto ttl = find("ttl")) request.ttl = read_ttl(*ttl);
     if (const auto flag = find("close")) request.closes = read_flag("close", *flag);
     if (const auto token = optional_text("idempotencyKey"))
         request.idempotency_key = read_idempotency_key(*token);
@@ -318,6 +321,15 @@ websocket_message::to_append_request(const own_names& names, std::size_t payload
     request.events.push_back(event(payload_bytes_max));
     if (auto type = optional_text("contentType")) request.content_type = json_content_type(*type);
     return request;
+}
+
+bool websocket_message::is_until_disconnect() const {
+    constexpr std::string_view name = "untilDisconnect";
+    if (!read_flag(name, find(name).value_or("false"))) return false;
+    if (find("ttl")) refuse(kind::invalid_parameter, name, "cannot be combined with `ttl`");
+    if (!optional_text("key") || find("tombstone") == "true")
+        refuse(kind::invalid_parameter, name, "requires an event that sets a key");
+    return true;
 }
 
 store::new_event websocket_message::event(std::size_t payload_bytes_max) const {

@@ -70,6 +70,8 @@ public:
     [[nodiscard]] store::append_request
     to_append_request(const own_names& names, std::size_t payload_bytes_max) const;
     [[nodiscard]] std::string stream(const own_names& names) const;
+    /// True if a Publish ties its key to the connection.
+    [[nodiscard]] bool is_until_disconnect() const;
     /// Empty for a SaveOffset of a single stream.
     [[nodiscard]] std::optional<store::pattern_consumer> to_pattern_consumer() const;
     /// A name or key; absent is an error.

@@ -4,6 +4,7 @@
 #include "api/exchange/client.hpp"
 #include "api/exchange/key_wait.hpp"
 #include "api/http/problem.hpp"
+#include "api/publish/publication.hpp"
 #include "api/publish/validate_and_publish.hpp"
 #include "api/websocket/websocket_answers.hpp"
 #include "auth/policy.hpp"
@@ -118,6 +119,7 @@ boost::asio::awaitable<void> websocket_session::end(std::exception_ptr fault) {
     subscriptions_.stop_all(why);
     co_await boost::asio::this_coro::throw_if_cancelled(false);
     const bool was_cancelled = co_await jobs_.join_though_cancelled();
+    lease_.reset();
     const bool is_cancelled = is_cancelled_ || was_cancelled;
     if (fault && !is_cancelled) log::failed_jobs_of("api")("websocket session", fault);
     if (fault || is_cancelled) {
@@ -323,9 +325,11 @@ boost::asio::awaitable<void> websocket_session::save_offset(const websocket_mess
 boost::asio::awaitable<void> websocket_session::begin_publish(const websocket_message& message) {
     store::append_request request =
         message.to_append_request(*names_, shard_.settings.payload_bytes_max);
+    check_ttl(request);
     rights_.require(auth::right::publish, request.stream);
     refuse_mirrored(shard_, request.stream);
     meter_publish(shard_, rights_, client_);
+    if (message.is_until_disconnect()) tie_to_connection(request);
     std::string ref_json{message.ref_json()};
     while (publishes_under_way_ >= shard_.settings.publishes_per_connection_max) {
         publish_done_ = std::make_unique<wakeup>(shard_.turn);
@@ -335,13 +339,32 @@ boost::asio::awaitable<void> websocket_session::begin_publish(const websocket_me
     jobs_.spawn("websocket publish", publish(std::move(request), std::move(ref_json)));
 }
 
+void websocket_session::tie_to_connection(store::append_request& request) {
+    if (!lease_) {
+        lease_ = std::make_unique<retention::lease>(shard_.shared.leases);
+        connection_->detect_silence_within(shard_.shared.leases.key_ttl());
+    }
+    if (!lease_->attach(request))
+        throw problem(
+            kind::invalid_parameter,
+            "a connection can hold at most " + std::to_string(retention::lease::keys_max) +
+                " keys with `untilDisconnect`; publish a tombstone for one of them, or use `ttl`"
+        );
+}
+
 boost::asio::awaitable<void>
 websocket_session::publish(store::append_request request, std::string ref_json) {
     const std::string stream = request.stream;
     const bool closes = request.closes;
+    const bool is_leased = request.lease_owner != 0;
+    std::optional<std::string> key;
+    if (lease_ && !request.events.empty()) key = request.events.front().key;
     std::optional<problem> fault;
     try {
         const auto stored = co_await validate_and_publish(shard_, std::move(request));
+        // Several publishes of a key can be in progress, and the last one to commit decides.
+        if (key && is_leased) lease_->hold(stream, *key);
+        if (key && !is_leased && !stored.replayed) lease_->forget(stream, *key);
         if (!ref_json.empty()) send(published_answer(stream, stored, closes, ref_json));
     } catch (const problem& refused) {
         fault = refused;
@@ -382,6 +405,8 @@ void websocket_session::beat(watchdog::clock::time_point now) {
 
 void websocket_session::look(watchdog::clock::time_point now) {
     look_at_rights(now);
+    if (lease_ && lease_->has_lapsed())
+        connection_->start_close(try_again_later, "the connection's keys may have expired");
     if (now >= heartbeat_at_) beat(now);
     if (!shard_.shared.is_draining.load(std::memory_order_relaxed)) return;
     if (!close_at_) close_at_ = now + drain_delay(shard_);

@@ -75,6 +75,7 @@ private:
     void end_uncovered();
     boost::asio::awaitable<void> begin_publish(const websocket_message& message);
     boost::asio::awaitable<void> publish(store::append_request request, std::string ref_json);
+    void tie_to_connection(store::append_request& request);
     void unsubscribe(const websocket_message& message);
     void look(watchdog::clock::time_point now);
     void beat(watchdog::clock::time_point now);
@@ -87,7 +88,8 @@ private:
     access rights_;
     const std::shared_ptr<const own_names> names_;
     std::uint64_t client_ = 0;
-    std::vector<subscribe_request> asked_; // They wait for a token.
+    std::vector<subscribe_request> asked_;    // They wait for a token.
+    std::unique_ptr<retention::lease> lease_; // Null until a publish has `untilDisconnect`.
     nursery jobs_;
     subscription_set subscriptions_;
     std::vector<reader_place> last_positions_; // For the log.

@@ -42,6 +42,8 @@ constexpr std::string_view retention_help =
     "                           payload size, such as 500MB\n"
     "  --expire-after DURATION  delete a stream that has had no new event for this long\n"
     "  --expire-at TIME         delete the streams at this time, such as 2030-01-31T12:00:00Z\n"
+    "  --close-after DURATION   close a stream as abandoned, and keep its events, when it has\n"
+    "                           had no new event for this long\n"
     "  --guard-consumers        keep events that a consumer has not processed, even if they\n"
     "                           exceed a limit\n"
     "  --keep-latest            keep the newest event of each key for from=latest readers,\n"

@@ -70,6 +70,8 @@ std::string preview_json(const retention_preview& preview) {
         {"expiryHeld", preview.count("expiryHeld")},
         {"examined", preview.examined},
         {"exempt", preview.exempt}};
+    if (preview.count("closes") > 0)
+        summary["total"].as_object()["closes"] = preview.count("closes");
     return text + boost::json::serialize(summary) + "\n";
 }
 
@@ -113,6 +115,8 @@ std::string preview_text(const retention_preview& preview) {
     if (const std::int64_t held = preview.sum("held"); held + preview.count("expiryHeld") > 0)
         text += "Consumers hold back the deletion of " +
                 events_and_streams(held, preview.count("expiryHeld")) + ".\n";
+    if (const std::int64_t closed = preview.count("closes"); closed > 0)
+        text += counted(closed, "stream") + " would be closed now as abandoned.\n";
     return text + "This was a dry run. Nothing was changed.\n";
 }
 

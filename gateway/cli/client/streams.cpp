@@ -39,6 +39,7 @@ std::string last_event_text(const boost::json::object& stream) {
     const auto* const last = stream.if_contains("lastEventAt");
     std::string text = last == nullptr ? std::string{} : utc_time(last->as_int64());
     if (stream.contains("closed")) text += text.empty() ? "ended" : ", ended";
+    if (stream.contains("reason")) text += " (abandoned)";
     return text;
 }
 

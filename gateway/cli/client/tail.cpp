@@ -125,6 +125,7 @@ private:
             seen_ = boost::json::parse(one.data).at("cursor").as_int64();
         if (one.name == "gap") tell_pattern_gap(one.data);
         if (one.name == "message") print(one.data);
+        if (one.name == "end") report_abandoned(one.data);
         has_ended_ |= one.name == "end" && !is_pattern_;
         place_ = one.id;
     }
@@ -135,6 +136,14 @@ private:
         out_.write(event.text);
         seen_ = event.sequence;
         if (left_) --*left_;
+    }
+
+    void report_abandoned(const std::string& signal) {
+        const boost::json::object end = boost::json::parse(signal).as_object();
+        if (!end.contains("reason")) return;
+        out_.flush();
+        std::cerr << "streamld: " << end.at("stream")
+                  << " was abandoned by its writer, so it may be incomplete\n";
     }
 
     static void tell_pattern_gap(const std::string& signal) {

@@ -44,6 +44,9 @@ int run_migrate(const invocation& call) {
     const store::migrate_report report = migrate_with_progress(call.text("store"));
     if (report.before == report.after)
         std::cout << "Nothing to do: schema version " << report.after.version << "\n";
+    else if (report.before.version == report.after.version)
+        std::cout << "Done: schema version " << report.after.version
+                  << ", added close_after to retention rules\n";
     else
         std::cout << "Done: schema version " << report.after.version << ", migrated from version "
                   << report.before.version << "\n";

@@ -23,7 +23,8 @@ std::string feed_members(const feed_key& feed, std::string_view position) {
 
 std::string signal_json(item_kind kind, const journal_slice::piece& piece, bool has_context) {
     const store::journal_entry& entry = piece.entry;
-    if (kind == item_kind::ended) return end_json(entry.stream, entry.through, {}, has_context);
+    if (kind == item_kind::ended)
+        return end_json(entry.stream, entry.through, entry.is_abandoned, {}, has_context);
     gap_signal gap{entry.stream, store::verdict::trimmed, piece.page.bounds};
     if (kind == item_kind::deleted) {
         gap.reason = store::verdict::foreign;

@@ -132,7 +132,7 @@ void stream_reader::gap(const gap_signal& signal) {
     connection_.has_gap = true;
 }
 
-void stream_reader::ended(offset_t head) {
+void stream_reader::ended(offset_t head, bool /*is_abandoned*/) {
     trace_.note(sight::end, name_, head);
     check_may_be_told();
     account_.take_end(head);

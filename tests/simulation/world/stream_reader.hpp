@@ -33,7 +33,7 @@ private:
     void overtaken(offset_t horizon) override;
     void caught_up(offset_t head) override;
     void gap(const gap_signal& signal) override;
-    void ended(offset_t head) override;
+    void ended(offset_t head, bool is_abandoned) override;
 
     std::string stream_;
     std::string key_;

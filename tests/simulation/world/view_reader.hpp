@@ -53,7 +53,7 @@ private:
 
     void caught_up(offset_t /*head*/) override { connection_.is_caught_up = true; }
 
-    void ended(offset_t /*head*/) override { connection_.has_end = true; }
+    void ended(offset_t /*head*/, bool /*is_abandoned*/) override { connection_.has_end = true; }
 
     std::string epoch_; // Empty if the table must be loaded.
     offset_t after_ = 0;

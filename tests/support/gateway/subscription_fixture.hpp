@@ -57,7 +57,7 @@ public:
 
     void gap(const gap_signal& signal) override { told = signal; }
 
-    void ended(offset_t head) override {
+    void ended(offset_t head, bool /*is_abandoned*/) override {
         BOOST_TEST(!ended_at);
         ended_at = head;
     }

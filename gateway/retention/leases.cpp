@@ -1,0 +1,78 @@
+#include "retention/leases.hpp"
+
+#include <random>
+
+namespace streamld::retention {
+
+namespace {
+
+std::int64_t random_lease_owner() {
+    thread_local std::random_device entropy;
+    return std::uniform_int_distribution<std::int64_t>(1)(entropy);
+}
+
+} // namespace
+
+void lease_registry::configure(
+    std::chrono::milliseconds abandon_timeout, std::function<void()> on_release
+) {
+    timeout_ = abandon_timeout;
+    on_release_ = std::move(on_release);
+}
+
+std::vector<store::lease_request> lease_registry::held() const {
+    const std::lock_guard lock(mutex_);
+    std::vector<store::lease_request> requests;
+    for (const auto& [owner, keys] : held_)
+        for (const auto& [stream, key] : keys)
+            requests.push_back({stream, key, owner, key.empty() ? stream_ttl() : key_ttl()});
+    return requests;
+}
+
+std::vector<store::lease_request> lease_registry::take_released() {
+    const std::lock_guard lock(mutex_);
+    return std::exchange(released_, {});
+}
+
+lease::lease(lease_registry& registry)
+    : registry_(registry), owner_(random_lease_owner()), lapses_(registry.lapses_) {}
+
+lease::~lease() {
+    const std::lock_guard lock(registry_.mutex_);
+    const auto held = registry_.held_.extract(owner_);
+    if (held.empty() || held.mapped().empty() || !registry_.on_release_) return;
+    if (registry_.released_.empty()) registry_.on_release_();
+    for (const auto& [stream, key] : held.mapped()) {
+        const auto remaining = key.empty() ? registry_.timeout_ : std::chrono::milliseconds(0);
+        registry_.released_.push_back({stream, key, owner_, remaining});
+    }
+}
+
+boost::asio::awaitable<void>
+lease::hold_stream(store::engine& engine, std::string stream, store::deadline_t deadline) {
+    hold(stream, {});
+    return engine.lease_stream({std::move(stream), {}, owner_, registry_.stream_ttl()}, deadline);
+}
+
+bool lease::attach(store::append_request& request) {
+    const std::lock_guard lock(registry_.mutex_);
+    auto& keys = registry_.held_[owner_];
+    std::pair key(request.stream, request.events.at(0).key.value());
+    if (keys.size() >= keys_max && !keys.contains(key)) return false;
+    keys.insert(std::move(key));
+    request.ttl = registry_.key_ttl();
+    request.lease_owner = owner_;
+    return true;
+}
+
+void lease::hold(const std::string& stream, const std::string& key) {
+    const std::lock_guard lock(registry_.mutex_);
+    registry_.held_[owner_].emplace(stream, key);
+}
+
+void lease::forget(const std::string& stream, const std::string& key) {
+    const std::lock_guard lock(registry_.mutex_);
+    registry_.held_[owner_].erase({stream, key});
+}
+
+} // namespace streamld::retention

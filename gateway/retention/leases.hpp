@@ -1,0 +1,85 @@
+#pragma once
+// The keys and streams that this gateway's connected writers hold. The expirer renews their leases
+// in the store, so they also expire if the gateway dies. Any thread.
+
+#include "store/engine.hpp"
+
+#include <atomic>
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <mutex>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace streamld::retention {
+
+class lease_registry {
+public:
+    /// Must precede any lease. `on_release` can be null. It runs with the registry locked.
+    void configure(std::chrono::milliseconds abandon_timeout, std::function<void()> on_release);
+
+    [[nodiscard]] std::chrono::milliseconds renewal_interval() const noexcept {
+        return timeout_ / 3;
+    }
+
+    /// A key must expire within the timeout, including the expirer's delay.
+    [[nodiscard]] std::chrono::milliseconds key_ttl() const noexcept { return timeout_ * 9 / 10; }
+
+    /// A writer must have the whole timeout for its retry, even just before a renewal.
+    [[nodiscard]] std::chrono::milliseconds stream_ttl() const noexcept {
+        return timeout_ + renewal_interval();
+    }
+
+    [[nodiscard]] std::vector<store::lease_request> held() const;
+    /// Returns the final expiry times of the leases that have ended since the last call.
+    [[nodiscard]] std::vector<store::lease_request> take_released();
+
+    /// Records that a renewal came too late for the existing leases.
+    void record_lapse() noexcept { ++lapses_; }
+
+private:
+    friend class lease;
+    using stream_and_key = std::pair<std::string, std::string>;
+
+    std::chrono::milliseconds timeout_{30'000};
+    std::atomic<std::uint64_t> lapses_{0};
+    mutable std::mutex mutex_;
+    std::function<void()> on_release_;
+    std::map<std::int64_t, std::set<stream_and_key>> held_; // By owner.
+    std::vector<store::lease_request> released_;
+};
+
+/// What one writer holds. The destructor expires its keys, and starts the timeout of its streams.
+class lease {
+public:
+    static constexpr std::size_t keys_max = 1000;
+
+    explicit lease(lease_registry& registry);
+    ~lease();
+    lease(const lease&) = delete;
+    lease& operator=(const lease&) = delete;
+
+    /// Creates the stream, and takes it over from an earlier writer. Throws store::error.
+    boost::asio::awaitable<void>
+    hold_stream(store::engine& engine, std::string stream, store::deadline_t deadline);
+
+    /// Ties the key of the request's only event to this lease. Returns false at keys_max.
+    [[nodiscard]] bool attach(store::append_request& request);
+    /// These start and stop the renewal of a key, or of the stream if the key is empty.
+    void hold(const std::string& stream, const std::string& key);
+    void forget(const std::string& stream, const std::string& key);
+
+    /// True if the store was unavailable for so long that the keys may have expired.
+    [[nodiscard]] bool has_lapsed() const noexcept { return lapses_ != registry_.lapses_; }
+
+private:
+    lease_registry& registry_;
+    const std::int64_t owner_;
+    const std::uint64_t lapses_;
+};
+
+} // namespace streamld::retention
