@@ -183,7 +183,7 @@ describe("the dashboard", () => {
   test("the consumers of a pattern are listed, and one is deleted", async (t) => {
     const gateway = await startGateway(t);
     await publish(gateway, "a&b.eu", 1);
-    const position = (await call(gateway, "GET", "/events?match=a%26b.*&after=0")).json.next;
+    const position = (await call(gateway, "GET", "/events?match=a%26b.*&after=0&limit=10")).json.next;
     for (const name of ["billing", "<b>mail/er"])
       await call(gateway, "PUT", `/consumers/${encodeURIComponent(name)}?match=a%26b.*`, { body: JSON.stringify({ position }) });
     const page = await open(t, linkTo(gateway, "a&b.eu", "/consumers"));

@@ -84,7 +84,8 @@ describe("publishEach", () => {
       else client.close();
       await assert.rejects(call, cause === "client" ? { code: "closed" } : error);
 
-      await other.publishEach(cause, new Response("a\nb\n"), options);
+      const { count, skipped } = await other.publishEach(cause, new Response("a\nb\n"), options);
+      assert.deepEqual([count, skipped], [2, 1]);
       assert.deepEqual(await payloadsOf(other, cause), ["a", "b"]);
       assert.equal((await streamInfo(gateway, cause)).closed, true);
     });

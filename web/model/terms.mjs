@@ -116,6 +116,7 @@ export const terms = {
   ttl: {
     type: "integer",
     minimum: 1,
+    maximum: 31_536_000,
     description: "Delete `key` after this many seconds, unless it is published again.",
   },
   untilDisconnect: {

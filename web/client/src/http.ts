@@ -50,6 +50,10 @@ export function queryOf(parameters: object): URLSearchParams {
   return query;
 }
 
+/** The `each` parameter that stores a body as one event. By default, the gateway splits SSE into its messages. */
+export const eachForOneEvent = (contentType = ""): "body" | undefined =>
+  /^text\/event-stream/i.test(contentType) ? "body" : undefined;
+
 /** What the gateway refuses it explains. Any other answer is a proxy's: it refuses itself, or cannot reach the gateway. */
 export async function readRefusal(
   response: Response,

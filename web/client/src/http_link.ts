@@ -1,7 +1,7 @@
 import type { Addresses } from "./addresses.js";
 import { reasonOf } from "./errors.js";
 import { EventStreams, type EventStreamsHost } from "./event_streams.js";
-import { Http, queryOf, readRefusal } from "./http.js";
+import { eachForOneEvent, Http, queryOf, readRefusal } from "./http.js";
 import type { Link, LinkEvents } from "./link.js";
 import { presenceTtlSeconds } from "./presence.js";
 import {
@@ -111,7 +111,8 @@ export class HttpLink implements Link {
 
   #publish({ stream, key, isSnapshot, close, tombstone, ...event }: Publish): Promise<Response> {
     const { idempotencyKey, ttl = event.untilDisconnect ? presenceTtlSeconds : undefined } = event;
-    const query = queryOf({ key, ttl, snapshot: isSnapshot, close, tombstone });
+    const each = eachForOneEvent(event.contentType);
+    const query = queryOf({ key, ttl, each, snapshot: isSnapshot, close, tombstone });
     return this.#http.send(`${this.#http.addresses.find("events", { stream })}?${query}`, {
       method: "POST",
       headers: {

@@ -322,11 +322,15 @@ export interface StoredRange {
   readonly first?: number;
   /** The sequence number of the last event. Absent if `count` is 0. */
   readonly last?: number;
+  /** How many of these events an earlier call with the same `idempotencyKey` had stored. */
+  readonly skipped?: number;
 }
 
 /** The result of `publishEach`. */
 export interface PublishedRange extends StoredRange {
   readonly stream: string;
+  /** True if the call closed the stream. */
+  readonly closed?: boolean;
 }
 
 /** Options of `read`. */

@@ -35,7 +35,7 @@ function publishForm(stream: string, draft: Draft): HTMLElement {
   const { contentType = usualType } = draft;
   const name = textField("stream", { required: true, value: stream });
   const key = textField("key", { placeholder: "optional", value: draft.key });
-  const ttl = textField("ttl", { placeholder: "optional, such as 30 s" });
+  const ttl = textField("ttl", { placeholder: "no limit", title: "For example, 30 s or 5 min" });
   const payload = payloadField(draft, contentType);
   const isSnapshot = element("input", "", { name: "snapshot", type: "checkbox" });
   isSnapshot.checked = draft.isSnapshot;

@@ -1,6 +1,7 @@
 // What the dashboard changes at the gateway.
 
 import type { Retention, RetentionRule } from "@streamld/client";
+import { eachForOneEvent, queryOf } from "../../../client/src/http.js";
 import { ask, GatewayError, problemOf, streamPath } from "./rest.js";
 
 export interface PublishOptions {
@@ -25,10 +26,12 @@ export async function publish(
       "invalid-name",
       `A stream cannot be named "${stream}". Choose another name.`,
     );
-  const query = new URLSearchParams();
-  if (options.key) query.set("key", options.key);
-  if (options.ttl) query.set("ttl", String(options.ttl));
-  if (options.isSnapshot) query.set("snapshot", "true");
+  const query = queryOf({
+    key: options.key || undefined,
+    ttl: options.ttl,
+    snapshot: options.isSnapshot || undefined,
+    each: eachForOneEvent(options.contentType),
+  });
   const headers = { "Content-Type": options.contentType, "Idempotency-Key": options.attempt };
   return order("POST", streamPath(stream, `/events?${query}`), { headers, body: payload });
 }
@@ -93,7 +96,7 @@ export const forgetConsumer = (stream: string, consumer: string): Promise<void> 
   order("DELETE", consumerPath(stream, consumer));
 
 export const forgetPatternConsumer = (match: string, consumer: string): Promise<void> =>
-  order("DELETE", `./consumers/${encodeURIComponent(consumer)}?${new URLSearchParams({ match })}`);
+  order("DELETE", `./consumers/${encodeURIComponent(consumer)}?${queryOf({ match })}`);
 
 const consumerPath = (stream: string, consumer: string): string =>
   streamPath(stream, `/consumers/${encodeURIComponent(consumer)}`);
