@@ -98,7 +98,7 @@ postgres_fault unconfirmed_commit() {
 
 postgres_fault fault_of(std::string sqlstate, std::string words) {
     if (sqlstate == "42883" && words.find("close_after =>") != std::string::npos)
-        return {errc::foreign, close_after_advice, std::move(sqlstate), std::move(words)};
+        return {errc::unavailable, close_after_advice, std::move(sqlstate), std::move(words)};
     const meaning& found = meaning_of(sqlstate);
     return {found.code, found.detail, std::move(sqlstate), std::move(words)};
 }
