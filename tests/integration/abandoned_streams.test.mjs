@@ -24,7 +24,7 @@ describe("a silent stream", () => {
   });
 
   test("appears in a dry run", async () => {
-    const preview = () => command(["retention", "job.*", "--close-after", "0s", "--dry-run", "--url", gateway.http]);
+    const preview = () => command(["retention", "job.*", "--close-after", "0s", "--dry-run", "--url", gateway.base]);
     await until(async () => /1 stream would be closed/.test(await preview()), "the preview");
     assert.equal((await streamInfo(gateway, "job.1")).closed, undefined);
   });
@@ -50,8 +50,8 @@ describe("a silent stream", () => {
   });
 
   test("is reported by the commands", async () => {
-    assert.match((await runToEnd(["tail", "job.1", "--after", "0", "--url", gateway.http])).stderr, /"job.1" was abandoned/);
-    assert.match(await command(["streams", "--url", gateway.http]), /job\.1 .*ended \(abandoned\)/);
+    assert.match((await runToEnd(["tail", "job.1", "--after", "0", "--url", gateway.base])).stderr, /"job.1" was abandoned/);
+    assert.match(await command(["streams", "--url", gateway.base]), /job\.1 .*ended \(abandoned\)/);
   });
 
   test("keeps its reason in a mirror and an export, which also has the rule and the consumers of patterns", async (t) => {
