@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { sharedGateway } from "../integration/support/gateway.mjs";
-import { publish, subscriptionCount } from "../integration/support/http.mjs";
+import { at, call, publish, subscriptionCount } from "../integration/support/http.mjs";
 import { until } from "../integration/support/wait.mjs";
 import { sharedBrowser } from "./support/browser.mjs";
 import { eventNumbers, linkTo } from "./support/dashboard.mjs";
@@ -61,7 +61,10 @@ describe("in the dashboard, a stream that is closed", () => {
     await publish(gateway, "idle", 1);
     const page = await open(t, linkTo(gateway, "idle", "/retention"));
     await page.getByLabel("Close stream if idle for").fill("1 s");
+    const rule = { headers: { "Content-Type": "application/json" }, body: '{"closeAfter":1}' };
+    await until(async () => (await call(gateway, "PUT", at("idle", "/retention?dry-run=true"), rule)).json.streams[0], "an idle second");
     await page.getByRole("button", { name: "Preview" }).click();
+    await page.getByText("Saving the rule closes it permanently").waitFor();
     await page.getByRole("button", { name: "Save rule" }).click();
     await page.getByText("Rule saved.").waitFor();
 

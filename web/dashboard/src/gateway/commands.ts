@@ -64,11 +64,16 @@ export const trim = (
 export const deleteStream = (stream: string, guardsConsumers: boolean): Promise<void> =>
   order("DELETE", streamPath(stream, guardsConsumers ? "?guard=consumers" : ""));
 
+interface RulePreview extends Pick<RetentionRule, "warnings"> {
+  /** Only in a dry run. */
+  readonly streams?: readonly { readonly closes?: true }[];
+}
+
 export const setRule = (
   stream: string,
   rule: Retention,
   { isTrial = false } = {},
-): Promise<Pick<RetentionRule, "warnings">> =>
+): Promise<RulePreview> =>
   order("PUT", streamPath(stream, `/retention${isTrial ? "?dry-run=true" : ""}`), {
     headers: { "Content-Type": "application/json" },
     body: JSON.stringify(rule),

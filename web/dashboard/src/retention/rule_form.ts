@@ -29,6 +29,8 @@ const amounts = [
 ] as const;
 
 const keepLatestLabel = "Keep the newest event of each key";
+const closeWarning =
+  "This stream has already been idle for that long. Saving the rule closes it permanently.";
 
 export interface RuleForm {
   readonly element: HTMLElement;
@@ -56,11 +58,12 @@ export function ruleForm(stream: string, changed: () => Promise<void>): RuleForm
   const look = async () => {
     outcome.say("");
     const rule = fields.read();
-    const { warnings } = await setRule(stream, rule, { isTrial: true });
+    const { warnings, streams } = await setRule(stream, rule, { isTrial: true });
     if (JSON.stringify(fields.read()) !== JSON.stringify(rule)) return; // It was edited meanwhile.
     const save = () => void change(setRule(stream, rule), "Rule saved.");
     effects.replaceChildren(
       ...describeRule(rule, warnings),
+      ...(streams?.[0]?.closes ? [element("p", "range__warning", {}, closeWarning)] : []),
       button("button button--danger", "Save rule", save),
     );
     effects.hidden = false;
