@@ -74,6 +74,7 @@ const std::vector<command_group>& all_commands() {
           export_command(),
           import_command(),
           migrate_command(),
+          capture_command(),
           sql_command()}},
         {"other", {version_command()}}};
     return all;

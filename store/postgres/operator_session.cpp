@@ -166,6 +166,12 @@ bool operator_session::is_pooled() const {
 
 std::string
 operator_session::value(const std::string& sql, const std::vector<std::string>& parameters) const {
+    const auto found = rows(sql, parameters);
+    return found.empty() ? "" : found.front().at(0);
+}
+
+std::vector<std::vector<std::string>>
+operator_session::rows(const std::string& sql, const std::vector<std::string>& parameters) const {
     std::vector<const char*> values;
     for (const std::string& each : parameters)
         values.push_back(each.c_str());
@@ -179,7 +185,13 @@ operator_session::value(const std::string& sql, const std::vector<std::string>& 
         nullptr,
         0
     ));
-    return PQntuples(result.get()) == 0 ? "" : PQgetvalue(result.get(), 0, 0);
+    std::vector<std::vector<std::string>> found;
+    for (int row = 0; row < PQntuples(result.get()); ++row) {
+        auto& fields = found.emplace_back();
+        for (int column = 0; column < PQnfields(result.get()); ++column)
+            fields.emplace_back(PQgetvalue(result.get(), row, column));
+    }
+    return found;
 }
 
 int operator_session::server_version() const noexcept {

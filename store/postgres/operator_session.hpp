@@ -40,6 +40,10 @@ public:
     [[nodiscard]] std::string
     value(const std::string& sql, const std::vector<std::string>& parameters = {}) const;
 
+    /// As value(), but returns all rows and columns. NULL becomes an empty string.
+    [[nodiscard]] std::vector<std::vector<std::string>>
+    rows(const std::string& sql, const std::vector<std::string>& parameters = {}) const;
+
     /// As the server says, e.g. 150018.
     [[nodiscard]] int server_version() const noexcept;
 

@@ -48,11 +48,13 @@ watcher::watcher(
 
 void watcher::start() {
     loop_.spawn(poll());
+    captures_.start();
     if (options_.postgres.notify) loop_.spawn(listen());
 }
 
 void watcher::close() noexcept {
     is_closing_ = true;
+    captures_.close();
     poll_now_.notify();
     closing_.notify();
     looked_.notify();

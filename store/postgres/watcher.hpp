@@ -7,6 +7,7 @@
 // at everything. The engine's loop.
 
 #include "store/options.hpp"
+#include "store/postgres/capture_relay.hpp"
 #include "store/postgres/deletion.hpp"
 #include "store/postgres/engine_loop.hpp"
 #include "store/postgres/group_commit.hpp"
@@ -91,6 +92,7 @@ private:
     std::int64_t journal_head_ = 0; // In that snapshot.
     known_heads heads_;             // Told lately.
     restore_detector restores_;
+    capture_relay captures_{loop_, background_, *this, observer_, options_};
     std::unique_ptr<connection> ear_;
     std::string name_; // Tells its questions from those of other gateways.
     std::uint64_t question_ = 0;

@@ -1,5 +1,6 @@
 #include "store/sqlite/watcher.hpp"
 
+#include "store/sqlite/admin/capture.hpp"
 #include "store/sqlite/event_table.hpp"
 #include "store/sqlite/schema.hpp"
 #include "store/sqlite/stream_table.hpp"
@@ -75,6 +76,7 @@ void watcher::serve() {
             } else {
                 look_for_a_while();
             }
+            check_captures();
             trouble_.clear();
         } catch (const error& fault) {
             db_.reset();
@@ -118,6 +120,17 @@ void watcher::look_for_a_while() {
             is_seen = false;
         }
         if (look() && !std::exchange(is_seen, true)) from = clock::now();
+        check_captures(); // Continuous writes keep this loop running.
+    }
+}
+
+void watcher::check_captures() {
+    if (clock::now() < next_capture_check_) return;
+    next_capture_check_ = clock::now() + poll_interval_;
+    try {
+        capture_log_.update(read_capture_problems(*db_));
+    } catch (const storage_fault&) {
+        // A missing view must not interrupt delivery, and look() reports the faults of the file.
     }
 }
 

@@ -4,6 +4,7 @@
 // poll_interval besides; it never holds a statement open. What changed since is then one index
 // range, whatever the number of streams.
 
+#include "store/common/capture_problem.hpp"
 #include "store/common/trouble.hpp"
 #include "store/engine.hpp"
 #include "store/sqlite/change_board.hpp"
@@ -59,6 +60,7 @@ private:
     void open();
     bool look();
     void look_for_a_while();
+    void check_captures();
     void wait_for_writers_rest() noexcept;
     void wait_for_own_report() const;
     void report(std::vector<change> changes);
@@ -73,6 +75,8 @@ private:
     change_board& board_;
     file_signal signal_;
     trouble_report trouble_;
+    capture_log capture_log_{observer_};
+    deadline_t next_capture_check_{};
     std::function<void()> call_writer_;
     std::atomic<bool> is_closed_{false};
     std::atomic<bool> is_poked_{false};

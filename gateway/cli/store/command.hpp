@@ -12,6 +12,7 @@ namespace streamld::app {
 [[nodiscard]] command export_command();
 [[nodiscard]] command import_command();
 [[nodiscard]] command migrate_command();
+[[nodiscard]] command capture_command();
 [[nodiscard]] command sql_command();
 
 /// Makes the command require a store, as --store or as the first operand. In both cases, the

@@ -1,0 +1,40 @@
+#pragma once
+// Publishes the changes of an application's table to a stream, by means of triggers. These
+// functions open the store themselves and block. They throw store::error with a detail for the
+// operator. This header is not installed.
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+namespace streamld::store {
+
+/// An empty `stream` or `selection` keeps the value of the table's existing capture. For a new
+/// capture, the defaults are the table's name and all columns.
+struct capture_request {
+    std::string table;
+    std::string stream;
+    std::string selection;   // Column names separated by commas, or "*".
+    bool is_dry_run = false; // Only generate the SQL.
+};
+
+struct capture_report {
+    std::string table;
+    std::string stream;
+    std::string sql;
+    std::vector<std::string> key;
+    std::vector<std::string> columns;
+    std::vector<std::string> hidden_columns;
+    std::vector<std::string> resolved; // The problems that the capture no longer has.
+    std::vector<std::string> warnings;
+    std::int64_t rows = 0; // The number of rows in the stream after the load.
+    bool had_rule = false;
+};
+
+/// Installs or updates the triggers, and publishes the differences between table and stream.
+capture_report install_capture(const std::string& url, const capture_request& request);
+
+/// Drops the triggers. The stream and its retention rule remain.
+capture_report remove_capture(const std::string& url, const capture_request& request);
+
+} // namespace streamld::store

@@ -1,0 +1,14 @@
+#pragma once
+// Installs and removes captures in a Postgres database, with the functions in sql/capture/.
+// Blocking, on a connection of its own.
+
+#include "store/common/capture_database.hpp"
+
+#include <memory>
+#include <string>
+
+namespace streamld::store::postgres {
+
+[[nodiscard]] std::unique_ptr<capture_database> open_capture_database(const std::string& url);
+
+} // namespace streamld::store::postgres

@@ -1,0 +1,135 @@
+#include "store/postgres/capture_relay.hpp"
+
+#include "store/postgres/queries.hpp"
+#include "store/postgres/watcher.hpp"
+#include "store/postgres/writes.hpp"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+namespace streamld::store::postgres {
+
+namespace {
+
+using clock = std::chrono::steady_clock;
+using std::chrono::milliseconds;
+
+constexpr milliseconds relay_pause_active{10};
+constexpr milliseconds relay_pause_idle{50};
+constexpr milliseconds relay_pause_max{1000};
+constexpr std::chrono::seconds relay_inspection_timeout{5};
+constexpr std::chrono::seconds relay_timeout{30};
+
+} // namespace
+
+capture_relay::capture_relay(
+    engine_loop& loop,
+    pool& background,
+    watcher& changes,
+    store_observer& observer,
+    const open_options& options
+)
+    : loop_(loop), background_(background), watcher_(changes), observer_(observer),
+      notifies_(options.postgres.notify),
+      inspection_interval_(std::clamp(options.poll_interval, relay_pause_idle, relay_pause_max)),
+      log_(observer), wakeup_(loop.executor()) {}
+
+void capture_relay::start() {
+    loop_.spawn(run());
+}
+
+void capture_relay::close() noexcept {
+    is_closing_ = true;
+    wakeup_.notify();
+}
+
+boost::asio::awaitable<void> capture_relay::run() {
+    milliseconds pause = relay_pause_idle;
+    while (!is_closing_) {
+        co_await wakeup_.wait(clock::now() + pause);
+        if (is_closing_) break;
+        pause = relay_pause_idle;
+        // After a restore, the epochs must be renewed before any sequence number is assigned.
+        if (!watcher_.restores().is_verified()) continue;
+        pause = relay_pause_max;
+        try {
+            pause = co_await take_step();
+        } catch (const postgres_fault& fault) {
+            log_fault(fault);
+        } catch (const error&) {
+            // No connection was free. The changes stay in the queue.
+        }
+    }
+}
+
+/// Publishes one batch for each stream. Returns the pause before the next step.
+boost::asio::awaitable<milliseconds> capture_relay::take_step() {
+    const auto until = clock::now() + relay_inspection_timeout;
+    const lease db = co_await background_.acquire(until);
+    if (clock::now() >= next_inspection_) co_await inspect(*db, until);
+    if (!has_captures_ || !watcher_.restores().is_verified()) co_return inspection_interval_;
+
+    const auto started = clock::now();
+    query find_pending("SELECT * FROM streamld.capture_pending()");
+    const result pending = co_await ask(*db, std::move(find_pending), started + relay_timeout);
+    if (pending.rows() == 0) {
+        // The poll becomes slow while an old snapshot retains the queue's deleted rows.
+        const auto elapsed = std::chrono::duration_cast<milliseconds>(clock::now() - started);
+        co_return std::clamp(4 * elapsed, relay_pause_idle, relay_pause_max);
+    }
+    milliseconds pause = relay_pause_active;
+    for (int row = 0; row < pending.rows() && !is_closing_; ++row) {
+        const std::string stream = pending.text(row, 0);
+        const bool has_more = co_await drain(*db, stream);
+        if (has_more) pause = {};
+    }
+    if (watcher_.is_by_polling()) watcher_.poke();
+    co_return pause;
+}
+
+boost::asio::awaitable<void> capture_relay::inspect(connection& db, deadline_t until) {
+    next_inspection_ = clock::now() + inspection_interval_;
+    query find_objects(R"(
+        SELECT to_regclass('streamld.capture_problems') IS NOT NULL
+            AND current_setting('transaction_read_only') = 'off')");
+    const result objects = co_await ask(db, std::move(find_objects), until);
+    has_captures_ = objects.boolean(0, 0);
+    if (!has_captures_) co_return;
+
+    std::vector<query> pipeline;
+    pipeline.emplace_back("SELECT EXISTS (SELECT 1 FROM streamld.capture)");
+    pipeline.emplace_back(
+        "SELECT stream, problem, changes, coalesce(last_key, '') FROM streamld.capture_problems"
+    );
+    const std::vector<result> results = co_await db.exchange(std::move(pipeline), until);
+    has_captures_ = results.at(0).boolean(0, 0);
+    const result& rows = results.at(1);
+    std::vector<capture_problem> problems;
+    problems.reserve(static_cast<std::size_t>(rows.rows()));
+    for (int row = 0; row < rows.rows(); ++row)
+        problems.push_back(
+            {rows.text(row, 0), rows.text(row, 1), rows.integer(row, 2), rows.text(row, 3)}
+        );
+    log_.update(problems);
+}
+
+/// Returns true if the stream has more queued changes.
+boost::asio::awaitable<bool> capture_relay::drain(connection& db, std::string stream) {
+    const auto until = clock::now() + relay_timeout;
+    std::vector<query> pipeline = begin_patiently(until);
+    if (!notifies_) pipeline.emplace_back("SET LOCAL streamld.notify = off");
+    pipeline.emplace_back("SELECT streamld.capture_drain($1, false)").text(stream);
+    pipeline.emplace_back(queries::commit);
+    const std::vector<result> results = co_await db.exchange(std::move(pipeline), until);
+    co_return results.at(results.size() - 2).boolean(0, 0);
+}
+
+void capture_relay::log_fault(const postgres_fault& fault) {
+    // The watcher reports lost connections.
+    if (!has_captures_ || fault.ends_connection() || clock::now() < next_fault_log_) return;
+    next_fault_log_ = clock::now() + std::chrono::minutes(1);
+    observer_.warning("cannot publish captured changes, which remain queued: " + fault.for_log());
+}
+
+} // namespace streamld::store::postgres

@@ -1,0 +1,53 @@
+#pragma once
+// Moves captured changes from their queue to their streams (sql/capture/queue.sql), and logs the
+// problems of captures. It polls, because NOTIFY in a trigger would serialize the application's
+// commits. All state is in the database, so any number of gateways can do this work at once. The
+// watcher owns it. Runs on the engine's loop.
+
+#include "store/common/capture_problem.hpp"
+#include "store/options.hpp"
+#include "store/postgres/engine_loop.hpp"
+#include "store/postgres/libpq/pool.hpp"
+
+#include <chrono>
+#include <string>
+
+namespace streamld::store::postgres {
+
+class watcher;
+
+class capture_relay {
+public:
+    capture_relay(
+        engine_loop& loop,
+        pool& background,
+        watcher& changes,
+        store_observer& observer,
+        const open_options& options
+    );
+
+    void start();
+    void close() noexcept;
+
+private:
+    boost::asio::awaitable<void> run();
+    boost::asio::awaitable<std::chrono::milliseconds> take_step();
+    boost::asio::awaitable<void> inspect(connection& db, deadline_t until);
+    boost::asio::awaitable<bool> drain(connection& db, std::string stream);
+    void log_fault(const postgres_fault& fault);
+
+    engine_loop& loop_;
+    pool& background_;
+    watcher& watcher_;
+    store_observer& observer_;
+    const bool notifies_;
+    const std::chrono::milliseconds inspection_interval_;
+    capture_log log_;
+    deadline_t next_inspection_{};
+    deadline_t next_fault_log_{};
+    bool has_captures_ = false;
+    bool is_closing_ = false;
+    signal wakeup_;
+};
+
+} // namespace streamld::store::postgres

@@ -1,0 +1,20 @@
+#pragma once
+// Installs, inspects and removes captures in a SQLite file. The triggers publish directly, in the
+// application's transaction. Blocking; a connection belongs to one thread.
+
+#include "store/common/capture_database.hpp"
+#include "store/sqlite/file/connection.hpp"
+
+#include <memory>
+#include <string>
+#include <vector>
+
+namespace streamld::store::sqlite {
+
+/// The file must exist, but need not contain a store yet.
+[[nodiscard]] std::unique_ptr<capture_database> open_capture_database(const std::string& path);
+
+/// Runs no statement if the database has never had a capture.
+[[nodiscard]] std::vector<capture_problem> read_capture_problems(connection& db);
+
+} // namespace streamld::store::sqlite

@@ -1,0 +1,91 @@
+#include "store/sqlite/admin/capture_conflicts.hpp"
+
+#include "store/sqlite/admin/capture_row.hpp"
+#include "store/sqlite/admin/index_definition.hpp"
+
+#include <algorithm>
+
+namespace streamld::store::sqlite {
+
+namespace {
+
+struct written_column {
+    std::string name;
+    std::string value; // The SQL for the value that is about to be stored.
+    bool is_generated = false;
+};
+
+std::vector<written_column> written_columns(connection& db, const std::string& table) {
+    // REPLACE stores the default instead of a NULL that violates NOT NULL.
+    constexpr const char* sql = R"(
+        SELECT name, hidden > 1, iif("notnull" AND dflt_value GLOB '[-0-9'']*', dflt_value, NULL)
+        FROM pragma_table_xinfo(?1))";
+    std::vector<written_column> columns;
+    for (const auto row = db.query(sql, table); row->step();) {
+        std::string value = "NEW." + sql_identifier(row->bytes(0));
+        if (!row->is_null(2))
+            value.insert(0, "coalesce(").append(", ").append(row->bytes(2)) += ')';
+        columns.push_back({std::string(row->bytes(0)), value, row->integer(1) != 0});
+    }
+    return columns;
+}
+
+/// A subquery with the new values of the columns that an index needs. It omits the others, because
+/// a column that a trigger mentions cannot be dropped.
+std::string
+new_values_sql(const index_definition& index, const std::vector<written_column>& columns) {
+    // A BEFORE UPDATE trigger sees a correct generated value only if it mentions all the inputs.
+    const bool needs_all = std::ranges::any_of(columns, [&](const written_column& column) {
+        return column.is_generated && index.mentions(column.name);
+    });
+    std::vector<std::string> values;
+    for (const written_column& column : columns)
+        if (needs_all || index.mentions(column.name))
+            values.push_back(column.value + " AS " + sql_identifier(column.name));
+    return "(SELECT " + (values.empty() ? "NULL" : sql_list(values, ", ")) + ")";
+}
+
+std::string index_conflict_sql(
+    connection& db, const std::string& name, const std::vector<written_column>& columns
+) {
+    // The index of a constraint has no statement, and only plain columns.
+    constexpr const char* find_statement =
+        "SELECT sql FROM sqlite_schema WHERE type = 'index' AND name = ?1";
+    auto index = parse_index_definition(db.text(find_statement, name).value_or(""));
+    std::vector<std::string> collations;
+    constexpr const char* list_terms = "SELECT name, coll FROM pragma_index_xinfo(?1) WHERE key";
+    for (const auto row = db.query(list_terms, name); row->step();) {
+        collations.push_back(sql_identifier(row->bytes(1)));
+        if (row->is_null(0)) continue;
+        index.terms.resize(std::max(index.terms.size(), collations.size()));
+        index.terms[collations.size() - 1] = sql_identifier(row->bytes(0));
+        index.words.emplace_back(row->bytes(0));
+    }
+    std::vector<std::string> conditions;
+    for (std::size_t at = 0; at < collations.size(); ++at)
+        conditions.push_back(
+            "(" + index.terms.at(at) + ") = (SELECT " + index.terms.at(at) + " FROM " +
+            new_values_sql(index, columns) + ") COLLATE " + collations[at]
+        );
+    if (!index.condition.empty()) conditions.push_back("(" + index.condition + ")");
+    return sql_list(conditions, " AND ");
+}
+
+} // namespace
+
+std::vector<std::string> conflict_conditions(connection& db, const std::string& table) {
+    const auto columns = written_columns(db, table);
+    std::vector<std::string> conditions;
+    constexpr const char* sql = R"(
+        SELECT name, origin = 'pk' AND NOT (SELECT wr FROM pragma_table_list(?1))
+        FROM pragma_index_list(?1)
+        WHERE "unique"
+        ORDER BY name)";
+    for (const auto row = db.query(sql, table); row->step();) {
+        conditions.push_back(index_conflict_sql(db, std::string(row->bytes(0)), columns));
+        if (row->integer(1) != 0) conditions.emplace_back("t._rowid_ = NEW._rowid_");
+    }
+    return conditions;
+}
+
+} // namespace streamld::store::sqlite

@@ -1,0 +1,24 @@
+#pragma once
+// SQL expressions that encode a row of a captured table. They avoid json_object(), which rounds
+// floating-point numbers, and which a trigger cannot call before SQLite 3.41 if trusted_schema is
+// off. `row` is NEW, OLD or a table alias. Pure functions; any thread.
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace streamld::store::sqlite {
+
+[[nodiscard]] std::string sql_identifier(std::string_view name);
+[[nodiscard]] std::string sql_literal(std::string_view text);
+[[nodiscard]] std::string
+sql_list(const std::vector<std::string>& parts, std::string_view separator);
+
+/// The value is NULL if any column of the key is NULL.
+[[nodiscard]] std::string row_key_sql(const std::string& row, const std::vector<std::string>& key);
+
+/// The payload in the form that streamld_capture_change expects; see sql/capture.sql.
+[[nodiscard]] std::string
+row_payload_sql(const std::string& row, const std::vector<std::string>& columns);
+
+} // namespace streamld::store::sqlite

@@ -1,0 +1,143 @@
+// engine: postgres
+// `streamld capture` on Postgres: concurrent writers and gateways, types, partitions, dumps and roles.
+
+import assert from "node:assert/strict";
+import { describe, test } from "node:test";
+import { captureTools } from "./support/capture.mjs";
+import { Gateway, runToEnd, sharedGateway, startGateway } from "./support/gateway.mjs";
+import { assertDense, streamInfo } from "./support/http.mjs";
+import { freshDatabase, psql, psqlOk, sharedServer, withParts, withSql } from "./support/postgres.mjs";
+import { run } from "./support/process.mjs";
+import { generator, seed } from "./support/random.mjs";
+import { until } from "./support/wait.mjs";
+
+describe("capture on Postgres", () => {
+  const args = ["--poll-interval", "50ms"];
+  const gateway = sharedGateway({ args });
+  const { sql, attempt, capture, events, sqlTable, liveTable, assertEqualTables, logged } = captureTools(gateway);
+
+  test("each change arrives once and in order, with concurrent writers, two gateways and kill -9", async (t) => {
+    await sql("CREATE TABLE counters (id int PRIMARY KEY, n int); INSERT INTO counters SELECT generate_series(1, 8), 0");
+    const other = await startGateway(t, { store: gateway.store, args: [...args, "--postgres-notify", "off"] });
+    let isDone = false;
+    const writers = [1, 2, 3].map((writer) =>
+      withSql(gateway.store, async (session) => {
+        const random = generator(seed + writer);
+        const update = (low) => `UPDATE counters SET n = n + 1 WHERE id = ${random.between(low, low + 3)}`;
+        while (!isDone) {
+          await session.run(`BEGIN; ${update(1)}`);
+          await session.run(`${update(5)}; ${random.chance(0.2) ? "ROLLBACK" : "COMMIT"}`);
+        }
+      }),
+    );
+    try {
+      await capture("counters");
+      for (const victim of [gateway, other]) {
+        const { head } = await streamInfo(victim, "counters");
+        await until(async () => (await streamInfo(victim, "counters")).head > head + 100, "more changes");
+        await victim.kill9();
+        await victim.start();
+      }
+    } finally {
+      isDone = true;
+      await Promise.all(writers);
+    }
+
+    const all = await events("counters");
+    for (const { id, n } of Object.values(await sqlTable("counters"))) {
+      const values = all.filter(({ payload }) => payload.id === id).map(({ payload }) => payload.n);
+      assertDense(values, values[0], n, `the values of row ${id}`);
+    }
+  });
+
+  test("an open transaction delays no other writer, even if it holds the stream's lock", async () => {
+    await sql("CREATE TABLE late (id int PRIMARY KEY)");
+    await capture("late");
+    await withSql(gateway.store, async (slow) => {
+      await slow.run("BEGIN; INSERT INTO late VALUES (1)");
+      await sql("INSERT INTO late VALUES (2)");
+      assert.deepEqual(await liveTable("late"), { 2: { id: 2 } });
+      await slow.run("SELECT streamld.publish('late', '0', 'direct')");
+      await sql("INSERT INTO late VALUES (3)");
+      await slow.run("COMMIT");
+    });
+    assert.deepEqual(
+      (await events("late")).map(({ key }) => key),
+      ["2", "direct", "1", "3"],
+    );
+  });
+
+  test("the encoding does not depend on the writer's settings", async () => {
+    await sql(`CREATE DOMAIN large AS bigint;
+      CREATE TABLE typed (id timestamptz PRIMARY KEY, d large, l bigint[], n numeric, j json, b bytea, ok boolean, i interval)`);
+    await capture("typed");
+    await sql(`SET timezone = 'Asia/Tokyo'; SET bytea_output = escape;
+      INSERT INTO typed VALUES ('2030-01-01 09:00', 9007199254740993, '{1,NULL,-9007199254740993}', 1.50, '{"a":\n"\\u0000"}', 'a', true, '1 day')`);
+    const id = "2030-01-01T00:00:00+00:00";
+    assert.deepEqual(await liveTable("typed"), {
+      [id]: { id, d: "9007199254740993", l: [1, null, "-9007199254740993"], n: 1.5, j: { a: "\0" }, b: "61", ok: true, i: "P1D" },
+    });
+
+    await sql("UPDATE typed SET j = (repeat('[', 70) || repeat(']', 70))::json");
+    assert.match(atob((await events("typed")).at(-1).payload["@value"]), /"j":\[{70}/, "JSON beyond the depth limit arrives as Base64");
+  });
+
+  test("a session can still write after a captured column is retyped or dropped", async () => {
+    await sql("CREATE TABLE shifting (id int PRIMARY KEY, a int, b int)");
+    await capture("shifting");
+    await sql(`INSERT INTO shifting VALUES (1, 1, 1), (2, 2, 2), (3, 3, 3);
+      ALTER TABLE shifting ALTER id TYPE bigint, ALTER a TYPE text; UPDATE shifting SET a = 'x';
+      ALTER TABLE shifting DROP b; UPDATE shifting SET id = id + 10; DELETE FROM shifting WHERE id > 11`);
+    assert.deepEqual(await liveTable("shifting"), { 11: { id: 11, a: "x" } });
+  });
+
+  test("COPY, moved rows and TRUNCATE are captured in a partitioned table", async () => {
+    await sql(`CREATE TABLE parts (id int PRIMARY KEY) PARTITION BY RANGE (id);
+      CREATE TABLE low PARTITION OF parts FOR VALUES FROM (0) TO (10); CREATE TABLE high PARTITION OF parts DEFAULT;
+      INSERT INTO parts SELECT generate_series(5, 1200)`);
+    await capture("parts");
+    await sql("UPDATE parts SET id = 5000 WHERE id = 5; TRUNCATE low; COPY low FROM STDIN;\n1\n2\n\\.\n");
+    await assertEqualTables("parts");
+    await sql("ALTER TABLE parts DETACH PARTITION high; BEGIN; TRUNCATE parts; INSERT INTO parts VALUES (2); COMMIT");
+    assert.deepEqual(await liveTable("parts"), { 2: { id: 2 } });
+    await logged(/'parts'.*definition has changed/);
+  });
+
+  test("a deferrable primary key is refused", async () => {
+    await sql("CREATE TABLE deferred (id int PRIMARY KEY DEFERRABLE)");
+    assert.match((await attempt("deferred")).stderr, /deferrable primary key/);
+  });
+
+  test("a capture works with minimal privileges, and survives a dump with queued changes", async (t) => {
+    const database = await freshDatabase();
+    const roles = ["store", "owner", "writer", "gateway", "admin"].map((role) => `${database.name}_${role}`);
+    const [store, owner, writer, server, admin] = roles;
+    const as = (user) => withParts(database.url, { user });
+    const limited = new Gateway({ store: as(server), args });
+    t.after(async () => {
+      await limited.discard();
+      await database.drop();
+      await psqlOk(sharedServer(), `DROP ROLE ${roles}`);
+    });
+    const schema = await runToEnd(["sql", "--engine", "postgres", "--roles"]);
+    await psqlOk(
+      database.url,
+      `${roles.map((role) => `CREATE ROLE ${role} LOGIN;`).join("")}
+      ALTER ROLE ${store} CREATEROLE; GRANT CREATE ON DATABASE ${database.name} TO ${store}, ${owner};
+      SET ROLE ${store}; ${schema.stdout} RESET ROLE; GRANT streamld_gateway TO ${server}; GRANT ${store}, ${owner} TO ${admin};
+      SET ROLE ${owner}; CREATE SCHEMA app; CREATE TABLE app.notes (id int PRIMARY KEY); ALTER TABLE app.notes ENABLE ROW LEVEL SECURITY;
+      CREATE POLICY anyone ON app.notes USING (true); GRANT USAGE ON SCHEMA app TO ${writer}; GRANT INSERT ON app.notes TO ${writer}`,
+    );
+
+    const installed = await runToEnd(["capture", as(admin), "app.notes"]);
+    assert.match(installed.stderr, /^streamld: warning: row-level security/);
+    await psqlOk(as(writer), "INSERT INTO app.notes VALUES (1), (2)");
+    assert.match((await psql(as(writer), "TABLE streamld.capture_queue")).stderr, /permission denied/);
+    await psqlOk(database.url, (await run("pg_dump", ["--clean", database.url])).stdout);
+    await limited.start();
+    await psqlOk(as(writer), "INSERT INTO app.notes VALUES (3)");
+
+    await until(async () => (await streamInfo(limited, "notes")).head === 3, "three rows");
+    assert.equal(await psqlOk(as(server), "TABLE streamld.capture_problems"), "");
+  });
+});

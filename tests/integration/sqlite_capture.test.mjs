@@ -1,0 +1,77 @@
+// engine: sqlite
+// `streamld capture` on SQLite: REPLACE, dynamic types, rebuilt tables and backups.
+
+import assert from "node:assert/strict";
+import { join } from "node:path";
+import { describe, test } from "node:test";
+import { DatabaseSync } from "@photostructure/sqlite";
+import { captureTools } from "./support/capture.mjs";
+import { runToEnd, sharedGateway } from "./support/gateway.mjs";
+
+describe("capture on SQLite", () => {
+  const gateway = sharedGateway({ args: ["--poll-interval", "50ms"] });
+  const { sql, capture, liveTable, assertEqualTables, logged } = captureTools(gateway);
+
+  for (const [table, definition, write] of [
+    ["collation", "(id, a, b, PRIMARY KEY (id COLLATE NOCASE)) WITHOUT ROWID", "REPLACE INTO $ VALUES ('P', 1, 1)"],
+    ["rowid", "(id PRIMARY KEY, a, b)", "REPLACE INTO $ (rowid, id) VALUES (1, 'r')"],
+    ["clause", "(id PRIMARY KEY, a UNIQUE ON CONFLICT REPLACE, b INT UNIQUE ON CONFLICT REPLACE)", "INSERT INTO $ VALUES ('r', 'x', '2')"],
+    ["default", "(id PRIMARY KEY, a UNIQUE NOT NULL DEFAULT 'x', b)", "REPLACE INTO $ VALUES ('r', NULL, 3)"],
+    ["generated", "(id PRIMARY KEY, a, b, c AS (length(a) + b) UNIQUE)", "UPDATE OR REPLACE $ SET b = 1 WHERE id = 'q'"],
+    ["rename", "(id PRIMARY KEY, a UNIQUE, b)", "ALTER TABLE $ RENAME a TO z; REPLACE INTO $ VALUES ('r', 'y', 3); ALTER TABLE $ RENAME z TO a"],
+    [
+      "expression",
+      `(id PRIMARY KEY, a, b); CREATE UNIQUE INDEX "i(" ON $ (lower([a] || ',)') /* , */ DESC, b > 0.5) WHERE $.b < 9 -- )\n`,
+      "REPLACE INTO $ VALUES ('r', 'X', 3), ('s', 'Y', 9)",
+    ],
+  ]) {
+    test(`a row that REPLACE deletes gets a tombstone: ${table}`, async () => {
+      const name = `by_${table}`;
+      await sql(`CREATE TABLE $ ${definition}; INSERT INTO $ VALUES ('p', 'x', 1), ('q', 'y', 2)`.replaceAll("$", name));
+      await capture(name);
+      await sql(write.replaceAll("$", name));
+      const rows = await liveTable(name);
+      assert.ok(!(rows.p && rows.q), "a row was replaced");
+      await assertEqualTables(name);
+    });
+  }
+
+  test("a recent SQLite gets its usual results, even for values that cannot be published", async (t) => {
+    await sql("CREATE TABLE loose (id PRIMARY KEY, a)");
+    await capture("loose");
+    const db = new DatabaseSync(gateway.path, { timeout: 60_000 });
+    t.after(() => db.close());
+    const rows = "(NULL, 1), (CAST(x'ff' AS TEXT), 1), ('nul', 'a' || char(0)), (x'ab', 1e300), (1.5, char(8, 13, 127))";
+
+    assert.deepEqual({ ...db.prepare(`INSERT OR FAIL INTO loose VALUES ${rows}`).run() }, { changes: 5, lastInsertRowid: 5 });
+    assert.deepEqual(await liveTable("loose"), { ab: { id: "ab", a: 1e300 }, 1.5: { id: 1.5, a: "\b\r\x7f" } });
+    assert.equal(await sql("SELECT problem, changes FROM streamld_capture_problems WHERE stream = 'loose'"), "invalid-key|2\ninvalid-value|1");
+  });
+
+  test("a table that a migration has rebuilt is reported, and can be captured again", async () => {
+    await sql("CREATE TABLE rebuilt (id INTEGER PRIMARY KEY, a UNIQUE); INSERT INTO rebuilt VALUES (1, 1)");
+    await capture("rebuilt");
+    await sql(
+      "CREATE TABLE next (id INTEGER PRIMARY KEY, b); INSERT INTO next VALUES (2, 2); DROP TABLE rebuilt; ALTER TABLE next RENAME TO rebuilt",
+    );
+    await logged(/'rebuilt'.*triggers were dropped/);
+    await capture("rebuilt");
+    await assertEqualTables("rebuilt");
+  });
+
+  test("a capture survives kill -9, and the restore of a backup", async () => {
+    await sql("CREATE TABLE kept (id INTEGER PRIMARY KEY)");
+    await capture("kept");
+    await gateway.kill9();
+    const backup = join(gateway.dir, "backup.db");
+    for (const [id, command] of ["backup", "restore"].entries()) {
+      await sql(`INSERT INTO kept VALUES (${id})`);
+      const { code, stderr } = await runToEnd([command, gateway.store, backup]);
+      assert.equal(code, 0, stderr);
+    }
+    await gateway.start();
+    await sql("INSERT INTO kept VALUES (2)");
+    assert.deepEqual(Object.keys(await liveTable("kept")), ["0", "2"]);
+    assert.equal(await sql("SELECT count(*) FROM streamld_capture_problems WHERE stream = 'kept'"), "0");
+  });
+});

@@ -1,0 +1,54 @@
+// Captured tables, changed with the engine's own shell and read through a gateway.
+
+import assert from "node:assert/strict";
+import { runToEnd } from "./gateway.mjs";
+import { readAll } from "./http.mjs";
+import { psqlOk, withSql } from "./postgres.mjs";
+import { sqliteOk } from "./process.mjs";
+import { until } from "./wait.mjs";
+
+/** The table that a subscriber builds from these events, as an object by key. */
+export function tableFrom(events) {
+  const rows = {};
+  for (const { key, payload, deleted } of events) {
+    if (deleted) delete rows[key];
+    else rows[key] = payload;
+  }
+  return rows;
+}
+
+export const byId = (rows) => Object.fromEntries(rows.map((row) => [row.id, row]));
+
+export function captureTools(gateway) {
+  const isPostgres = gateway.engine === "postgres";
+  const sql = (text) => (isPostgres ? psqlOk(gateway.store, text) : sqliteOk(gateway.path, `PRAGMA trusted_schema = OFF;\n${text};`));
+  const attempt = (...args) => runToEnd(["capture", gateway.store, ...args]);
+
+  async function capture(...args) {
+    const result = await attempt(...args);
+    assert.equal(result.code, 0, result.stderr);
+    return result;
+  }
+
+  /** Waits until all committed changes of the stream are published. */
+  async function drained(stream) {
+    if (!isPostgres) return;
+    const isEmpty = "SELECT count(*) = 0 FROM streamld.capture_queue WHERE stream = $1";
+    await withSql(gateway.store, (session) => until(() => session.value(isEmpty, [stream]), "an empty capture queue"));
+  }
+
+  async function events(stream) {
+    await drained(stream);
+    return readAll(gateway, stream, { after: 0 });
+  }
+
+  async function sqlTable(table) {
+    const json = await sql(isPostgres ? `SELECT json_agg(t) FROM ${table} AS t` : `.mode json\nSELECT * FROM ${table}`);
+    return byId(JSON.parse(json || "[]"));
+  }
+
+  const liveTable = async (stream) => tableFrom(await events(stream));
+  const assertEqualTables = async (table, message) => assert.deepEqual(await liveTable(table), await sqlTable(table), message);
+  const logged = (pattern) => until(() => pattern.test(gateway.stderr), `the log message ${pattern}`);
+  return { sql, attempt, capture, drained, events, sqlTable, liveTable, assertEqualTables, logged };
+}
