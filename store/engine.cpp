@@ -78,6 +78,11 @@ engine::payload_sizes(std::string, offset_t, offset_t, deadline_t) {
     throw error(errc::unavailable, "this engine cannot measure payloads");
 }
 
+boost::asio::awaitable<std::optional<recorded_publish>>
+engine::find_publish(std::string, std::string, deadline_t) {
+    throw error(errc::unavailable, "this engine cannot look up idempotency keys");
+}
+
 boost::asio::awaitable<std::vector<retention_rule>>
 engine::rules(bool, std::string, std::size_t, deadline_t) {
     throw error(errc::unavailable, "this engine cannot keep rules");

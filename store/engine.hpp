@@ -76,6 +76,13 @@ struct append_outcome {
     bool replayed = false; // The idempotency key's first answer again; nothing was appended.
 };
 
+/// What the store remembers of a publish that had an idempotency key.
+struct recorded_publish {
+    offset_t first = 0;
+    offset_t last = 0;
+    std::string fingerprint; // Can be empty if the event was published with SQL.
+};
+
 struct stream_info {
     std::string stream;
     stream_bounds bounds;
@@ -478,6 +485,10 @@ public:
     /// in byte order of stream and consumer names. The cost grows with the number of consumers.
     virtual boost::asio::awaitable<std::vector<consumer_progress>>
     consumers_by_lag(std::size_t limit, deadline_t deadline);
+
+    /// The publish that was stored with this idempotency key, if there is one.
+    virtual boost::asio::awaitable<std::optional<recorded_publish>>
+    find_publish(std::string stream, std::string idempotency_key, deadline_t deadline);
 
     /// The pattern's consumers in byte order of their names, from `from` on, at most `limit`.
     virtual boost::asio::awaitable<std::vector<pattern_consumer>> pattern_consumers(

@@ -130,6 +130,12 @@ public:
         return inner_->delete_stream(std::move(request), deadline);
     }
 
+    awaitable<std::optional<recorded_publish>>
+    find_publish(std::string stream, std::string key, deadline_t deadline) override {
+        require_stream_name(stream);
+        return inner_->find_publish(std::move(stream), std::move(key), deadline);
+    }
+
     awaitable<std::vector<std::uint32_t>> payload_sizes(
         std::string stream, offset_t after, offset_t through, deadline_t deadline
     ) override {

@@ -104,6 +104,11 @@ CROSS JOIN LATERAL (
 WHERE s.name = $1
 ORDER BY e.sequence)";
 
+constexpr const char* recorded_publish_statement = R"(
+SELECT first, last, fingerprint
+FROM streamld.idempotency
+WHERE stream_id = (SELECT id FROM streamld.stream WHERE name = $1) AND token = $2)";
+
 // Columns of a page's rows behind those of the bounds.
 enum page_column {
     epoch_column,
@@ -291,6 +296,15 @@ awaitable<std::vector<std::uint32_t>> read_payload_sizes(
     for (int row = 0; row < rows.rows(); ++row)
         sizes.push_back(static_cast<std::uint32_t>(rows.integer(row, 0)));
     co_return sizes;
+}
+
+awaitable<std::optional<recorded_publish>>
+read_publish(connection& db, std::string stream, std::string key, deadline_t deadline) {
+    query what(recorded_publish_statement);
+    what.text(stream).text(key);
+    const result rows = co_await ask(db, std::move(what), deadline);
+    if (rows.rows() == 0) co_return std::nullopt;
+    co_return recorded_publish{rows.integer(0, 0), rows.integer(0, 1), rows.text(0, 2)};
 }
 
 } // namespace streamld::store::postgres

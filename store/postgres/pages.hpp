@@ -30,4 +30,7 @@ boost::asio::awaitable<std::vector<std::uint32_t>> read_payload_sizes(
     connection& db, std::string stream, offset_t after, offset_t through, deadline_t deadline
 );
 
+boost::asio::awaitable<std::optional<recorded_publish>>
+read_publish(connection& db, std::string stream, std::string key, deadline_t deadline);
+
 } // namespace streamld::store::postgres

@@ -115,6 +115,14 @@ public:
         return loop_.run<journal_page>(std::move(work));
     }
 
+    awaitable<std::optional<recorded_publish>>
+    find_publish(std::string stream, std::string key, deadline_t deadline) override {
+        auto work = [stream = std::move(stream), key = std::move(key), deadline](connection& db) {
+            return read_publish(db, stream, key, deadline);
+        };
+        return lane_.look_up<std::optional<recorded_publish>>(std::move(work), deadline);
+    }
+
     awaitable<std::vector<std::uint32_t>> payload_sizes(
         std::string stream, offset_t after, offset_t through, deadline_t deadline
     ) override {

@@ -72,6 +72,23 @@ reader::payload_sizes(const std::string& stream, offset_t after, offset_t throug
     return sqlite::payload_sizes(*db_, find(stream), after, through);
 }
 
+std::optional<recorded_publish>
+reader::find_publish(const std::string& stream, const std::string& key) {
+    constexpr const char* sql = R"(
+        SELECT first, last, fingerprint
+        FROM streamld_idempotency
+        WHERE stream = ?1 AND token = ?2
+        UNION ALL
+        SELECT first, id - (stream << 40), fingerprint
+        FROM streamld_staged
+        WHERE stream = ?1 AND token = ?2)";
+    const stream_row found = find(stream);
+    if (!found.info.bounds.exists) return std::nullopt;
+    const auto row = db_->query(sql, found.id, key);
+    if (!row->step()) return std::nullopt;
+    return recorded_publish{row->integer(0), row->integer(1), std::string(row->bytes(2))};
+}
+
 described_stream
 reader::describe(const std::string& stream, const std::vector<std::string>& attributes) {
     const stream_row row = find(stream);

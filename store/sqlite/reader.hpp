@@ -24,6 +24,7 @@ public:
     latest_offsets find_latest(const latest_request& request);
     std::vector<std::uint32_t>
     payload_sizes(const std::string& stream, offset_t after, offset_t through);
+    std::optional<recorded_publish> find_publish(const std::string& stream, const std::string& key);
     described_stream
     describe(const std::string& stream, const std::vector<std::string>& attributes);
     std::optional<stream_info> info(const std::string& stream);

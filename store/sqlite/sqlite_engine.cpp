@@ -114,6 +114,11 @@ public:
         return run_read<&reader::find_latest>(deadline, std::move(request));
     }
 
+    awaitable<std::optional<recorded_publish>>
+    find_publish(std::string stream, std::string key, deadline_t deadline) override {
+        return run_read<&reader::find_publish>(deadline, std::move(stream), std::move(key));
+    }
+
     awaitable<std::vector<std::uint32_t>> payload_sizes(
         std::string stream, offset_t after, offset_t through, deadline_t deadline
     ) override {
