@@ -45,6 +45,7 @@ void http_connection::forget_request() {
     heard_->head.headers = std::move(headers);
     heard_->head_text.clear();
     free_text(heard_->body);
+    heard_->parts.reset();
     has_read_body_ = false;
 }
 
@@ -169,10 +170,7 @@ asio::awaitable<body_state> http_connection::read_body(std::size_t bytes_max) {
     if (heard_->head.content_length && *heard_->head.content_length > bytes_max) {
         co_return body_state::too_large;
     }
-    if (heard_->head.expects_continue && input_.empty()) {
-        link_->out.push(piece{nullptr, "HTTP/1.1 100 Continue\r\n\r\n"});
-        link_->out.flush();
-    }
+    send_continue();
     body_end_ = wire::clock::now() + body_patience * limits().body_timeout;
     auto reading = heard_->head.content_length
                        ? read_sized_body(static_cast<std::size_t>(*heard_->head.content_length))
@@ -182,6 +180,46 @@ asio::awaitable<body_state> http_connection::read_body(std::size_t bytes_max) {
     has_read_body_ = outcome == body_state::ready;
     if (!has_read_body_) outlook_ = outlook::refused;
     co_return outcome;
+}
+
+void http_connection::send_continue() {
+    if (!heard_->head.expects_continue || !input_.empty()) return;
+    link_->out.push(piece{nullptr, "HTTP/1.1 100 Continue\r\n\r\n"});
+    link_->out.flush();
+}
+
+asio::awaitable<body_part>
+http_connection::read_body_part(std::string& into, std::chrono::milliseconds wait) {
+    if (!heard_->head.has_body) co_return body_part::last;
+    if (!heard_->parts) {
+        heard_->parts = partial_body{heard_->head.content_length.value_or(0), {}};
+        send_continue();
+    }
+    if (input_.empty()) {
+        link_->set_deadline_in(wait);
+        const auto outcome = co_await link_->receive(input_, scratch::bytes);
+        link_->clear_deadline();
+        if (outcome == wire::received::left || link_->out.is_closed()) co_return body_part::broken;
+    }
+    const body_part state = take_body_part(into);
+    has_read_body_ = state == body_part::last;
+    co_return state;
+}
+
+body_part http_connection::take_body_part(std::string& into) {
+    partial_body& parts = *heard_->parts;
+    if (heard_->head.content_length) {
+        const std::size_t bytes = std::min<std::uint64_t>(parts.bytes_left, input_.size());
+        into.append(input_, 0, bytes);
+        input_.erase(0, bytes);
+        parts.bytes_left -= bytes;
+        return parts.bytes_left == 0 ? body_part::last : body_part::more;
+    }
+    std::string_view rest = input_;
+    const auto progress = parts.decoder.feed(rest, into, into.max_size());
+    input_.erase(0, input_.size() - rest.size());
+    if (progress == chunked_decoder::progress::need_more) return body_part::more;
+    return progress == chunked_decoder::progress::done ? body_part::last : body_part::broken;
 }
 
 asio::awaitable<wire::received>
@@ -231,6 +269,7 @@ asio::awaitable<body_state> http_connection::read_chunked_body(std::size_t bytes
 /// Can the end of the current request be found? A client that was to be told whether its body is
 /// wanted may leave it out.
 bool http_connection::can_read_on() {
+    if (heard_->parts) return has_read_body_;
     if (!heard_->head.has_body || has_read_body_ || take_arrived_body(unwanted_bytes_max))
         return true;
     const bool is_small = heard_->head.content_length.value_or(0) <= unwanted_bytes_max;

@@ -4,6 +4,7 @@
 // connection over for a stream or a WebSocket takes the pointer to it. Nothing here throws except
 // on programming errors and on cancellation by the nursery.
 
+#include "net/chunked_decoder.hpp"
 #include "net/connection_limits.hpp"
 #include "net/http_stream.hpp"
 #include "net/outbox.hpp"
@@ -55,6 +56,8 @@ public:
 
     boost::asio::awaitable<body_state> read_body(std::size_t bytes_max) override;
     [[nodiscard]] bool take_arrived_body(std::size_t bytes_max) override;
+    boost::asio::awaitable<body_part>
+    read_body_part(std::string& into, std::chrono::milliseconds wait) override;
 
     [[nodiscard]] std::string& body() noexcept override { return heard_->body; }
 
@@ -116,6 +119,8 @@ private:
     boost::asio::awaitable<body_state> read_sized_body(std::size_t bytes);
     boost::asio::awaitable<body_state> read_chunked_body(std::size_t bytes_max);
     boost::asio::awaitable<wire::received> receive_body(std::string& into, std::size_t bytes_max);
+    void send_continue();
+    body_part take_body_part(std::string& into);
     void watch_peer();
     void discard_from_peer();
 
@@ -137,11 +142,17 @@ private:
         refused,      // It closes, since what comes next cannot be told from this request.
     };
 
+    struct partial_body {
+        std::uint64_t bytes_left = 0; // Only with Content-Length.
+        chunked_decoder decoder;
+    };
+
     /// The current request, which a stream has no need to keep.
     struct heard {
         request head; // Has its views into the text.
         std::string head_text;
         std::string body;
+        std::optional<partial_body> parts; // Set by read_body_part().
         refusal why_refused;
     };
 

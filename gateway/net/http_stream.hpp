@@ -7,11 +7,13 @@
 #include "net/response.hpp"
 #include "net/stream_writer.hpp"
 
+#include <chrono>
 #include <functional>
 
 namespace streamld::net {
 
 enum class body_state { ready, too_large, cut, malformed, timed_out };
+enum class body_part { more, last, broken };
 
 class http_stream {
 public:
@@ -23,6 +25,10 @@ public:
     /// The same without waiting. If it returns false, call read_body().
     [[nodiscard]] virtual bool take_arrived_body(std::size_t bytes_max) = 0;
     [[nodiscard]] virtual std::string& body() noexcept = 0;
+    /// Reads a body of any length and duration, instead of read_body(). Appends what has arrived,
+    /// or nothing if `wait` passes first. Even with `broken`, the appended bytes are valid.
+    virtual boost::asio::awaitable<body_part>
+    read_body_part(std::string& into, std::chrono::milliseconds wait) = 0;
 
     /// Queues a complete response. The body is omitted for HEAD, 204 and 304.
     virtual void respond(response answer) = 0;
