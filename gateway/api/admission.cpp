@@ -8,6 +8,7 @@
 #include "api/http/negotiation.hpp"
 #include "api/http/problem.hpp"
 #include "api/publish/event_broker.hpp"
+#include "api/publish/streaming_publish.hpp"
 #include "api/publish/webhook.hpp"
 #include "base/ascii.hpp"
 #include "base/split.hpp"
@@ -78,12 +79,24 @@ net::response preflight_answer(const exchange& request) {
     return answer;
 }
 
-problem unknown_method(std::string_view method, const std::string& allow) {
+problem unknown_method(std::string_view method, std::string_view path, const std::string& allow) {
     std::string detail = "this path supports only " + allow;
     if (method == "POST") detail += "; publish to /streams/{name}/events";
+    if (method == "PUT" && path.starts_with("/streams/") && path.ends_with("/events"))
+        detail += "; to publish each line of an upload (curl -T), add ?each=line";
     problem refusal(kind::method_not_allowed, std::move(detail));
     refusal.with_allow(allow);
     return refusal;
+}
+
+/// `curl -T -` sends PUT, so a streaming publish accepts that method in place of POST.
+route_match find_api_route(const exchange& request) {
+    const std::string_view method = request.request().method;
+    if (method == "PUT" && is_streaming_publish(request)) {
+        auto found = find_route("POST", request.path());
+        if (found.row != nullptr && found.row->answer == &publish_events) return found;
+    }
+    return find_route(method, request.path());
 }
 
 /// All Accept headers as one list.
@@ -186,12 +199,12 @@ admission admit(exchange& request) {
     const bool is_durable = is_below(request.path(), mount);
     if (is_durable) durable::add_common_headers(request);
     auto found = is_durable ? find_durable_route(head.method, request.path(), mount)
-                            : find_route(head.method, request.path());
+                            : find_api_route(request);
     if (head.method == "OPTIONS") {
         auto validation = is_durable ? std::nullopt : validate_broker(request);
         return {nullptr, validation.value_or(options_answer(found.allow))};
     }
-    if (found.row == nullptr) throw unknown_method(head.method, found.allow);
+    if (found.row == nullptr) throw unknown_method(head.method, request.path(), found.allow);
     const auto& row = *found.row;
     request.method = row.method;
     request.pattern = row.pattern;

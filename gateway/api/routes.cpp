@@ -23,7 +23,7 @@ using auth::right;
 constexpr std::string_view list_names[] = {"prefix", "after", "limit"};
 constexpr std::string_view subscription_names[] = {"stream", "after", "limit"};
 constexpr std::string_view publish_names[] = {
-    "key", "snapshot", "close", "tombstone", "cloudevents", "ttl"};
+    "key", "snapshot", "close", "tombstone", "cloudevents", "ttl", "each"};
 constexpr std::string_view one_event_names[] = {"format"};
 constexpr std::string_view delete_names[] = {"guard"};
 constexpr std::string_view rule_list_names[] = {"after", "limit"};

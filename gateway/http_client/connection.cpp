@@ -151,9 +151,14 @@ struct connection::transfer {
         return static_cast<transfer*>(self)->goes_on(got + sent) ? 0 : 1;
     }
 
-    /// libcurl wants the announced body: the other end takes it, or says nothing for a while.
-    static std::size_t on_announced(char*, std::size_t, std::size_t, void* self) {
-        static_cast<transfer*>(self)->got.is_whole = false;
+    /// libcurl wants more of an endless body, or the announced body, which is never sent.
+    static std::size_t on_upload(char* bytes, std::size_t, std::size_t, void* self) {
+        auto& one = *static_cast<transfer*>(self);
+        if (one.what.wait_for_blank_line && one.what.wait_for_blank_line()) {
+            *bytes = '\n';
+            return 1;
+        }
+        one.got.is_whole = false;
         return CURL_READFUNC_ABORT;
     }
 
@@ -266,11 +271,12 @@ response connection::perform(const request& what, const take_bytes* take) {
     curl_easy_setopt(curl, CURLOPT_NOPROGRESS, 0L);
     curl_easy_setopt(curl, CURLOPT_XFERINFOFUNCTION, &transfer::on_progress);
     curl_easy_setopt(curl, CURLOPT_XFERINFODATA, &one);
-    if (what.announced_bytes > 0) {
-        const auto bytes = static_cast<curl_off_t>(what.announced_bytes);
+    if (what.announced_bytes > 0 || what.wait_for_blank_line) {
+        const curl_off_t bytes =
+            what.wait_for_blank_line ? -1 : static_cast<curl_off_t>(what.announced_bytes);
         curl_easy_setopt(curl, CURLOPT_POSTFIELDS, nullptr);
         curl_easy_setopt(curl, CURLOPT_POSTFIELDSIZE_LARGE, bytes);
-        curl_easy_setopt(curl, CURLOPT_READFUNCTION, &transfer::on_announced);
+        curl_easy_setopt(curl, CURLOPT_READFUNCTION, &transfer::on_upload);
         curl_easy_setopt(curl, CURLOPT_READDATA, &one);
     }
     std::array<char, CURL_ERROR_SIZE> detail{};

@@ -31,6 +31,9 @@ struct request {
     std::uint64_t announced_bytes = 0;
     // send() stops reading a longer body, and returns a response that is not whole.
     std::size_t body_bytes_max = SIZE_MAX;
+    // Makes the body endless. Each call sends a line feed, or aborts the request if it returns
+    // false.
+    std::function<bool()> wait_for_blank_line = {};
 };
 
 /// When the certificate of the other end begins and ends.

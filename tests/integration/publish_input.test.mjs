@@ -34,6 +34,50 @@ describe("publish", () => {
   const reachesHead = (stream, wanted) => until(async () => (await head(stream)) === wanted, `event ${wanted}`);
   const payloads = async (stream) => (await readAll(gateway, stream)).map((event) => event.payload);
 
+  test("--lines stores text as it arrives, and a second run skips what is stored", async (t) => {
+    const options = ["--lines", "--idempotency-key", "job"];
+    const text = '\ufeffa "b"\r\n\n7\n';
+    const command = start(t, words("text-lines", ...options));
+    command.child.stdin.write(text);
+    await reachesHead("text-lines", 3);
+    command.child.kill("SIGKILL");
+
+    assert.equal((await publish("text-lines", `${text}last`, ...options)).code, 0);
+    assert.deepEqual(await payloads("text-lines"), ['a "b"', "", "7", "last"]);
+  });
+
+  test("--sse stores each message, with its name as the key", async () => {
+    const input = '\ufeffevent: delta\r\ndata: {"a":\r\ndata: 1}\r\n\r\n: comment\n\ndata: [DONE]\n\n';
+
+    assert.equal((await publish("messages", input, "--sse")).code, 0);
+    const [named, unnamed] = await readAll(gateway, "messages");
+    assert.deepEqual([named.key, unnamed.key], ["delta", undefined]);
+    assert.deepEqual(await payloads("messages"), [{ a: 1 }, "[DONE]"]);
+  });
+
+  test("--lines and --sse report input that is incomplete or in another format", async () => {
+    for (const [option, input, message] of [
+      ["--sse", "data: 1\n\ndata: 2\n", /ends within a message.*stored through line 1/s],
+      ["--sse", '{"error":"quota"}\n', /no server-sent events/],
+      ["--lines", Buffer.from("caf\xe9\n", "latin1"), /line 1.*UTF-8/],
+    ]) {
+      const { code, stderr } = await publish("cut-messages", input, option, "--close");
+      assert.equal(code, 1);
+      assert.match(stderr, message);
+    }
+    assert.deepEqual(await payloads("cut-messages"), [1]);
+  });
+
+  test("a ttl requires a key and whole seconds up to a year", async () => {
+    for (const query of ["ttl=30", "key=a&ttl=0", "key=a&ttl=1.5", "key=a&ttl=31536001"]) {
+      const response = await fetch(`${gateway.base}/streams/expiring/events?${query}`, { method: "POST", body: "{}" });
+      assert.equal(response.status, 400);
+      assert.match((await response.json()).detail, /`ttl` (must|requires)/);
+    }
+    assert.match((await publish("expiring", "1", "--ttl", "30")).stderr, /requires --key/);
+    assert.equal((await publish("expiring", "1", "--ttl", "365d", "--key", "a")).code, 0);
+  });
+
   test("refuses input in another format, names it, and stores nothing", async () => {
     for (const [input, message] of [
       ['[{"id":1},{"id":2}]', /JSON array.*jq -c '\.\[\]'/],
@@ -44,7 +88,7 @@ describe("publish", () => {
       ['{\n  "id": 1\n}\n', /line 1: .*several lines.*jq -c/],
       ['{"id":1}{"id":2}\n', /several JSON values/],
       ['{"id":1}\r{"id":2}\r', /CR alone/],
-      ["started\n", /jq -R/],
+      ["started\n", /--lines/],
       [Buffer.from('\ufeff{"a":1,"b":2}\n', "utf16le"), /UTF-16/],
     ]) {
       const { code, stderr } = await run("bash", ["-c", '"$@" < "$0"', operatorFile(input), program, ...words("refused", "--ndjson")]);

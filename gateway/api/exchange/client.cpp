@@ -4,6 +4,18 @@
 
 namespace streamld::api {
 
+namespace {
+
+bool is_within_rate(publish_rates& rates, const access& rights, std::uint64_t client) {
+    if (!rates.has_limit()) return true;
+    // A token has one grant, as long as it holds.
+    const auth::grant* const token = rights.is_anonymous() ? nullptr : rights.allowed().get();
+    const auto publisher = token != nullptr ? reinterpret_cast<std::uintptr_t>(token) : client;
+    return rates.admit(publisher, publish_rates::clock::now());
+}
+
+} // namespace
+
 std::uint64_t client_of(const exchange& request) {
     return net::client_key(request.client().address);
 }
@@ -13,18 +25,18 @@ live_client live_client_of(const exchange& request, transport by) {
 }
 
 void meter_publish(shard_services& shard, const access& rights, std::uint64_t client) {
-    publish_rates& rates = shard.shared.limits.rates;
-    if (!rates.has_limit()) return;
-    // A token has one grant, as long as it holds.
-    const auth::grant* const token = rights.is_anonymous() ? nullptr : rights.allowed().get();
-    const auto publisher = token != nullptr ? reinterpret_cast<std::uintptr_t>(token) : client;
-    if (!rates.admit(publisher, publish_rates::clock::now()))
+    if (!is_within_rate(shard.shared.limits.rates, rights, client))
         throw shard.shared.limits.refuse(limit::publish_rate, shard.counters);
 }
 
 void meter_publish(const exchange& request) {
     if (request.shared.limits.rates.has_limit())
         meter_publish(request.shard, request.rights, client_of(request));
+}
+
+bool try_meter_publish(const exchange& request) {
+    publish_rates& rates = request.shared.limits.rates;
+    return !rates.has_limit() || is_within_rate(rates, request.rights, client_of(request));
 }
 
 } // namespace streamld::api

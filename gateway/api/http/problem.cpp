@@ -155,6 +155,15 @@ problem& problem::with_errors(std::string json) {
     return *this;
 }
 
+problem& problem::with_stored(std::string json) {
+    // The store's errors describe only the last batch.
+    constexpr std::string_view claim = "nothing was stored";
+    if (const auto at = detail_.find(claim); at != std::string::npos)
+        detail_.replace(at, claim.size(), "nothing more was stored");
+    stored_ = std::move(json);
+    return *this;
+}
+
 problem& problem::with_status(int status) {
     status_ = status;
     return *this;
@@ -174,6 +183,7 @@ net::response problem::to_response() const {
     if (head_) body.number("head", *head_);
     if (has_anonymous_access_) body.boolean("anonymous", true);
     if (!errors_.empty()) body.raw("errors", errors_);
+    if (!stored_.empty()) body.raw("stored", stored_);
     body.close();
 
     answer.set("Content-Type", "application/problem+json");
@@ -195,6 +205,10 @@ std::string problem::to_message(std::string_view ref_json) const {
     if (!ref_json.empty()) body.raw("ref", ref_json);
     body.close();
     return message;
+}
+
+problem line_problem(kind which, std::size_t line, std::string_view detail) {
+    return {which, "line " + std::to_string(line) + ": " + std::string(detail)};
 }
 
 std::string quote_input(std::string_view text) {

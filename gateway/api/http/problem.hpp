@@ -93,6 +93,8 @@ public:
     problem& with_log_reason(std::string reason);
     /// What does not fit a schema, as a JSON array.
     problem& with_errors(std::string json);
+    /// The events that a streaming publish stored before it failed, as a JSON object.
+    problem& with_stored(std::string json);
     /// The same with another status.
     problem& with_status(int status);
 
@@ -108,10 +110,14 @@ private:
     std::optional<std::int64_t> head_; // 412: the stream's real head.
     std::string allow_;
     std::string errors_;
+    std::string stored_;
     std::string log_reason_;
     std::string_view bearer_error_;
     bool has_anonymous_access_ = false;
 };
+
+/// An error in one line of a request body.
+[[nodiscard]] problem line_problem(kind which, std::size_t line, std::string_view detail);
 
 /// Something the client sent, shortened, in back quotes, for a detail.
 [[nodiscard]] std::string quote_input(std::string_view text);

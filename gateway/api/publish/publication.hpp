@@ -64,6 +64,11 @@ void add_tombstone(
 [[nodiscard]] std::vector<store::new_event>
 read_lines(std::string_view body, publication& wanted, const settings& limits);
 
+/// The event of one NDJSON line that is not blank. `number` identifies the line in errors.
+[[nodiscard]] store::new_event read_line(
+    std::string_view line, std::size_t number, const publication& wanted, const settings& limits
+);
+
 [[nodiscard]] std::string read_idempotency_key(std::optional<std::string_view> text);
 
 /// Parses the value of `ttl`, which is a whole number of seconds from one second to one year.

@@ -22,7 +22,7 @@ public:
     line_place(std::size_t number, std::string_view body) noexcept : number_(number), body_(body) {}
 
     [[nodiscard]] problem fault(kind which, std::string_view what) const {
-        return problem(which, "line " + std::to_string(number_) + ": " + std::string(what));
+        return line_problem(which, number_, what);
     }
 
     [[nodiscard]] problem fault(std::string_view what) const {
@@ -132,7 +132,31 @@ bool is_list_of_objects(std::string_view json) {
     return trimmed(json).starts_with('{');
 }
 
+store::new_event event_of_line(
+    std::string_view line,
+    const publication& wanted,
+    const settings& limits,
+    const line_place& place
+) {
+    store::new_event event({}, wanted.key, wanted.is_snapshot);
+    if (wanted.body == body_kind::envelope_lines) {
+        read_envelope(line, limits, place, event);
+    } else {
+        check_size(line, limits, place);
+        check_value(line, store::json_depth_max, place);
+        event.payload = line;
+    }
+    event.is_checked = true;
+    return event;
+}
+
 } // namespace
+
+store::new_event read_line(
+    std::string_view line, std::size_t number, const publication& wanted, const settings& limits
+) {
+    return event_of_line(line, wanted, limits, line_place(number, ""));
+}
 
 std::vector<store::new_event>
 read_lines(std::string_view body, publication& wanted, const settings& limits) {
@@ -150,15 +174,7 @@ read_lines(std::string_view body, publication& wanted, const settings& limits) {
                 "the batch exceeds the limit of " + std::to_string(limits.batch_events_max) +
                     " events"
             );
-        auto& event = events.emplace_back(std::string{}, wanted.key, wanted.is_snapshot);
-        if (wanted.body == body_kind::envelope_lines) {
-            read_envelope(line, limits, place, event);
-        } else {
-            check_size(line, limits, place);
-            check_value(line, store::json_depth_max, place);
-            event.payload = line;
-        }
-        event.is_checked = true;
+        events.push_back(event_of_line(line, wanted, limits, place));
         if (number != events.size()) wanted.last_lines.push_back(number);
     }
     if (events.empty())

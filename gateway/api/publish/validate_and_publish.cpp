@@ -57,7 +57,8 @@ replay_or_reject(shard_services& shard, store::append_request publish, problem r
 std::unique_ptr<problem> validate_payloads(
     shard_services& shard,
     const store::append_request& publish,
-    std::span<const std::size_t> last_lines
+    std::span<const std::size_t> last_lines,
+    std::size_t* first_invalid
 ) {
     if (!shard.shared.schema_rules.may_have_any()) return nullptr;
     const auto schema = shard.shared.schema_rules.schema_for(publish.stream);
@@ -66,6 +67,7 @@ std::unique_ptr<problem> validate_payloads(
     if (found.events == 0) return nullptr;
     shard.shared.schema_rules.violations(schema->rule.is_enforced) += found.events;
     if (!schema->rule.is_enforced) return nullptr;
+    if (first_invalid != nullptr) *first_invalid = found.first.front().first;
     if (schema->validator)
         return std::make_unique<problem>(violation_of(found, publish, last_lines));
     // The client is not at fault, so it gets an error that it can retry.

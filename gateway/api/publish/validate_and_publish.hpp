@@ -27,11 +27,13 @@ boost::asio::awaitable<store::append_outcome> validate_and_publish(
 );
 
 /// Returns the schema's rejection, or null if the events may be stored. Durable Streams calls this
-/// directly, because it detects retries itself. Throws store::error.
+/// directly, because it detects retries itself. Throws store::error. With a rejection,
+/// `first_invalid` receives the index of the first invalid event.
 [[nodiscard]] std::unique_ptr<problem> validate_payloads(
     shard_services& shard,
     const store::append_request& publish,
-    std::span<const std::size_t> last_lines = {}
+    std::span<const std::size_t> last_lines = {},
+    std::size_t* first_invalid = nullptr
 );
 
 } // namespace streamld::api

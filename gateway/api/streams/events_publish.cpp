@@ -7,6 +7,7 @@
 #include "api/publish/cloud_binding.hpp"
 #include "api/publish/event_broker.hpp"
 #include "api/publish/publication.hpp"
+#include "api/publish/streaming_publish.hpp"
 #include "api/publish/validate_and_publish.hpp"
 #include "api/publish/webhook.hpp"
 #include "base/json_string.hpp"
@@ -73,9 +74,7 @@ void add_body(exchange& request, const auth::webhook_secret* signer, publication
         require_permissions(*signer, wanted.request);
 }
 
-} // namespace
-
-answer_t publish_events(exchange& request) {
+answer_t publish_whole_body(exchange& request) {
     auto wanted = read_publication(request.request(), request.query, request.names[0]);
     const auto bytes_max = longest_body(wanted, request.shard.settings);
     // Most come with their head.
@@ -107,6 +106,12 @@ answer_t publish_events(exchange& request) {
         if (!may_retry_differ || fault.which() != store::errc::idempotency_conflict) throw;
         co_return accepted_without_body(true);
     }
+}
+
+} // namespace
+
+answer_t publish_events(exchange& request) {
+    return is_streaming_publish(request) ? publish_streaming(request) : publish_whole_body(request);
 }
 
 } // namespace streamld::api

@@ -71,13 +71,12 @@ std::string_view advice_for_format(std::string_view line, std::size_t fault_at) 
         return {};
     }
     if (line.starts_with("data:") || line.starts_with("event:"))
-        return "the input looks like server-sent events; keep only the JSON after each `data:`";
+        return "the input looks like server-sent events; publish them with --sse";
     if (std::string_view{"#/<`%"}.find(line.front()) != std::string_view::npos) return {};
     if (line.find_first_of(",;\t") != std::string_view::npos)
         return "the input looks like CSV, not JSON; convert each row to a JSON object, for example "
                "with mlr --icsv --ojsonl cat";
-    return "the line is not a JSON value; to publish lines of text as strings, pipe the input "
-           "through jq -R .";
+    return "the line is not a JSON value; to publish lines of text as strings, use --lines";
 }
 
 /// The gateway's diagnosis, with advice for this command wherever the gateway's is for curl.

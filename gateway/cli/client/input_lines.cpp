@@ -1,7 +1,7 @@
 #include "cli/client/input_lines.hpp"
 
-#include "base/ascii.hpp"
-#include "base/text_file.hpp"
+#include "api/http/problem.hpp"
+#include "base/json_string.hpp"
 #include "cli/common/stop_signal.hpp"
 
 #include <algorithm>
@@ -12,6 +12,7 @@
 #include <string_view>
 #include <system_error>
 #include <unistd.h>
+#include <utility>
 
 namespace streamld::app {
 
@@ -47,8 +48,16 @@ bool is_readable_before(input_lines::clock::time_point deadline) {
 
 } // namespace
 
+input_lines::input_lines(api::split_format format)
+    : format_(format), splitter_(format, event_bytes_max) {}
+
+void input_lines::check_end() const {
+    if (!error_.empty()) throw std::runtime_error(error_);
+}
+
 bool input_lines::wait_for(std::size_t count, clock::time_point deadline) {
-    while (queue_.size() < count && !is_ended_ && !is_stop_wanted() && is_readable_before(deadline))
+    while (queue_.size() < count && !is_ended_ && error_.empty() && !is_stop_wanted() &&
+           is_readable_before(deadline))
         read_more();
     return queue_.size() >= count;
 }
@@ -58,32 +67,30 @@ void input_lines::pop(std::size_t count) {
 }
 
 void input_lines::read_more() {
-    if (partial_.size() > event_bytes_max)
-        throw std::runtime_error(
-            "line " + std::to_string(lines_read_ + 1) +
-            " is longer than the maximum of 16 MiB; lines must end with LF, and jq -c "
-            "'.[]' splits a JSON array into lines"
-        );
     std::string piece;
     // The last line may lack its line feed. After a stop signal, however, it may be truncated.
-    if (!read_piece(piece) && !is_stop_wanted()) {
-        is_ended_ = true;
-        end_line();
+    const bool is_last = !read_piece(piece) && !is_stop_wanted();
+    splitter_.add(piece);
+    if (is_last) splitter_.finish();
+    try {
+        while (auto event = splitter_.next())
+            add(std::move(*event));
+        is_ended_ = is_last;
+    } catch (const api::problem& invalid) {
+        error_ = invalid.detail();
+        if (format_ == api::split_format::json)
+            error_ += "; lines must end with LF, and jq -c '.[]' splits a JSON array into lines";
     }
-    std::string_view rest = piece;
-    for (std::size_t end = 0; (end = rest.find('\n')) != std::string_view::npos;) {
-        partial_ += rest.substr(0, end);
-        rest.remove_prefix(end + 1);
-        end_line();
-    }
-    partial_ += rest;
 }
 
-void input_lines::end_line() {
-    ++lines_read_;
-    const std::string_view text = without_byte_order_mark(partial_);
-    if (!trimmed(text, " \t\r").empty()) queue_.push_back({std::string{text}, lines_read_});
-    partial_.clear();
+void input_lines::add(api::split_event event) {
+    if (format_ != api::split_format::sse)
+        return queue_.push_back({std::move(event.payload), event.line});
+    queue_.push_back({{}, event.line});
+    json_object envelope(queue_.back().text);
+    envelope.raw("payload", event.payload);
+    if (!event.key.empty()) envelope.text("key", event.key);
+    envelope.close();
 }
 
 std::string read_whole_input() {

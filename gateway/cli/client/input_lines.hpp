@@ -1,6 +1,8 @@
 #pragma once
-// Standard input as a queue of numbered lines, without blank lines and byte-order marks. It reads
+// Standard input as a queue of numbered JSON lines, to which it converts text and SSE. It reads
 // only when a caller asks for a line that has not arrived yet. One thread.
+
+#include "api/publish/event_splitter.hpp"
 
 #include <chrono>
 #include <cstddef>
@@ -19,8 +21,14 @@ public:
     using clock = std::chrono::steady_clock;
     static constexpr clock::time_point no_deadline = clock::time_point::max();
 
-    /// Reads until the queue has `count` lines. Returns false if the input ends, the deadline
-    /// passes or a stop signal arrives first. Throws std::runtime_error.
+    /// Each server-sent event becomes an envelope, whose key is the event name.
+    explicit input_lines(api::split_format format = api::split_format::json);
+
+    /// Throws std::runtime_error if reading has stopped at invalid input.
+    void check_end() const;
+
+    /// Reads until the queue has `count` lines. Returns false if the input ends or is invalid, the
+    /// deadline passes or a stop signal arrives first. Throws std::runtime_error.
     [[nodiscard]] bool wait_for(std::size_t count, clock::time_point deadline = no_deadline);
 
     /// Whether the queue holds all remaining lines of the input.
@@ -33,11 +41,12 @@ public:
 
 private:
     void read_more();
-    void end_line();
+    void add(api::split_event event);
 
     std::deque<input_line> queue_;
-    std::string partial_; // The line whose end has not arrived yet.
-    std::size_t lines_read_ = 0;
+    api::split_format format_;
+    api::event_splitter splitter_;
+    std::string error_; // Reported after the lines before it have been published.
     bool is_ended_ = false;
 };
 

@@ -31,14 +31,18 @@ constexpr std::string_view publish_help =
     "  echo '{\"a\":1}' | streamld publish orders\n"
     "  streamld publish orders '{\"id\":7}' '{\"id\":8}' --key eu\n"
     "  seq 5000 | streamld publish numbers --ndjson\n"
+    "  make 2>&1 | streamld publish build-7 --lines --close\n"
     "  echo hello | streamld publish notes --type text/plain\n"
     "  streamld publish job-7 '{\"done\":true}' --close\n"
     "\n"
     "options:\n"
     "  --ndjson               publish each line of standard input as an event, as it arrives\n"
+    "  --lines                publish each line of text as a JSON string, as it arrives\n"
+    "  --sse                  publish each server-sent event of standard input, as it arrives;\n"
+    "                         its name becomes the key\n"
     "  --envelope             publish the output of `streamld read --json` from standard\n"
     "                         input; keeps keys, content types and tombstones\n"
-    "  --batch N              maximum events per request with --ndjson or --envelope\n"
+    "  --batch N              maximum events per request with the four options above\n"
     "                         (default: 1000)\n"
     "  --key KEY              set the key of the events; readers can filter by key\n"
     "  --ttl DURATION         delete the key after this time, such as 30s, unless it is\n"
@@ -49,7 +53,8 @@ constexpr std::string_view publish_help =
     "                         for a stream that has never had an event\n"
     "  --idempotency-key KEY  store no duplicates if the command is run again with this KEY\n"
     "  --close                close the stream permanently after these events; to close it\n"
-    "                         without an event, use `streamld close`\n"
+    "                         without an event, use `streamld close`; with --lines or --sse,\n"
+    "                         the gateway closes it as abandoned if the command fails\n"
     "  --json                 print the gateway's responses as JSON\n";
 
 std::optional<std::int64_t> read_ttl_option(const invocation& call) {
@@ -60,7 +65,7 @@ std::optional<std::int64_t> read_ttl_option(const invocation& call) {
     const auto ttl = parse_duration(has_unit ? text : text + "s");
     if (!ttl || ttl->count() <= 0 || ttl->count() % 1000 != 0 || *ttl > std::chrono::days(365))
         throw usage_error("--ttl " + duration_error(text, "from 1s to 365d in whole seconds"));
-    if (call.text("key").empty() && !call.has("envelope"))
+    if (call.text("key").empty() && !call.has("envelope") && !call.has("sse"))
         throw usage_error("--ttl requires --key, the key that expires");
     return ttl->count() / 1000;
 }
@@ -132,6 +137,16 @@ int publish_document(const invocation& call) {
 
 int run_publish(const invocation& call) {
     const bool has_lines = call.has("ndjson") || call.has("envelope");
+    if (call.has("lines") || call.has("sse")) {
+        if (has_lines || (call.has("lines") && call.has("sse")) || !call.text("type").empty())
+            throw usage_error("use only one of --lines, --sse, --ndjson, --envelope and --type");
+        if (call.operands.size() > 1)
+            throw usage_error(
+                "--lines and --sse read standard input; remove the arguments after the stream name"
+            );
+        publish_input_lines(call, read_wish(call));
+        return exit_done;
+    }
     if (!has_lines) return call.operands.size() > 1 ? publish_words(call) : publish_document(call);
     if (call.operands.size() > 1)
         throw usage_error("--ndjson and --envelope read standard input; remove the arguments after "
@@ -153,7 +168,7 @@ command publish_command() {
         .summary = "publish events from arguments or standard input",
         .help = std::string(publish_help),
         .options = {"batch", "key", "ttl", "type", "if-match", "idempotency-key"},
-        .flags = {"ndjson", "envelope", "snapshot", "close", "json"},
+        .flags = {"ndjson", "lines", "sse", "envelope", "snapshot", "close", "json"},
         .operands_min = 1,
         .operands_max = std::numeric_limits<std::size_t>::max(),
         .missing_operand_error = "the stream name is missing; use: streamld publish STREAM JSON",

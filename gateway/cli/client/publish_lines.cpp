@@ -4,6 +4,7 @@
 #include "cli/client/answer.hpp"
 #include "cli/client/input_diagnosis.hpp"
 #include "cli/client/line_batches.hpp"
+#include "cli/client/writer_signal.hpp"
 #include "cli/common/command.hpp"
 #include "cli/common/progress_line.hpp"
 #include "cli/common/stop_signal.hpp"
@@ -11,6 +12,7 @@
 
 #include <charconv>
 #include <iostream>
+#include <optional>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -58,14 +60,20 @@ batch_rules batch_rules_of(const invocation& call) {
     return {
         .events_max = static_cast<std::size_t>(events),
         .is_repeatable = is_file || !call.text("idempotency-key").empty(),
-        .is_envelope = call.has("envelope")};
+        .is_envelope = call.has("envelope") || call.has("sse")};
+}
+
+api::split_format input_format_of(const invocation& call) {
+    if (call.has("sse")) return api::split_format::sse;
+    return call.has("lines") ? api::split_format::text : api::split_format::json;
 }
 
 class line_publishing {
 public:
     line_publishing(const invocation& call, const publish_wish& wish)
         : call_(call), wish_(wish), rules_(batch_rules_of(call)), is_json_(call.has("json")),
-          to_(read_target(call), wish), batches_(input_, rules_), numbers_(is_json_) {}
+          to_(read_target(call), wish), input_(input_format_of(call)), batches_(input_, rules_),
+          numbers_(is_json_) {}
 
     void run() {
         std::string fault;
@@ -82,12 +90,25 @@ public:
 
 private:
     void publish_all(const store::job_watch& watch) {
-        check_first_line(input_, rules_.is_envelope, !wish_.idempotency_key.empty());
-        while (publish_next())
+        if (input_format_of(call_) == api::split_format::json)
+            check_first_line(input_, rules_.is_envelope, !wish_.idempotency_key.empty());
+        // A command whose condition fails must not cause another writer's stream to be closed.
+        if (!wish_.expected_head) announce_writer();
+        while (publish_next()) {
+            announce_writer();
             (void)watch({stored_events_, 0});
-        if (!wish_.closes || is_stop_wanted()) return;
+        }
+        if (is_stop_wanted()) return;
+        input_.check_end();
+        if (!wish_.closes) return;
         const published_range end = to_.close("close");
         if (is_json_) numbers_.add(end);
+    }
+
+    /// JSON input is exempt, because an interrupted import can be resumed at any later time.
+    void announce_writer() {
+        if (!signal_ && wish_.closes && input_format_of(call_) != api::split_format::json)
+            signal_.emplace(read_target(call_), wish_.stream);
     }
 
     /// Returns false at the end of the input and after a stop signal.
@@ -185,6 +206,7 @@ private:
     input_lines input_;
     line_batches batches_;
     number_lines numbers_;
+    std::optional<writer_signal> signal_;
     std::uint64_t stored_events_ = 0;
     std::size_t stored_through_line_ = 0;
 };

@@ -1,5 +1,6 @@
 #include "cli/client/publisher.hpp"
 
+#include "base/ascii.hpp"
 #include "cli/client/answer.hpp"
 #include "store/common/encoding.hpp"
 #include "store/event.hpp"
@@ -71,6 +72,8 @@ published_range publisher::publish(single_event body, std::string_view part, boo
     if (wish_.ttl_seconds && !body.is_tombstone && !body.payload.empty())
         query.emplace_back("ttl", std::to_string(*wish_.ttl_seconds));
     if (body.content_type.empty()) body.content_type = store::default_content_type;
+    if (lower_case(body.content_type).starts_with("text/event-stream"))
+        query.emplace_back("each", "body");
     http_client::request what;
     what.method = "POST";
     what.path = stream_path(wish_.stream, "/events") + query_of(query);

@@ -27,7 +27,7 @@ export function call(gateway, method, path, { headers = {}, body, seconds = 60, 
   return within(answer, `the answer to ${method} ${path.slice(0, 200)}`, seconds);
 }
 
-class Answer {
+export class Answer {
   constructor(response, bytes) {
     this.status = response.statusCode;
     this.headers = response.headers;

@@ -1,0 +1,59 @@
+#pragma once
+// Splits lines or server-sent events into payloads, for a streaming publish and for the publish
+// command. The result does not depend on how the input is divided into pieces. A caller that takes
+// all events after each piece buffers at most that piece and one event. One thread.
+
+#include <cstddef>
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace streamld::api {
+
+enum class split_format {
+    json,  // Each line that is not blank is a payload, which the caller must validate.
+    text,  // Each line becomes a JSON string.
+    mixed, // A line that is not JSON becomes a JSON string.
+    sse,   // The data of each message is converted like a mixed line.
+};
+
+struct split_event {
+    std::string payload;
+    std::string key;      // The SSE event name, unless it is `message`.
+    std::size_t line = 0; // The line on which the payload starts, from 1.
+};
+
+class event_splitter {
+public:
+    /// `payload_bytes_max` only bounds the buffers, with some room for a field name or an envelope.
+    /// The caller must check the exact size of each payload.
+    event_splitter(split_format format, std::size_t payload_bytes_max) noexcept
+        : format_(format), payload_bytes_max_(payload_bytes_max) {}
+
+    void add(std::string_view piece);
+
+    /// Marks the regular end of the input, which completes a last line without a line break.
+    void finish() noexcept { is_finished_ = true; }
+
+    /// Returns the next complete event, if there is one. Throws problem on reaching invalid input.
+    [[nodiscard]] std::optional<split_event> next();
+
+private:
+    std::optional<std::string_view> next_line();
+    std::optional<split_event> read_field(std::string_view line);
+    void check_size(std::size_t bytes, std::size_t line) const;
+    void check_last_message() const;
+
+    split_format format_;
+    std::size_t payload_bytes_max_;
+    std::string buffer_;
+    std::size_t start_ = 0;   // The position of the next line in buffer_.
+    std::size_t scanned_ = 0; // This many bytes of that line contain no line break.
+    std::size_t lines_ = 0;
+    bool follows_cr_ = false;
+    bool is_finished_ = false;
+    split_event message_; // The incomplete SSE message. Its line is 0 until it has data.
+    bool has_messages_ = false;
+};
+
+} // namespace streamld::api

@@ -1,0 +1,184 @@
+#include "api/publish/streaming_publish.hpp"
+
+#include "api/exchange/answers.hpp"
+#include "api/exchange/client.hpp"
+#include "api/exchange/credential.hpp"
+#include "api/http/problem.hpp"
+#include "api/publish/event_splitter.hpp"
+#include "api/publish/publication.hpp"
+#include "api/publish/streaming_writer.hpp"
+#include "base/ascii.hpp"
+#include "base/json_string.hpp"
+
+#include <chrono>
+#include <exception>
+#include <string>
+#include <string_view>
+#include <utility>
+
+namespace streamld::api {
+
+namespace {
+
+// A writer may be silent indefinitely, because TCP keepalive detects one that has vanished. Its
+// token and the gateway's shutdown are checked at this interval.
+constexpr std::chrono::milliseconds silent_writer_interval{250};
+
+bool has_event_stream_body(const exchange& request) {
+    const std::string_view type = request.header("Content-Type").value_or("");
+    return equals_ignoring_case(trimmed(type.substr(0, type.find(';'))), "text/event-stream");
+}
+
+bool needs_whole_body(const exchange& request) {
+    return request.webhook || request.header("ce-specversion") ||
+           find_in_query(request.raw_query(), "cloudevents") == "true" ||
+           find_in_query(request.raw_query(), "tombstone") == "true";
+}
+
+split_format choose_split_format(const exchange& request, const publication& wanted) {
+    if (const auto* each = request.query.find("each"); each != nullptr && *each != "line")
+        throw problem(kind::invalid_parameter, "`each` must be `line` or `body`");
+    if (needs_whole_body(request))
+        throw problem(
+            kind::invalid_parameter,
+            "`each=line` cannot be used for a tombstone, a CloudEvent or a signed webhook"
+        );
+    if (has_event_stream_body(request)) return split_format::sse;
+    // curl sends no type with -T, and the type of a form with --data-binary.
+    if (request.header("Content-Type").value_or("").empty() || wanted.body == body_kind::form)
+        return split_format::mixed;
+    if (wanted.request.content_type == store::default_content_type) return split_format::json;
+    if (wanted.request.content_type.starts_with("text/")) return split_format::text;
+    throw problem(
+        kind::unsupported_media_type,
+        "`each=line` requires the Content-Type application/x-ndjson or text/plain"
+    );
+}
+
+void add_stored_members(json_object& object, const stored_events& stored) {
+    object.number("count", stored.count);
+    if (stored.count > 0) object.number("first", stored.first).number("last", stored.last);
+    if (stored.skipped > 0) object.number("skipped", stored.skipped);
+}
+
+class streaming_publish {
+public:
+    streaming_publish(exchange& request, const publication& wanted, split_format format)
+        : request_(request), wanted_(wanted),
+          splitter_(format, request.shard.settings.payload_bytes_max),
+          writer_(request, wanted.request) {}
+
+    boost::asio::awaitable<void> run() {
+        co_await writer_.hold_stream();
+        for (auto state = net::body_part::more; state != net::body_part::last;) {
+            state = co_await read_part();
+            co_await store_arrived_events();
+            if (state == net::body_part::broken)
+                throw problem(kind::invalid_request, "the body is incomplete or malformed");
+        }
+        co_await writer_.finish();
+    }
+
+    [[nodiscard]] net::response success() const {
+        const stored_events& stored = writer_.stored();
+        auto answer = json_answer(stored.count > 0 ? 201 : 200);
+        json_object body(answer.body);
+        add_stored_members(body.text("stream", wanted_.request.stream), stored);
+        if (wanted_.request.closes) body.boolean("closed", true);
+        body.close();
+        if (stored.count > 0 && stored.skipped == stored.count)
+            answer.set("Idempotency-Replayed", "true");
+        return answer;
+    }
+
+    [[nodiscard]] net::response failure(problem error) const {
+        std::string json;
+        json_object stored(json);
+        add_stored_members(stored, writer_.stored());
+        stored.close();
+        return error.with_stored(std::move(json)).to_response();
+    }
+
+private:
+    boost::asio::awaitable<net::body_part> read_part() {
+        std::string part;
+        const auto state = co_await request_.http->read_body_part(part, silent_writer_interval);
+        refuse_while_draining(request_, "events");
+        request_.rights.require_current();
+        if (request_.rights.why_disconnect()) authorize_again();
+        splitter_.add(part);
+        if (state == net::body_part::last) splitter_.finish();
+        co_return state;
+    }
+
+    /// A reload has changed the grants. Unlike a subscriber, a pipe cannot simply reconnect.
+    void authorize_again() {
+        request_.has_waited_for_keys = true; // The session must not restart the request.
+        request_.rights = identify(request_, ticket_rule::never);
+        request_.rights.require(auth::right::publish, wanted_.request.stream);
+    }
+
+    /// The events before an invalid line are stored before its error is thrown.
+    boost::asio::awaitable<void> store_arrived_events() {
+        for (bool has_more = true; has_more;) {
+            std::exception_ptr invalid;
+            try {
+                while (has_more && !writer_.is_full())
+                    has_more = add_next_event();
+            } catch (const problem&) {
+                invalid = std::current_exception();
+            }
+            co_await writer_.flush();
+            if (invalid) std::rethrow_exception(invalid);
+        }
+    }
+
+    bool add_next_event() {
+        auto next = splitter_.next();
+        if (!next) return false;
+        auto event = read_line(next->payload, next->line, wanted_, request_.shard.settings);
+        if (!next->key.empty()) event.key = std::move(next->key);
+        if (wanted_.request.ttl.count() > 0 && !event.key)
+            throw line_problem(
+                kind::invalid_parameter, next->line, "`ttl` requires a key; specify `key`"
+            );
+        writer_.add(std::move(event), next->line);
+        return true;
+    }
+
+    exchange& request_;
+    const publication& wanted_;
+    event_splitter splitter_;
+    streaming_writer writer_;
+};
+
+} // namespace
+
+bool is_streaming_publish(const exchange& request) {
+    if (const auto each = find_in_query(request.raw_query(), "each")) return *each != "body";
+    return has_event_stream_body(request) && request.request().has_body &&
+           !needs_whole_body(request);
+}
+
+answer_t publish_streaming(exchange& request) {
+    auto wanted = read_publication(request.request(), request.query, request.names[0]);
+    const split_format format = choose_split_format(request, wanted);
+    meter_publish(request);
+    wanted.request.expected_head = wanted.condition.head;
+    if (!wanted.condition.is_settled())
+        wanted.request.expected_head =
+            co_await choose_expected_head(request, std::move(wanted.condition));
+    streaming_publish publish(request, wanted, format);
+    // The session would turn a thrown `shutting-down` into 425, which makes a proxy send the body
+    // again. Errors are therefore returned as responses.
+    try {
+        co_await publish.run();
+        co_return publish.success();
+    } catch (const problem& error) {
+        co_return publish.failure(error);
+    } catch (const store::error& error) {
+        co_return publish.failure(problem(error));
+    }
+}
+
+} // namespace streamld::api
