@@ -1,7 +1,6 @@
 // engine: sqlite
 // Runs docs/guides/llm-streaming.md, and uses its page in Chromium.
 
-import assert from "node:assert/strict";
 import { rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { describe, it } from "node:test";
@@ -69,8 +68,7 @@ describe("the guide to LLM responses", () => {
     await ask(page, "Why?");
     await shows(page, "p, output", beginning, "Writing");
     await guide.stop("backend");
-    assert.equal(await guide.shell("node sweep.mjs 3600"), "");
-    await guide.shell("node sweep.mjs 0");
+    await guide.shell("streamld retention 'response.*' --close-after 1s");
     await shows(page, "p, output", beginning, "Interrupted");
 
     await guide.shell("streamld retention 'response.*' --expire-after 1s");
