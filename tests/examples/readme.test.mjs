@@ -1,5 +1,5 @@
 // engine: sqlite
-// The examples of README.md.
+// The examples of README.md, except those that captured_table.test.mjs runs.
 
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
@@ -15,7 +15,7 @@ describe("README.md", () => {
     const site = manual.url(5173, "localhost");
     // This is what `./dev run` does after it has built the program.
     await manual.start("gateway", `mkdir data; streamld serve --store data/streamld.db --allow-origin ${site}`);
-    await manual.run();
+    await manual.run({ until: "Make any table live" });
     await manual.start("web", `python3 -m http.server ${new URL(site).port} --bind 127.0.0.1`);
     await manual.listening(5173);
 

@@ -1,0 +1,51 @@
+// engine: postgres
+// "Make any table live" in README.md: sqlite3 and psql change a captured table, and React follows in Chromium.
+
+import assert from "node:assert/strict";
+import { readFile } from "node:fs/promises";
+import { describe, test } from "node:test";
+import { sharedBrowser } from "../browser/support/browser.mjs";
+import { bundle } from "../client/support/bundle.mjs";
+import { program, startGateway } from "../integration/support/gateway.mjs";
+import { run } from "../integration/support/process.mjs";
+import { until } from "../integration/support/wait.mjs";
+
+const readme = await readFile(new URL("../../README.md", import.meta.url), "utf8");
+const [, component, commands] = /^## Make any table live$.*?^```jsx.*?\n(.*?)^```$.*?^```sh\n(.*?)\n```$/ms.exec(readme);
+const [sqliteFunction, ...steps] = commands.split("\n");
+
+function bundlePage(gateway) {
+  const contents = `${component.replace("http://127.0.0.1:8080", gateway.base)}
+    import { createRoot } from "react-dom/client";
+    createRoot(document.body.appendChild(document.createElement("main"))).render(<OpenOrders />);`;
+  return bundle("", { entryPoints: [], stdin: { contents, loader: "jsx", resolveDir: gateway.dir } });
+}
+
+describe("the README's captured table", () => {
+  const open = sharedBrowser();
+
+  for (const [engine, sqlFunction] of Object.entries({ sqlite: sqliteFunction, postgres: 'sql() { psql -X data/streamld.db -c "$1"; }' })) {
+    test(`a filtered React list follows SQL on ${engine}`, async (t) => {
+      const gateway = await startGateway(t, { engine });
+      const page = await open(t, `${gateway.base}/healthz`);
+      await page.addScriptTag({ content: await bundlePage(gateway) });
+      const shows = (items) =>
+        until(async () => `${(await page.locator("li").allTextContents()).sort()}` === `${items.sort()}`, `the items ${items}`);
+      const shell = async (command) => {
+        const script = `${sqlFunction}\n${command.replace("build/release/streamld", '"$0"')}`.replaceAll(
+          "data/streamld.db",
+          `'${gateway.path ?? gateway.store}'`,
+        );
+        const { code, stderr } = await run("bash", ["-c", script, program]);
+        assert.equal(code, 0, `${command}\n${stderr}`);
+      };
+
+      for (const step of steps) {
+        await shell(step);
+        await shows(/# The page shows (.*)\.$/.exec(step)?.[1].split(" and ") ?? []);
+      }
+      await shell(`sql "UPDATE orders SET status = 'open'; DELETE FROM orders WHERE id = 2"`);
+      await shows(["tea"]);
+    });
+  }
+});
