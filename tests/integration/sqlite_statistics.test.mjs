@@ -106,6 +106,8 @@ describe("query plans", { concurrency: true }, () => {
 
     assert.deepEqual(scans.sort(), [
       "reader.cpp: SCAN c", // All consumers.
+      "reader.cpp: SCAN chain", // The staged events of one stream.
+      "reader.cpp: SCAN chain",
       "rule_tables.cpp: SCAN streamld_schema_rule", // All schemas, and their version.
       "rule_tables.cpp: SCAN streamld_schema_rule",
       "staging.cpp: SCAN streamld_staged_event", // Stops at the first row that is not due.

@@ -1,6 +1,7 @@
 // A streaming publish stores each line or message as it arrives.
 
 import assert from "node:assert/strict";
+import { writeFileSync } from "node:fs";
 import { dirname } from "node:path";
 import { describe, test } from "node:test";
 import { makeCertificate } from "./support/certificate.mjs";
@@ -191,6 +192,19 @@ describe("a streaming publish", { concurrency: true }, () => {
       assert.deepEqual([head, closed, reason], [3, true, undefined]);
     }
     assert.ok(!(await streamInfo(gateway, "taken")).closed);
+  });
+
+  test("continues after a reload only while the new grants allow it", async (t) => {
+    const settings = (streams) => `anonymous-grant = ${JSON.stringify({ publish: streams, subscribe: ["*"] })}\n`;
+    const config = operatorFile(settings(["kept", "lost"]), t);
+    const own = await startClosedGateway(t, {}, ["--config", config]);
+    const [kept, lost] = ["kept", "lost"].map((stream) => openUpload({ port: own.port }, stream));
+    for (const upload of [kept, lost]) upload.write("0\n");
+    for (const stream of ["kept", "lost"]) await reachesHead(own, stream, 1);
+    writeFileSync(config, settings(["kept"]));
+    own.signal("SIGHUP");
+    assertProblem(await lost.answer(), 401, "unauthorized");
+    assert.equal((await kept.end("1\n").answer()).json.count, 2);
   });
 
   test("obeys tokens and the rate limit, and resumes after a shutdown", async (t) => {
