@@ -286,7 +286,7 @@ void check_ttl(const store::append_request& request) {
         std::any_of(request.events.begin(), request.events.end(), lacks_key))
         throw problem(
             kind::invalid_parameter,
-            "`ttl` requires events that have a key; specify `key`, or omit `ttl`"
+            "`ttl` requires a key for every event; set a key, or publish without a ttl"
         );
 }
 
