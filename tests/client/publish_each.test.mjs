@@ -68,6 +68,17 @@ describe("publishEach", () => {
     await until(() => source.isCanceled, "the cancellation");
   });
 
+  it("notices an error response while its source never waits", async (t) => {
+    const client = connect(t, gateway);
+    await client.closeStream("closed");
+    let remaining = 100_000;
+    function* numbers() {
+      while (remaining > 0) yield remaining--;
+    }
+    await assert.rejects(client.publishEach("closed", numbers()), { code: "stream-closed" });
+    assert.ok(remaining > 0);
+  });
+
   for (const cause of ["source", "signal", "client"]) {
     it(`leaves the stream open for a retry if the ${cause} ends the call`, async (t) => {
       const [client, other] = [connect(t, gateway), connect(t, gateway)];

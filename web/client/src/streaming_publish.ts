@@ -66,13 +66,17 @@ async function bodyOf(chunks: ReadableStreamDefaultReader<Uint8Array>, stop: Abo
     if (done) body.close();
     else body.enqueue(value);
   };
+  let count = 0;
   return new ReadableStream({
     start: (body) => pass(body, first),
-    pull: (body) =>
-      chunks.read().then(
+    async pull(body) {
+      // A source that never waits would block the event loop, and hide an early error response.
+      if (++count % 256 === 0) await new Promise((resume) => setTimeout(resume));
+      await chunks.read().then(
         (chunk) => pass(body, chunk),
         (error) => stop.abort(error),
-      ),
+      );
+    },
   });
 }
 
