@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
+import WebSocket from "ws";
 import { createStreamCollection } from "../../web/client/dist/collection.js";
 import { createStreamStore } from "../../web/client/dist/store.js";
 import { sharedGateway } from "../integration/support/gateway.mjs";
@@ -70,6 +71,27 @@ describe("presence", () => {
     await until(() => logged.callCount() === 1, "the logged error");
     clock.advance(10_000);
     assert.equal(client.status.state, "idle");
+  });
+
+  it("a client with a key returns to its WebSocket after a fallback", async (t) => {
+    const clock = new Clock(t);
+    let suffix = "";
+    class Socket extends WebSocket {
+      constructor(url) {
+        super(url + suffix);
+      }
+    }
+    const { client, proxy } = await connectWithAbsence(t, gateway, { WebSocket: Socket });
+    const uses = (transport) => until(() => client.status.state === "open" && client.status.transport === transport, transport);
+    await client.publish("returned", 1, { key: "a", untilDisconnect: true });
+    suffix = "-missing";
+    proxy.cut();
+    await uses("sse");
+
+    suffix = "";
+    clock.advance(10_000);
+    await uses("websocket");
+    await hasRows("returned", "a=1");
   });
 
   it("untilDisconnect needs a key and excludes ttl", async (t) => {

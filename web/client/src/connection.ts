@@ -147,6 +147,12 @@ export class Connection {
 
   #renewPresenceLater(): void {
     this.#after("presence", presenceRenewalMs, () => {
+      // A restart of the gateway can cause a needless fallback. Presence works better on a WebSocket, so try it once more.
+      if (!this.traffic.canShare && this.#hasWorked && this.#ways[0] === "websocket") {
+        this.#hasWorked = false;
+        void this.#open();
+        return;
+      }
       this.#renewPresenceLater();
       this.traffic.renewPresence();
     });
