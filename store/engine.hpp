@@ -501,7 +501,8 @@ public:
 
     /// Replaces the lease of a stream, and creates the stream if necessary. The key is ignored.
     virtual boost::asio::awaitable<void> lease_stream(lease_request request, deadline_t deadline);
-    /// Sets the expiry times of those leases that still belong to their owners.
+    /// Sets the expiry times of those leases that still belong to their owners. Any owner can
+    /// postpone the expiry of a stream.
     virtual boost::asio::awaitable<void>
     renew_leases(std::vector<lease_request> requests, deadline_t deadline);
     /// Processes at most `limit` keys and streams that have expired, each exactly once among all

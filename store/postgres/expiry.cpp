@@ -31,7 +31,7 @@ CROSS JOIN LATERAL (
     SELECT ctid
     FROM streamld.key_expiry
     WHERE stream_id = (SELECT id FROM streamld.stream_identity WHERE name = u.stream)
-        AND key = u.key AND owner = u.owner::text
+        AND key = u.key AND (owner = u.owner::text OR key = '' AND expires_at < date_part('epoch', now()) * 1000 + u.remaining)
     FOR UPDATE SKIP LOCKED
 ) AS owned
 WHERE x.ctid = owned.ctid)";

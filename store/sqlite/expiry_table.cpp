@@ -15,7 +15,8 @@ void renew_expiry(connection& db, const lease_request& lease, std::int64_t now) 
     constexpr const char* sql = R"(
         UPDATE streamld_key_expiry
         SET expires_at = ?4
-        WHERE stream = (SELECT id FROM streamld_stream WHERE name = ?1) AND key = ?2 AND owner = ?3)";
+        WHERE stream = (SELECT id FROM streamld_stream WHERE name = ?1) AND key = ?2
+            AND (owner = ?3 OR key = '' AND expires_at < ?4))";
     db.run(sql, lease.stream, lease.key, lease.owner, now + lease.remaining.count());
 }
 

@@ -110,6 +110,9 @@ CONTRACT_CASE(an_expired_stream_is_abandoned_in_every_kind_of_read) {
     release_lease(store, "", 1);
     BOOST_TEST(run_expiry(store).processed == 0U);
     release_lease(store, "", 2);
+    store.loop.await(store.engine().renew_leases({{"a", {}, 1, long_ttl}}, in_time()));
+    BOOST_TEST(run_expiry(store).processed == 0U);
+    release_lease(store, "", 2);
 
     BOOST_TEST(run_expiry(store).closed_streams == 1U);
 

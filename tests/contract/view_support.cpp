@@ -1,6 +1,7 @@
-// The operations that conflation and the consumers of patterns rely on.
+// The operations that conflation, the consumers of patterns and streaming publishes rely on.
 
 #include "contract/life_verbs.hpp"
+#include "store/common/fingerprint.hpp"
 
 using streamld::tests::in_time;
 
@@ -41,6 +42,24 @@ CONTRACT_CASE(events_without_a_key_can_count_as_one_key) {
     const auto found = store.loop.await(store.engine().find_latest(request, in_time()));
 
     BOOST_TEST(found.offsets == (std::vector<streamld::store::offset_t>{2, 3}));
+}
+
+CONTRACT_CASE(a_publish_is_found_by_its_idempotency_key_even_after_a_trim) {
+    const auto find = [&](const char* stream, const char* key) {
+        return store.loop.await(store.engine().find_publish(stream, key, in_time()));
+    };
+    auto request = streamld::tests::one_event("a", "1");
+    request.events.emplace_back("2");
+    request.idempotency_key = "t";
+    store.trim("a", store.append(request).last);
+
+    const auto found = find("a", "t").value_or(streamld::store::recorded_publish());
+
+    BOOST_TEST(found.first == 1);
+    BOOST_TEST(found.last == 2);
+    BOOST_TEST(found.fingerprint == streamld::store::fingerprint_of(request));
+    BOOST_TEST(!find("a", "u").has_value());
+    BOOST_TEST(!find("b", "t").has_value());
 }
 
 BOOST_AUTO_TEST_SUITE_END()
