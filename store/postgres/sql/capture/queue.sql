@@ -104,10 +104,11 @@ BEGIN
     END IF;
 
     -- A JSON column can exceed the limit of 64 levels, so gateways must check a payload with more brackets than that.
-    UPDATE streamld.event
-    SET is_validated = false
-    WHERE stream_id = p_head.stream_id
-        AND sequence = ANY (ARRAY(SELECT p_head.head + unnest(array_positions(events.may_be_deep, true))));
+    IF true = ANY (events.may_be_deep) THEN
+        UPDATE streamld.event
+        SET is_validated = false
+        WHERE stream_id = p_head.stream_id AND sequence > p_head.head AND events.may_be_deep[sequence - p_head.head];
+    END IF;
     PERFORM streamld.notify_gateways(appended.head || ' ' || p_stream);
 END
 $$;
@@ -191,7 +192,9 @@ BEGIN
 
     IF cardinality(serials) > 0 THEN
         PERFORM streamld.capture_append(p_stream, locked, keys, payloads);
-        DELETE FROM streamld.capture_queue WHERE stream = p_stream AND serial = ANY (serials);
+        -- The range limits the scan if the planner, assuming an empty queue, applies the array only as a filter.
+        DELETE FROM streamld.capture_queue
+        WHERE stream = p_stream AND serial BETWEEN serials[1] AND serials[cardinality(serials)] AND serial = ANY (serials);
     ELSIF has_more THEN
         PERFORM streamld.capture_drain_truncate(entry, locked);
     END IF;

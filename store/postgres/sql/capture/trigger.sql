@@ -54,7 +54,8 @@ AS $$
 BEGIN
     RETURN (
         SELECT format('(''{'' || array_to_string(ARRAY[%s]::text[], '','') || ''}'')', string_agg(
-            format('%L || coalesce(streamld.capture_json(%s.%I) COLLATE "C", ''null'')', to_json(c.name)::text || ':', p_row, c.name),
+            format('%L || coalesce(streamld.capture_json(%s.%I) COLLATE "C", ''null'')',
+                to_json(c.name)::text || ':', p_row, c.name),
             ', ' ORDER BY c.place))
         FROM unnest(p_columns) WITH ORDINALITY AS c (name, place)
         JOIN pg_attribute AS a ON a.attrelid = p_table AND a.attname = c.name::name);
