@@ -60,6 +60,13 @@ std::string_view json_child(std::string_view text, const std::string& name) {
     return found;
 }
 
+/// True for a string without escapes and for a non-negative integer without an exponent. Two such
+/// texts have the same value only if they are identical.
+bool is_plain_scalar(std::string_view text) {
+    if (text.starts_with('"')) return text.find('\\') == std::string_view::npos;
+    return std::ranges::all_of(text, [](char c) { return c >= '0' && c <= '9'; });
+}
+
 /// Rewrites a number as its significant digits and an exponent. Decodes a string.
 std::optional<std::string> normalized_scalar(std::string_view text) {
     if (const auto decoded = string_value(text)) return '"' + *decoded;
@@ -101,6 +108,7 @@ std::string_view value_at_pointer(std::string_view text, std::string_view pointe
 
 bool are_equal_scalars(std::string_view left, std::string_view right) {
     if (left == right) return true;
+    if (is_plain_scalar(left) && is_plain_scalar(right)) return false;
     const auto normalized = normalized_scalar(left);
     return normalized && normalized == normalized_scalar(right);
 }

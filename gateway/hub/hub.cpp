@@ -66,9 +66,8 @@ tail_lease hub::attach(const std::string& stream, const tail_format& format) {
 
 std::ranges::subrange<hub::tail_map::const_iterator> hub::tails_of(const std::string& stream
 ) const {
-    const auto first = tails_.lower_bound(tail_key{stream, wire_format{framing::sse}});
-    const auto is_another = [&stream](const auto& one) { return one.first.stream != stream; };
-    return {first, std::find_if(first, tails_.end(), is_another)};
+    const wire_format lowest{framing::sse};
+    return {tails_.lower_bound({stream, lowest}), tails_.lower_bound({stream + '\0', lowest})};
 }
 
 void hub::detach(stream_tail& tail) noexcept {
@@ -152,10 +151,10 @@ std::size_t hub::readers_of(const std::string& stream) const {
     return readers;
 }
 
-tail_change hub::add_to_tail(stream_tail& tail, const block_ptr& block) {
+tail_change hub::add_to_tail(stream_tail& tail, const block_ptr& block, filter_batch* events) {
     const std::size_t before = tail.memory();
     const bool had_blocks = tail.has_blocks();
-    const tail_change change = tail.extend(block);
+    const tail_change change = tail.extend(block, events);
     if (tail.memory() > before) account(tail, before, had_blocks);
     return change;
 }

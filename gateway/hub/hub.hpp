@@ -5,6 +5,7 @@
 #include "base/nursery.hpp"
 #include "hub/gap.hpp"
 #include "hub/hub_limits.hpp"
+#include "hub/row_numbers.hpp"
 #include "hub/shared_reads.hpp"
 #include "hub/stream_tail.hpp"
 #include "metrics/probes.hpp"
@@ -20,8 +21,10 @@
 #include <memory>
 #include <optional>
 #include <ranges>
+#include <set>
 #include <string>
 #include <utility>
+#include <vector>
 
 namespace streamld {
 
@@ -146,6 +149,8 @@ public:
 
     [[nodiscard]] shared_reads& reads() noexcept { return reads_; }
 
+    [[nodiscard]] row_numbers& rows() noexcept { return rows_; }
+
     /// What this shard knows of a tail's log at this moment.
     [[nodiscard]] static store::stream_bounds known_bounds(const stream_tail& tail);
 
@@ -185,6 +190,9 @@ private:
         friend auto operator<=>(const tail_key&, const tail_key&) = default;
     };
 
+    struct lagging_tail;
+    struct view_input;
+
     using tail_map = std::map<tail_key, std::shared_ptr<stream_tail>>;
 
     [[nodiscard]] std::ranges::subrange<tail_map::const_iterator> tails_of(const std::string& stream
@@ -197,14 +205,18 @@ private:
     void abandon(stream_tail& tail) noexcept;
     bool learn(stream_tail& tail, const store::stream_bounds& bounds);
     void hint(stream_tail& tail, offset_t head, bool is_closed = false);
-    void extend_tail(stream_tail& tail, const block_ptr& block);
-    bool take_page(stream_tail& tail, const store::event_page& page);
-    tail_change add_to_tail(stream_tail& tail, const block_ptr& block);
+    void extend_tail(stream_tail& tail, const block_ptr& block, filter_batch* events);
+    bool take_page(stream_tail& tail, const store::event_page& page, view_input& for_views);
+    tail_change
+    add_to_tail(stream_tail& tail, const block_ptr& block, filter_batch* events = nullptr);
     void account(stream_tail& tail, std::size_t memory_before, bool had_blocks);
     void keep_page(stream_tail& tail, const frame_page& page);
     void restart(stream_tail& tail);
-    boost::asio::awaitable<void> follow(std::shared_ptr<stream_tail> tail);
-    boost::asio::awaitable<void> follow_once(std::shared_ptr<stream_tail> tail);
+    [[nodiscard]] std::vector<lagging_tail> lagging_tails(const tail_key& input) const;
+    boost::asio::awaitable<void> follow(tail_key input);
+    boost::asio::awaitable<void>
+    follow_once(const tail_key& input, std::vector<lagging_tail> lagging);
+    void advance_tail(const lagging_tail& lagging, const frame_page& page, filter_batch* events);
 
     store::engine& log_;
     fanout& fanout_;
@@ -212,6 +224,8 @@ private:
     probes& probes_;
     hub_limits limits_;
     shared_reads reads_;
+    row_numbers rows_{limits_.row_bytes_max()};
+    std::set<tail_key> followers_; // By stream and input format, so all views share one.
     journal_follower* journal_ = nullptr;
     nursery jobs_; // The followers of tails.
     std::size_t shard_index_ = 0;

@@ -20,6 +20,9 @@ struct hub_limits {
 
     /// All feeds of patterns together, beside the tails.
     [[nodiscard]] std::size_t feed_bytes_max() const noexcept { return tail_bytes_max / 2; }
+
+    /// The keys that all filters together remember for removals.
+    [[nodiscard]] std::size_t row_bytes_max() const noexcept { return tail_bytes_max / 2; }
 };
 
 } // namespace streamld

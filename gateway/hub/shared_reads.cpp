@@ -1,6 +1,7 @@
 #include "hub/shared_reads.hpp"
 
 #include "base/job_log.hpp"
+#include "hub/event_filter.hpp"
 #include "hub/shared_reading.hpp"
 
 #include <boost/scope_exit.hpp>
@@ -107,14 +108,14 @@ boost::asio::awaitable<page_ptr> shared_reads::fresh_page(page_request wanted) {
         const bool is_table = wanted.mode == read_mode::table;
         if (is_table) builder.set_latest_through(wanted.through);
         const view_options* const view = wanted.format.view.get();
+        row_numbers rows(limits_.row_bytes_max());
+        filter_batch batch({rows, wanted.stream, is_table}, read.events);
         event_filter filter;
-        for (const store::event_view& event : read.events) {
-            // While a table loads, its reader has no row to remove.
-            if (view == nullptr || is_table) {
-                if (view == nullptr || view->matches(event)) builder.add(event);
-            } else if (const auto visible = filter.apply(*view, wanted.stream, event)) {
+        for (std::size_t i = 0; i < read.events.size(); ++i) {
+            if (view == nullptr)
+                builder.add(read.events[i]);
+            else if (const auto visible = filter.apply(*view, batch, i))
                 builder.add(*visible);
-            }
         }
         if (builder.size() > 0) page->block = builder.finish({});
     }

@@ -106,6 +106,9 @@ step stream_subscription::send_cached() {
         } else if (next == step::wait_for_more && options_.is_page && is_whole_page()) {
             return step::finish;
         } else {
+            // A range or a page ends at a known head, whether the events before it match or not.
+            if (cursor_.through() != store::offset_max || (options_.is_page && has_delivered_))
+                tail_->wake_on_any_event();
             return next;
         }
     }

@@ -33,7 +33,7 @@ public:
 
     [[nodiscard]] view_options view() const override;
 
-    [[nodiscard]] reader_place place() const override { return {name(), position()}; }
+    [[nodiscard]] reader_place place() const override { return {name(), unmatched_through()}; }
 
     [[nodiscard]] std::int64_t lag() const override;
 

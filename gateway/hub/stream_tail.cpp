@@ -25,15 +25,17 @@ tail_change stream_tail::place(offset_t head) {
     return head > last_ ? tail_change::hole : tail_change::known;
 }
 
-tail_change stream_tail::extend(block_ptr block) {
+tail_change stream_tail::extend(block_ptr block, filter_batch* events) {
     if (!is_placed_) {
         is_placed_ = true;
         last_ = dropped_through_ = block->first() - 1;
     }
     if (block->last() <= last_) return tail_change::known;
-    if (block->first() != last_ + 1) return tail_change::hole;
-    last_ = block->last();
-    if (filter_) block = apply_view(*block);
+    if (block->first() > last_ + 1) return tail_change::hole;
+    if (block->first() <= last_ && !filter_) return tail_change::hole;
+    const offset_t previous_last = std::exchange(last_, block->last());
+    BOOST_ASSERT(!filter_ || events != nullptr);
+    if (filter_) block = apply_view(*block, *events, previous_last);
     if (!block) return tail_change::extended;
     last_frame_ = block->last();
     memory_ += block->memory();
@@ -41,7 +43,7 @@ tail_change stream_tail::extend(block_ptr block) {
     return tail_change::extended;
 }
 
-block_ptr stream_tail::apply_view(const frame_block& stored) {
+block_ptr stream_tail::apply_view(const frame_block& stored, filter_batch& events, offset_t after) {
     if (timer) {
         dropped_through_ = last_;
         timer->set_newest(last_);
@@ -49,7 +51,8 @@ block_ptr stream_tail::apply_view(const frame_block& stored) {
     }
     std::optional<block_builder> builder;
     for (std::size_t i = 0; i < stored.size(); ++i) {
-        const auto event = filter_->apply(*format_.view, stream_, stored.event(i));
+        if (stored.sequence(i) <= after) continue;
+        const auto event = filter_->apply(*format_.view, events, i);
         if (!event) continue;
         if (!builder) builder.emplace(stream_, stored.epoch(), format_);
         builder->add(*event);
@@ -143,6 +146,11 @@ void stream_tail::notify_all() noexcept {
     // Next time the last are first: their sockets are still in the processor's cache, and no
     // reader is always served last.
     std::ranges::reverse(waiters_);
+}
+
+void stream_tail::notify_extended(offset_t previous_last) noexcept {
+    const bool is_awaited = std::exchange(wakes_on_any_event_, false);
+    if (last_frame_ > previous_last || is_awaited || view().is_ended) notify_all();
 }
 
 void stream_tail::close() noexcept {

@@ -9,6 +9,7 @@
 #include "encoding/frame.hpp"
 #include "hub/conflation.hpp"
 #include "hub/cursor.hpp"
+#include "hub/event_filter.hpp"
 #include "hub/tail_format.hpp"
 #include "store/cursor_verdict.hpp"
 
@@ -45,8 +46,9 @@ public:
     tail_change place(offset_t head);
 
     /// The block must have the format format().input(). Adds at the end. An unplaced tail begins
-    /// with this block.
-    tail_change extend(block_ptr block);
+    /// with this block. A view also needs the block's `events`, and skips those that it already
+    /// has.
+    tail_change extend(block_ptr block, filter_batch* events = nullptr);
 
     /// Adds in front, where the block ends right before first().
     bool prepend(block_ptr block);
@@ -76,6 +78,12 @@ public:
 
     void notify_all() noexcept;
 
+    /// Wakes the readers if the events after `previous_last` concern them.
+    void notify_extended(offset_t previous_last) noexcept;
+
+    /// Makes the next event wake the readers even if it does not match their view.
+    void wake_on_any_event() noexcept { wakes_on_any_event_ = true; }
+
     void close() noexcept; // Cursors send what is left, then finish.
 
     /// Forgets every frame and stands at `head`: the log moved on past what can be read.
@@ -87,20 +95,19 @@ public:
 
     [[nodiscard]] bool is_abandoned() const noexcept { return is_abandoned_; }
 
-    // Kept by the hub: what is known of the log, what was only heard of it, and whether a follower
-    // is reading to find out.
+    // Kept by the hub: what is known of the log, and what was only heard of it.
     store::stream_bounds bounds;
     offset_t hinted_head = 0;
     bool is_end_hinted = false;
     std::size_t hints = 0; // How many there were.
-    bool is_following = false;
     std::size_t leases = 0;
     std::shared_ptr<conflation_timer> timer; // Only for a conflated view.
     // Its place among the tails that hold frames; valid while it has blocks.
     std::list<stream_tail*>::iterator by_age;
 
 private:
-    [[nodiscard]] block_ptr apply_view(const frame_block& stored);
+    [[nodiscard]] block_ptr
+    apply_view(const frame_block& stored, filter_batch& events, offset_t after);
 
     std::string stream_;
     tail_format format_;
@@ -111,6 +118,7 @@ private:
     std::size_t memory_ = 0;
     offset_t last_ = 0;
     offset_t last_frame_ = 0;
+    bool wakes_on_any_event_ = false;
     bool is_placed_ = false;
     bool is_closing_ = false;
     bool is_abandoned_ = false;

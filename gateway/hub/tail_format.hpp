@@ -1,5 +1,5 @@
 #pragma once
-// What distinguishes the tails of one stream: a wire format and, unless it is simple, a view.
+// What distinguishes the tails of one stream: a wire format and an optional view.
 // Readers with equal tail formats get the same bytes. A value, for any thread.
 
 #include "encoding/frame.hpp"
@@ -18,9 +18,13 @@ struct tail_format : wire_format {
     // GCC 12 miscompiles a default argument for `wanted` in a co_await expression (bug 107288).
     tail_format(wire_format format) noexcept : wire_format(format) {}
 
-    tail_format(wire_format format, const view_options& wanted)
-        : wire_format(format),
-          view(wanted.is_simple() ? nullptr : std::make_shared<const view_options>(wanted)) {}
+    tail_format(wire_format format, const view_options& wanted) : wire_format(format) {
+        // A long-poll or a range is too short-lived to fill a tail for its key, so it selects the
+        // key's frames from the plain tail. A subscriber would be woken by every event there.
+        const bool is_short_lived = how == framing::item || how == framing::line;
+        if (!wanted.is_simple() || (wanted.is_filtered() && !is_short_lived))
+            view = std::make_shared<const view_options>(wanted);
+    }
 
     [[nodiscard]] bool is_conflated() const noexcept { return view && view->is_conflated(); }
 

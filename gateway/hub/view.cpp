@@ -5,9 +5,31 @@
 #include "store/common/json_text.hpp"
 
 #include <algorithm>
-#include <optional>
 
 namespace streamld {
+
+payload_matcher::payload_matcher(const store::event_view& event)
+    : is_tombstone_(event.content_type == store::tombstone_content_type) {
+    const auto content = store::as_published(event);
+    if (!content.content_type.empty() && !store::is_json_type(content.content_type)) return;
+    if (content.is_checked || store::check_json(content.payload, store::json_depth_max))
+        json_ = content.payload;
+}
+
+bool payload_matcher::meets(const std::vector<payload_condition>& conditions) {
+    return is_tombstone_ || std::ranges::all_of(conditions, [this](const payload_condition& one) {
+               return are_equal_scalars(value_at(one.pointer), one.value);
+           });
+}
+
+std::string_view payload_matcher::value_at(std::string_view pointer) {
+    constexpr std::size_t cached_values_max = 16;
+    for (const auto& [cached, value] : values_)
+        if (cached == pointer) return value;
+    const auto value = value_at_pointer(json_, pointer);
+    if (values_.size() < cached_values_max) values_.emplace_back(pointer, value);
+    return value;
+}
 
 bool view_options::matches_key(std::string_view key) const noexcept {
     return key.starts_with(key_prefix) &&
@@ -15,43 +37,8 @@ bool view_options::matches_key(std::string_view key) const noexcept {
 }
 
 bool view_options::matches(const store::event_view& event) const {
-    if (!matches_key(event.key)) return false;
-    if (conditions.empty() || event.content_type == store::tombstone_content_type) return true;
-    const auto content = store::as_published(event);
-    if (!content.content_type.empty() && !store::is_json_type(content.content_type)) return false;
-    if (!content.is_checked && !store::check_json(content.payload, store::json_depth_max))
-        return false;
-    return std::ranges::all_of(conditions, [&content](const payload_condition& condition) {
-        return are_equal_scalars(
-            value_at_pointer(content.payload, condition.pointer), condition.value
-        );
-    });
-}
-
-std::optional<store::event_view> event_filter::apply(
-    const view_options& view, std::string_view stream, const store::event_view& event
-) {
-    constexpr std::size_t unmatched_max = 4096;
-    if (!view.matches_key(event.key)) return std::nullopt;
-    const bool is_match = view.matches(event);
-    if (!view.sends_removals || event.key.empty())
-        return is_match ? std::optional(event) : std::nullopt;
-
-    // A stream name cannot contain a line feed.
-    auto row = std::string(stream) + '\n' + std::string(event.key);
-    if (is_match) {
-        unmatched_.erase(row);
-        return event;
-    }
-    if (unmatched_.contains(row)) return std::nullopt;
-    if (unmatched_.size() == unmatched_max) reset();
-    unmatched_.insert(std::move(row));
-    auto removal = event;
-    removal.payload = "null";
-    removal.content_type = store::tombstone_content_type;
-    removal.is_snapshot = false;
-    removal.is_checked = true;
-    return removal;
+    return matches_key(event.key) &&
+           (conditions.empty() || payload_matcher(event).meets(conditions));
 }
 
 } // namespace streamld

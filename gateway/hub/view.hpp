@@ -7,7 +7,7 @@
 #include <chrono>
 #include <string>
 #include <string_view>
-#include <unordered_set>
+#include <utility>
 #include <vector>
 
 namespace streamld {
@@ -19,6 +19,24 @@ struct payload_condition {
 
     // NOLINTNEXTLINE(modernize-use-nullptr): clang-tidy 14 misreads a defaulted <=>.
     friend auto operator<=>(const payload_condition&, const payload_condition&) = default;
+};
+
+/// Tests conditions against one event. It validates the payload once and caches the values that it
+/// finds, because many filters differ only in the value that they expect. The event's bytes and the
+/// conditions must outlive it.
+class payload_matcher {
+public:
+    explicit payload_matcher(const store::event_view& event);
+
+    /// A tombstone meets all conditions.
+    [[nodiscard]] bool meets(const std::vector<payload_condition>& conditions);
+
+private:
+    [[nodiscard]] std::string_view value_at(std::string_view pointer);
+
+    bool is_tombstone_;
+    std::string_view json_; // Empty if the payload is not valid JSON.
+    std::vector<std::pair<std::string_view, std::string_view>> values_; // By pointer.
 };
 
 /// The lists are sorted and have no duplicates, so that equivalent views compare equal.
@@ -51,26 +69,11 @@ struct view_options {
 
     [[nodiscard]] bool matches_key(std::string_view key) const noexcept;
 
-    /// Checks the key and the conditions. A tombstone meets all conditions.
+    /// Checks the key and the conditions.
     [[nodiscard]] bool matches(const store::event_view& event) const;
 
     // NOLINTNEXTLINE(modernize-use-nullptr): clang-tidy 14 misreads a defaulted <=>.
     friend auto operator<=>(const view_options&, const view_options&) = default;
-};
-
-/// Applies a view's filter to consecutive events. It remembers a limited number of keys whose last
-/// event did not match, so that it need not repeat their removals.
-class event_filter {
-public:
-    /// Returns the event, a tombstone in its place, or nothing.
-    [[nodiscard]] std::optional<store::event_view>
-    apply(const view_options& view, std::string_view stream, const store::event_view& event);
-
-    /// Must be called if a reader may have received an event that this filter has not seen.
-    void reset() noexcept { unmatched_.clear(); }
-
-private:
-    std::unordered_set<std::string> unmatched_;
 };
 
 } // namespace streamld

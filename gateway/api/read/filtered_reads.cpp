@@ -1,5 +1,7 @@
 #include "api/read/filtered_reads.hpp"
 
+#include "hub/event_filter.hpp"
+
 #include <algorithm>
 #include <utility>
 #include <vector>
@@ -62,6 +64,7 @@ boost::asio::awaitable<store::event_page> read_view_page(
                            : view.is_conflated() ? read_mode::conflated
                                                  : read_mode::all;
     store::event_page result;
+    row_numbers rows(shard_hub.limits().row_bytes_max());
     event_filter filter;
     std::size_t bytes = 0;
     for (std::size_t scanned = 0; scanned < scanned_events_max;) {
@@ -74,9 +77,9 @@ boost::asio::awaitable<store::event_page> read_view_page(
             page.bounds.floor() > std::max(request.after, result.bounds.floor()) ||
             page.bounds.purged_through > std::max(request.after, result.bounds.purged_through))
             break;
-        for (const store::event_view& stored : page.events) {
-            if (is_table_load && !view.matches(stored)) continue;
-            const auto event = filter.apply(view, request.stream, stored);
+        filter_batch batch({rows, request.stream, is_table_load}, page.events);
+        for (std::size_t i = 0; i < page.events.size(); ++i) {
+            const auto event = filter.apply(view, batch, i);
             if (!event) continue;
             append_copy(result, *event);
             result.scanned = event->offset;

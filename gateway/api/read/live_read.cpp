@@ -26,7 +26,7 @@ boost::asio::awaitable<opening>
 open_stream(shard_services& shard, const subscribe_request& request, wire_format wire) {
     const tail_format format(wire, request.view);
     const std::string key = request.view.only_key();
-    if (request.start.kind == store::start_kind::last && format.view)
+    if (request.start.kind == store::start_kind::last && !request.view.is_simple())
         return open_at_last_matches(shard, request, format);
     if (!request.latest_through)
         return shard.hub.open(request.stream, request.start, request.epoch, key, format);

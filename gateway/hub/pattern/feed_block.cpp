@@ -40,7 +40,8 @@ void feed_block::add(
     const feed_key& feed,
     const journal_position& from,
     const journal_slice::piece& piece,
-    event_filter& filter
+    event_filter& filter,
+    filter_batch& events
 ) {
     const store::journal_entry& entry = piece.entry;
     const bool is_table = from.place.table_stream.has_value();
@@ -57,10 +58,10 @@ void feed_block::add(
     // These are set only for a matching event, because most feeds with a filter get none.
     std::optional<block_builder> builder;
     journal_position at;
-    for (const store::event_view& stored : piece.page.events) {
+    for (std::size_t i = 0; i < piece.page.events.size(); ++i) {
+        const store::event_view& stored = piece.page.events[i];
         if (entry.position <= from.began && stored.created_at_ms() < from.since) continue;
-        if (is_table && !feed.view.matches(stored)) continue; // The reader has no row to remove.
-        const auto event = is_table ? stored : filter.apply(feed.view, entry.stream, stored);
+        const auto event = filter.apply(feed.view, events, i);
         if (!event) continue;
         if (!builder) {
             builder.emplace(entry.stream, entry.epoch, feed.format);

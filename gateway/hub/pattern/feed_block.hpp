@@ -4,8 +4,8 @@
 
 #include "base/name_pattern.hpp"
 #include "encoding/frame.hpp"
+#include "hub/event_filter.hpp"
 #include "hub/pattern/journal_slice.hpp"
-#include "hub/view.hpp"
 
 #include <cstdint>
 #include <memory>
@@ -35,12 +35,14 @@ struct feed_item {
 
 class feed_block {
 public:
-    /// `from` has the epoch and the beginning that the positions name.
+    /// `from` has the epoch and the beginning that the positions name. `events` are those of the
+    /// piece.
     void
     add(const feed_key& feed,
         const journal_position& from,
         const journal_slice::piece& piece,
-        event_filter& filter);
+        event_filter& filter,
+        filter_batch& events);
 
     /// Nothing more will be added: gives back the room for that.
     void finish();

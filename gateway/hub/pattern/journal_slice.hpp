@@ -19,6 +19,7 @@ struct journal_slice {
     struct piece {
         store::journal_entry entry; // Its `after` is behind what the reader has of it.
         store::event_page page;     // Read later than the entry: events may be gone by then.
+        bool is_table_load = false; // See filter_batch.
     };
 
     store::verdict verdict = store::verdict::resolvable; // Of the requested position.

@@ -27,12 +27,21 @@ request_for(const feed_key& feed, journal_position from, stream_predicate may_re
     return {std::move(from), feed.pattern.prefix, feed.view.only_key(), std::move(is_wanted)};
 }
 
-feed_page
-encode_slice(const feed_key& feed, const journal_position& from, const journal_slice& slice) {
+feed_page encode_slice(
+    const feed_key& feed,
+    const journal_position& from,
+    const journal_slice& slice,
+    const hub_limits& limits
+) {
     const auto block = std::make_shared<feed_block>();
+    row_numbers rows(limits.row_bytes_max());
     event_filter filter;
-    for (const journal_slice::piece& piece : slice.pieces)
-        block->add(feed, from, piece, filter);
+    for (const journal_slice::piece& piece : slice.pieces) {
+        filter_batch events(
+            {rows, piece.entry.stream, piece.is_table_load, feed.pattern.text}, piece.page.events
+        );
+        block->add(feed, from, piece, filter, events);
+    }
     const bool reaches_head = !from.place.table_stream && !slice.is_outdated &&
                               slice.scanned >= journal_place{slice.head};
     return {slice.verdict, slice.scanned, reaches_head, block};
@@ -203,16 +212,22 @@ void pattern_feeds::begin_anew(const journal_position& head) {
 void pattern_feeds::share_out(const journal_slice& slice) {
     // In the journal's order: no address decides who is served first, or loses its block first.
     std::vector<pattern_feed*> concerned;
-    const auto add = [&](pattern_feed& feed, const journal_slice::piece& piece) {
+    const auto add = [&](pattern_feed& feed, const journal_slice::piece& piece, filter_batch& events
+                     ) {
         if (feed.timer) return feed.timer->set_newest(piece.entry.position);
         const bool was_empty = feed.next_block.items().empty();
-        feed.next_block.add(feed.key, position_, piece, feed.filter);
+        feed.next_block.add(feed.key, position_, piece, feed.filter, events);
         if (was_empty && !feed.next_block.items().empty()) concerned.push_back(&feed);
     };
     for (const journal_slice::piece& piece : slice.pieces)
         by_pattern_.visit(piece.entry.stream, [&](const feed_group* group) {
+            const std::string& pattern = group->front()->key.pattern.text;
+            filter_batch events(
+                {.rows = hub_.rows(), .stream = piece.entry.stream, .scope = pattern},
+                piece.page.events
+            );
             for (pattern_feed* const feed : *group)
-                if (feed->begin) add(*feed, piece);
+                if (feed->begin) add(*feed, piece, events);
         });
     position_.place = slice.scanned;
     for (pattern_feed* const feed : concerned) {
@@ -271,7 +286,7 @@ pattern_feeds::read_page(feed_ptr feed, journal_position from, std::int64_t thro
     wanted.through = through;
     const auto read = feed->timer ? read_conflated_slice : read_slice;
     const journal_slice slice = co_await read(engine_, hub_.limits(), std::move(wanted));
-    co_return encode_slice(feed->key, from, slice);
+    co_return encode_slice(feed->key, from, slice, hub_.limits());
 }
 
 boost::asio::awaitable<feed_page>
@@ -279,7 +294,7 @@ pattern_feeds::load_table(feed_ptr feed, journal_position from, stream_predicate
     slice_request wanted = request_for(feed->key, from, std::move(may_read));
     const journal_slice slice =
         co_await read_table_slice(engine_, reads_, hub_.limits(), std::move(wanted));
-    co_return encode_slice(feed->key, from, slice);
+    co_return encode_slice(feed->key, from, slice, hub_.limits());
 }
 
 void pattern_feeds::notify_all() noexcept {

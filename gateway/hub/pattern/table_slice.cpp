@@ -66,7 +66,8 @@ boost::asio::awaitable<journal_slice> read_table_slice(
         slice.scanned = {from.entry, is_complete ? store::offset_max : page.scanned, info.stream};
         slice.pieces.push_back(
             {{.position = from.entry, .stream = info.stream, .epoch = info.bounds.epoch},
-             std::move(page)}
+             std::move(page),
+             true}
         );
         if (!is_complete) break;
     }

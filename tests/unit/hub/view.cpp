@@ -36,14 +36,4 @@ BOOST_AUTO_TEST_CASE(invalid_json_meets_no_condition) {
     BOOST_TEST(!meets(R"({"a":1)", "/a", "1"));
 }
 
-BOOST_AUTO_TEST_CASE(a_row_is_removed_once_each_time_it_stops_matching) {
-    const streamld::view_options view{.conditions = {{"", "1"}}, .sends_removals = true};
-    streamld::event_filter filter;
-    std::string sent;
-    for (const auto* payload : {"0", "0", "1", "0", "0"})
-        if (const auto event = filter.apply(view, "s", {.payload = payload, .key = "k"}))
-            sent += event->content_type == streamld::store::tombstone_content_type ? '-' : '+';
-    BOOST_TEST(sent == "-+-");
-}
-
 BOOST_AUTO_TEST_SUITE_END()
