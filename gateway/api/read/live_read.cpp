@@ -54,8 +54,9 @@ boost::asio::awaitable<pattern_opening> open_pattern(
         rights.require_consumer(request.name(), consumer);
     }
     if (!consumer.empty() && !start.after) {
+        const std::string pattern = consumer_pattern(request.pattern->names);
         const std::string saved = co_await load_position(
-            shard.shared.engine, request.name(), consumer, read_deadline(shard.hub.limits())
+            shard.shared.engine, pattern, consumer, read_deadline(shard.hub.limits())
         );
         start.after = parse_position(saved).value_or(journal_position());
     }

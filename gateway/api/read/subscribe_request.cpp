@@ -228,6 +228,16 @@ name_pattern read_name_pattern(const parameters& query) {
     );
 }
 
+std::string consumer_pattern(const name_pattern& names) {
+    // The text of such a prefix is also that of a `match` that selects other streams.
+    if (names.prefix.find('*') != std::string::npos)
+        throw problem(
+            kind::invalid_parameter,
+            "a consumer cannot use a `prefix` that contains `*`; use `match` for wildcards"
+        );
+    return names.text;
+}
+
 bool names_pattern(const parameters& query) noexcept {
     return query.find("match") != nullptr || query.find("prefix") != nullptr;
 }

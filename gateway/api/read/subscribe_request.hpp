@@ -66,6 +66,9 @@ read_subscribe_request(std::string stream, const parameters& query, store::start
 /// Parses `match` or `prefix`.
 [[nodiscard]] name_pattern read_name_pattern(const parameters& query);
 
+/// The text under which the positions of a pattern's consumers are stored. Throws problem.
+[[nodiscard]] std::string consumer_pattern(const name_pattern& names);
+
 /// The same as read_subscribe_request(), for a query with `match` or `prefix`.
 [[nodiscard]] subscribe_request read_pattern_subscription(
     const parameters& query, store::start_kind when_absent = store::start_kind::live

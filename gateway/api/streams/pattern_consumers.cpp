@@ -17,8 +17,18 @@ namespace {
 
 constexpr std::size_t position_body_bytes_max = 4096;
 
+std::string requested_pattern(const parameters& query) {
+    if (!names_pattern(query))
+        throw problem(
+            kind::invalid_parameter,
+            "`match` or `prefix` is required, such as match=orders.*; the consumers of one stream "
+            "are at /streams/{stream}/consumers"
+        );
+    return consumer_pattern(read_name_pattern(query));
+}
+
 store::pattern_consumer named_consumer(const exchange& request, auth::right needed) {
-    store::pattern_consumer named{read_name_pattern(request.query).text, request.names[0]};
+    store::pattern_consumer named{requested_pattern(request.query), request.names[0]};
     request.rights.require(needed, named.pattern);
     request.rights.require_consumer(named.pattern, named.consumer, needed);
     return named;
@@ -80,7 +90,7 @@ answer_t forget_pattern_consumer(exchange& request) {
 }
 
 answer_t list_pattern_consumers(exchange& request) {
-    const std::string pattern = read_name_pattern(request.query).text;
+    const std::string pattern = requested_pattern(request.query);
     request.rights.require(auth::right::subscribe, pattern);
     const std::size_t limit = list_limit(request.query, "consumers");
     const std::string* const after = request.query.find("after");

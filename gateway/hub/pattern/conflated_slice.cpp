@@ -59,7 +59,7 @@ private:
         auto found = co_await log_.named_streams(std::move(names), read_deadline(limits_));
         const journal_position end{wanted_.from.epoch, {wanted_.through}};
         // After a restore, the reads find other epochs, and the next slice reports the gap.
-        co_await rewind_heads(log_, limits_, end, found);
+        co_await rewind_heads(log_, limits_, end, found, std::nullopt);
         for (store::stream_info& info : found)
             streams_.at(info.stream).bounds = std::move(info.bounds);
     }

@@ -58,7 +58,8 @@ std::optional<journal_position> parse_position(std::string_view text) {
     position.epoch = text.substr(0, epoch_digits);
     text.remove_prefix(epoch_digits);
     if (!take_marked_number(text, '-', position.place.entry)) return std::nullopt;
-    if (position.place.entry > 0) take_marked_number(text, '.', position.place.sequence);
+    if (position.place.entry > 0 || text.find("~~") != std::string_view::npos)
+        take_marked_number(text, '.', position.place.sequence);
     if (take_marked_number(text, '~', position.began))
         take_marked_number(text, '_', position.since);
     if (text.empty()) return position;

@@ -4,9 +4,11 @@
 #include "hub/hub_limits.hpp"
 #include "hub/pattern/journal_position.hpp"
 #include "store/engine.hpp"
+#include "store/errors.hpp"
 
 #include <boost/asio/awaitable.hpp>
 
+#include <chrono>
 #include <cstdint>
 #include <functional>
 #include <string>
@@ -70,5 +72,21 @@ boost::asio::awaitable<void> read_pieces(
 [[nodiscard]] inline store::deadline_t read_deadline(const hub_limits& limits) {
     return std::chrono::steady_clock::now() + limits.read_timeout;
 }
+
+/// Limits the total time of a search that consists of many reads.
+class search_timer {
+public:
+    explicit search_timer(const hub_limits& limits) : end_(read_deadline(limits)) {}
+
+    [[nodiscard]] bool has_expired() const { return std::chrono::steady_clock::now() >= end_; }
+
+    /// Throws errc::busy if the time is up. Call it before each read.
+    void check() const {
+        if (has_expired()) throw store::error(store::errc::busy, "the search took too long");
+    }
+
+private:
+    store::deadline_t end_;
+};
 
 } // namespace streamld

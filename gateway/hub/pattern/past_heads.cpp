@@ -23,7 +23,8 @@ boost::asio::awaitable<store::verdict> rewind_heads(
     store::engine& log,
     const hub_limits& limits,
     journal_position at,
-    std::span<store::stream_info> streams
+    std::span<store::stream_info> streams,
+    std::optional<search_timer> timer
 ) {
     std::map<std::string_view, store::offset_t*> pending;
     for (store::stream_info& info : streams)
@@ -31,6 +32,7 @@ boost::asio::awaitable<store::verdict> rewind_heads(
     store::journal_request request{.after = at.place.entry};
     request.entries_max = std::min(2 * streams.size(), limits.page_events_max);
     for (std::int64_t end = store::offset_max;;) {
+        if (timer) timer->check();
         if (!pending.empty())
             request.prefix = common_prefix(pending.begin()->first, pending.rbegin()->first);
         const store::journal_page page = co_await log.read_journal(request, read_deadline(limits));

@@ -4,6 +4,7 @@
 
 #include "hub/pattern/journal_slice.hpp"
 
+#include <optional>
 #include <span>
 
 namespace streamld {
@@ -16,7 +17,8 @@ boost::asio::awaitable<store::verdict> rewind_heads(
     store::engine& log,
     const hub_limits& limits,
     journal_position at,
-    std::span<store::stream_info> streams
+    std::span<store::stream_info> streams,
+    std::optional<search_timer> timer
 );
 
 } // namespace streamld

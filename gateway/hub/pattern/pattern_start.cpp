@@ -43,20 +43,20 @@ boost::asio::awaitable<last_events> find_last(
     co_return found;
 }
 
-/// Returns the last entry, up to that of `at`, that precedes the event `sequence` of the stream.
+/// Returns the last entry, up to that of `at`, that precedes the event at the head of `stream`.
 boost::asio::awaitable<std::int64_t> entry_before(
     store::engine& log,
     const hub_limits& limits,
     journal_position at,
     const store::stream_info& stream,
-    store::offset_t sequence
+    search_timer timer
 ) {
     // The binary search tries the upper end first, because that is the result for most streams.
     std::int64_t low = 0;
     for (std::int64_t high = at.place.entry; low < high; at.place.entry = (low + high + 1) / 2) {
         std::vector<store::stream_info> past(1, stream);
-        co_await rewind_heads(log, limits, at, past);
-        if (past.front().bounds.head < sequence)
+        co_await rewind_heads(log, limits, at, past, timer);
+        if (past.front().bounds.head < stream.bounds.head)
             low = at.place.entry;
         else
             high = at.place.entry - 1;
@@ -74,12 +74,14 @@ boost::asio::awaitable<journal_place> locate_last(
     const view_options& view,
     std::size_t count
 ) {
+    const search_timer timer(limits);
     journal_place start = wanted.from.place;
     wanted.through = start.entry;
     std::size_t searched_items = 0;
     for (std::int64_t width = 1;
          count > 0 && wanted.through > 0 && searched_items < searched_items_max;) {
         wanted.from.place.entry = std::max<std::int64_t>(wanted.through - width, 0);
+        timer.check();
         journal_slice probe;
         const auto entries = co_await read_entries(log, limits, wanted, probe);
         if (probe.verdict != store::verdict::resolvable) break;
@@ -101,21 +103,25 @@ boost::asio::awaitable<journal_place> locate_last(
 boost::asio::awaitable<journal_place> locate_since(
     store::engine& log, const hub_limits& limits, slice_request wanted, std::int64_t moment
 ) {
+    const search_timer timer(limits);
     const std::vector<std::int64_t> moments(1, moment);
     journal_position& start = wanted.from;
     for (std::string after; start.place.entry > 0;) {
-        const auto streams = co_await log.streams(
+        timer.check();
+        auto streams = co_await log.streams(
             wanted.prefix, after, limits.page_events_max, read_deadline(limits)
         );
         if (streams.empty()) break;
         after = streams.back().stream;
-        for (const store::stream_info& info : streams) {
+        for (store::stream_info& info : streams) {
             if (info.last_event_at < moment / 1000 || !wanted.is_wanted(info.stream)) continue;
+            timer.check();
             const auto found =
                 co_await log.find_moments(info.stream, moments, read_deadline(limits));
             if (!found.bounds.exists) continue;
-            start.place.entry =
-                co_await entry_before(log, limits, start, info, found.offsets.front());
+            info.bounds.head = found.offsets.front();
+            start.place.entry = co_await entry_before(log, limits, start, info, timer);
+            if (start.place.entry == 0) break;
         }
     }
     co_return start.place;

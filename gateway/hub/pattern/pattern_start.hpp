@@ -1,6 +1,7 @@
 #pragma once
 // Converts the start options `last` and `since` to places in the journal. In both functions,
-// `wanted.from` is the journal's head. They throw store::error.
+// `wanted.from` is the journal's head. They throw store::error, also if the whole search
+// exceeds the timeout of a read.
 
 #include "hub/pattern/journal_slice.hpp"
 #include "hub/view.hpp"
