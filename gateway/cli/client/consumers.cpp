@@ -4,6 +4,7 @@
 #include "cli/client/answer.hpp"
 #include "cli/client/command.hpp"
 #include "cli/client/output.hpp"
+#include "cli/client/pattern_consumers.hpp"
 #include "cli/client/table.hpp"
 #include "cli/common/target_options.hpp"
 
@@ -27,8 +28,11 @@ constexpr std::string_view consumers_help =
     "  streamld consumers orders\n"
     "  streamld consumers orders billing --reset 0\n"
     "  streamld consumers orders billing --delete\n"
+    "  streamld consumers --match 'orders.*'\n"
     "\n"
     "options:\n"
+    "  --match    treat STREAM as a pattern. Its consumers have a position instead of an offset,\n"
+    "             so --reset takes 0 or a position\n"
     "  --reset N  set the offset, so that the consumer resumes after event N; use 0 to start\n"
     "             from the beginning\n"
     "  --delete   delete the consumer, so that it no longer prevents the deletion of events\n"
@@ -104,11 +108,16 @@ private:
 };
 
 int run_consumers(const invocation& call) {
-    const auto offset = call.number("reset");
-    const bool is_change = offset || call.has("delete");
-    if (offset && call.has("delete")) throw usage_error("use either --reset or --delete, not both");
+    const bool is_change = call.has("reset") || call.has("delete");
+    if (call.has("reset") && call.has("delete"))
+        throw usage_error("use either --reset or --delete, not both");
     if (is_change && call.operands.size() < 2)
         throw usage_error("the consumer name is missing; give it after the stream name");
+    if (call.has("match")) {
+        run_pattern_consumers(call);
+        return exit_done;
+    }
+    const auto offset = call.number("reset");
     http_client::connection gateway(read_target(call));
     if (call.operands.size() < 2) {
         list(gateway, call);
@@ -133,7 +142,7 @@ command consumers_command() {
         .summary = "list, reset or delete consumers",
         .help = std::string(consumers_help),
         .options = {"reset"},
-        .flags = {"delete", "json"},
+        .flags = {"match", "delete", "json"},
         .operands_min = 1,
         .operands_max = 2,
         .missing_operand_error = missing_stream_error,

@@ -6,6 +6,7 @@
 #include "cli/client/event_text.hpp"
 #include "cli/client/output.hpp"
 #include "cli/client/retry.hpp"
+#include "cli/client/tail.hpp"
 #include "cli/common/stop_signal.hpp"
 #include "cli/common/target_options.hpp"
 
@@ -32,17 +33,20 @@ constexpr std::string_view read_help =
     "  streamld read orders --last 10\n"
     "  streamld read orders --after 41 --json\n"
     "  streamld read orders --key eu --format payload --limit 100\n"
+    "  streamld read --match 'orders.*' --latest\n"
     "\n"
     "options:\n"
+    "  --match          treat STREAM as a pattern, where * matches any text. With --match,\n"
+    "                   --after must be 0 or a position\n"
     "  --after N        start after event N\n";
 
 constexpr int gap_status = 409;
 
-void require_single_start(const invocation& call) {
+int count_starts(const invocation& call) {
     int starts = call.has("latest") ? 1 : 0;
     for (const char* const option : {"after", "last", "since", "consumer"})
         if (!call.text(option).empty()) ++starts;
-    if (starts > 1) throw usage_error(std::string{single_start_advice});
+    return starts;
 }
 
 class range_reading {
@@ -193,10 +197,16 @@ private:
     std::optional<std::int64_t> cursor_; // Empty while only the gateway knows the start.
 };
 
+int read_pattern(invocation call) {
+    if (count_starts(call) == 0) call.values["after"] = {"0"};
+    const bool accepts_gap = call.text("after") == "0" || call.has("last") || call.has("since");
+    return print_stored_pattern(call, read_patience) || accepts_gap ? exit_done : exit_failed;
+}
+
 int run_read(const invocation& call) {
-    require_single_start(call);
+    if (count_starts(call) > 1) throw usage_error(std::string{single_start_advice});
     catch_stop_signals();
-    return range_reading(call).run();
+    return call.has("match") ? read_pattern(call) : range_reading(call).run();
 }
 
 } // namespace
@@ -206,6 +216,7 @@ command read_command() {
         .name = "read",
         .summary = "print the events of a stream",
         .help = std::string(read_help),
+        .flags = {"match"},
         .run = &run_read,
     });
 }

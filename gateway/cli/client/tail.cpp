@@ -1,6 +1,8 @@
 // streamld tail: events as they are published. Its place is the id of the last one, which names the
 // log (epoch), too: so it goes on without loss or repetition wherever a connection breaks.
 
+#include "cli/client/tail.hpp"
+
 #include "cli/client/event_request.hpp"
 #include "cli/client/event_text.hpp"
 #include "cli/client/output.hpp"
@@ -70,6 +72,15 @@ public:
                       << (is_pattern_ ? place_ : std::to_string(seen_)) << "\n";
     }
 
+    /// See print_stored_pattern().
+    bool run_until_caught_up(std::chrono::seconds patience) {
+        ends_when_caught_up_ = true;
+        tries_ = retry(patience);
+        run();
+        if (is_stop_wanted()) throw std::runtime_error("stopped before the last stored event");
+        return !has_pattern_gap_;
+    }
+
 private:
     /// Until the connection ends, which a gateway that shuts down does in order.
     void follow_on() {
@@ -115,7 +126,7 @@ private:
     }
 
     void take(const http_client::stream_message& one) {
-        if (left_ == 0) return; // The rest of what came with the last one.
+        if (left_ == 0 || has_ended_) return; // The rest of what came with the last one.
         tries_.succeeded();
         if (one.name == "gap" && !is_pattern_) {
             gap_ = boost::json::parse(one.data).as_object();
@@ -123,6 +134,9 @@ private:
         }
         if (one.name == "position" && !is_pattern_)
             seen_ = boost::json::parse(one.data).at("cursor").as_int64();
+        if (one.name == "position" && ends_when_caught_up_)
+            has_ended_ = boost::json::parse(one.data).as_object().contains("caughtUp");
+        has_pattern_gap_ |= one.name == "gap";
         if (one.name == "gap") tell_pattern_gap(one.data);
         if (one.name == "message") print(one.data);
         if (one.name == "end") report_abandoned(one.data);
@@ -204,6 +218,8 @@ private:
     std::string place_; // The id to go on behind; empty before the gateway has told one.
     std::optional<boost::json::object> gap_; // The GapSignal that ended the current response.
     bool has_ended_ = false;                 // The stream was closed, and there is no more of it.
+    bool ends_when_caught_up_ = false;
+    bool has_pattern_gap_ = false;
 };
 
 int run_tail(const invocation& call) {
@@ -213,6 +229,10 @@ int run_tail(const invocation& call) {
 }
 
 } // namespace
+
+bool print_stored_pattern(const invocation& call, std::chrono::seconds patience) {
+    return following(call).run_until_caught_up(patience);
+}
 
 command tail_command() {
     return with_event_options({

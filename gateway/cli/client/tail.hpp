@@ -1,0 +1,14 @@
+#pragma once
+// The part of streamld tail that streamld read uses for patterns. The lines of an NDJSON range have
+// no positions, so only a subscription can resume a pattern after a broken connection.
+
+#include "cli/client/command.hpp"
+
+#include <chrono>
+
+namespace streamld::app {
+
+/// Prints the events of a pattern until it has caught up. Returns false if it has reported a gap.
+[[nodiscard]] bool print_stored_pattern(const invocation& call, std::chrono::seconds patience);
+
+} // namespace streamld::app
