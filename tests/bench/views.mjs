@@ -4,7 +4,7 @@
 import assert from "node:assert/strict";
 import { setTimeout as pause } from "node:timers/promises";
 import { Gateway } from "../integration/support/gateway.mjs";
-import { call, publish } from "../integration/support/http.mjs";
+import { call, publish, publishBatch } from "../integration/support/http.mjs";
 import { metric } from "../integration/support/metrics.mjs";
 import { WsClient } from "../integration/support/websocket.mjs";
 
@@ -24,24 +24,41 @@ async function withCrowd(count, queryOf, use) {
   }
 }
 
-/** In each round, every subscriber gets one event, which takes `publishes` publishes. */
-const microsPerDelivery = (publishes, queryOf, streamOf = () => "s") =>
+/** In each round, every subscriber gets one event. `publishRound` publishes the payloads of all groups, or one of them. */
+const microsPerDelivery = (queryOf, publishRound) =>
   withCrowd(subscribers, queryOf, async (gateway, crowd) => {
     const rounds = 10;
     const before = await gateway.cpuSeconds();
     for (let round = 0; round < rounds; round += 1) {
-      for (let group = 0; group < publishes; group += 1) await publish(gateway, streamOf(group), { text: "x".repeat(200), round, group });
+      await publishRound(
+        gateway,
+        Array.from({ length: groups }, (_, group) => ({ text: "x".repeat(200), round, group })),
+      );
       for (const one of crowd) assert.equal((await one.next()).event.payload.round, round);
     }
     return ((((await gateway.cpuSeconds()) - before) * 1e6) / rounds / crowd.length).toFixed(1);
   });
 
-for (let turn = 0; turn < 3; turn += 1) {
-  const plain = await microsPerDelivery(1, () => "");
-  const split = await microsPerDelivery(groups, String, (group) => `s${group}`);
-  const filtered = await microsPerDelivery(groups, (group) => `&where=/group=${group}`);
-  console.log(`CPU per delivery: ${plain} us with one stream, ${split} us with ${groups} streams, ${filtered} us with ${groups} filters`);
-}
+const oneByOne = (publishOne) => async (gateway, payloads) => {
+  for (const payload of payloads) await publishOne(gateway, payload);
+};
+const byPayload = (group) => `&where=/group=${group}`;
+
+// A commit costs as much as many deliveries, so compare the cases that have the same number of commits.
+const cases = {
+  "1 commit, unfiltered": [() => "", (gateway, payloads) => publish(gateway, "s", payloads[0])],
+  "1 commit, 100 filters": [byPayload, (gateway, payloads) => publishBatch(gateway, "s", payloads)],
+  "100 commits, 100 unfiltered streams": [String, oneByOne((gateway, payload) => publish(gateway, `s${payload.group}`, payload))],
+  "100 commits, 100 filters": [byPayload, oneByOne((gateway, payload) => publish(gateway, "s", payload))],
+  "100 commits, 100 keys": [
+    (group) => `&key=${group}`,
+    oneByOne((gateway, payload) => publish(gateway, "s", payload, { query: `?key=${payload.group}` })),
+  ],
+};
+
+for (let turn = 0; turn < 3; turn += 1)
+  for (const [name, [queryOf, publishRound]] of Object.entries(cases))
+    console.log(`${name}: ${await microsPerDelivery(queryOf, publishRound)} us of CPU per delivery`);
 
 await withCrowd(
   groups,
