@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { as, operatorFile, tokenLines } from "./support/credentials.mjs";
-import { sharedGateway, startGateway } from "./support/gateway.mjs";
+import { runToEnd, sharedGateway, startGateway } from "./support/gateway.mjs";
 import { at, call, publishBatch } from "./support/http.mjs";
 import { brief, patternReaders } from "./support/pattern_readers.mjs";
 import { withSse } from "./support/sse.mjs";
@@ -42,6 +42,23 @@ describe("views of a pattern", () => {
     for (const [name, reader] of Object.entries(patternReaders)) {
       const { items } = await reader(gateway, "t.*", first.next);
       assert.equal(summary(items), "t.a:4 t.ä:1 t.ä:2 t.ü:2 t.ü:3 t.ü:5 t.ü:6- t.b:1", name);
+    }
+  });
+
+  test("a table that compaction overtakes during its load is complete, and a gap follows", async () => {
+    for (const stream of ["k.a", "k.b"]) await writeKeys(gateway, stream, "abc");
+    const first = await page("match=k.*&from=latest&where==1&limit=1");
+    assert.equal(summary(first.events), "k.a:1");
+    await writeKeys(gateway, "k.a", "a", 2);
+    await writeKeys(gateway, "k.b", "b");
+    for (const stream of ["k.a", "k.b"]) await compact(gateway, stream);
+    const rest = await page(`match=k.*&after=${first.next}&where==1&removals=true`);
+    assert.equal(summary(rest.events), "k.a:2 k.a:3 k.a:4- k.b:1 k.b:3 k.b:4");
+    assert.equal(summary((await page(`match=k.*&after=${rest.next}`)).signals), "k.a:trimmed k.b:trimmed");
+
+    for (const view of ["", "&conflate=1s"]) {
+      const fresh = await page(`match=k.*&from=latest&where==1${view}`);
+      assert.equal(summary([...fresh.signals, ...fresh.events]), "k.a:2 k.a:3 k.b:1 k.b:3 k.b:4");
     }
   });
 
@@ -147,6 +164,38 @@ describe("views of a pattern", () => {
     for (const wrong of [7, "7", "", "0123456789abcdef-1", `${two.slice(0, 16)}-999999`]) assert.equal((await save(wrong)).status, 400, wrong);
     assert.equal((await call(gateway, "DELETE", path)).status, 204);
     assert.deepEqual((await call(gateway, "GET", path)).json, { consumer: "worker", match: "w.*", position: "0" });
+  });
+
+  test("a consumer needs a pattern that identifies its streams", async () => {
+    assert.match((await call(gateway, "GET", "/consumers")).json.detail, /`match` or `prefix` is required/);
+    for (const path of ["/consumers/c?prefix=a*", "/events?prefix=a*&consumer=c"])
+      assert.match((await call(gateway, "GET", path)).json.detail, /cannot use a `prefix` that contains/);
+  });
+
+  test("commands read a pattern, and list, reset and delete its consumers", async () => {
+    const run = (command, ...args) => runToEnd([command, "--match", "cli.*", "--url", gateway.base, ...args]);
+    const payloads = async (...args) => (await run(...args, "--format", "payload")).stdout;
+    assert.equal(await payloads("read"), "");
+    await publishBatch(gateway, "cli.a", [1, 2]);
+    await publishBatch(gateway, "cli.b", [3]);
+    assert.equal(await payloads("read"), "1\n2\n3\n");
+    for (const [limit, rest] of [
+      [2, "3\n"],
+      [1, "2\n3\n"],
+    ]) {
+      await run("consumers", "c", "--reset", (await page(`match=cli.*&limit=${limit}`)).next);
+      assert.equal(await payloads("read", "--consumer", "c"), rest);
+    }
+    assert.match((await run("consumers", "c", "--reset", "7")).stderr, /must be 0 or a position/);
+    assert.equal(await payloads("tail", "--consumer", "c", "--limit", "1"), "2\n");
+    assert.match((await run("consumers")).stdout, /^CONSUMER +POSITION\nc +[0-9a-f]{16}-\S+\n$/);
+
+    await call(gateway, "DELETE", at("cli.a", "/events?through=2"));
+    const overtaken = await run("read", "--consumer", "c");
+    assert.match(overtaken.stderr, /cli.a: events were deleted/);
+    assert.equal(overtaken.code, 1);
+    await run("consumers", "c", "--delete");
+    assert.equal((await run("consumers", "--json")).stdout, "");
   });
 });
 

@@ -4,9 +4,11 @@ import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { runToEnd, sharedGateway } from "./support/gateway.mjs";
 import { at, call, publishBatch } from "./support/http.mjs";
+import { metric } from "./support/metrics.mjs";
+import { openSqlPublisher } from "./support/sql_publisher.mjs";
 import { withSse } from "./support/sse.mjs";
 import { compact, writeKeys } from "./support/tables.mjs";
-import { withWs } from "./support/websocket.mjs";
+import { WsClient, withWs } from "./support/websocket.mjs";
 
 const summary = (events) => events.map((event) => `${event.sequence}${event.deleted ? "-" : ""}`).join(" ");
 const linesOf = (text) =>
@@ -22,7 +24,7 @@ async function eventsUntilEnd(next) {
 }
 
 describe("views of a stream", () => {
-  const gateway = sharedGateway();
+  const gateway = sharedGateway({ args: ["--shards", "2"] });
   const get = (stream, query, headers) => call(gateway, "GET", at(stream, `/events?${query}`), { headers });
   const close = (stream) => call(gateway, "POST", at(stream, "/events?close=true"));
 
@@ -74,6 +76,43 @@ describe("views of a stream", () => {
       await close("live");
       assert.equal(summary(await eventsUntilEnd(() => socket.next())), "1 2- 4 5-");
     }));
+
+  test("the views of a stream share the read that follows a commit from SQL", async (t) => {
+    const users = Array.from({ length: 40 }, (_, n) => n);
+    const sql = await openSqlPublisher(gateway);
+    t.after(() => sql.close());
+    await publishBatch(gateway, "shared", [0]);
+    const sockets = await Promise.all(users.map((user) => WsClient.open(gateway, `?stream=shared&after=1&where=/user=${user}`)));
+    for (const socket of sockets) t.after(() => socket.terminate());
+    async function commitAndReceive(count) {
+      await sql.publish(
+        "shared",
+        Array.from({ length: count }, (_, user) => JSON.stringify({ user })),
+      );
+      for (const user of users) assert.deepEqual((await sockets[user].next()).event.payload, { user });
+    }
+    await commitAndReceive(users.length);
+    const before = await metric(gateway, "streamld_store_reads_total");
+    await commitAndReceive(300); // Too many to arrive with the notification.
+    const reads = (await metric(gateway, "streamld_store_reads_total")) - before;
+    assert.ok(reads <= 4, `${reads} reads`);
+  });
+
+  test("the end arrives after a commit from SQL that has several pages of unmatched events", async (t) => {
+    const sql = await openSqlPublisher(gateway);
+    t.after(() => sql.close());
+    await publishBatch(gateway, "long", [1]);
+    await withWs(gateway, "?stream=long&after=0&where==1", async (socket) => {
+      assert.equal((await socket.next()).event.sequence, 1);
+      const statements =
+        gateway.engine === "postgres"
+          ? "SELECT streamld.publish('long', '0'::text) FROM generate_series(1, 600); SELECT streamld.close('long');"
+          : "INSERT INTO streamld_publish (stream, payload) SELECT 'long', '0' FROM generate_series(1, 600); INSERT INTO streamld_close (stream) VALUES ('long');";
+      await sql.session.run(`BEGIN; ${statements} COMMIT;`);
+      const end = await socket.next();
+      assert.deepEqual([end["@type"], end.cursor], ["StreamEnded", 601]);
+    });
+  });
 
   test("a reader with conflation or removals continues through a compacted range", async () => {
     await writeKeys(gateway, "kept", "abcaBa");

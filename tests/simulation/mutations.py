@@ -54,8 +54,6 @@ MUTATIONS = [
              "is_removed_[row.index] = is_removed;", "if (is_removed) is_removed_[row.index] = true;"),
     Mutation("row-number-reused", "event_filter.cpp",
              "if (std::exchange(generation_, row.generation) != row.generation) reset();", ""),
-    Mutation("view-misses-end", "stream_tail.cpp",
-             " || view().is_ended) notify_all();", ") notify_all();"),
     Mutation("view-hides-eviction", "stream_tail.cpp",
              "dropped_through_ = blocks_.front()->last();", ""),
     Mutation("conflation-never-ticks", "stream_tail.cpp",

@@ -4,6 +4,15 @@
 
 namespace streamld::simulation {
 
+namespace {
+
+/// The prefix selects the same events, but makes a range use a view as well.
+tail_format format_for_key(wire_format wire, const std::string& key) {
+    return key.empty() ? wire : tail_format(wire, {.keys = {key}, .key_prefix = key});
+}
+
+} // namespace
+
 stream_reader::stream_reader(
     trace& seen, const ledger& truth, const std::string& name, std::string stream, std::string key
 )
@@ -33,8 +42,10 @@ boost::asio::awaitable<ending> stream_reader::subscribe(shard& at, choices how) 
     co_return why;
 }
 
-boost::asio::awaitable<opening> stream_reader::open(shard& at, form asked, wire_format format) {
+boost::asio::awaitable<opening> stream_reader::open(shard& at, form asked, wire_format wire) {
     using store::start_kind;
+    // A key is read through a view or from the plain tail, depending on the format.
+    const tail_format format = wire.how == framing::sse ? wire : format_for_key(wire, key_);
     hub& by = at.shard_hub;
     if (asked == form::range || asked == form::latest_range)
         return open_range(at, asked == form::latest_range);
@@ -48,7 +59,7 @@ boost::asio::awaitable<opening> stream_reader::open(shard& at, form asked, wire_
 
 boost::asio::awaitable<opening> stream_reader::open_range(shard& at, bool is_table) {
     const store::start_point oldest{store::start_kind::oldest};
-    const wire_format lines{framing::line};
+    const tail_format lines = format_for_key({framing::line}, key_);
     if (is_table) {
         const table_start start =
             co_await locate_table(at.engine, stream_, key_, store::deadline_t::max());

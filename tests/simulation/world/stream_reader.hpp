@@ -22,7 +22,7 @@ private:
     enum class form { resumed, page, live, oldest, latest, range, latest_range };
 
     boost::asio::awaitable<ending> subscribe(shard& at, choices how) override;
-    boost::asio::awaitable<opening> open(shard& at, form asked, wire_format format);
+    boost::asio::awaitable<opening> open(shard& at, form asked, wire_format wire);
     boost::asio::awaitable<opening> open_range(shard& at, bool is_table);
     subscription_options begin(const opening& found, form asked);
     void stop(ending why) override;
