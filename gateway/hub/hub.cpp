@@ -64,7 +64,7 @@ tail_lease hub::attach(const std::string& stream, const tail_format& format) {
     return tail_lease{*this, tail};
 }
 
-std::ranges::subrange<hub::tail_map::const_iterator> hub::tails_of(const std::string& stream
+boost::iterator_range<hub::tail_map::const_iterator> hub::tails_of(const std::string& stream
 ) const {
     const wire_format lowest{framing::sse};
     return {tails_.lower_bound({stream, lowest}), tails_.lower_bound({stream + '\0', lowest})};

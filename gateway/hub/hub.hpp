@@ -13,6 +13,7 @@
 
 #include <boost/asio/awaitable.hpp>
 #include <boost/asio/steady_timer.hpp>
+#include <boost/range/iterator_range_core.hpp>
 
 #include <chrono>
 #include <cstddef>
@@ -20,7 +21,6 @@
 #include <map>
 #include <memory>
 #include <optional>
-#include <ranges>
 #include <set>
 #include <string>
 #include <utility>
@@ -195,7 +195,7 @@ private:
 
     using tail_map = std::map<tail_key, std::shared_ptr<stream_tail>>;
 
-    [[nodiscard]] std::ranges::subrange<tail_map::const_iterator> tails_of(const std::string& stream
+    [[nodiscard]] boost::iterator_range<tail_map::const_iterator> tails_of(const std::string& stream
     ) const;
     void refuse_diverged(const std::string& stream) const;
     void judge(opening& found, const std::string& epoch);
