@@ -9,6 +9,9 @@
 
 namespace streamld::store {
 
+/// A plain trim of more events than this scans the stream's expiries instead of those events.
+inline constexpr offset_t trim_scan_events_max = 100'000;
+
 struct expiry_batch {
     std::map<std::string, checked_append> publishes;
     expiry_outcome outcome;

@@ -142,17 +142,19 @@ void add_group(query& call, const std::vector<const checked_append*>& group) {
     events.contents.move_to(call);
 }
 
-// Wraps a call of append_events(), and records the expiry of each key that it has stored. Unlike
-// the statement itself, lock_stream() sees a stream that the call has created.
+// Records the expiry of each key that `appended`, a call of append_events(), has stored. Unlike the
+// statement itself, lock_stream() sees a stream that the call has created.
 constexpr const char* save_expiries = R"(
+stored AS MATERIALIZED (
+    SELECT a.*, (streamld.lock_stream($1[$2[run]])).id
+    FROM (SELECT *, row_number() OVER () AS run FROM appended) AS a
+    WHERE status = 0 AND run IN (SELECT run FROM expiring)
 ), saved AS (
     INSERT INTO streamld.key_expiry (stream_id, key, sequence, expires_at, owner)
-    SELECT DISTINCT ON (u.stream, u.key)
-        (streamld.lock_stream(u.stream)).id, u.key, a.first + u.place, a.created_at_ms + u.ttl, nullif(u.owner, 0)
-    FROM expiring AS u
-    JOIN (SELECT *, row_number() OVER () AS run FROM appended) AS a USING (run)
-    WHERE a.status = 0
-    ORDER BY u.stream, u.key, 3 DESC
+    SELECT DISTINCT ON (id, key) id, key, first + place AS sequence, created_at_ms + ttl, nullif(owner, 0)
+    FROM expiring
+    JOIN stored USING (run)
+    ORDER BY id, key, sequence DESC
     ON CONFLICT (stream_id, key) DO UPDATE
     SET sequence = excluded.sequence, expires_at = excluded.expires_at, owner = excluded.owner
 )
@@ -165,7 +167,7 @@ query with_expiries(query call, const std::vector<const checked_append*>& group)
     if (std::none_of(group.begin(), group.end(), expires)) return call;
 
     using enum type_oid;
-    column_arrays keys{int8, int8, text, text, int8, int8};
+    column_arrays keys{int8, int8, text, int8, int8};
     std::int64_t run_number = 0;
     for (const publish_run& run : runs_in(group)) {
         ++run_number;
@@ -174,18 +176,15 @@ query with_expiries(query call, const std::vector<const checked_append*>& group)
             const append_request& request = group[member]->request;
             const std::int64_t ttl = request.ttl.count();
             for (const new_event& event : request.events) {
-                if (ttl > 0)
-                    keys.add_row(
-                        run_number, place, request.stream, *event.key, ttl, request.lease_owner
-                    );
+                if (ttl > 0) keys.add_row(run_number, place, *event.key, ttl, request.lease_owner);
                 ++place;
             }
         }
     }
     const std::string arrays = keys.bind_to(call);
     call.set_sql(
-        "WITH expiring (run, place, stream, key, ttl, owner) AS (SELECT * FROM unnest(" + arrays +
-        ")), appended AS MATERIALIZED (" + call.sql() + save_expiries
+        "WITH expiring (run, place, key, ttl, owner) AS (SELECT * FROM unnest(" + arrays +
+        ")), appended AS MATERIALIZED (" + call.sql() + ")," + save_expiries
     );
     return call;
 }

@@ -36,11 +36,27 @@ CROSS JOIN LATERAL (
 ) AS owned
 WHERE x.ctid = owned.ctid)";
 
+constexpr const char* lock_for_trim =
+    "SELECT set_config('jit', 'off', true) FROM streamld.lock_stream($1)";
+
+// $2 and $3 are the trim's `through` and keep_latest.
 constexpr const char* delete_superseded = R"(
-DELETE FROM streamld.key_expiry AS x
-USING streamld.stream AS s
-WHERE s.name = $1 AND x.stream_id = s.id AND x.sequence < s.horizon
-    AND streamld.is_superseded(s.id, x.key, x.sequence, s.head))";
+DELETE FROM streamld.key_expiry
+WHERE ctid = ANY ((
+    SELECT CASE
+        WHEN (SELECT max(key) FROM streamld.key_expiry WHERE stream_id = s.id AND key > '') IS NULL THEN NULL
+        WHEN $3 OR least($2, s.head) - s.floor <= $4 THEN ARRAY(
+            SELECT (SELECT ctid FROM streamld.key_expiry WHERE stream_id = s.id AND key = e.key AND sequence < e.sequence)
+            FROM streamld.event AS e
+            WHERE stream_id = s.id AND sequence > CASE WHEN $3 THEN s.horizon ELSE s.floor END AND sequence <= $2
+                AND (NOT $3 OR content_type = 'application/vnd.streamld.tombstone+json'))
+        ELSE ARRAY(
+            SELECT ctid
+            FROM streamld.key_expiry
+            WHERE stream_id = s.id AND sequence < $2 AND streamld.is_superseded(s.id, key, sequence, s.head))
+    END
+    FROM )" STREAMLD_STREAMS R"( AS s
+    WHERE s.name = $1)::tid[]))";
 
 // The choice is random, so that a stream that stays locked does not block the others.
 constexpr const char* pick_due_stream = R"(
@@ -55,7 +71,8 @@ FROM (
 ORDER BY random()
 LIMIT 1)";
 
-// Also returns the ids of deleted streams, so that their rows are removed.
+// Also returns the ids of deleted streams, so that their rows are removed. OFFSET 0 makes the
+// sort precede the locking, so that the limit also limits the locks.
 constexpr const char* lock_due_streams = R"(
 SELECT ARRAY(
     SELECT stream_id
@@ -146,9 +163,13 @@ query renew_leases_query(const std::vector<lease_request>& requests) {
     return rows.to_query(expiry_sql::renew_leases);
 }
 
-query delete_superseded_expiries_query(const std::string& stream) {
-    query deletion(expiry_sql::delete_superseded);
-    return deletion.text(stream);
+void delete_superseded_expiries(std::vector<query>& pipeline, const trim_request& trim) {
+    pipeline.emplace_back(expiry_sql::lock_for_trim).text(trim.stream);
+    query& deletion = pipeline.emplace_back(expiry_sql::delete_superseded);
+    deletion.text(trim.stream)
+        .integer(trim.through)
+        .boolean(trim.keep_latest)
+        .integer(trim_scan_events_max);
 }
 
 awaitable<expiry_outcome>

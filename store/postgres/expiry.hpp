@@ -11,8 +11,8 @@ namespace streamld::store::postgres {
 
 [[nodiscard]] query lease_stream_query(const lease_request& request);
 [[nodiscard]] query renew_leases_query(const std::vector<lease_request>& requests);
-/// A trim must run this, because it can remove the newer event that has cancelled an expiry.
-[[nodiscard]] query delete_superseded_expiries_query(const std::string& stream);
+/// Must precede a trim, which can remove the newer event that has cancelled an expiry.
+void delete_superseded_expiries(std::vector<query>& pipeline, const trim_request& trim);
 
 boost::asio::awaitable<expiry_outcome>
 expire_due(connection& db, group_commit::actions tell, std::size_t limit, deadline_t deadline);

@@ -121,14 +121,14 @@ forget_consumer(connection& db, std::string stream, std::string consumer, deadli
 awaitable<trim_outcome> trim(connection& db, trim_request request, deadline_t deadline) {
     query behind(queries::consumers_below);
     behind.text(request.stream).integer(request.through);
-    auto pipeline = patiently(trim_query(request), deadline);
-    pipeline.insert(std::prev(pipeline.end()), std::move(behind));
-    if (!request.dry_run)
-        pipeline.insert(
-            std::prev(pipeline.end()), delete_superseded_expiries_query(request.stream)
-        );
+    std::vector<query> pipeline = begin_patiently(deadline);
+    if (!request.dry_run) delete_superseded_expiries(pipeline, request);
+    const std::size_t trim_index = pipeline.size();
+    pipeline.push_back(trim_query(request));
+    pipeline.push_back(std::move(behind));
+    pipeline.emplace_back(queries::commit);
     const std::vector<result> results = co_await db.exchange(std::move(pipeline), deadline);
-    const result& moved = results.at(2);
+    const result& moved = results.at(trim_index);
     if (moved.integer(0, 0) == 1) throw unknown_stream();
     trim_outcome outcome;
     outcome.removed = moved.integer(0, 1);
@@ -137,7 +137,7 @@ awaitable<trim_outcome> trim(connection& db, trim_request request, deadline_t de
     const offset_t head = outcome.info.bounds.head;
     if (moved.integer(0, 0) == 3) throw another_head(head);
     if (moved.integer(0, 0) == 2) throw consumers_behind(head);
-    const result& consumers = results.at(3);
+    const result& consumers = results.at(trim_index + 1);
     for (int row = 0; row < consumers.rows(); ++row) {
         consumer_offset& added = outcome.consumers_behind.emplace_back();
         added.consumer = consumers.text(row, 0);

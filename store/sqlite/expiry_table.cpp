@@ -1,5 +1,8 @@
 #include "store/sqlite/expiry_table.hpp"
 
+#include "store/common/expiry_batch.hpp"
+
+#include <algorithm>
 #include <chrono>
 
 namespace streamld::store::sqlite {
@@ -38,14 +41,34 @@ std::vector<due_expiry> take_due_expiries(connection& db, std::int64_t now, std:
     return due;
 }
 
-void delete_superseded_expiries(connection& db, const stream_row& stream) {
-    constexpr const char* sql = R"(
+void delete_superseded_expiries(
+    connection& db, const stream_row& stream, const trim_request& trim
+) {
+    constexpr const char* has_keys =
+        "SELECT 1 FROM streamld_key_expiry WHERE stream = ?1 AND key > ''";
+    static const std::string of_all_keys = R"(
         DELETE FROM streamld_key_expiry AS x
-        WHERE stream = ?1 AND sequence < ?2 AND EXISTS (
+        WHERE stream = ?1 AND EXISTS (
             SELECT 1
             FROM streamld_event AS e
             WHERE e.id >> 40 = ?1 AND e.key = x.key AND e.id > (?1 << 40) + x.sequence))";
-    db.run(sql, stream.id, stream.info.bounds.horizon);
+    static const std::string of_events =
+        of_all_keys + " AND key IN (SELECT key FROM streamld_event WHERE id > ?2 AND id <= ?3)";
+    static const std::string of_tombstones = of_all_keys + R"( AND key IN (
+        SELECT key
+        FROM streamld_event
+        WHERE content_type = 'application/vnd.streamld.tombstone+json' AND id >> 40 = ?1 AND id > ?2 AND id <= ?3))";
+
+    if (!db.integer(has_keys, stream.id)) return;
+    const stream_bounds& bounds = stream.info.bounds;
+    const std::int64_t floor = stream.event_id(bounds.floor());
+    const std::int64_t last = stream.event_id(std::min(trim.through, bounds.head));
+    if (trim.keep_latest)
+        db.run(of_tombstones.c_str(), stream.id, stream.event_id(bounds.horizon), last);
+    else if (last - floor <= trim_scan_events_max)
+        db.run(of_events.c_str(), stream.id, floor, last);
+    else
+        db.run(of_all_keys.c_str(), stream.id);
 }
 
 } // namespace streamld::store::sqlite

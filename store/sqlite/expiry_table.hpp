@@ -29,7 +29,7 @@ void renew_expiry(connection& db, const lease_request& lease, std::int64_t now);
 /// Deletes and returns at most `limit` rows that are due.
 [[nodiscard]] std::vector<due_expiry>
 take_due_expiries(connection& db, std::int64_t now, std::size_t limit);
-/// A trim must call this, because it can remove the newer event that has cancelled an expiry.
-void delete_superseded_expiries(connection& db, const stream_row& stream);
+/// Must precede a trim, which can remove the newer event that has cancelled an expiry.
+void delete_superseded_expiries(connection& db, const stream_row& stream, const trim_request& trim);
 
 } // namespace streamld::store::sqlite

@@ -187,9 +187,9 @@ trim_outcome write_transaction::trim(const trim_request& request) {
     if (outcome.removed == 0 && trimmed.floor() == bounds.floor() &&
         trimmed.purged_through == bounds.purged_through)
         return outcome;
+    delete_superseded_expiries(*db_, stream.row, request);
     bounds = trimmed;
     save_horizon(*db_, stream.row);
-    delete_superseded_expiries(*db_, stream.row);
     plan_.streams.insert(stream.row.id);
     return outcome;
 }

@@ -2,6 +2,7 @@
 
 #include "contract/life_verbs.hpp"
 #include "store/common/copy_marks.hpp"
+#include "store/common/expiry_batch.hpp"
 
 namespace {
 
@@ -85,6 +86,40 @@ CONTRACT_CASE(a_newer_event_cancels_an_expiry_but_a_trim_does_not) {
     BOOST_TEST(outcome.processed == 2U); // The trim has deleted the expiry of x.
     BOOST_TEST(outcome.expired_keys == 1U);
     BOOST_TEST(store.read_all("a", 5).events.at(0).key.value_or("") == "z");
+}
+
+CONTRACT_CASE(compaction_does_not_revive_a_cancelled_expiry) {
+    for (const char* key : {"x", "y", "z"}) {
+        store.append(leased_key(key));
+        release_lease(store, key);
+    }
+    store.publish_key("a", "x", "2");
+    auto tombstone = streamld::tests::one_event("a", "null");
+    tombstone.events[0].key = "y";
+    tombstone.content_type = streamld::store::tombstone_content_type;
+    store.append(tombstone);
+
+    store.trim({.stream = "a", .through = 5, .keep_latest = true, .tombstone_age = 0});
+    store.trim("a", 4);
+
+    BOOST_TEST(run_expiry(store).processed == 1U);
+    BOOST_TEST(store.read_all("a", 5).events.at(0).key.value_or("") == "z");
+}
+
+CONTRACT_CASE(a_very_large_trim_does_not_revive_a_cancelled_expiry) {
+    for (const char* key : {"x", "y"}) {
+        store.append(leased_key(key));
+        release_lease(store, key);
+    }
+    store.publish_key("a", "x", "2");
+    auto filler = streamld::tests::one_event("a", "1");
+    filler.events.resize(streamld::store::trim_scan_events_max / 10, filler.events.front());
+    for (int batch = 0; batch < 10; ++batch)
+        store.append(filler);
+
+    store.trim("a", streamld::store::offset_max);
+
+    BOOST_TEST(run_expiry(store).processed == 1U);
 }
 
 CONTRACT_CASE(nothing_expires_in_a_recreated_or_closed_stream) {
