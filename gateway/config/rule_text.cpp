@@ -109,6 +109,7 @@ store::retention_rule parse_rule(std::string_view text) {
     }
     if (!has_limit(rule))
         throw std::invalid_argument("the rule needs a limit or keep-all after the ?");
+    if (rule.close_after == 0) throw std::invalid_argument("close-after must be at least 1s");
     if (rule.tombstone_age && !rule.keep_latest)
         throw std::invalid_argument("tombstone-age requires keep-latest");
     return rule;

@@ -7,13 +7,14 @@
 #include <boost/asio/post.hpp>
 
 #include <algorithm>
-#include <iterator>
+#include <utility>
 
 namespace streamld::retention {
 
 namespace {
 
 constexpr std::chrono::milliseconds expiry_poll_interval{1000};
+constexpr std::chrono::seconds final_expiry_time{3};
 constexpr std::size_t expiry_batch_size = 1000;
 constexpr int unlogged_expiry_failures = 5; // The store reports a short outage itself.
 
@@ -38,7 +39,7 @@ void expirer::start() {
 }
 
 boost::asio::awaitable<void> expirer::finish() {
-    is_finishing_ = true;
+    finish_by_ = clock::now() + final_expiry_time;
     timer_.cancel();
     return job_.join();
 }
@@ -49,13 +50,17 @@ void expirer::wake() {
 }
 
 boost::asio::awaitable<void> expirer::run() {
-    for (bool is_last = false; !is_last;) {
-        timer_.expires_after(std::min(expiry_poll_interval, leases_.renewal_interval() / 4));
-        if (!has_work_ && !is_finishing_) co_await timer_.async_wait(nothrow);
-        is_last = is_finishing_;
+    while (!finish_by_ || (has_work_ && clock::now() < *finish_by_)) {
+        if (!has_work_) {
+            timer_.expires_after(std::min(expiry_poll_interval, leases_.renewal_interval() / 4));
+            co_await timer_.async_wait(nothrow);
+            if (finish_by_ && !has_work_) break;
+        }
         has_work_ = false;
         try {
-            co_await run_round();
+            // If a renewal fails, expiring would delete the keys of connected writers.
+            co_await update_leases();
+            if (rules_.configured()->is_applied) co_await expire();
             failures_ = 0;
         } catch (const std::exception& error) {
             record_failure(error.what());
@@ -63,36 +68,34 @@ boost::asio::awaitable<void> expirer::run() {
     }
 }
 
-boost::asio::awaitable<void> expirer::run_round() {
-    // A release is not retried after a failure, because the lease then expires by itself.
-    auto released = leases_.take_released();
-    if (is_finishing_ && released.empty()) co_return;
-    co_await renew(std::move(released));
-
-    if (const auto start = clock::now(); start - renewed_at_ >= leases_.renewal_interval()) {
-        auto held = leases_.held();
-        const bool has_leases = !held.empty();
-        co_await renew(std::move(held));
-        if (has_leases && clock::now() - renewed_at_ >= leases_.key_ttl()) leases_.record_lapse();
-        renewed_at_ = start;
+boost::asio::awaitable<void> expirer::update_leases() {
+    co_await save_updates();
+    if (clock::now() - renewed_at_ >= leases_.renewal_interval()) {
+        updates_ = leases_.held();
+        if (!updates_.empty()) lapses_at_ = std::min(lapses_at_, renewed_at_ + leases_.key_ttl());
+        renewed_at_ = clock::now();
+        co_await save_updates();
     }
+    if (clock::now() >= std::exchange(lapses_at_, clock::time_point::max())) leases_.record_lapse();
+    updates_ = leases_.take_released();
+    co_await save_updates();
+}
 
-    if (!rules_.configured()->is_applied) co_return;
+boost::asio::awaitable<void> expirer::save_updates() {
+    while (!updates_.empty()) {
+        const auto count =
+            static_cast<std::ptrdiff_t>(std::min(updates_.size(), expiry_batch_size));
+        std::vector batch(updates_.end() - count, updates_.end());
+        co_await engine_.renew_leases(std::move(batch), call_deadline());
+        updates_.erase(updates_.end() - count, updates_.end());
+    }
+}
+
+boost::asio::awaitable<void> expirer::expire() {
     const auto outcome = co_await engine_.expire_due(expiry_batch_size, call_deadline());
     rules_.expired_keys += outcome.expired_keys;
     rules_.abandoned_streams += outcome.closed_streams;
     has_work_ |= outcome.processed == expiry_batch_size;
-}
-
-boost::asio::awaitable<void> expirer::renew(std::vector<store::lease_request> requests) {
-    while (!requests.empty()) {
-        const auto first =
-            requests.end() -
-            static_cast<std::ptrdiff_t>(std::min(requests.size(), expiry_batch_size));
-        std::vector batch(std::make_move_iterator(first), std::make_move_iterator(requests.end()));
-        requests.erase(first, requests.end());
-        co_await engine_.renew_leases(std::move(batch), call_deadline());
-    }
 }
 
 void expirer::record_failure(const char* reason) {

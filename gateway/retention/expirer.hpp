@@ -11,6 +11,7 @@
 #include <boost/asio/steady_timer.hpp>
 
 #include <chrono>
+#include <optional>
 #include <vector>
 
 namespace streamld::retention {
@@ -34,17 +35,20 @@ private:
 
     void wake();
     boost::asio::awaitable<void> run();
-    boost::asio::awaitable<void> run_round();
-    boost::asio::awaitable<void> renew(std::vector<store::lease_request> requests);
+    boost::asio::awaitable<void> update_leases();
+    boost::asio::awaitable<void> save_updates();
+    boost::asio::awaitable<void> expire();
     void record_failure(const char* reason);
 
     store::engine& engine_;
     lease_registry& leases_;
     rule_registry& rules_;
     clock::time_point renewed_at_ = clock::now();
-    int failures_ = 0; // In a row.
+    clock::time_point lapses_at_ = clock::time_point::max(); // The deadline of the current renewal.
+    std::vector<store::lease_request> updates_; // The next round continues after a failure.
+    int failures_ = 0;                          // In a row.
     bool has_work_ = false;
-    bool is_finishing_ = false;
+    std::optional<clock::time_point> finish_by_;
     log::frequent_warning warning_;
     boost::asio::steady_timer timer_;
     turn turn_;

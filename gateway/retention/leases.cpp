@@ -37,7 +37,15 @@ std::vector<store::lease_request> lease_registry::take_released() {
 lease::lease(lease_registry& registry)
     : registry_(registry), owner_(random_lease_owner()), lapses_(registry.lapses_) {}
 
-lease::~lease() {
+bool lease::has_lapsed() {
+    if (lapses_ == registry_.lapses_) return false;
+    const std::lock_guard lock(registry_.mutex_);
+    if (!registry_.held_[owner_].empty()) return true;
+    lapses_ = registry_.lapses_;
+    return false;
+}
+
+void lease::release() {
     const std::lock_guard lock(registry_.mutex_);
     const auto held = registry_.held_.extract(owner_);
     if (held.empty() || held.mapped().empty() || !registry_.on_release_) return;
@@ -50,16 +58,16 @@ lease::~lease() {
 
 boost::asio::awaitable<void>
 lease::hold_stream(store::engine& engine, std::string stream, store::deadline_t deadline) {
+    const store::lease_request request{stream, {}, owner_, registry_.stream_ttl()};
+    co_await engine.lease_stream(request, deadline);
     hold(stream, {});
-    return engine.lease_stream({std::move(stream), {}, owner_, registry_.stream_ttl()}, deadline);
 }
 
 bool lease::attach(store::append_request& request) {
     const std::lock_guard lock(registry_.mutex_);
-    auto& keys = registry_.held_[owner_];
-    std::pair key(request.stream, request.events.at(0).key.value());
+    const auto& keys = registry_.held_[owner_];
+    const std::pair key(request.stream, request.events.at(0).key.value());
     if (keys.size() >= keys_max && !keys.contains(key)) return false;
-    keys.insert(std::move(key));
     request.ttl = registry_.key_ttl();
     request.lease_owner = owner_;
     return true;

@@ -53,13 +53,15 @@ private:
     std::vector<store::lease_request> released_;
 };
 
-/// What one writer holds. The destructor expires its keys, and starts the timeout of its streams.
+/// The keys and streams that one writer holds.
 class lease {
 public:
     static constexpr std::size_t keys_max = 1000;
 
     explicit lease(lease_registry& registry);
-    ~lease();
+
+    ~lease() { release(); }
+
     lease(const lease&) = delete;
     lease& operator=(const lease&) = delete;
 
@@ -67,19 +69,23 @@ public:
     boost::asio::awaitable<void>
     hold_stream(store::engine& engine, std::string stream, store::deadline_t deadline);
 
-    /// Ties the key of the request's only event to this lease. Returns false at keys_max.
+    /// Makes this lease the owner of the key of the request's only event. Call hold() after the
+    /// commit. Returns false if keys_max other keys are held.
     [[nodiscard]] bool attach(store::append_request& request);
     /// These start and stop the renewal of a key, or of the stream if the key is empty.
     void hold(const std::string& stream, const std::string& key);
     void forget(const std::string& stream, const std::string& key);
 
+    /// Expires the keys, and starts the timeout of the streams.
+    void release();
+
     /// True if the store was unavailable for so long that the keys may have expired.
-    [[nodiscard]] bool has_lapsed() const noexcept { return lapses_ != registry_.lapses_; }
+    [[nodiscard]] bool has_lapsed();
 
 private:
     lease_registry& registry_;
     const std::int64_t owner_;
-    const std::uint64_t lapses_;
+    std::uint64_t lapses_;
 };
 
 } // namespace streamld::retention

@@ -50,6 +50,10 @@ void require_limits(const retention_rule& rule) {
           rule.close_after})
         if (limit && (*limit < 0 || *limit > offset_max))
             throw error(errc::invalid_payload, "a limit must be a number from 0 to 2^53-1");
+    if (rule.close_after == 0)
+        throw error(
+            errc::invalid_payload, "a stream cannot be closed after 0 seconds; use at least 1"
+        );
     if (rule.expire_at && *rule.expire_at < expire_at_min)
         throw error(
             errc::invalid_payload,

@@ -24,9 +24,10 @@ describe("a silent stream", () => {
   });
 
   test("appears in a dry run", async () => {
-    const preview = () => command(["retention", "job.*", "--close-after", "0s", "--dry-run", "--url", gateway.base]);
+    const preview = () => command(["retention", "job.*", "--close-after", "1s", "--dry-run", "--url", gateway.base]);
     await until(async () => /1 stream would be closed/.test(await preview()), "the preview");
     assert.equal((await streamInfo(gateway, "job.1")).closed, undefined);
+    assert.equal((await call(gateway, "PUT", at("job.1", "/retention"), { body: '{"closeAfter":0}' })).status, 400);
   });
 
   test("ends for waiting subscribers with the reason, and keeps its events", async () => {

@@ -57,10 +57,12 @@ describe("presence", { concurrency: true }, () => {
 
   test("a connection holds 1,000 keys, and a tombstone frees one", async (t) => {
     const client = await connect(t, gateway);
+    await publish(gateway, "closed", 1, { query: "?close=true" });
+    assert.equal((await join(client, "closed", "refused"))["@type"], "Error");
     for (let n = 0; n < 1000; n += 1) client.send({ "@type": "Publish", stream: "many", key: `k${n}`, payload: 1, untilDisconnect: true });
 
-    assert.match(JSON.stringify(await join(client, "many", "more")), /at most 1000 keys/);
     assert.equal((await join(client, "many", "k1")).sequence, 1001);
+    assert.match(JSON.stringify(await join(client, "many", "more")), /at most 1000 keys/);
     await client.ask({ "@type": "Publish", stream: "many", key: "k0", tombstone: true });
     assert.equal((await join(client, "many", "more")).sequence, 1003);
 
@@ -69,10 +71,10 @@ describe("presence", { concurrency: true }, () => {
   });
 
   test("invalid options are refused", async (t) => {
-    for (const query of ["ttl=5", "key=k&ttl=0", "key=k&ttl=1.5", "key=k&ttl=31536001"])
+    for (const query of ["ttl=5", "key=k&ttl=5&close=true", "key=k&ttl=0", "key=k&ttl=1.5", "key=k&ttl=31536001"])
       assertProblem(await call(gateway, "POST", at("bad", `/events?${query}`), { body: "1" }), 400, "invalid-parameter", query);
     const client = await connect(t, gateway);
-    for (const more of [{ key: undefined }, { ttl: 5 }, { tombstone: true, payload: null }, { untilDisconnect: "yes" }])
+    for (const more of [{ key: undefined }, { ttl: 5 }, { idempotencyKey: "t" }, { tombstone: true, payload: null }, { untilDisconnect: "yes" }])
       assert.match(JSON.stringify(await join(client, "bad", "k", more)), /"Error".*untilDisconnect/);
     assert.equal((await call(gateway, "GET", at("bad"))).status, 404);
   });

@@ -281,6 +281,8 @@ void check_ttl(const store::append_request& request) {
     if (request.ttl.count() == 0) return;
     if (request.content_type == store::tombstone_content_type)
         throw problem(kind::invalid_parameter, "a tombstone cannot expire; omit `ttl`");
+    if (request.closes)
+        throw problem(kind::invalid_parameter, "a key cannot expire in a closed stream");
     const auto lacks_key = [](const store::new_event& event) { return !event.key; };
     if (request.events.empty() ||
         std::any_of(request.events.begin(), request.events.end(), lacks_key))

@@ -326,7 +326,13 @@ websocket_message::to_append_request(const own_names& names, std::size_t payload
 bool websocket_message::is_until_disconnect() const {
     constexpr std::string_view name = "untilDisconnect";
     if (!read_flag(name, find(name).value_or("false"))) return false;
-    if (find("ttl")) refuse(kind::invalid_parameter, name, "cannot be combined with `ttl`");
+    // A retry on another connection would be confirmed without tying the key to that connection.
+    if (find("ttl") || find("idempotencyKey") || find("close") == "true")
+        refuse(
+            kind::invalid_parameter,
+            name,
+            "cannot be combined with `ttl`, `idempotencyKey` or `close`"
+        );
     if (!optional_text("key") || find("tombstone") == "true")
         refuse(kind::invalid_parameter, name, "requires an event that sets a key");
     return true;

@@ -117,6 +117,7 @@ boost::asio::awaitable<void> websocket_session::end(std::exception_ptr fault) {
         last_positions_.push_back(entry->read.source().place());
     shard_.client_log.ended(who_, is_cancelled_ ? ending::shutdown : why, last_positions_);
     subscriptions_.stop_all(why);
+    if (lease_) lease_->release(); // A blocked publish must not delay the other keys.
     co_await boost::asio::this_coro::throw_if_cancelled(false);
     const bool was_cancelled = co_await jobs_.join_though_cancelled();
     lease_.reset();
@@ -362,7 +363,6 @@ websocket_session::publish(store::append_request request, std::string ref_json) 
     std::optional<problem> fault;
     try {
         const auto stored = co_await validate_and_publish(shard_, std::move(request));
-        // Several publishes of a key can be in progress, and the last one to commit decides.
         if (key && is_leased) lease_->hold(stream, *key);
         if (key && !is_leased && !stored.replayed) lease_->forget(stream, *key);
         if (!ref_json.empty()) send(published_answer(stream, stored, closes, ref_json));

@@ -81,6 +81,8 @@ std::vector<std::string> preview_row(const boost::json::object& stream) {
         row.push_back(std::to_string(stream.at(field).as_int64()));
     if (stream.contains("expiryHeld"))
         row.emplace_back("held back");
+    else if (stream.contains("closes"))
+        row.emplace_back("no, closes");
     else
         row.emplace_back(stream.contains("expires") ? "yes" : "no");
     std::string consumers;

@@ -1161,6 +1161,9 @@ BEGIN
     THEN
         RAISE EXCEPTION 'streamld: a limit must be a number from 0 to 2^53-1'
             USING ERRCODE = 'invalid_parameter_value';
+    ELSIF close_after = 0 THEN
+        RAISE EXCEPTION 'streamld: close_after must be at least 1'
+            USING ERRCODE = 'invalid_parameter_value';
     ELSIF expire_at < 100000000000 THEN
         RAISE EXCEPTION 'streamld: expire_at is in milliseconds since 1970, not in seconds'
             USING ERRCODE = 'invalid_parameter_value';

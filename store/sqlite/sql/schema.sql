@@ -647,6 +647,8 @@ BEGIN
         UNION ALL SELECT NEW.tombstone_age
         UNION ALL SELECT NEW.close_after)
     WHERE typeof(given) IN ('text', 'blob') OR given <> CAST(given AS INTEGER) OR given NOT BETWEEN 0 AND 9007199254740991;
+    SELECT RAISE(ABORT, 'streamld: close_after must be at least 1')
+    WHERE NEW.close_after = 0;
     SELECT RAISE(ABORT, 'streamld: expire_at is in milliseconds since 1970, not in seconds')
     WHERE NEW.expire_at < 100000000000;
     SELECT RAISE(ABORT, 'streamld: keep_latest, keep_from_snapshot and guard_consumers must be 0, 1 or NULL')
