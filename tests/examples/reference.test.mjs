@@ -77,3 +77,9 @@ test("json-schema.md: the examples, and the schema `true` exempts a stream", asy
   assert.equal(await statusOf(page, "-X PUT --json true", "/streams/orders.eu/schema"), 200);
   assert.equal(await publishText(), 201);
 });
+
+test("presence.md: the examples", async (t) => {
+  const page = await runPage(t, "../guides/presence.md");
+
+  assert.equal(await statusOf(page, "", "/streams/workers/events/2"), 200);
+});
