@@ -183,6 +183,7 @@ describe("a streaming publish", { concurrency: true }, () => {
       await until(async () => (await streamInfo(gateway, stream)).reason === "abandoned", `${stream} is abandoned`);
       assert.deepEqual(await payloads(stream), ["a"]);
     }
+    assert.equal((await send("broken", "a\n", options)).json.reason, "abandoned");
 
     // These writers have now been silent for longer than --body-timeout.
     silent.stdin.end("\nc");

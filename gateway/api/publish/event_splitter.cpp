@@ -3,6 +3,7 @@
 #include "api/http/problem.hpp"
 #include "base/ascii.hpp"
 #include "base/json_string.hpp"
+#include "base/printable.hpp"
 #include "base/text_file.hpp"
 #include "store/common/json_text.hpp"
 #include "store/event.hpp"
@@ -16,6 +17,7 @@ namespace {
 
 // This is enough for an envelope whose key and stream name consist of escape sequences.
 constexpr std::size_t line_overhead_bytes_max = 8192;
+constexpr std::size_t quoted_line_bytes_max = 200;
 
 /// A piece of text such as " 42" does not count, because readers would lose its white space.
 bool is_json_data(std::string_view text) {
@@ -25,6 +27,12 @@ bool is_json_data(std::string_view text) {
 }
 
 std::string to_json_payload(std::string_view text, split_format format, std::size_t line) {
+    if (line == 1 && text.substr(0, 2).find('\0') != std::string_view::npos)
+        throw line_problem(
+            kind::invalid_payload,
+            line,
+            "the text is UTF-16 or binary; convert it to UTF-8 with iconv"
+        );
     std::string payload;
     if (format != split_format::text && is_json_data(text))
         append_on_one_line(payload, text);
@@ -46,6 +54,7 @@ void event_splitter::add(std::string_view piece) {
 
 std::optional<split_event> event_splitter::next() {
     while (const auto line = next_line()) {
+        if (first_line_.empty()) first_line_ = line->substr(0, quoted_line_bytes_max);
         if (format_ == split_format::sse) {
             if (auto message = read_field(*line)) return message;
         } else if (format_ != split_format::json) {
@@ -132,7 +141,8 @@ void event_splitter::check_last_message() const {
     if (!has_messages_)
         throw problem(
             kind::invalid_payload,
-            "the input has no server-sent events; they are UTF-8 lines that start with `data:`"
+            "the input has no server-sent events; they are UTF-8 lines that start with `data:`" +
+                (first_line_.empty() ? "" : ", but it starts with: " + printable(first_line_))
         );
 }
 

@@ -47,6 +47,7 @@ private:
     split_format format_;
     std::size_t payload_bytes_max_;
     std::string buffer_;
+    std::string first_line_;  // Its beginning, which can be an error message of the source.
     std::size_t start_ = 0;   // The position of the next line in buffer_.
     std::size_t scanned_ = 0; // This many bytes of that line contain no line break.
     std::size_t lines_ = 0;

@@ -77,6 +77,11 @@ public:
                 throw problem(kind::invalid_request, "the body is incomplete or malformed");
         }
         co_await writer_.finish();
+        // A retry that has no new events succeeds even if it comes too late.
+        if (!wanted_.request.closes || writer_.stored().skipped < writer_.stored().count) co_return;
+        const auto info =
+            co_await request_.shared.engine.info(wanted_.request.stream, request_.deadline());
+        is_abandoned_ = info && info->bounds.is_abandoned;
     }
 
     [[nodiscard]] net::response success() const {
@@ -85,6 +90,7 @@ public:
         json_object body(answer.body);
         add_stored_members(body.text("stream", wanted_.request.stream), stored);
         if (wanted_.request.closes) body.boolean("closed", true);
+        if (is_abandoned_) body.text("reason", "abandoned");
         body.close();
         if (stored.count > 0 && stored.skipped == stored.count)
             answer.set("Idempotency-Replayed", "true");
@@ -150,6 +156,7 @@ private:
     const publication& wanted_;
     event_splitter splitter_;
     streaming_writer writer_;
+    bool is_abandoned_ = false;
 };
 
 } // namespace

@@ -137,6 +137,7 @@ private:
             numbers_.add(send(count));
         } catch (const refusal& fault) {
             if (fault.slug() == "idempotency-conflict") return false;
+            is_stream_closed_ = fault.slug() == "stream-closed";
             throw std::runtime_error(describe_refusal(fault, count));
         } catch (const http_client::no_answer& fault) {
             throw std::runtime_error(line_range(count) + fault.what());
@@ -191,7 +192,7 @@ private:
         std::string stored = "\nstreamld: the input is stored through line " +
                              std::to_string(stored_through_line_) + " (" +
                              counted(stored_events_, "event") + ")";
-        if (rules_.is_repeatable)
+        if (rules_.is_repeatable && !is_stream_closed_)
             stored +=
                 "; to resume without duplicates, run the command again with --idempotency-key " +
                 to_.idempotency_key();
@@ -209,6 +210,7 @@ private:
     std::optional<writer_signal> signal_;
     std::uint64_t stored_events_ = 0;
     std::size_t stored_through_line_ = 0;
+    bool is_stream_closed_ = false;
 };
 
 } // namespace

@@ -55,7 +55,8 @@ BOOST_AUTO_TEST_CASE(invalid_input_is_reported_after_the_events_before_it) {
         split(split_format::sse, "data:1\n\ndata:2\n").starts_with("1::1;line 3: the input ends")
     );
     BOOST_TEST(split(split_format::sse, "event:\t\n").starts_with("line 1: an event name"));
-    BOOST_TEST(split(split_format::sse, "{\"error\":1}").starts_with("the input has no"));
+    BOOST_TEST(split(split_format::sse, "{\"error\":1}").ends_with("with: {\"error\":1}"));
+    BOOST_TEST(split(split_format::text, {"a\0\n\0", 4}).starts_with("line 1: the text is UTF-16"));
 }
 
 BOOST_AUTO_TEST_CASE(a_message_of_many_short_lines_is_bounded) {
