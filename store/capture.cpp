@@ -40,9 +40,33 @@ std::string capture_name(const std::string& stream) {
     return name.str();
 }
 
+/// Quotes a table's name for a command that the user may paste into a shell.
+std::string table_argument(const std::string& name) {
+    const auto is_plain = [](unsigned char c) {
+        return std::isalnum(c) != 0 || c == '_' || c == '.';
+    };
+    if (std::ranges::all_of(name, is_plain)) return name;
+    std::string quoted = "'";
+    for (const char c : name)
+        quoted += c == '\'' ? R"('\'')" : std::string(1, c);
+    return quoted + "'";
+}
+
+/// Postgres converts the unquoted parts of SCHEMA.TABLE to lowercase.
+std::string table_quoting_hint(capture_database& db, const std::string& name) {
+    const auto dot = name.find('.');
+    if (std::ranges::count(name, '.') != 1 || name.find('"') != std::string::npos) return "";
+    const auto table =
+        db.find_table('"' + name.substr(0, dot) + R"(".")" + name.substr(dot + 1) + '"');
+    return table ? "; quote a name that has capital letters: " + table_argument(table->name) : "";
+}
+
 source_table require_source_table(capture_database& db, const std::string& name) {
     const auto table = db.find_table(name);
-    if (!table) refuse_capture("the store's database has no table named '" + name + "'");
+    if (!table)
+        refuse_capture(
+            "the store's database has no table named '" + name + "'" + table_quoting_hint(db, name)
+        );
     if (!table->is_ordinary)
         refuse_capture(
             table->name + " cannot be captured, because it is not an ordinary application table"
@@ -66,7 +90,8 @@ find_capture(capture_database& db, const std::string& table, const std::string& 
             if (stream.empty()) continue;
             refuse_capture(
                 "the stream '" + stream + "' already captures the table " + each.table +
-                "; choose another one with --stream"
+                "; choose another stream with --stream, or first run `streamld capture STORE " +
+                table_argument(each.table) + " --remove`"
             );
         }
         if (found)

@@ -14,6 +14,7 @@ std::string capture_problem_cause(const std::string& code) {
     if (code == "stream-closed") return "the stream is closed";
     if (code == "stream-deleted") return "the stream was deleted after the table was loaded";
     if (code == "triggers-missing") return "the table's triggers were dropped or disabled";
+    if (code == "queue-inaccessible") return "the table's triggers lost access to the queue";
     if (code == "table-altered") return "the table's definition has changed";
     return code;
 }

@@ -127,7 +127,7 @@ describe("capture", () => {
     assert.deepEqual(await liveTable("altered"), { 1: { ...first, a: "x" } });
     await logged(/'altered'.*definition has changed/);
 
-    await capture("renamed", "--columns", "a,c");
+    assert.match((await capture("renamed", "--columns", "a,c")).stdout, /Subscribers see: a, c, id \(in the event's key\)\n/);
     await sql("ALTER TABLE renamed DROP b; ALTER TABLE renamed RENAME id TO n; UPDATE renamed SET n = 2");
     assert.deepEqual(await liveTable("altered"), { 2: { a: "x", c: "c" } });
 
@@ -135,6 +135,17 @@ describe("capture", () => {
     await logged(/'altered'.*triggers were dropped/);
     await capture("renamed", "--remove");
     assert.equal(await sql(`SELECT count(*) FROM ${prefix}capture_problems WHERE stream = 'altered'`), "0");
+  });
+
+  test("a table that was renamed and replaced is reported, and the refusal names the remedy", async () => {
+    await create("swapped");
+    await capture("swapped");
+    await sql("ALTER TABLE swapped RENAME TO former; CREATE TABLE swapped (id integer PRIMARY KEY); INSERT INTO swapped VALUES (2)");
+    assert.equal(await sql(`SELECT problem FROM ${prefix}capture_problems WHERE stream = 'swapped'`), "table-altered");
+    const [, former] = (await attempt("swapped")).stderr.match(/`streamld capture STORE (\S*former) --remove`/);
+    await capture(former, "--remove");
+    await capture("swapped");
+    await assertEqualTables("swapped");
   });
 
   test("the stream has the final row if an earlier trigger changes it again", async () => {

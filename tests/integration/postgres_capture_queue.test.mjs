@@ -103,6 +103,73 @@ describe("capture on Postgres", () => {
     await logged(/'parts'.*definition has changed/);
   });
 
+  test("the trigger does not change lastval()", async () => {
+    await sql("CREATE TABLE numbered (id int GENERATED ALWAYS AS IDENTITY (START 70000) PRIMARY KEY)");
+    await capture("numbered");
+    assert.equal(await sql("INSERT INTO numbered DEFAULT VALUES; SELECT lastval()"), "70000");
+  });
+
+  test("SERIALIZABLE writers do not conflict, even with a snapshot from before the first capture", async (t) => {
+    const database = await freshDatabase();
+    t.after(() => database.drop());
+    const tools = captureTools({ engine: "postgres", store: database.url });
+    await tools.sql("CREATE TABLE t (id int PRIMARY KEY)");
+    await withSql(database.url, async (early) => {
+      await early.run("BEGIN ISOLATION LEVEL SERIALIZABLE; SELECT 1");
+      await tools.capture("t");
+      await early.run("INSERT INTO t VALUES (1)");
+      await tools.sql("BEGIN ISOLATION LEVEL SERIALIZABLE; INSERT INTO t VALUES (2); COMMIT");
+      await early.run("INSERT INTO t VALUES (3); COMMIT");
+    });
+    assert.equal(await tools.sql("SELECT key FROM streamld.capture_queue ORDER BY serial"), "1\n2\n3");
+  });
+
+  test("new changes follow those restored from a cluster with a higher WAL position", async (t) => {
+    const database = await freshDatabase();
+    t.after(() => database.drop());
+    const tools = captureTools({ engine: "postgres", store: database.url });
+    await tools.sql("CREATE TABLE t (id int PRIMARY KEY)");
+    await tools.capture("t");
+    await tools.sql("INSERT INTO t VALUES (1); TRUNCATE t; INSERT INTO t VALUES (2); UPDATE streamld.capture_queue SET serial = serial + 1e15");
+    await tools.sql((await run("pg_dump", ["--clean", database.url])).stdout);
+    await tools.sql("UPDATE t SET id = 1");
+    await tools.capture("t", "--remove");
+    assert.equal(await tools.sql("SELECT key FROM streamld.latest('t') WHERE NOT deleted"), "1");
+  });
+
+  test("writes succeed without access to the queue, and each capture is reported until it is repaired", async (t) => {
+    const database = await freshDatabase();
+    const [owner, heir] = [`${database.name}_owner`, `${database.name}_heir`];
+    t.after(async () => {
+      await database.drop();
+      await psqlOk(sharedServer(), `DROP ROLE ${owner}, ${heir}`);
+    });
+    const tools = captureTools({ engine: "postgres", store: database.url });
+    await tools.sql(`CREATE ROLE ${owner}; CREATE ROLE ${heir}; CREATE TABLE t (id int PRIMARY KEY); ALTER TABLE t OWNER TO ${owner}`);
+    for (const stream of ["a", "b"]) await tools.capture("t", "--stream", stream);
+    const causes = [
+      (await run("pg_dump", ["--clean", "--no-privileges", database.url])).stdout,
+      `REVOKE ALL ON SCHEMA streamld FROM ${owner}`,
+      `REASSIGN OWNED BY ${owner} TO ${heir}; DROP OWNED BY ${owner}`,
+      "REFRESH MATERIALIZED VIEW streamld.capture_origin WITH NO DATA",
+    ];
+    for (const [id, cause] of causes.entries()) {
+      const { code, stderr } = await psql(database.url, `DELETE FROM t; ${cause};\nTRUNCATE public.t; INSERT INTO public.t VALUES (${id})`);
+      assert.equal(code, 0, stderr);
+      assert.match(stderr, /WARNING: .*changes are not published/);
+      for (const stream of ["a", "b"]) {
+        assert.match((await tools.capture("t", "--stream", stream)).stdout, /\(1 row\).*Resolved: .*lost access to the queue/s);
+      }
+    }
+    assert.equal(await tools.sql("TABLE streamld.capture_problems"), "");
+  });
+
+  test("a qualified name with capital letters gets a hint about quotes", async () => {
+    await sql('CREATE SCHEMA s; CREATE TABLE s."User" (id int PRIMARY KEY)');
+    const [, name] = (await attempt("s.User")).stderr.match(/capital letters: '(.*)'/);
+    await capture(name);
+  });
+
   test("a deferrable primary key is refused", async () => {
     await sql("CREATE TABLE deferred (id int PRIMARY KEY DEFERRABLE)");
     assert.match((await attempt("deferred")).stderr, /deferrable primary key/);
@@ -129,6 +196,9 @@ describe("capture on Postgres", () => {
       CREATE POLICY anyone ON app.notes USING (true); GRANT USAGE ON SCHEMA app TO ${writer}; GRANT INSERT ON app.notes TO ${writer}`,
     );
 
+    await psqlOk(database.url, `GRANT USAGE ON SCHEMA app TO ${store}`);
+    assert.match((await runToEnd(["capture", as(owner), "app.notes"])).stderr, /must own both.*role \w+_store/);
+    assert.match((await runToEnd(["capture", as(store), "app.notes"])).stderr, /must own both.*role \w+_owner/);
     const installed = await runToEnd(["capture", as(admin), "app.notes"]);
     assert.match(installed.stderr, /^streamld: warning: row-level security/);
     await psqlOk(as(writer), "INSERT INTO app.notes VALUES (1), (2)");

@@ -59,6 +59,27 @@ describe("capture on SQLite", () => {
     await assertEqualTables("rebuilt");
   });
 
+  test("another run, or the removal of the capture, repairs writes after a legacy rename", async () => {
+    await sql("CREATE TABLE legacy0 (id INTEGER PRIMARY KEY, a UNIQUE)");
+    await capture("legacy0");
+    for (const [n, options] of [[], ["--remove"]].entries()) {
+      const insert = `INSERT INTO legacy${n + 1} VALUES (${n}, ${n})`;
+      await assert.rejects(sql(`PRAGMA legacy_alter_table = ON; ALTER TABLE legacy${n} RENAME TO legacy${n + 1}; ${insert}`), /no such table/);
+      await capture(`legacy${n + 1}`, ...options);
+      await sql(insert);
+    }
+    assert.deepEqual(await liveTable("legacy0"), { 0: { id: 0, a: 0 } });
+  });
+
+  test("an unpublished unique column can be dropped after DROP INDEX and another run", async () => {
+    await sql("CREATE TABLE narrowed (id INTEGER PRIMARY KEY, a); CREATE UNIQUE INDEX narrowed_a ON narrowed (a)");
+    await capture("narrowed", "--columns", "id");
+    await assert.rejects(sql("DROP INDEX narrowed_a; ALTER TABLE narrowed DROP a"), /no such column/);
+    await capture("narrowed");
+    await sql("ALTER TABLE narrowed DROP a; INSERT INTO narrowed VALUES (1)");
+    await assertEqualTables("narrowed");
+  });
+
   test("a capture survives kill -9, and the restore of a backup", async () => {
     await sql("CREATE TABLE kept (id INTEGER PRIMARY KEY)");
     await capture("kept");

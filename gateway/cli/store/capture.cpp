@@ -3,6 +3,7 @@
 #include "base/printable.hpp"
 #include "cli/store/command.hpp"
 
+#include <algorithm>
 #include <iostream>
 
 namespace streamld::app {
@@ -47,7 +48,11 @@ void print_column_names(
 
 void print_captured_columns(std::ostream& out, const store::capture_report& report) {
     print_column_names(out, "Key:             ", report.key);
-    print_column_names(out, "Subscribers see: ", report.columns);
+    auto visible = report.columns;
+    for (const std::string& column : report.key)
+        if (std::ranges::count(report.columns, column) == 0)
+            visible.push_back(column + " (in the event's key)");
+    print_column_names(out, "Subscribers see: ", visible);
     print_column_names(out, "Not published:   ", report.hidden_columns);
 }
 

@@ -37,6 +37,13 @@ FROM (SELECT) AS always
 LEFT JOIN streamld.stream_head AS h ON h.stream_id = (SELECT id FROM streamld.stream_identity WHERE name = $1)
 LEFT JOIN streamld.retention_rule AS r ON NOT r.is_prefix AND r.name = $1)";
 
+// This query needs no privileges on the table's schema.
+constexpr const char* find_other_owner = R"(
+SELECT c.relowner::regrole, current_user
+FROM pg_class AS c
+JOIN pg_namespace AS n ON n.oid = c.relnamespace
+WHERE format('%I.%I', n.nspname, c.relname) = $1 AND NOT pg_has_role(c.relowner, 'USAGE'))";
+
 /// The result does not depend on standard_conforming_strings.
 std::string text_literal(const std::string& text) {
     std::string literal = text.find('\\') == std::string::npos ? "'" : "E'";
@@ -50,6 +57,7 @@ public:
     explicit postgres_capture_database(const std::string& url)
         : where_(dsn::parse(url)),
           db_(open_setup_session(where_, postgres_options().start_patience, nobody_)) {
+        require_ownership("streamld.stream_head");
         if (read_format(db_) == 1)
             throw db_.refusal(errc::foreign, "the store has an older format; run streamld migrate");
     }
@@ -111,6 +119,7 @@ public:
     }
 
     std::int64_t install(const capture_plan& plan) override {
+        require_ownership(plan.table.name);
         if (read_format(db_) == 0) prepare_database(where_, {}, nobody_);
         run_transaction(install_sql(plan));
         drain(plan.stream);
@@ -125,6 +134,18 @@ public:
     }
 
 private:
+    void require_ownership(const std::string& table) const {
+        const auto found = db_.rows(find_other_owner, {table});
+        if (found.empty()) return;
+        throw db_.refusal(
+            errc::foreign,
+            "the role " + found[0][1] +
+                " must own both the table and the schema streamld, or be a member of the roles "
+                "that do; it lacks the privileges of the role " +
+                found[0][0]
+        );
+    }
+
     /// The views do not exist before the first capture.
     std::vector<std::vector<std::string>>
     read_view(const std::string& columns, const std::string& view) const {

@@ -1,12 +1,13 @@
 -- Installing, inspecting and removing a capture.
 
--- Describes the parts of a table that a capture depends on: its owner, columns, primary key and partitions.
+-- Describes the parts of a table that a capture depends on: its name, owner, columns, primary key and partitions.
 CREATE OR REPLACE FUNCTION streamld.capture_definition(p_table regclass)
 RETURNS text
 LANGUAGE plpgsql STABLE SET search_path = pg_catalog, pg_temp SET jit = off
 AS $$
 BEGIN
     RETURN concat_ws('; ',
+        p_table,
         (SELECT relowner::regrole FROM pg_class WHERE oid = p_table),
         (SELECT string_agg(attname || ' ' || format_type(atttypid, atttypmod), ', ' ORDER BY attnum)
          FROM pg_attribute
@@ -26,23 +27,31 @@ BEGIN
     END IF;
 
     -- The table is found through the trigger, because it may have been renamed.
-    CREATE VIEW streamld.capture_state (stream, selection, table_id, table_name, has_triggers) AS
+    CREATE VIEW streamld.capture_state (stream, selection, table_id, table_name, has_triggers, can_queue) AS
     SELECT c.stream, c.selection, t.tgrelid,
         coalesce((pg_identify_object('pg_class'::regclass, t.tgrelid, 0)).identity, c.table_name),
         (SELECT count(*) = 2
          FROM pg_trigger
-         WHERE tgrelid = t.tgrelid AND tgfoid = t.tgfoid AND tgenabled IN ('O', 'A'))
+         WHERE tgrelid = t.tgrelid AND tgfoid = t.tgfoid AND tgenabled IN ('O', 'A')),
+        (SELECT o.relispopulated
+            AND has_schema_privilege(f.proowner, o.relnamespace, 'USAGE')
+            AND has_table_privilege(f.proowner, o.oid, 'SELECT')
+            AND has_table_privilege(f.proowner, 'streamld.capture_queue'::regclass, 'INSERT')
+            AND has_function_privilege(f.proowner, 'streamld.capture_serial()', 'EXECUTE')
+         FROM pg_proc AS f, pg_class AS o
+         WHERE f.oid = t.tgfoid AND o.oid = to_regclass('streamld.capture_origin'))
     FROM streamld.capture AS c
     LEFT JOIN pg_trigger AS t ON t.tgname = c.name AND t.tgparentid = 0;
 
     CREATE VIEW streamld.capture_problems (stream, problem, changes, last_key) AS
     SELECT stream, problem, changes, last_key
     FROM streamld.capture_failure
-    UNION ALL
+    UNION
     SELECT stream, problem, 0, NULL
     FROM (
         SELECT stream, CASE
             WHEN NOT s.has_triggers THEN 'triggers-missing'
+            WHEN NOT s.can_queue THEN 'queue-inaccessible'
             WHEN (SELECT id FROM streamld.stream_identity WHERE id = c.stream_id) IS NULL THEN 'stream-deleted'
             WHEN streamld.capture_definition(s.table_id) <> c.definition THEN 'table-altered'
         END AS problem
@@ -70,6 +79,7 @@ BEGIN
         AS %2$L;
         REVOKE ALL ON FUNCTION streamld.%1$I FROM PUBLIC;
         GRANT USAGE ON SCHEMA streamld TO %3$s;
+        GRANT SELECT ON streamld.capture_origin TO %3$s;
         GRANT INSERT ON streamld.capture_queue TO %3$s', p_name, p_body, table_owner);
     -- A role can become the owner of a function only while it may create objects in the function's schema.
     IF NOT may_create THEN
@@ -130,6 +140,9 @@ BEGIN
         RAISE EXCEPTION 'streamld: the stream already captures another table';
     END IF;
     EXECUTE format('LOCK TABLE %s IN SHARE ROW EXCLUSIVE MODE', p_table);
+    IF NOT (SELECT relispopulated FROM pg_class WHERE oid = 'streamld.capture_origin'::regclass) THEN
+        REFRESH MATERIALIZED VIEW streamld.capture_origin;
+    END IF;
     PERFORM streamld.capture_create_function(p_table, p_name, streamld.capture_trigger_sql(p_table, p_stream, p_name, p_columns));
     PERFORM streamld.capture_create_triggers(p_table, p_name);
 
@@ -179,6 +192,11 @@ BEGIN
 END
 $$;
 
+-- The repair of one capture can restore the access of others, whose streams still lack the skipped changes.
+INSERT INTO streamld.capture_failure (stream, problem, changes)
+SELECT stream, 'queue-inaccessible', 0 FROM streamld.capture_state WHERE NOT can_queue
+ON CONFLICT DO NOTHING;
+
 -- The shared objects belong to the owner of the store, and the roles that can run a gateway can drain the queue. All
 -- other functions have only their caller's privileges, so any role may call them.
 DO $$
@@ -189,7 +207,7 @@ BEGIN
     FOR command IN
         SELECT format('ALTER TABLE %s OWNER TO %s', oid::regclass, store_owner)
         FROM pg_class
-        WHERE relnamespace = 'streamld'::regnamespace AND relname LIKE 'capture%' AND relkind IN ('r', 'v')
+        WHERE relnamespace = 'streamld'::regnamespace AND relname LIKE 'capture%' AND relkind IN ('r', 'v', 'm')
             AND relowner <> store_owner
         UNION ALL
         SELECT format(

@@ -1,10 +1,31 @@
 -- The queue of captured changes, and the functions that publish them. These objects are not part of the storage
 -- format: `streamld capture` creates them.
 
+SELECT pg_advisory_xact_lock(1400130628, -1);
+
+-- Returns the position of a new entry in the queue. A sequence would change the application's lastval(), and reading
+-- the queue would make SERIALIZABLE writers conflict. The integer part follows the WAL position, which each insert
+-- advances, and the fraction distinguishes concurrent writers. With wal_level = minimal, the transaction that created
+-- the queue does not log its inserts, so an empty message advances the position.
+CREATE OR REPLACE FUNCTION streamld.capture_serial()
+RETURNS numeric
+LANGUAGE plpgsql
+AS $$
+DECLARE
+    wal_position pg_lsn := pg_current_wal_insert_lsn();
+    shift numeric;
+BEGIN
+    IF current_setting('wal_level') = 'minimal' THEN
+        wal_position := pg_logical_emit_message(true, 'streamld', '');
+    END IF;
+    SELECT o.shift INTO shift FROM streamld.capture_origin AS o;
+    RETURN (wal_position - '0/0'::pg_lsn) + shift + pg_backend_pid() * 1e-10;
+END
+$$;
+
 -- CREATE INDEX IF NOT EXISTS would block the writers of all captured tables, even if the index exists.
 DO $$
 BEGIN
-    PERFORM pg_advisory_xact_lock(1400130628, -1);
     IF EXISTS (SELECT 1 FROM pg_class WHERE relnamespace = 'streamld'::regnamespace AND relname = 'capture') THEN
         RETURN;
     END IF;
@@ -21,7 +42,7 @@ BEGIN
     -- A writer draws `serial` while it holds the row's lock, so the changes of one key are in commit order. Vacuum must
     -- not truncate the table, because that would block the writers.
     CREATE TABLE streamld.capture_queue (
-        serial bigint GENERATED ALWAYS AS IDENTITY,
+        serial numeric DEFAULT streamld.capture_serial(),
         is_truncate boolean NOT NULL DEFAULT false, -- Deletes all keys that are greater than `key`.
         stream text COLLATE "C" NOT NULL,
         key text COLLATE "C",
@@ -30,6 +51,14 @@ BEGIN
         PRIMARY KEY (stream, serial)
     )
     WITH (autovacuum_vacuum_threshold = 1000, autovacuum_vacuum_cost_delay = 0, vacuum_truncate = false);
+
+    -- Restoring a dump refreshes this view after it loads the queue, so new entries follow the restored ones whatever
+    -- the new cluster's WAL position is. capture_install() populates it with REFRESH, whose result, unlike that of
+    -- CREATE, is visible to writers that have an older snapshot.
+    CREATE MATERIALIZED VIEW streamld.capture_origin (shift) AS
+    SELECT coalesce(floor(max(serial)), 0) + 1 - (pg_current_wal_insert_lsn() - '0/0'::pg_lsn)
+    FROM streamld.capture_queue
+    WITH NO DATA;
 
     CREATE TABLE streamld.capture_failure (
         stream text COLLATE "C" NOT NULL,
@@ -149,7 +178,7 @@ DECLARE
     locked_id bigint := (SELECT id FROM streamld.stream_identity WHERE name = p_stream);
     locked streamld.stream_head;
     entry streamld.capture_queue;
-    serials bigint[] := '{}';
+    serials numeric[] := '{}';
     keys text[] := '{}';
     payloads bytea[] := '{}';
     bytes bigint := 0;

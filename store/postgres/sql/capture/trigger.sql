@@ -122,6 +122,7 @@ AS $$
 SELECT format($body$
 DECLARE
     target constant text := %1$L;
+    next_serial numeric;
     old_key text;
     new_key text;
     new_row json;
@@ -132,6 +133,21 @@ DECLARE
     has_added boolean := current_setting('streamld.capture_added', true) = this_statement;
     has_removed boolean := current_setting('streamld.capture_removed', true) = this_statement;
 BEGIN
+    -- The application's write must succeed even if a restore or REVOKE has made the queue inaccessible.
+    BEGIN
+        IF NOT has_table_privilege('streamld.capture_queue'::regclass, 'INSERT') THEN
+            RAISE insufficient_privilege USING MESSAGE = 'permission denied for table capture_queue';
+        END IF;
+        next_serial := streamld.capture_serial();
+    EXCEPTION WHEN insufficient_privilege OR object_not_in_prerequisite_state THEN
+        IF current_setting('streamld.capture_warned', true) IS DISTINCT FROM this_statement THEN
+            PERFORM set_config('streamld.capture_warned', this_statement, true);
+            RAISE WARNING 'streamld: changes are not published to the stream "%%": %%', target, SQLERRM
+            USING HINT = 'Run "streamld capture" again.';
+        END IF;
+        RETURN NULL;
+    END;
+
     IF TG_OP = 'TRUNCATE' THEN
         IF TG_NARGS = 0 THEN
             INSERT INTO streamld.capture_queue (stream, key, is_truncate) VALUES (target, '', true);
@@ -186,10 +202,12 @@ BEGIN
     END IF;
 
     IF has_old THEN
-        INSERT INTO streamld.capture_queue (stream, key) VALUES (target, old_key);
+        INSERT INTO streamld.capture_queue (serial, stream, key) VALUES (next_serial, target, old_key);
+        next_serial := CASE WHEN has_new THEN streamld.capture_serial() END;
     END IF;
     IF has_new THEN
-        INSERT INTO streamld.capture_queue (stream, key, payload, problem) VALUES (target, new_key, new_row, failure);
+        INSERT INTO streamld.capture_queue (serial, stream, key, payload, problem)
+        VALUES (next_serial, target, new_key, new_row, failure);
     END IF;
     RETURN NULL;
 END
