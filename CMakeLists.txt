@@ -118,6 +118,7 @@ if(STREAMLD_PROGRAM)
   find_package(ZLIB REQUIRED)
   find_package(OpenSSL REQUIRED COMPONENTS SSL)
   pkg_check_modules(libcurl REQUIRED IMPORTED_TARGET libcurl)
+  pkg_check_modules(libnghttp2 REQUIRED IMPORTED_TARGET libnghttp2>=1.52)
   streamld_find_unstable_module(liburing REQUIRED IMPORTED_TARGET liburing)
   pkg_check_modules(libidn2 REQUIRED IMPORTED_TARGET libidn2)
   streamld_find_unstable_module(re2 REQUIRED re2)
@@ -244,7 +245,7 @@ endif()
 # ---------------------------------------------------------------- gateway
 
 add_library(streamld_gateway STATIC)
-streamld_sources(streamld_gateway -O2 gateway base metrics net encoding hub hub/pattern delivery)
+streamld_sources(streamld_gateway -O2 gateway base metrics net net/http2 encoding hub hub/pattern delivery)
 streamld_sources(streamld_gateway -O2 gateway/api . http services exchange publish read live websocket)
 streamld_sources(streamld_gateway -O1 gateway api/streams api/durable auth mirror schemas schemas/checker)
 streamld_sources(streamld_gateway -Og gateway config server retention http_client api/site)
@@ -261,7 +262,8 @@ target_compile_definitions(streamld_gateway PRIVATE STREAMLD_VERSION="${PROJECT_
 target_link_libraries(
   streamld_gateway
   PUBLIC streamld_store
-  PRIVATE PkgConfig::liburing PkgConfig::libidn2 OpenSSL::SSL ZLIB::ZLIB PkgConfig::libcurl streamld_options
+  PRIVATE PkgConfig::liburing PkgConfig::libidn2 OpenSSL::SSL ZLIB::ZLIB PkgConfig::libcurl PkgConfig::libnghttp2
+          streamld_options
 )
 
 # ---------------------------------------------------------------- program

@@ -5,6 +5,7 @@
 #include "api/exchange/unused_body.hpp"
 #include "api/fault_answer.hpp"
 #include "api/http/problem.hpp"
+#include "net/http2/connection.hpp"
 
 #include <exception>
 #include <memory>
@@ -68,15 +69,65 @@ boost::asio::awaitable<bool> answer_request(exchange& request) {
     co_return true;
 }
 
-void answer_refusal(
-    net::http_connection& connection, const net::peer& from, shard_services& shard
+/// What the requests of one connection have in common.
+struct connection_info {
+    net::peer from;
+    std::string local_address;
+    bool is_surplus = false; // It was opened beyond --max-connections.
+};
+
+net::response refusal_response(
+    const net::refusal& refused, std::string_view head, const net::peer& from, shard_services& shard
 ) {
-    auto answer = problem(connection.why_refused()).to_response();
+    auto answer = problem(refused).to_response();
     answer.must_close = true;
-    for (const auto& [name, value] : cors_of_unread(connection.refused_head(), shard.settings))
+    for (const auto& [name, value] : cors_of_unread(head, shard.settings))
         answer.set(name, value);
     shard.client_log.refused(to_string(from), answer);
-    connection.respond(std::move(answer));
+    return answer;
+}
+
+exchange begin_exchange(
+    shard_services& shard, std::unique_ptr<net::http_stream>& http, const connection_info& info
+) {
+    exchange request{shard, http, info.local_address};
+    // Other clients may have left since the connection was opened.
+    request.is_surplus = info.is_surplus && shard.shared.limits.gate.is_crowded();
+    if (request.is_surplus) http->turn_away();
+    request.from = info.from;
+    return request;
+}
+
+boost::asio::awaitable<void> serve_http2_request(
+    std::unique_ptr<net::http2::stream> owned, shard_services& shard, connection_info info
+) {
+    net::http2::stream& stream = *owned;
+    std::unique_ptr<net::http_stream> http = std::move(owned);
+    exchange request = begin_exchange(shard, http, info);
+    bool has_responded = true;
+    if (stream.refused())
+        stream.respond(refusal_response(*stream.refused(), stream.head_text(), info.from, shard));
+    else
+        has_responded = co_await answer_request(request);
+    if (has_responded) co_await stream.closed();
+}
+
+boost::asio::awaitable<void> serve_http2(
+    std::unique_ptr<net::wire> link, std::string input, shard_services& shard, connection_info info
+) {
+    const bool is_trusted = shard.settings.trusted_proxies.contains(info.from);
+    const auto connection = std::make_shared<net::http2::connection>(std::move(link), is_trusted);
+    shard.connections.add(*connection);
+    if (shard.shared.is_draining) connection->begin_drain();
+    net::http2::connection::request_handler handler = [&](auto stream) {
+        if (shard.shared.is_draining) connection->begin_drain();
+        connection_info own = info;
+        if (stream->is_additional()) own.is_surplus = shard.shared.limits.gate.is_crowded();
+        shard.sessions.spawn(
+            "HTTP/2 request", serve_http2_request(std::move(stream), shard, std::move(own))
+        );
+    };
+    co_await connection->run(std::move(input), std::move(handler));
 }
 
 } // namespace
@@ -86,27 +137,33 @@ boost::asio::awaitable<void> run_session(
     shard_services& shard,
     const net::connection_context& context
 ) {
-    const auto from = net::peer_of(socket);
-    const auto local = local_address(socket, from);
+    connection_info info{net::peer_of(socket)};
+    info.local_address = local_address(socket, info.from);
     auto owned = std::make_unique<net::http_connection>(std::move(socket), context);
     net::http_connection* const connection = owned.get();
     // If a handler takes ownership, the loop ends.
     std::unique_ptr<net::http_stream> http = std::move(owned);
     shard.connections.add(*connection);
-    const bool is_surplus = shard.shared.limits.gate.is_crowded();
+    info.is_surplus = shard.shared.limits.gate.is_crowded();
     if (shard.shared.is_draining) connection->serve_one_request();
     for (bool goes_on = true; goes_on;) {
         const auto state = co_await connection->read_head();
         if (state == net::head_state::closed) break;
+        if (state == net::head_state::http2) {
+            auto rest = connection->hand_over();
+            shard.sessions.spawn(
+                "HTTP/2 session",
+                serve_http2(std::move(rest.link), std::move(rest.already_read), shard, info)
+            );
+            break;
+        }
         if (state == net::head_state::refused) {
-            answer_refusal(*connection, from, shard);
+            connection->respond(refusal_response(
+                connection->why_refused(), connection->refused_head(), info.from, shard
+            ));
             continue;
         }
-        exchange request{shard, http, local};
-        // Others may have left meanwhile.
-        request.is_surplus = is_surplus && shard.shared.limits.gate.is_crowded();
-        if (request.is_surplus) connection->turn_away();
-        request.from = from;
+        exchange request = begin_exchange(shard, http, info);
         goes_on = co_await answer_request(request);
     }
 }

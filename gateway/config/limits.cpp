@@ -51,6 +51,13 @@ setting_group limit_settings() {
                 {0, any_number},
                 [](auto& all) -> auto& { return all.connections_per_address_max; }
             )),
+            reloadable(number_setting(
+                "max-http2-streams",
+                "Maximum number of concurrent requests on one HTTP/2 connection. Each of them "
+                "counts as a connection for --max-connections and --max-connections-per-address.",
+                {1, 10'000},
+                [](auto& all) -> auto& { return all.connections.http2_streams_max; }
+            )),
             reloadable(duration_setting(
                 "head-timeout",
                 "Time allowed for receiving the headers of a request, counted from the first byte.",
@@ -63,6 +70,13 @@ setting_group limit_settings() {
                 "within five times this duration.",
                 patience,
                 [](auto& all) -> auto& { return all.connections.body_timeout; }
+            )),
+            reloadable(duration_setting(
+                "write-timeout",
+                "Time after which the gateway aborts a response or WebSocket whose client has "
+                "stopped reading.",
+                patience,
+                [](auto& all) -> auto& { return all.connections.write_timeout; }
             )),
             reloadable(number_setting(
                 "max-subscriptions",

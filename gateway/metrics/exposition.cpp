@@ -81,6 +81,27 @@ void write_publishes(metric_writer& out, shard_list shards) {
     );
 }
 
+void write_http2(metric_writer& out, shard_list shards) {
+    out.gauge(
+        "http2_connections",
+        "Open client connections that use HTTP/2.",
+        sum(shards, &probes::http2_connections)
+    );
+    out.gauge(
+        "http2_streams",
+        "HTTP/2 requests in progress, including subscriptions.",
+        sum(shards, &probes::http2_streams)
+    );
+    out.family(
+        "http2_limits_total", "counter", "Times that an HTTP/2 client reached a protocol limit."
+    );
+    for (std::size_t which = 0; which < http2_limit_count; ++which)
+        out.sample(
+            label("limit", name_of(static_cast<http2_limit>(which))),
+            sum(shards, [which](const probes& shard) { return shard.http2_limits[which].value(); })
+        );
+}
+
 void write_readers(metric_writer& out, shard_list shards) {
     const auto opened = [shards](std::size_t by) {
         return sum(shards, [by](const probes& shard) { return shard.readers_opened[by].value(); });
@@ -253,6 +274,7 @@ std::string exposition(
 ) {
     metric_writer out;
     write_connections(out, shards);
+    write_http2(out, shards);
     write_publishes(out, shards);
     write_histogram(
         out,

@@ -52,6 +52,18 @@ std::string_view name_of(limit reached) noexcept {
     return limits[static_cast<std::size_t>(reached)];
 }
 
+std::string_view name_of(http2_limit reached) noexcept {
+    constexpr std::array<std::string_view, http2_limit_count> names{
+        "streams",
+        "header_count",
+        "header_size",
+        "resets_received",
+        "resets_sent",
+        "useless_frames",
+        "zero_window"};
+    return names[static_cast<std::size_t>(reached)];
+}
+
 std::string_view name_of(transport by) noexcept {
     return transports[static_cast<std::size_t>(by)];
 }

@@ -18,6 +18,9 @@ public:
         value_.store(value_.load(std::memory_order_relaxed) + n, std::memory_order_relaxed);
     }
 
+    /// Only for gauges.
+    void subtract() noexcept { value_.store(value() - 1, std::memory_order_relaxed); }
+
     [[nodiscard]] std::uint64_t value() const noexcept {
         return value_.load(std::memory_order_relaxed);
     }
@@ -60,7 +63,7 @@ enum class ending {
     shutdown,       // The gateway drains.
     store_failed,   // The log could not be read; the client comes back.
     expired,        // A token's end.
-    protocol_error, // What the client sent is not allowed on a WebSocket.
+    protocol_error, // The client violated the WebSocket or HTTP/2 protocol.
     timed_out,      // The client answered no ping.
     unauthorized,   // A WebSocket client sent no token, or an invalid one.
     reconfigured,   // A reload changed the grants in the settings; the client reconnects.
@@ -74,11 +77,24 @@ inline constexpr std::size_t gap_reason_count = 3;
 enum class limit { connections, connections_per_address, subscriptions, publish_rate };
 inline constexpr std::size_t limit_count = 4;
 
+/// See docs/reference/http2.md.
+enum class http2_limit {
+    streams,
+    header_count,
+    header_size,
+    resets_received,
+    resets_sent,
+    useless_frames,
+    zero_window
+};
+inline constexpr std::size_t http2_limit_count = 7;
+
 // As labels and the log have them.
 [[nodiscard]] std::string_view name_of(transport by) noexcept;
 [[nodiscard]] std::string_view name_of(ending why) noexcept;
 [[nodiscard]] std::string_view name_of(gap_reason why) noexcept;
 [[nodiscard]] std::string_view name_of(limit reached) noexcept;
+[[nodiscard]] std::string_view name_of(http2_limit reached) noexcept;
 
 class probes {
 public:
@@ -144,6 +160,9 @@ public:
     std::array<std::array<counter, ending_count>, transport_count> readers_ended;
     std::array<counter, gap_reason_count> gaps;
     std::array<counter, limit_count> refusals;
+    counter http2_connections, http2_streams;
+    counter additional_streams; // The HTTP/2 streams that count toward --max-connections.
+    std::array<counter, http2_limit_count> http2_limits;
     histogram publish_time, commit_to_wire;
     std::atomic<std::uint64_t> tail_bytes{0};
 };

@@ -19,9 +19,6 @@ constexpr std::size_t head_read_bytes = 16 * 1024;
 
 constexpr std::size_t packet_bytes = 1400;
 
-// A whole body may take so many times as long as one that makes no progress.
-constexpr int body_patience = 5;
-
 // A body that nobody asked for is read all the same, so that the connection can go on behind it.
 constexpr std::size_t unwanted_bytes_max = 64 * 1024;
 
@@ -109,6 +106,7 @@ std::optional<head_state> http_connection::look_for_head(std::size_t from) {
     phase_ = phase::in_head;
     if (link_->lacks_tls())
         return refuse(400, "This port requires TLS. Use an https:// or wss:// URL.");
+    if (!has_been_asked_ && starts_http2()) return head_state::http2;
     if (is_hopeless())
         return refuse(
             400,
@@ -134,6 +132,11 @@ void http_connection::drop_leading_line_breaks() {
 bool http_connection::is_hopeless() const noexcept {
     const auto first = static_cast<unsigned char>(input_.front());
     return first <= 0x20 || first >= 0x7f;
+}
+
+bool http_connection::starts_http2() const noexcept {
+    return link_->has_negotiated_http2() ||
+           (limits().allows_http2 && input_.starts_with("PRI * HTTP/2.0\r\n"));
 }
 
 head_state http_connection::take_head(std::size_t head_bytes) {
@@ -171,7 +174,7 @@ asio::awaitable<body_state> http_connection::read_body(std::size_t bytes_max) {
         co_return body_state::too_large;
     }
     send_continue();
-    body_end_ = wire::clock::now() + body_patience * limits().body_timeout;
+    body_end_ = wire::clock::now() + body_timeouts_max * limits().body_timeout;
     auto reading = heard_->head.content_length
                        ? read_sized_body(static_cast<std::size_t>(*heard_->head.content_length))
                        : read_chunked_body(bytes_max);
@@ -339,6 +342,11 @@ asio::awaitable<void> http_connection::end_stream() {
     } else {
         link_->abort();
     }
+}
+
+asio::awaitable<void> http_connection::drain_and_abort() {
+    co_await link_->out.drained();
+    abort();
 }
 
 void http_connection::watch_peer() {

@@ -7,13 +7,13 @@
 #include "net/chunked_decoder.hpp"
 #include "net/connection_limits.hpp"
 #include "net/http_stream.hpp"
+#include "net/managed_connection.hpp"
 #include "net/outbox.hpp"
 #include "net/refusal.hpp"
 #include "net/wire.hpp"
 
 #include <boost/asio/awaitable.hpp>
 #include <boost/asio/ip/tcp.hpp>
-#include <boost/intrusive/list_hook.hpp>
 
 #include <cstddef>
 #include <memory>
@@ -27,12 +27,10 @@ enum class head_state {
     ready,   // current() is the next request.
     closed,  // The peer left, or the idle time passed between requests: nothing to say.
     refused, // Malformed, too large or too slow: answer why_refused() and close.
+    http2,   // The client speaks HTTP/2: call hand_over().
 };
 
-using connection_list_hook =
-    boost::intrusive::list_base_hook<boost::intrusive::link_mode<boost::intrusive::auto_unlink>>;
-
-class http_connection final : public http_stream, public connection_list_hook {
+class http_connection final : public http_stream, public managed_connection {
 public:
     /// `context` outlives it.
     http_connection(boost::asio::ip::tcp::socket socket, const connection_context& context);
@@ -70,6 +68,7 @@ public:
     void on_stall(std::function<void()> stalled) override;
 
     boost::asio::awaitable<void> end_stream() override;
+    boost::asio::awaitable<void> drain_and_abort() override;
 
     [[nodiscard]] outbox& out() noexcept override { return link_->out; }
 
@@ -79,13 +78,8 @@ public:
         return link_->client_place;
     }
 
-    /// No new request is waited for: an idle connection closes now, a busy one behind its answer
-    /// (`Connection: close`). One that has not asked yet may still do so (last_request_timeout).
-    void begin_drain();
-
-    /// There are more connections than are served: a wait for the client that has lasted too long
-    /// for that ends (true). What is being answered goes on.
-    bool make_room(wire::clock::time_point now) noexcept;
+    void begin_drain() override;
+    bool make_room(wire::clock::time_point now) noexcept override;
 
     /// The current request is the last, or the next one if there was none yet; that is not awaited
     /// for long. Its answer closes.
@@ -114,6 +108,7 @@ private:
     std::optional<head_state> look_for_head(std::size_t from);
     void drop_leading_line_breaks();
     [[nodiscard]] bool is_hopeless() const noexcept;
+    [[nodiscard]] bool starts_http2() const noexcept;
     head_state take_head(std::size_t head_bytes);
     head_state refuse(int status, std::string detail);
     boost::asio::awaitable<body_state> read_sized_body(std::size_t bytes);

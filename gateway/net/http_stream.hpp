@@ -45,12 +45,14 @@ public:
     virtual boost::asio::awaitable<void> end_stream() = 0;
     /// Ends the response at once, so that the client can tell that it is incomplete.
     virtual void abort() noexcept = 0;
+    /// The same, after sending what is queued.
+    virtual boost::asio::awaitable<void> drain_and_abort() = 0;
 
     /// True if the gateway itself terminates TLS for this request.
     [[nodiscard]] virtual bool is_secure() const noexcept = 0;
     /// The slot that counts toward --max-connections-per-address. It is empty until assigned.
     [[nodiscard]] virtual address_counts::place& client_place() noexcept = 0;
-    /// Closes the connection right after the response, because the client exceeds a connection
+    /// Frees the client's resources right after the response, because it exceeds a connection
     /// limit.
     virtual void turn_away() noexcept = 0;
 };

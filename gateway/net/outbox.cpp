@@ -116,7 +116,8 @@ std::size_t outbox::gather(std::span<iovec> into) noexcept {
     }
     auto& first = into.front();
     first = iovec{static_cast<char*>(first.iov_base) + front_sent_, first.iov_len - front_sent_};
-    if (tls_ == nullptr) return unsent;
+    // With more pieces than a batch takes, flush() makes larger records and fewer writes.
+    if (tls_ == nullptr || std::min(unsent, gather_max) > into.size()) return unsent;
     first = tls_->records_of(into.first(std::min(unsent, into.size())));
     return 1;
 }

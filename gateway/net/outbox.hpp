@@ -80,7 +80,8 @@ public:
 
     [[nodiscard]] clock::time_point last_push() const noexcept override { return last_push_; }
 
-    boost::asio::awaitable<bool> drained() override;
+    /// Waits until the queue is empty. Returns false if the outbox was closed before that.
+    boost::asio::awaitable<bool> drained();
 
 private:
     friend class sender;

@@ -18,10 +18,10 @@ struct header_field {
 struct request {
     std::string_view method; // As sent: "GET", "POST", ...
     std::string_view target; // As sent: path and query, still percent-encoded.
-    int version = 11;        // 10 or 11.
+    int version = 11;        // 10, 11 or 20.
     std::vector<header_field> headers;
     std::optional<std::uint64_t> content_length;
-    bool has_body = false; // A Content-Length above 0, or chunked.
+    bool has_body = false; // A Content-Length above 0, or a body of unknown length.
     bool expects_continue = false;
     // Upgrade: websocket, with Connection: upgrade, both read as token lists.
     bool wants_upgrade = false;

@@ -14,7 +14,7 @@ struct response {
     std::string_view problem; // A word for the log, where a request is refused. A literal.
     std::string log_reason;   // Why it was refused, for the log only.
     bool is_exact = false;    // Nothing may be added to the body, not even a line break at its end.
-    bool must_close = false;  // Say `Connection: close` and close behind it.
+    bool must_close = false;  // Close an HTTP/1.x connection after this response.
     bool has_upgrade = false; // There is an Upgrade header, which Connection has to name.
 
     response() = default;

@@ -9,8 +9,6 @@ namespace streamld::net {
 
 namespace http = boost::beast::http;
 
-namespace {
-
 // Made once a second. The names are English, since nothing here sets a locale.
 std::string_view http_date() {
     static thread_local std::time_t made_at = 0;
@@ -24,6 +22,8 @@ std::string_view http_date() {
     }
     return {text, sizeof text - 1};
 }
+
+namespace {
 
 std::string_view reason_phrase(int status) {
     if (status == 425) return "Too Early"; // Which Beast knows from Boost 1.85 on.

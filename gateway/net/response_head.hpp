@@ -20,6 +20,9 @@ struct response_framing {
 
 [[nodiscard]] std::string response_head(const response& answer, const response_framing& framing);
 
+/// The value of the Date header. It is valid until the thread's next call.
+[[nodiscard]] std::string_view http_date();
+
 /// May an answer with this status have a body?
 [[nodiscard]] bool may_have_body(int status) noexcept;
 

@@ -22,8 +22,6 @@ public:
     virtual void push_copy(std::string_view text) = 0;
     /// Tries to send the queued bytes now.
     virtual void flush() = 0;
-    /// Waits until the queue is empty. Returns false if the writer was closed before that.
-    virtual boost::asio::awaitable<bool> drained() = 0;
 
     /// False while too many bytes are queued, and after a close.
     [[nodiscard]] virtual bool is_ready() const noexcept = 0;

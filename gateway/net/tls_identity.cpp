@@ -26,7 +26,8 @@ using key_ptr = std::shared_ptr<EVP_PKEY>;
 constexpr const char* tls12_ciphers = "ECDHE+AESGCM:ECDHE+CHACHA20";
 
 /// In ALPN's wire format, where a length precedes each name. The preferred protocol is first.
-constexpr unsigned char spoken_protocols[] = "\x08http/1.1\x08http/1.0";
+constexpr std::string_view all_protocols = "\x02h2\x08http/1.1\x08http/1.0";
+constexpr std::string_view http1_protocols = all_protocols.substr(3);
 
 using text_source = std::unique_ptr<BIO, decltype(&BIO_free)>;
 
@@ -139,10 +140,16 @@ bool has_issuer(const std::vector<certificate_ptr>& chain) {
 }
 
 /// No other protocol is spoken here, so a client that offers only others hears that (RFC 7301).
-int choose_protocol(SSL*, const unsigned char** chosen, unsigned char* chosen_bytes, const unsigned char* offered, unsigned offered_bytes, void*) {
+int choose_protocol(SSL* session, const unsigned char** chosen, unsigned char* chosen_bytes, const unsigned char* offered, unsigned offered_bytes, void*) {
+    const auto& ours = *static_cast<const std::string_view*>(SSL_get_ex_data(session, 0));
     unsigned char* found = nullptr;
     const int outcome = SSL_select_next_proto(
-        &found, chosen_bytes, spoken_protocols, sizeof spoken_protocols - 1, offered, offered_bytes
+        &found,
+        chosen_bytes,
+        reinterpret_cast<const unsigned char*>(ours.data()),
+        static_cast<unsigned>(ours.size()),
+        offered,
+        offered_bytes
     );
     *chosen = found;
     return outcome == OPENSSL_NPN_NEGOTIATED ? SSL_TLSEXT_ERR_OK : SSL_TLSEXT_ERR_ALERT_FATAL;
@@ -247,9 +254,14 @@ system_clock::time_point tls_identity::expires_at() const {
     return current().expires_at;
 }
 
-std::unique_ptr<ssl_st, session_deleter> tls_identity::begin_session() const {
+std::unique_ptr<ssl_st, session_deleter> tls_identity::begin_session(bool offers_http2) const {
     std::unique_ptr<ssl_st, session_deleter> begun{SSL_new(current().context.get())};
     if (!begun) throw std::bad_alloc{};
+    SSL_set_ex_data(
+        begun.get(),
+        0,
+        const_cast<std::string_view*>(offers_http2 ? &all_protocols : &http1_protocols)
+    );
     SSL_set_accept_state(begun.get());
     return begun;
 }

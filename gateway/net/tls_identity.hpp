@@ -42,7 +42,7 @@ public:
     [[nodiscard]] std::chrono::system_clock::time_point expires_at() const;
 
     /// The state of one new connection, for the server's side.
-    [[nodiscard]] std::unique_ptr<ssl_st, session_deleter> begin_session() const;
+    [[nodiscard]] std::unique_ptr<ssl_st, session_deleter> begin_session(bool offers_http2) const;
 
 private:
     struct material {

@@ -64,7 +64,8 @@ struct tls_stream::socket_side {
     }
 };
 
-tls_stream::tls_stream(const tls_identity& ours) : session_(ours.begin_session()) {
+tls_stream::tls_stream(const tls_identity& ours, bool offers_http2)
+    : session_(ours.begin_session(offers_http2)) {
     BIO* const side = BIO_new(socket_side::method());
     if (side == nullptr) throw std::bad_alloc{};
     BIO_set_data(side, this);
@@ -81,6 +82,13 @@ bool tls_stream::is_plain_http(std::string_view first) noexcept {
 
 bool tls_stream::is_ready() const noexcept {
     return SSL_is_init_finished(session_.get()) == 1;
+}
+
+bool tls_stream::has_negotiated_http2() const noexcept {
+    const unsigned char* name = nullptr;
+    unsigned size = 0;
+    SSL_get0_alpn_selected(session_.get(), &name, &size);
+    return std::string_view(reinterpret_cast<const char*>(name), size) == "h2";
 }
 
 std::string_view tls_stream::error() const noexcept {

@@ -15,7 +15,7 @@ namespace streamld::net {
 
 class tls_stream {
 public:
-    explicit tls_stream(const tls_identity& ours);
+    tls_stream(const tls_identity& ours, bool offers_http2);
     ~tls_stream();
     tls_stream(const tls_stream&) = delete;
     tls_stream& operator=(const tls_stream&) = delete;
@@ -31,6 +31,7 @@ public:
 
     /// Is the handshake over?
     [[nodiscard]] bool is_ready() const noexcept;
+    [[nodiscard]] bool has_negotiated_http2() const noexcept;
 
     /// Nothing more comes: the client has said so (close_notify), or has broken the protocol.
     [[nodiscard]] bool has_ended() const noexcept { return has_ended_; }

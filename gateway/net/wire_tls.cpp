@@ -32,8 +32,12 @@ void report_failed_handshake(probes& counters, const tls_stream& session, wire::
 } // namespace
 
 void wire::begin_tls(const tls_identity& identity) {
-    tls_ = std::make_unique<tls_stream>(identity);
+    tls_ = std::make_unique<tls_stream>(identity, context.limits.allows_http2);
     out.secure_with(tls_.get());
+}
+
+bool wire::has_negotiated_http2() const noexcept {
+    return tls_ && tls_->has_negotiated_http2();
 }
 
 /// What comes and goes from here on is sent as it is.

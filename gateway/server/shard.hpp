@@ -7,6 +7,7 @@
 #include "config/config.hpp"
 #include "net/listener.hpp"
 #include "net/sender.hpp"
+#include "net/wire.hpp"
 
 #include <boost/asio/awaitable.hpp>
 #include <boost/asio/executor_work_guard.hpp>

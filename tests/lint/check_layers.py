@@ -67,6 +67,7 @@ FENCED = {
     r"<openssl/": r"gateway/auth/(detail/.*|digest\.cpp|jwt_key(_file)?\.cpp)"
                   r"|gateway/net/(websocket_handshake|tls_identity|tls_stream)\.cpp|store/common/encoding\.cpp"
                   r"|gateway/cli/static_runtime\.cpp",
+    r"<nghttp2/": r"gateway/net/http2/([^/]+\.cpp|session_callbacks\.hpp)",
     r"<pcre2\.h>": r"gateway/schemas/checker/backtracking_regex\.cpp",
     r"<re2/": r"gateway/schemas/checker/pattern\.cpp",
     r"<idn2\.h>": r"gateway/auth/origin\.cpp",

@@ -32,6 +32,8 @@ boost::asio::awaitable<void> bounded_read::stream(net::response head) {
 boost::asio::awaitable<ending> bounded_read::run() {
     const watchdog::member timer(request_.shard.watchdog, [this](watchdog::clock::time_point now) {
         if (has_timed_out_ && has_timed_out_(now)) read_.source().stop(ending::finished);
+        if (request_.http->out().is_closed())
+            read_.source().stop(request_.http->out().why_closed());
         if (const auto expiry = request_.rights.over()) read_.source().stop(*expiry);
     });
     const ending why = co_await read_.source().run();

@@ -135,8 +135,7 @@ boost::asio::awaitable<bool> event_stream_session::work() {
 boost::asio::awaitable<void> event_stream_session::finish_response(ending why) {
     if (why == ending::gap && !options_.sends_gap_event()) {
         // The client sees a network error, and learns of the gap when it reconnects.
-        co_await out().drained();
-        http_->abort();
+        co_await http_->drain_and_abort();
         co_return;
     }
     const bool is_temporary = why == ending::shutdown || why == ending::store_failed;

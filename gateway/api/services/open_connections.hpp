@@ -2,7 +2,7 @@
 // The connections of one shard that speak HTTP, so that a drain can reach them. Single thread;
 // outlives every session.
 
-#include "net/http_connection.hpp"
+#include "net/managed_connection.hpp"
 
 #include <boost/intrusive/list.hpp>
 
@@ -13,7 +13,7 @@ namespace streamld::api {
 class open_connections {
 public:
     /// The connection leaves the list when it is destroyed.
-    void add(net::http_connection& connection) { entries_.push_back(connection); }
+    void add(net::managed_connection& connection) { entries_.push_back(connection); }
 
     /// Idle connections close now, busy ones behind their answer. One that has just come, or
     /// comes later, gets one answer (mostly 503) and `Connection: close`.
@@ -42,7 +42,7 @@ public:
     }
 
 private:
-    boost::intrusive::list<net::http_connection, boost::intrusive::constant_time_size<false>>
+    boost::intrusive::list<net::managed_connection, boost::intrusive::constant_time_size<false>>
         entries_;
 };
 
