@@ -145,8 +145,11 @@ std::size_t tls_stream::encrypt(std::span<const iovec> text) noexcept {
 
 bool tls_stream::write(const char* text, std::size_t bytes) noexcept {
     std::size_t written = 0;
-    ERR_clear_error();
-    if (SSL_write_ex(session_.get(), text, bytes, &written) != 1) has_failed_ = true;
+    // Only SSL_get_error needs an empty error queue, and clearing it for each record is slow.
+    if (SSL_write_ex(session_.get(), text, bytes, &written) != 1) {
+        has_failed_ = true;
+        ERR_clear_error();
+    }
     return !has_failed_;
 }
 
