@@ -32,11 +32,11 @@ std::string subscribe_websocket(const std::string& stream, std::uint64_t after) 
 }
 
 std::string subscribe_sse(const std::string& stream, std::uint64_t after) {
-    return get(from(events_of(stream), '?', after), "Accept: text/event-stream\r\n");
+    return get(events_path(stream, after), "Accept: text/event-stream\r\n");
 }
 
 std::string read_ndjson(const std::string& stream, std::uint64_t after) {
-    return get(from(events_of(stream), '?', after), "Accept: application/x-ndjson\r\n");
+    return get(events_path(stream, after), "Accept: application/x-ndjson\r\n");
 }
 
 // More than one line is a batch.
@@ -282,6 +282,10 @@ constexpr std::array dialects{
 };
 
 } // namespace
+
+std::string events_path(const std::string& stream, std::uint64_t after) {
+    return from(events_of(stream), '?', after);
+}
 
 const dialect& dialect_named(std::string_view name) {
     const auto* found = std::ranges::find(dialects, name, &dialect::name);

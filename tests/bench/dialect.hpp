@@ -40,6 +40,9 @@ struct dialect {
     std::size_t (*answer_size)(std::string_view received);
 };
 
+// The HTTP path of the events after that sequence number.
+std::string events_path(const std::string& stream, std::uint64_t after);
+
 // websocket, sse, ndjson, redis, redis-stream, nats, jetstream or mqtt. Throws if there is none.
 const dialect& dialect_named(std::string_view name);
 

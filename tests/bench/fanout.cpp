@@ -174,7 +174,7 @@ private:
 } // namespace
 
 void run_fanout(options& given) {
-    const auto told = read_setting(given);
+    const auto told = read_setting_with_tls(given);
     const shape wanted{
         .readers = static_cast<std::size_t>(given.number("readers", 1000)),
         .in_flight = static_cast<std::size_t>(given.number("in-flight", 1)),

@@ -11,7 +11,7 @@
 namespace streamld::bench {
 
 void run_idle(options& given) {
-    const auto told = read_setting(given);
+    const auto told = read_setting_with_tls(given);
     const auto readers = static_cast<std::size_t>(given.number("readers", 10'000));
     given.check_all_known();
 

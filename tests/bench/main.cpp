@@ -20,7 +20,7 @@ constexpr std::array commands{
     command{
         "fanout",
         streamld::bench::run_fanout,
-        "--readers N --in-flight K --warmup S [--after N] [--epoll]"},
+        "--readers N --in-flight K --warmup S [--after N] [--epoll] [--tls [--http2-streams N]]"},
     command{
         "publish",
         streamld::bench::run_publish,
@@ -38,7 +38,7 @@ constexpr std::array commands{
         streamld::bench::run_paced,
         "--readers N --rate N --warmup S [--other-rate N] [--url POSTGRES]"},
     command{"wake", streamld::bench::run_wake, "--store FILE --count N --idle S"},
-    command{"idle", streamld::bench::run_idle, "--readers N"},
+    command{"idle", streamld::bench::run_idle, "--readers N [--tls [--http2-streams N]]"},
     command{"storm", streamld::bench::run_storm, "--readers N --behind N --wave N"},
     command{"bare", streamld::bench::run_bare_server, "--port N --sending each|together|uring"},
     command{"append", streamld::bench::run_append_server, "--port N --file NEW_FILE"},

@@ -6,29 +6,16 @@
 
 namespace streamld::bench {
 
-namespace {
-
-constexpr int patience_ms = 30'000;
-
-void await(int fd, short events) {
-    pollfd wanted{fd, events, 0};
-    if (poll(&wanted, 1, patience_ms) <= 0) throw std::runtime_error("a publisher waited too long");
-}
-
-std::size_t receive_into(std::string& received, int fd) {
-    thread_local std::array<char, 1 << 16> buffer;
-    const auto bytes = receive_some(fd, buffer);
-    received.append(bytes);
-    return bytes.size();
-}
-
-} // namespace
-
 publisher::publisher(const address& server, const dialect& spoken, const publisher_place& place)
     : dialect_(spoken), place_(place), socket_(connect_to(server, place.connection)) {
     await(fd(), POLLOUT);
+    if (server.has_tls) tls_ = std::make_unique<tls_client>(fd(), "http/1.1");
+    while (tls_ && !tls_->is_established()) {
+        await(fd(), POLLIN);
+        receive();
+    }
     if (dialect_.hello == nullptr) return;
-    send_all(dialect_.hello(place_));
+    send(dialect_.hello(place_));
     await_hello_answer();
 }
 
@@ -40,24 +27,32 @@ void publisher::await_hello_answer() {
             return;
         }
         await(fd(), POLLIN);
-        receive_into(received_, fd());
+        receive();
     }
 }
 
-void publisher::send_all(std::string_view bytes) const {
-    for (bytes = send_some(fd(), bytes); !bytes.empty(); bytes = send_some(fd(), bytes))
-        await(fd(), POLLOUT);
+void publisher::send(std::string_view bytes) {
+    if (tls_)
+        tls_->send(bytes);
+    else
+        send_all(fd(), bytes);
+}
+
+void publisher::receive() {
+    thread_local std::array<char, 1 << 16> buffer;
+    const auto bytes = receive_some(fd(), buffer);
+    received_.append(tls_ ? tls_->decrypt(bytes) : bytes);
 }
 
 void publisher::publish(std::string_view payload) {
     request_.clear();
     dialect_.append_publish(request_, place_, payload);
     if (dialect_.is_answered) ++unanswered_;
-    send_all(request_);
+    send(request_);
 }
 
 std::size_t publisher::receive_answers() {
-    receive_into(received_, fd());
+    receive();
     if (!dialect_.is_answered) {
         received_.clear();
         return 0;

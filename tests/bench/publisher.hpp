@@ -3,7 +3,9 @@
 
 #include "bench/dialect.hpp"
 #include "bench/socket.hpp"
+#include "bench/tls_client.hpp"
 
+#include <memory>
 #include <string>
 #include <string_view>
 
@@ -28,12 +30,14 @@ public:
     publisher_place& place() { return place_; }
 
 private:
-    void send_all(std::string_view bytes) const;
+    void send(std::string_view bytes);
+    void receive();
     void await_hello_answer();
 
     const dialect& dialect_;
     publisher_place place_;
     descriptor socket_;
+    std::unique_ptr<tls_client> tls_;
     std::string request_;
     std::string received_;
     std::size_t unanswered_ = 0;

@@ -19,6 +19,7 @@ reader_pool::reader_pool(
     poller& waiting, const dialect& spoken, address server, arrival_handler handler
 )
     : poller_(waiting), dialect_(spoken), server_(std::move(server)), handler_(std::move(handler)),
+      readers_per_connection_(std::max<std::size_t>(server_.http2_streams, 1)),
       buffer_(buffer_bytes) {
     if (dialect_.subscribe == nullptr) throw std::runtime_error("nobody subscribes that way");
 }
@@ -26,16 +27,21 @@ reader_pool::reader_pool(
 void reader_pool::open(
     std::size_t count, const std::string& stream, std::uint64_t after, std::size_t wave
 ) {
-    readers_.clear();
-    readers_.reserve(count);
+    close();
+    readers_.assign(count, {});
     being_served_ = 0;
-    request_ = dialect_.subscribe(stream, after);
+    request_ =
+        server_.http2_streams > 0 ? events_path(stream, after) : dialect_.subscribe(stream, after);
     const auto deadline = in_seconds(open_seconds_max);
     while (being_served_ < count) {
-        const auto connecting = readers_.size() - being_served_;
-        start(std::min(count - readers_.size(), wave - std::min(wave, connecting)));
+        const auto wanted = std::min(count, being_served_ + wave);
+        while (connections_.size() * readers_per_connection_ < wanted) {
+            const auto number = connections_.size();
+            connections_.push_back({connect_to(server_, number)});
+            poller_.add(connections_.back().socket.get(), EPOLLOUT, number);
+        }
         for (const auto& ready : poller_.wait(100))
-            if (ready.data.u64 < readers_.size()) on_ready(ready.data.u64);
+            if (ready.data.u64 < connections_.size()) on_ready(ready.data.u64);
         if (now_ns() > deadline)
             throw std::runtime_error(
                 "only " + std::to_string(being_served_) + " of " + std::to_string(count) +
@@ -44,20 +50,32 @@ void reader_pool::open(
     }
 }
 
-void reader_pool::start(std::size_t count) {
-    for (; count > 0; --count) {
-        const auto number = readers_.size();
-        readers_.push_back({connect_to(server_, number), phase::connecting, {}});
-        poller_.add(readers_.back().socket.get(), EPOLLOUT, number);
-    }
+void reader_pool::connection::send(std::string_view bytes) {
+    if (bytes.empty()) return;
+    if (tls)
+        tls->send(bytes);
+    else
+        send_all(socket.get(), bytes);
+}
+
+void reader_pool::subscribe(std::size_t number) {
+    auto& self = connections_[number];
+    if (server_.http2_streams == 0) return self.send(request_);
+    const auto remaining = readers_.size() - number * readers_per_connection_;
+    self.http2 =
+        std::make_unique<http2_client>(request_, std::min(remaining, readers_per_connection_));
+    self.send(self.http2->take_output());
 }
 
 void reader_pool::on_ready(std::size_t number) {
-    auto& self = readers_[number];
-    if (self.is == phase::connecting) {
-        if (!send_some(self.socket.get(), request_).empty())
-            throw std::runtime_error("a request did not fit into an empty socket");
-        self.is = phase::greeted;
+    auto& self = connections_[number];
+    if (!self.is_connected) {
+        const auto* protocol = server_.http2_streams > 0 ? "h2" : "http/1.1";
+        if (server_.has_tls)
+            self.tls = std::make_unique<tls_client>(self.socket.get(), protocol);
+        else
+            subscribe(number);
+        self.is_connected = true;
         poller_.change(self.socket.get(), EPOLLIN, number);
         return;
     }
@@ -67,27 +85,41 @@ void reader_pool::on_ready(std::size_t number) {
 
 std::vector<int> reader_pool::hand_over() {
     std::vector<int> fds;
-    for (const auto& one : readers_) {
+    for (const auto& one : connections_) {
         poller_.remove(one.socket.get());
         fds.push_back(one.socket.get());
     }
     return fds;
 }
 
-// Bytes that make no whole message stay in `rest`; mostly there are none, and nothing is copied.
 void reader_pool::take(std::size_t number, std::string_view bytes) {
+    auto& self = connections_[number];
+    if (self.tls) {
+        const bool was_established = self.tls->is_established();
+        bytes = self.tls->decrypt(bytes);
+        if (!was_established && self.tls->is_established()) subscribe(number);
+        if (bytes.empty()) return;
+    }
+    if (!self.http2) return take_response(number, bytes);
+    for (const auto& chunk : self.http2->receive(bytes))
+        take_response(number * readers_per_connection_ + chunk.subscription, chunk.body);
+    self.send(self.http2->take_output());
+}
+
+// Bytes that make no whole message stay in `rest`; mostly there are none, and nothing is copied.
+void reader_pool::take_response(std::size_t number, std::string_view bytes) {
     auto& self = readers_[number];
     const auto received_ns = now_ns();
     if (!self.rest.empty()) bytes = self.rest.append(bytes);
     std::size_t taken = 0;
-    if (self.is == phase::greeted) {
-        taken = dialect_.greeting_size(bytes);
-        if (taken != 0) {
-            self.is = phase::reading;
-            ++being_served_;
-        }
+    if (!self.is_served) {
+        // The HTTP/2 client has already checked and removed the response headers.
+        const bool is_http2 = server_.http2_streams > 0;
+        if (!is_http2) taken = dialect_.greeting_size(bytes);
+        self.is_served = is_http2 || taken != 0;
+        if (self.is_served) ++being_served_;
     }
-    if (self.is == phase::reading) taken += take_messages(number, bytes.substr(taken), received_ns);
+    if (self.is_served) taken += take_messages(number, bytes.substr(taken), received_ns);
     if (self.rest.empty())
         self.rest.assign(bytes.substr(taken));
     else
@@ -99,7 +131,7 @@ reader_pool::take_messages(std::size_t number, std::string_view bytes, std::int6
     const auto taken = split(dialect_.reader_framing, bytes, messages_);
     for (const auto& one : messages_) {
         if (one.is_ping) {
-            send_some(readers_[number].socket.get(), websocket_frame(opcode_pong, one.body));
+            connections_[number].send(websocket_frame(opcode_pong, one.body));
             continue;
         }
         const auto event = stamps_.find(one.body);

@@ -8,6 +8,7 @@ import { connect, createServer } from "node:net";
 import { join } from "node:path";
 import { env } from "node:process";
 import { setTimeout as sleep } from "node:timers/promises";
+import { makeCertificate } from "../integration/support/certificate.mjs";
 import { createStream } from "./jetstream.mjs";
 import { here, isPinned, load, outputs, pinned } from "./machine.mjs";
 
@@ -87,13 +88,23 @@ export async function withServer(server, use) {
   }
 }
 
-/** options: name and binary, for another build; store, a URL; isFree, to have all cores and a shard on each. */
+let tlsFiles;
+
+/** All servers of a run use the same certificate. */
+function sharedCertificate() {
+  tlsFiles ??= makeCertificate(outputs);
+  return tlsFiles;
+}
+
+const tlsFlags = ({ certificate, key }) => ["--tls-certificate", certificate, "--tls-key", key];
+
+/** options: name and binary, for another build; store, a URL; isFree, to have all cores and a shard on each; hasTls. */
 export const streamld = (options = {}) => ({
   name: options.name ?? "streamld",
   start: () =>
     start(
       "streamld",
-      (dir, port) => [
+      async (dir, port) => [
         options.binary ?? env.STREAMLD_BIN ?? "build/release/streamld",
         "serve",
         "--listen",
@@ -102,7 +113,7 @@ export const streamld = (options = {}) => ({
         options.store ?? `sqlite:${join(dir, "events.db")}`,
         "--log-level",
         "warning",
-
+        ...(options.hasTls ? tlsFlags(await sharedCertificate()) : []),
         ...(isPinned() && !options.isFree ? ["--shards", "1"] : []),
       ],
       { isFree: options.isFree, signal: "SIGKILL" }, // Nobody needs its drain or its store.
@@ -132,7 +143,7 @@ export const node = {
 const nginxModules = ["/usr/share/nginx/modules", "/usr/lib/nginx/modules"];
 
 /** One worker: the servers have one core. */
-const nginxSettings = (dir, port, { main, http, locations }) => `
+const nginxSettings = (dir, port, { main, http, locations, listen = "" }) => `
 ${main}
 daemon off;
 pid ${dir}/pid;
@@ -152,7 +163,7 @@ http {
   keepalive_requests 100000000;
   ${http}
   server {
-    listen 127.0.0.1:${port} backlog=4096;
+    listen 127.0.0.1:${port} backlog=4096 ${listen};
     ${locations}
   }
 }`;
@@ -161,7 +172,7 @@ const nginx = (name, settings) => ({
   name,
   start: async () => {
     const server = await start("nginx", async (dir, port) => {
-      await writeFile(join(dir, "nginx.conf"), nginxSettings(dir, port, settings(dir)));
+      await writeFile(join(dir, "nginx.conf"), nginxSettings(dir, port, await settings(dir)));
       return ["nginx", "-p", dir, "-e", join(dir, "error.log"), "-c", join(dir, "nginx.conf")];
     });
     // It listens before it has a worker.
@@ -182,10 +193,20 @@ const nchanLocations = `
       nchan_subscriber websocket;
     }`;
 
-export const nchan = nginx("nchan", () => {
+function nchanSettings() {
   const folder = nginxModules.find((each) => existsSync(join(each, "ngx_nchan_module.so")));
   if (!folder) throw new Error("nginx has no nchan (libnginx-mod-nchan)");
   return { main: `load_module ${folder}/ngx_nchan_module.so;`, http: "nchan_shared_memory_size 1024m;", locations: nchanLocations };
+}
+
+export const nchan = nginx("nchan", nchanSettings);
+
+/** The load generator selects the cipher and the HTTP version. */
+export const nchanWithTls = nginx("nchan", async () => {
+  const { certificate, key } = await sharedCertificate();
+  const plain = nchanSettings();
+  const tls = `ssl_certificate ${certificate}; ssl_certificate_key ${key}; ssl_protocols TLSv1.3;`;
+  return { ...plain, listen: "ssl http2", http: `${plain.http} ${tls}` };
 });
 
 /** Answers for the stream NAME with the file NAME.answer of its folder, which only we may enter. */

@@ -2,6 +2,7 @@
 
 #include "bench/process_probe.hpp"
 
+#include <stdexcept>
 #include <unistd.h>
 
 namespace streamld::bench {
@@ -19,6 +20,16 @@ setting read_setting(options& given) {
         .payload_bytes = static_cast<std::size_t>(given.number("bytes", 256)),
         .seconds = given.seconds("seconds", 5),
     };
+}
+
+setting read_setting_with_tls(options& given) {
+    auto result = read_setting(given);
+    auto& server = result.server;
+    server.has_tls = given.flag("tls");
+    server.http2_streams = static_cast<std::size_t>(given.number("http2-streams", 0));
+    if (server.http2_streams > 0 && (!server.has_tls || result.spoken.name != "sse"))
+        throw std::runtime_error("--http2-streams requires --tls and --protocol sse");
+    return result;
 }
 
 } // namespace streamld::bench

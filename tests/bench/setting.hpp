@@ -22,4 +22,7 @@ struct setting {
 // --host --port --pid --protocol --stream --bytes --seconds; pins this process to --cpu.
 setting read_setting(options& given);
 
+// Also reads --tls and --http2-streams, for the workloads that support them.
+setting read_setting_with_tls(options& given);
+
 } // namespace streamld::bench

@@ -4,6 +4,7 @@
 #include <cerrno>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
+#include <poll.h>
 #include <sys/socket.h>
 #include <system_error>
 #include <unistd.h>
@@ -13,6 +14,7 @@ namespace streamld::bench {
 namespace {
 
 constexpr std::size_t source_addresses = 8;
+constexpr int timeout_ms = 30'000;
 
 [[noreturn]] void fail(const char* what) {
     throw std::system_error(errno, std::generic_category(), what);
@@ -77,6 +79,16 @@ std::string_view send_some(int fd, std::string_view bytes) {
         bytes.remove_prefix(static_cast<std::size_t>(sent));
     }
     return bytes;
+}
+
+void await(int fd, short events) {
+    pollfd wanted{fd, events, 0};
+    if (poll(&wanted, 1, timeout_ms) <= 0) throw std::runtime_error("a socket timed out");
+}
+
+void send_all(int fd, std::string_view bytes) {
+    for (bytes = send_some(fd, bytes); !bytes.empty(); bytes = send_some(fd, bytes))
+        await(fd, POLLOUT);
 }
 
 std::string_view receive_some(int fd, std::span<char> buffer) {

@@ -38,6 +38,8 @@ private:
 struct address {
     std::string host = "127.0.0.1";
     std::uint16_t port = 0;
+    bool has_tls = false;
+    std::size_t http2_streams = 0; // Readers per HTTP/2 connection. With 0, they use HTTP/1.1.
 };
 
 // Connection number `index` comes from one of several source addresses, as one has too few ports
@@ -48,6 +50,12 @@ descriptor listen_on(const address& own);
 
 // Sends what the socket takes now; returns the rest.
 std::string_view send_some(int fd, std::string_view bytes);
+
+// Waits for events of poll(). Throws after 30 seconds.
+void await(int fd, short events);
+
+// Waits until the socket has accepted everything.
+void send_all(int fd, std::string_view bytes);
 
 // What has arrived, read into `buffer`: empty if nothing has. Throws when the peer has gone.
 std::string_view receive_some(int fd, std::span<char> buffer);

@@ -6,5 +6,6 @@ import { latencyWorks } from "./latency.mjs";
 import { publishWorks } from "./publish.mjs";
 import { readerWorks } from "./readers.mjs";
 import { replayWorks } from "./replay.mjs";
+import { tlsWorks } from "./tls.mjs";
 
-export const works = [...fanoutWorks, ...publishWorks, ...replayWorks, ...latencyWorks, ...readerWorks];
+export const works = [...fanoutWorks, ...publishWorks, ...replayWorks, ...latencyWorks, ...readerWorks, ...tlsWorks];

@@ -7,13 +7,14 @@ import { about, occasional, on, percentiles } from "./contender.mjs";
 
 const loop = bare("uring");
 
+export const fanoutOn = (protocol, options) => (server) =>
+  on(server, async (started, { seconds }) => {
+    const report = await runLoad("fanout", { ...about(started), protocol: server.protocol ?? protocol, seconds, warmup: 0.4, ...options });
+    return [{ figure: report.deliveries_per_second, cpu: report.server_us_per_delivery, ...percentiles(report, "latency"), report }];
+  });
+
 function fanout({ protocol, readers, inFlight, rival, others = [], goals }) {
-  const contender = (server) =>
-    on(server, async (started, { seconds }) => {
-      const given = { protocol: server.protocol ?? protocol, readers, "in-flight": inFlight, seconds, warmup: 0.4 };
-      const report = await runLoad("fanout", { ...about(started), ...given });
-      return [{ figure: report.deliveries_per_second, cpu: report.server_us_per_delivery, ...percentiles(report, "latency"), report }];
-    });
+  const contender = fanoutOn(protocol, { readers, "in-flight": inFlight });
   return {
     name: `fanout-${protocol}-${readers}${inFlight > 1 ? `-${inFlight}` : ""}`,
     title: `fan-out, ${protocol}, ${readers} readers, ${inFlight > 1 ? `${inFlight} events` : "one event"} in flight`,

@@ -4,9 +4,9 @@ import { runLoad } from "../machine.mjs";
 import { mosquitto, nats, nchan, node, streamld } from "../servers.mjs";
 import { about, occasional, on } from "./contender.mjs";
 
-const idleOn = (protocol) => (server) =>
+export const idleOn = (protocol, options) => (server) =>
   on(server, async (started, { readers, seconds }) => {
-    const report = await runLoad("idle", { ...about(started), protocol: server.protocol ?? protocol, readers, seconds: seconds / 3 });
+    const report = await runLoad("idle", { ...about(started), protocol: server.protocol ?? protocol, readers, seconds: seconds / 3, ...options });
     return [{ figure: report.pss_bytes_per_reader, cpu: report.server_cores * 1e6, report }];
   });
 
