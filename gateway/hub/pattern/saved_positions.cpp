@@ -10,7 +10,8 @@ std::optional<journal_place> place_in(const store::journal_page& journal, std::s
     auto position = parse_position(text);
     if (!position) return std::nullopt;
     if (position->epoch.empty()) return position->place;
-    adopt_position(*position, {.epoch = journal.epoch, .origins = store::origins_of(journal)});
+    const journal_position current{.epoch = journal.epoch, .origins = store::origins_of(journal)};
+    adopt_position(*position, current);
     if (judge_position(*position, journal.epoch, journal.head) != store::verdict::resolvable)
         return std::nullopt;
     return position->place;
