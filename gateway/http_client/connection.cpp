@@ -258,6 +258,8 @@ response connection::perform(const request& what, const take_bytes* take) {
         curl_easy_setopt(curl, CURLOPT_HTTP_VERSION, long{CURL_HTTP_VERSION_2TLS});
         curl_easy_setopt(curl, CURLOPT_CERTINFO, 1L);
     }
+    if (what.requires_http2)
+        curl_easy_setopt(curl, CURLOPT_HTTP_VERSION, long{CURL_HTTP_VERSION_2_PRIOR_KNOWLEDGE});
     if (what.method == "HEAD") curl_easy_setopt(curl, CURLOPT_NOBODY, 1L);
     curl_easy_setopt(curl, CURLOPT_CUSTOMREQUEST, what.method.c_str());
     const header_list headers = headers_of(what, target_.token);

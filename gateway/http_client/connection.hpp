@@ -26,7 +26,8 @@ struct request {
     std::chrono::milliseconds silence_max{30'000}; // Without a byte in either direction.
     // Asked at each signal and at least once a second; true ends the request.
     std::function<bool()> is_stopped = {};
-    bool may_use_http2 = false; // Over TLS, if the other end can.
+    bool may_use_http2 = false;  // Over TLS, if the other end can.
+    bool requires_http2 = false; // Without TLS, by prior knowledge.
     // A POST whose body is announced and never sent. Its answer is 413, or nobody minds the size.
     std::uint64_t announced_bytes = 0;
     // send() stops reading a longer body, and returns a response that is not whole.

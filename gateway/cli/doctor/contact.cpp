@@ -49,6 +49,16 @@ finding judge_answer(const http_client::response& answer, std::string_view proxy
             "before it forwards a request"};
 }
 
+bool accepts_h2c(const http_client::target& to) {
+    http_client::request request = quick_question("/healthz");
+    request.requires_http2 = true;
+    try {
+        return http_client::connection{to}.send(request).is_http2;
+    } catch (const http_client::no_answer&) {
+        return false;
+    }
+}
+
 finding judge_http_version(const http_client::target& to, bool is_http2, std::string_view proxy) {
     static constexpr const char* six = "over HTTP/1.1, a browser opens at most six connections per "
                                        "site, so a seventh SSE connection has to wait";
@@ -61,7 +71,10 @@ finding judge_http_version(const http_client::target& to, bool is_http2, std::st
         return {
             "http-version",
             verdict::remark,
-            std::string{six} + "; use HTTPS with HTTP/2 for browsers"};
+            std::string{
+                accepts_h2c(to) ? "HTTP/2 is available to proxies (h2c), but not to browsers; "
+                                : "only HTTP/1.1 is available; "} +
+                six + "; use HTTPS with HTTP/2 for browsers"};
     const std::string_view authority = split_url(to.url).value().authority;
     const auto colon = authority.find(':', authority.rfind(']') + 1);
     const std::string port{colon == std::string_view::npos ? "443" : authority.substr(colon + 1)};
@@ -69,7 +82,8 @@ finding judge_http_version(const http_client::target& to, bool is_http2, std::st
     return {
         "http-version",
         proxy.empty() ? verdict::remark : verdict::fault,
-        std::string{six} + "; this server does not offer HTTP/2",
+        std::string{six} + "; this server does not offer HTTP/2" +
+            (proxy.empty() ? "; if it is the gateway itself, set --http2 on" : ""),
         cures_of(cause::no_http2, proxy, port)};
 }
 
