@@ -5,6 +5,7 @@
 #include "api/exchange/client.hpp"
 #include "api/exchange/credential.hpp"
 #include "api/exchange/handlers.hpp"
+#include "api/http/headers.hpp"
 #include "api/http/negotiation.hpp"
 #include "api/http/problem.hpp"
 #include "api/publish/event_broker.hpp"
@@ -97,15 +98,6 @@ route_match find_api_route(const exchange& request) {
         if (found.row != nullptr && found.row->answer == &publish_events) return found;
     }
     return find_route(method, request.path());
-}
-
-/// All Accept headers as one list.
-std::string accept_of(const net::request& head) {
-    std::string accept;
-    for (const auto& field : head.headers)
-        if (equals_ignoring_case(field.name, "Accept"))
-            accept.append(accept.empty() ? "" : ", ").append(field.value);
-    return accept;
 }
 
 void check_right(exchange& request, const route& row) {
@@ -211,7 +203,8 @@ admission admit(exchange& request) {
     request.is_head = head.method == "HEAD";
     request.names = std::move(found.names);
     if (!row.offers.empty())
-        request.accepted = negotiate(accept_of(head), offers_of(row, request.raw_query()));
+        request.accepted =
+            negotiate(joined_header(head, "Accept"), offers_of(row, request.raw_query()));
     check_right(request, row);
     if (row.needed == auth::right::publish) refuse_mirrored(request.shard, request.names.front());
     check_room(request);

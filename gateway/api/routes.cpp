@@ -39,6 +39,7 @@ const auto read_names = with_read_options(
     {"limit",
      "wait",
      "format",
+     "safe",
      "id",
      "event",
      "gap",

@@ -16,6 +16,9 @@ constexpr int memory_level = 8;
 constexpr int level = Z_BEST_SPEED;
 
 constexpr std::string_view flush_marker{"\x00\x00\xff\xff", 4};
+// DEFLATE, without a file name or a time, from an unknown operating system.
+constexpr std::string_view gzip_header{"\x1f\x8b\x08\x00\x00\x00\x00\x00\x00\xff", 10};
+constexpr std::string_view empty_final_block{"\x03\x00", 2};
 constexpr std::size_t step_bytes = 16 * 1024;
 
 struct deflater {
@@ -119,6 +122,29 @@ std::optional<inflation_fault> inflate_message(std::string& message, std::size_t
         return inflation_fault::malformed;
     message = std::move(out);
     return std::nullopt;
+}
+
+std::string gzip_encoder::take_header() {
+    return std::string(std::exchange(has_started_, true) ? "" : gzip_header);
+}
+
+std::string gzip_encoder::compress(std::string_view slice) {
+    if (slice.empty()) return {};
+    const auto* const bytes = reinterpret_cast<const Bytef*>(slice.data());
+    checksum_ = static_cast<std::uint32_t>(crc32_z(checksum_, bytes, slice.size()));
+    input_bytes_ += static_cast<std::uint32_t>(slice.size());
+    std::string out = take_header() + deflate_message(slice);
+    out += flush_marker;
+    return out;
+}
+
+std::string gzip_encoder::finish() {
+    std::string out = take_header();
+    out += empty_final_block;
+    for (const std::uint32_t field : {checksum_, input_bytes_})
+        for (int shift = 0; shift < 32; shift += 8)
+            out += static_cast<char>(field >> shift);
+    return out;
 }
 
 } // namespace streamld

@@ -9,6 +9,9 @@ namespace {
 // So many rounds of woken coroutines waking others before the kernel is asked for news again.
 constexpr int rounds_max = 8;
 
+// A turn starts no further background task after this time.
+constexpr std::chrono::microseconds background_budget{250};
+
 } // namespace
 
 void turn::soon(task& work) {
@@ -18,6 +21,11 @@ void turn::soon(task& work) {
 
 void turn::at_end(task& work) {
     if (!work.is_linked()) at_end_.push_back(work);
+    arm();
+}
+
+void turn::in_background(task& work) {
+    if (!work.is_linked()) background_.push_back(work);
     arm();
 }
 
@@ -36,9 +44,19 @@ void turn::run() {
     }
     drain(tasks, at_end_);
     is_running_ = false;
+    if (!background_.empty()) run_background();
     // Armed until here: what the tasks queued needed no post of its own.
     is_armed_ = false;
-    if (!soon_.empty() || !at_end_.empty()) arm();
+    if (!soon_.empty() || !at_end_.empty() || !background_.empty()) arm();
+}
+
+void turn::run_background() {
+    const auto deadline = std::chrono::steady_clock::now() + background_budget;
+    do {
+        task& next = background_.front();
+        background_.pop_front();
+        next.act_(next.self_);
+    } while (!background_.empty() && std::chrono::steady_clock::now() < deadline);
 }
 
 void turn::drain(queue& tasks, queue& source) {

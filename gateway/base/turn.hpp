@@ -46,6 +46,10 @@ public:
     /// Runs the task after all that is queued by soon(). Queued twice is queued once.
     void at_end(task& work);
 
+    /// For one short step of a long computation. Such tasks run in order after the turn's sends,
+    /// and share a time budget, so their number does not affect how long other work waits.
+    void in_background(task& work);
+
     /// The time, cheap enough to ask for each of 10,000 readers: inside a turn the clock is read at
     /// every 16th question only.
     [[nodiscard]] std::chrono::steady_clock::time_point now() noexcept {
@@ -60,11 +64,13 @@ private:
 
     void arm();
     void run();
+    void run_background();
     static void drain(queue& tasks, queue& source);
 
     boost::asio::io_context& loop_;
     queue soon_;
     queue at_end_;
+    queue background_;
     bool is_armed_ = false;
     bool is_running_ = false;
     unsigned questions_ = 0;

@@ -61,6 +61,12 @@ setting_group running_settings() {
                 [](auto& all) -> auto& { return all.api.heartbeat; }
             )),
             reloadable(on_off_setting(
+                "http-compression",
+                "Whether the gateway compresses pages and NDJSON ranges for clients that accept "
+                "gzip.",
+                [](auto& all) -> auto& { return all.api.may_gzip_reads; }
+            )),
+            reloadable(on_off_setting(
                 "websocket-compression",
                 "Whether the gateway compresses messages (permessage-deflate) for WebSocket "
                 "clients that offer compression.",

@@ -7,6 +7,7 @@
 #include "store/common/epoch.hpp"
 
 #include <algorithm>
+#include <functional>
 #include <utility>
 
 namespace streamld::api {
@@ -87,6 +88,14 @@ std::string stream_tag(const store::stream_bounds& bounds) {
     if (needs_epoch) tag += '-' + bounds.epoch;
     if (bounds.is_closed) tag += "-closed";
     return tag + '"';
+}
+
+std::string page_tag(const net::response& page, const std::string& version) {
+    // A cryptographic hash of a large page would delay the shard. The version is hashed separately,
+    // so that a payload that is crafted to collide cannot hide a change of the log.
+    const std::hash<std::string> hash;
+    return "\"page-" + std::to_string(hash(version + page.headers)) + '-' +
+           std::to_string(hash(page.body)) + '"';
 }
 
 bool is_known_to_client(const net::request& head, std::string_view tag) {

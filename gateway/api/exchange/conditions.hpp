@@ -3,6 +3,7 @@
 // session's coroutine.
 
 #include "net/request.hpp"
+#include "net/response.hpp"
 #include "store/cursor_verdict.hpp"
 
 #include <boost/asio/awaitable.hpp>
@@ -20,6 +21,10 @@ struct exchange;
 /// to 30 were trimmed, `"41-0-<epoch>"` after a restore, `"41-closed"` once it has ended. Where no
 /// event is left it has the epoch, too: the stream may have been deleted and made again.
 [[nodiscard]] std::string stream_tag(const store::stream_bounds& bounds);
+
+/// A quoted hash of an uncompressed page, its headers, and the `version` of the log that it was
+/// read from. If-Match never takes it for a head.
+[[nodiscard]] std::string page_tag(const net::response& page, const std::string& version);
 
 /// Does If-None-Match name this tag (with its quotes)? Then a GET is answered with 304.
 [[nodiscard]] bool is_known_to_client(const net::request& head, std::string_view tag);

@@ -1,6 +1,7 @@
 #include "api/http/headers.hpp"
 
 #include "api/http/problem.hpp"
+#include "base/ascii.hpp"
 
 namespace streamld::api {
 
@@ -11,6 +12,14 @@ std::optional<std::string_view> single_header(const net::request& head, std::str
             kind::invalid_parameter, "header " + std::string(name) + " appears more than once"
         );
     return value;
+}
+
+std::string joined_header(const net::request& head, std::string_view name) {
+    std::string list;
+    for (const auto& field : head.headers)
+        if (equals_ignoring_case(field.name, name))
+            list.append(list.empty() ? "" : ", ").append(field.value);
+    return list;
 }
 
 } // namespace streamld::api

@@ -108,13 +108,17 @@ negotiate(std::string_view accept, std::span<const representation> offers) {
     return best;
 }
 
-bool accepts_coding(std::optional<std::string_view> accept_encoding, std::string_view coding) {
-    bool is_accepted = false;
-    for (const auto& range : parse_accept(accept_encoding.value_or(""))) {
-        if (range.type == coding) return range.weight > 0;
-        if (range.type == "*") is_accepted = range.weight > 0;
-    }
-    return is_accepted;
+gzip_preference negotiate_gzip(std::string_view accept_encoding) {
+    const auto codings = parse_accept(accept_encoding);
+    const auto weight_of = [&codings](std::string_view name, int otherwise) {
+        const auto found = std::ranges::find(codings, name, &accepted_range::type);
+        return found == codings.end() ? otherwise : found->weight;
+    };
+    const int gzip = weight_of("gzip", weight_of("x-gzip", weight_of("*", 0)));
+    // If the header does not cover `identity`, it is acceptable with the lowest weight.
+    const int identity = weight_of("identity", weight_of("*", 1));
+    if (gzip == 0 || gzip < identity) return gzip_preference::none;
+    return identity == 0 ? gzip_preference::required : gzip_preference::preferred;
 }
 
 bool is_ndjson(std::string_view essence) noexcept {

@@ -18,10 +18,14 @@ enum class representation { json, jsonld, ndjson, event_stream, cloud_event, clo
 [[nodiscard]] std::optional<representation>
 negotiate(std::string_view accept, std::span<const representation> offers);
 
-/// Is a body in `coding` (RFC 9110 section 12.5.3), named in lower case, welcome? Not without a
-/// word.
-[[nodiscard]] bool
-accepts_coding(std::optional<std::string_view> accept_encoding, std::string_view coding);
+enum class gzip_preference {
+    none,      // The client does not accept gzip, or prefers an uncompressed body.
+    preferred, // It also accepts an uncompressed body.
+    required,
+};
+
+/// Interprets Accept-Encoding (RFC 9110, 12.5.3). An empty value means `none`.
+[[nodiscard]] gzip_preference negotiate_gzip(std::string_view accept_encoding);
 
 struct media_type {
     std::string essence; // `type/subtype` in lower case.

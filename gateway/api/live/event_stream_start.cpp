@@ -24,6 +24,16 @@ bool is_given(const parameters& query, std::string_view name, std::string_view v
     return true;
 }
 
+/// Reads a parameter that has two values. Empty if it is absent.
+std::optional<bool>
+read_switch(const parameters& query, const std::string& name, const char* on, const char* off) {
+    const std::string* const given = query.find(name);
+    if (given == nullptr) return std::nullopt;
+    if (*given != on && *given != off)
+        throw problem(kind::invalid_parameter, '`' + name + "` must be " + on + " or " + off);
+    return *given == on;
+}
+
 frame_content read_event_format(const std::string* name) {
     if (name == nullptr) return frame_content::envelope;
     if (*name == "ld+json") return frame_content::jsonld;
@@ -42,10 +52,15 @@ position_form read_position_form(const std::string* name, frame_content content)
 
 sse_options read_sse_options(const parameters& query, bool is_single_stream) {
     sse_options options;
-    options.has_gap_event = is_given(query, "gap", "event");
+    const bool is_safe = query.flag("safe");
+    options.has_gap_event = read_switch(query, "gap", "event", "status").value_or(is_safe);
     // A table is wrong once its stream was deleted, even if its reader has missed no event.
     const std::string* const from = query.find("from");
-    options.has_epoch_id = is_given(query, "id", "epoch") || (from != nullptr && *from == "latest");
+    const bool reads_table = from != nullptr && *from == "latest";
+    options.has_epoch_id =
+        read_switch(query, "id", "epoch", "sequence").value_or(is_safe || reads_table);
+    if (reads_table && !options.has_epoch_id)
+        throw problem(kind::invalid_parameter, "id=sequence cannot be combined with from=latest");
     options.has_heartbeat_event = is_given(query, "heartbeat", "event");
     options.has_disconnect_event = is_given(query, "disconnect", "event");
     options.format = {framing::sse_bare, read_event_format(query.find("format"))};
@@ -151,7 +166,7 @@ read_event_stream_start(const exchange& request, const std::vector<std::string>&
     if (streams.size() > 1 && request.query.find("epoch") != nullptr)
         throw problem(
             kind::invalid_parameter,
-            "`epoch` applies only to a single stream; with several streams, use id=epoch"
+            "`epoch` applies only to a single stream; with several streams, use safe=true"
         );
     std::set<std::string> seen;
     for (const std::string& stream : streams) {

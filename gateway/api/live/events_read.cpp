@@ -5,6 +5,7 @@
 #include "api/exchange/answers.hpp"
 #include "api/exchange/handlers.hpp"
 #include "api/http/problem.hpp"
+#include "api/live/compression.hpp"
 #include "api/live/live_responses.hpp"
 #include "api/read/filtered_reads.hpp"
 #include "api/read/gap_answer.hpp"
@@ -24,7 +25,15 @@ namespace {
 constexpr int table_retries_max = 2;
 
 constexpr std::string_view only_event_streams[] = {
-    "id", "event", "gap", "position", "heartbeat", "disconnect", "lastEventId", "Last-Event-ID"};
+    "safe",
+    "id",
+    "event",
+    "gap",
+    "position",
+    "heartbeat",
+    "disconnect",
+    "lastEventId",
+    "Last-Event-ID"};
 constexpr std::string_view only_pages[] = {"wait", "before"};
 constexpr std::string_view never_endless[] = {"wait", "limit", "before"};
 constexpr std::string_view never_with_before[] = {
@@ -213,7 +222,8 @@ answer_t read_page(exchange& request, wire_format format) {
     facts.last = page.events.empty() ? 0 : page.events.back().offset;
     facts.scanned = page.scanned;
     auto answer = page_response(request, facts, join_items(page, asked.stream, format));
-    add_addresses(request, answer);
+    // A Link header in a 304 would replace the cached links, including the one to the next page.
+    if (answer.status == 200) add_addresses(request, answer);
     co_return answer;
 }
 
@@ -233,7 +243,9 @@ answer_t read_by_pattern(exchange& request) {
     const representation wanted = require_form(request);
     if (wanted == representation::event_stream) return answer_event_stream(request, {});
     if (wanted != representation::ndjson)
-        return answer_long_poll(request, page_format(request.query, wanted));
+        return compress_page(
+            request, answer_long_poll(request, page_format(request.query, wanted))
+        );
     refuse_names(
         request.query,
         never_in_pattern_ranges,
@@ -253,10 +265,11 @@ answer_t read_events(exchange& request) {
     const representation wanted = require_form(request);
     const bool is_page = wanted != representation::ndjson && wanted != representation::event_stream;
     const auto format = is_page ? page_format(request.query, wanted) : wire_format{};
-    if (is_page && request.query.find("wait") == nullptr) return read_page(request, format);
+    if (is_page && request.query.find("wait") == nullptr)
+        return compress_page(request, read_page(request, format));
     // The others stay for a while.
     refuse_while_draining(request, "subscriptions");
-    if (is_page) return answer_long_poll(request, format);
+    if (is_page) return compress_page(request, answer_long_poll(request, format));
     if (wanted == representation::ndjson) return answer_ndjson(request);
     return answer_event_stream(request, {request.names[0]});
 }

@@ -1,11 +1,13 @@
 // A range of events as NDJSON, in constant memory. It ends at the head that the request found.
 
 #include "api/http/problem.hpp"
+#include "api/live/compression.hpp"
 #include "api/live/live_responses.hpp"
 #include "api/read/bounded_read.hpp"
 #include "api/read/gap_answer.hpp"
 #include "api/read/located_start.hpp"
 #include "api/read/page.hpp"
+#include "delivery/gzip_writer.hpp"
 #include "delivery/ndjson_sink.hpp"
 #include "delivery/pattern_sinks.hpp"
 
@@ -71,19 +73,25 @@ answer_t answer_ndjson(exchange& request) {
     net::response head{200};
     head.set("Content-Type", "application/x-ndjson");
     head.set("Cache-Control", "no-cache");
-    head.set("Vary", "Accept");
+    head.set("Vary", read_varies_by);
+    std::unique_ptr<gzip_writer> gzip;
+    if (gzip_preference_of(request) != gzip_preference::none) {
+        head.set("Content-Encoding", "gzip");
+        gzip = std::make_unique<gzip_writer>(request.shard.turn, request.http->out());
+    }
+    net::stream_writer& out = gzip ? *gzip : request.http->out();
     std::unique_ptr<sink> lines;
     if (wanted.pattern) {
         const journal_position& from = opened.pattern.from;
         const journal_position next{from.epoch, opened.pattern.head, 0, from.origins};
         head.set("Link", next_pattern_link(request.query, next, format));
-        lines = std::make_unique<pattern_writer_sink>(request.http->out());
+        lines = std::make_unique<pattern_writer_sink>(out);
     } else {
-        lines = std::make_unique<ndjson_sink>(request.http->out(), limit);
+        lines = std::make_unique<ndjson_sink>(out, limit);
     }
     if (request.is_head) co_return head;
     bounded_read read(request, transport::ndjson, std::move(opened), *lines);
-    co_await read.stream(std::move(head));
+    co_await read.stream(std::move(head), gzip.get());
     co_return std::nullopt;
 }
 

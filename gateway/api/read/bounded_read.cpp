@@ -19,10 +19,11 @@ boost::asio::awaitable<void> bounded_read::poll(timeout_check has_timed_out) {
         );
 }
 
-boost::asio::awaitable<void> bounded_read::stream(net::response head) {
+boost::asio::awaitable<void> bounded_read::stream(net::response head, gzip_writer* gzip) {
     request_.add_common_headers(head);
     request_.http->begin_stream(std::move(head), true);
     const ending why = co_await run();
+    if (why == ending::finished && gzip != nullptr) co_await gzip->finish();
     if (why == ending::finished)
         co_await request_.http->end_stream();
     else

@@ -4,6 +4,7 @@
 
 #include "api/exchange/exchange.hpp"
 #include "api/read/live_read.hpp"
+#include "delivery/gzip_writer.hpp"
 
 namespace streamld::api {
 
@@ -19,8 +20,8 @@ public:
     boost::asio::awaitable<void> poll(timeout_check has_timed_out);
 
     /// Streams the response. If the read is incomplete, it aborts the response, so the client can
-    /// tell.
-    boost::asio::awaitable<void> stream(net::response head);
+    /// tell. `gzip` is the sink's writer, or null if the response is not compressed.
+    boost::asio::awaitable<void> stream(net::response head, gzip_writer* gzip);
 
     template <class Subscription>
     [[nodiscard]] const Subscription& source() const {

@@ -1,6 +1,7 @@
 #include "api/read/page.hpp"
 
 #include "api/exchange/answers.hpp"
+#include "api/exchange/conditions.hpp"
 #include "api/http/problem.hpp"
 #include "base/json_string.hpp"
 #include "base/percent_encoding.hpp"
@@ -8,6 +9,7 @@
 #include "encoding/frame.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace streamld::api {
 
@@ -30,8 +32,22 @@ void add_page_headers(net::response& answer, wire_format format) {
         answer.set("Content-Type", "application/json");
         answer.set("Link", context_link);
     }
-    answer.set("Vary", "Accept");
+    answer.set("Vary", read_varies_by);
     answer.set("Cache-Control", "no-cache");
+}
+
+/// Adds the ETag, or returns 304 if If-None-Match has it. See page_tag() for `version`.
+net::response tag_page(const exchange& request, net::response page, const std::string& version) {
+    if (request.query.find("wait") != nullptr) return page;
+    const std::string tag = page_tag(page, version);
+    // The tag is weak because the compressed and the uncompressed page share it.
+    if (is_known_to_client(request.request(), tag)) {
+        page = not_modified("W/" + tag);
+        page.set("Vary", read_varies_by);
+    } else {
+        page.set("ETag", "W/" + tag);
+    }
+    return page;
 }
 
 std::string repeated_parameters(const parameters& query, std::initializer_list<const char*> names) {
@@ -97,7 +113,9 @@ std::chrono::seconds read_wait(const parameters& query) {
 net::response page_response(exchange& request, const page_facts& facts, std::string_view items) {
     const bool is_full = facts.count > 0 && facts.count >= facts.limit;
     const auto next = is_full ? facts.last : std::max(facts.after, facts.scanned);
-    if (facts.format.is_cloud_event()) return cloud_batch_response(request, facts, items, next);
+    const std::string version = stream_tag(facts.bounds) + facts.bounds.epoch;
+    if (facts.format.is_cloud_event())
+        return tag_page(request, cloud_batch_response(request, facts, items, next), version);
     net::response answer;
     answer.body.reserve(items.size() + 512);
     json_object body(answer.body);
@@ -125,7 +143,7 @@ net::response page_response(exchange& request, const page_facts& facts, std::str
 
     if (next < facts.bounds.head) answer.set("Link", next_link(request, facts, next));
     add_page_headers(answer, facts.format);
-    return answer;
+    return tag_page(request, std::move(answer), version);
 }
 
 std::string
@@ -158,7 +176,7 @@ net::response pattern_page_response(
     if (!reader.is_caught_up() || !lasting_wait(request.query, format).empty())
         answer.set("Link", next_pattern_link(request.query, reader.position(), format));
     add_page_headers(answer, format);
-    return answer;
+    return tag_page(request, std::move(answer), next);
 }
 
 } // namespace streamld::api

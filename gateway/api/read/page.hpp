@@ -1,5 +1,6 @@
 #pragma once
 // The JSON page of events (docs/reference/http.md), for plain reads and long-polls alike.
+// A page without `wait` has an ETag, and becomes a 304 response if the client already has it.
 
 #include "api/exchange/exchange.hpp"
 #include "delivery/pattern_sinks.hpp"
@@ -18,6 +19,8 @@ namespace streamld::api {
 inline constexpr std::size_t page_bytes_max = std::size_t{8} << 20;
 /// What is there already may be read for so long beyond the wait.
 inline constexpr std::chrono::seconds page_reading_max{5};
+/// The Vary header of pages and ranges.
+inline constexpr std::string_view read_varies_by = "Accept, Accept-Encoding";
 
 struct page_facts {
     std::string stream;

@@ -4,6 +4,7 @@
 
 #include "api/exchange/conditions.hpp"
 #include "api/exchange/handlers.hpp"
+#include "api/http/headers.hpp"
 #include "api/http/negotiation.hpp"
 #include "api/http/problem.hpp"
 
@@ -42,8 +43,8 @@ std::string file_type_of(std::string_view name) {
 
 /// In the form that the client takes; 304 without bytes if it has them already.
 net::response answer_with(const site_file& file, const exchange& request) {
-    const bool is_gzipped =
-        !file.gzipped.empty() && accepts_coding(request.header("Accept-Encoding"), "gzip");
+    const auto preference = negotiate_gzip(joined_header(request.request(), "Accept-Encoding"));
+    const bool is_gzipped = !file.gzipped.empty() && preference != gzip_preference::none;
     const auto tag = '"' + std::string(file.hash) + (is_gzipped ? "-gzip\"" : "\"");
     const bool is_known = is_known_to_client(request.request(), tag);
 

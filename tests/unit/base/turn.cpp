@@ -5,6 +5,7 @@
 #include <boost/asio/post.hpp>
 #include <boost/test/unit_test.hpp>
 
+#include <chrono>
 #include <functional>
 #include <optional>
 #include <string>
@@ -90,6 +91,28 @@ BOOST_AUTO_TEST_CASE(a_task_that_always_wakes_itself_does_not_starve_the_loop) {
 
     BOOST_TEST(shard.until([&] { return is_other_served && !restless->task.is_queued(); }));
     BOOST_TEST(rounds < 100);
+}
+
+BOOST_AUTO_TEST_CASE(background_tasks_yield_to_the_loop_when_their_budget_is_spent) {
+    using clock = std::chrono::steady_clock;
+    shard_loop shard;
+    std::string ran;
+    job flush{[&] { ran += 'e'; }};
+    job slow{[&] {
+        ran += '1';
+        boost::asio::post(shard.shard_turn.loop(), [&] { ran += 'p'; });
+        const auto end = clock::now() + std::chrono::milliseconds(1);
+        while (clock::now() < end) {
+        }
+    }};
+    job next{[&] { ran += '2'; }};
+
+    shard.shard_turn.in_background(slow.task);
+    shard.shard_turn.in_background(next.task);
+    shard.shard_turn.at_end(flush.task);
+
+    shard.settle();
+    BOOST_TEST(ran == "e1p2");
 }
 
 BOOST_AUTO_TEST_SUITE_END()

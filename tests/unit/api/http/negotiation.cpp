@@ -84,13 +84,15 @@ BOOST_AUTO_TEST_CASE(what_is_no_media_type_is_refused) {
 }
 
 BOOST_AUTO_TEST_CASE(a_coding_is_used_where_it_is_named) {
-    using streamld::api::accepts_coding;
+    using streamld::api::gzip_preference;
+    using streamld::api::negotiate_gzip;
     for (const auto* accept : {"gzip", "br, GZIP", "gzip;q=0.5, br", "*", "br;q=0, *;q=0.1"})
-        BOOST_TEST(accepts_coding(accept, "gzip"), accept);
+        BOOST_TEST((negotiate_gzip(accept) == gzip_preference::preferred), accept);
     for (const auto* accept :
          {"", "identity", "gzip;q=0", "*, gzip;q=0", "*;q=0", "xgzip", "gzip;q=x"})
-        BOOST_TEST(!accepts_coding(accept, "gzip"), accept);
-    BOOST_TEST(!accepts_coding(std::nullopt, "gzip"));
+        BOOST_TEST((negotiate_gzip(accept) == gzip_preference::none), accept);
+    for (const auto* accept : {"gzip, identity;q=0", "*;q=0, gzip", "identity;q=0, *"})
+        BOOST_TEST((negotiate_gzip(accept) == gzip_preference::required), accept);
 }
 
 BOOST_AUTO_TEST_SUITE_END()
