@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { once } from "node:events";
 import http from "node:http";
+import http2 from "node:http2";
 import { finished } from "node:stream/promises";
 import { before, describe, test } from "node:test";
 import { gunzipSync } from "node:zlib";
@@ -148,6 +149,21 @@ describe("compression", () => {
 
     await assert.rejects(resume(), { code: "ECONNRESET" });
     assert.throws(() => gunzipSync(Buffer.concat(parts)), { code: "Z_BUF_ERROR" });
+  });
+
+  test("over HTTP/2, a stalled range does not block another one, and a trim resets it", async (t) => {
+    await publishBatch(gateway, "multiplexed", randomPayloads);
+    const session = http2.connect(gateway.base);
+    t.after(() => session.destroy());
+    const open = () => session.request({ ":path": "/streams/multiplexed/events", ...ndjson, ...gzip });
+    const stalled = open();
+    await within(once(stalled, "readable"), "the first bytes");
+
+    const whole = Buffer.concat(await within(open().toArray(), "the second range"));
+    await call(gateway, "DELETE", "/streams/multiplexed/events?through=59");
+
+    assert.equal(gunzipSync(whole).toString().match(/\n/g).length, randomPayloads.length);
+    await assert.rejects(within(stalled.toArray(), "the reset"), /NGHTTP2_INTERNAL_ERROR/);
   });
 });
 
