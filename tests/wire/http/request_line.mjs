@@ -1,5 +1,6 @@
 // Method, target and version, and what may stand before them.
 
+import { preface } from "../support/http2_frames.mjs";
 import { answered, events, get, head, hello, host, post, refused, stored, thenClosed } from "../support/requests.mjs";
 import { bytewise } from "../support/tables.mjs";
 
@@ -76,5 +77,5 @@ export const choices = [
   ["9110 7.4", "an https target in the clear is taken to come from a proxy", target(`https://localhost${events}`), stored("hello")],
   ["9110 7.4", "another scheme is refused", target(`ftp://localhost${events}`), refused()],
   ...["0.9", "1.2", "2.0", "9.9"].map((number) => ["9110 6.2", `HTTP/${number} is 400`, version(`HTTP/${number}`), refused()]),
-  ["9110 6.2", "so is the preface of HTTP/2", "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n", refused()],
+  ["9113 3.4", "the HTTP/2 preface after a request is 400", get("/healthz") + preface, thenClosed(answered(200, 400))],
 ];

@@ -1,0 +1,45 @@
+// The outcomes of the HTTP/2 tables, and the code that runs a row. A row's frames are a function of `post`, the header list of a
+// publish to the row's own stream.
+
+import assert from "node:assert/strict";
+import { Http2Client } from "./http2_client.mjs";
+import { bytes, data, END_STREAM, headers, publishFields } from "./http2_frames.mjs";
+
+/** `streams` maps a stream ID to the start of its expected history. */
+export const outcome = (streams, ...payloads) => ({ streams, payloads });
+export const ignored = outcome({});
+export const stored = outcome({ 1: [201, "END_STREAM"] }, "hello");
+export const answered = (status) => outcome({ 1: [status, "END_STREAM"] });
+export const streamError = (error) => outcome({ 1: [error] });
+export const malformed = streamError("PROTOCOL_ERROR");
+export const connectionError = (error = "PROTOCOL_ERROR") => ({ ...ignored, error });
+
+const followingId = 101;
+
+/** A publish follows the row's frames. The gateway must store it unless the row is a connection error. */
+export async function playFrames({ gateway, stream, send }, framesOf, { streams, payloads, error, check }) {
+  const post = publishFields(stream);
+  const following = bytes(headers(followingId, post), data(followingId, "following", END_STREAM));
+  const client = await Http2Client.connect(gateway);
+  try {
+    await client.handshake();
+    // Streams are concurrent, so a publish that should be stored last has to wait for the row's responses.
+    await send(client, bytes(framesOf(post)), error ? following : bytes(), async () => {
+      for (const [id, history] of Object.entries(streams)) await client.stream(Number(id)).expect(...history);
+    });
+    if (error) {
+      await client.until(() => client.isEnded || client.stream(followingId).isEnded, "the connection error");
+      assert.ok(client.isEnded, `the connection is still open, and stream 1 got [${client.stream(1).history}]`);
+      await client.expectClose(error);
+      assert.ok(client.goaways.at(-1).lastId < followingId, "GOAWAY shows that the following publish was not processed");
+      return payloads;
+    }
+    client.send(following);
+    await client.stream(followingId).expectResponse(201);
+    assert.deepEqual(client.goaways, []);
+    check?.(client);
+    return [...payloads, "following"];
+  } finally {
+    client.destroy();
+  }
+}
