@@ -331,6 +331,8 @@ export interface PublishedRange extends StoredRange {
   readonly stream: string;
   /** True if the call closed the stream. */
   readonly closed?: boolean;
+  /** Present if the gateway had already closed the stream because this retry came too late. */
+  readonly reason?: "abandoned";
 }
 
 /** Options of `read`. */
