@@ -182,8 +182,8 @@ void sse_response::gap(const gap_signal& signal) {
             "event: gap\n" + id + "data: " + gap_json(signal, {}, options_.format.is_jsonld()) +
             "\n\n"
         );
-    else if (!id.empty())
-        out_.push_copy(options_.position == position_form::line ? id : id + '\n');
+    else if (!id.empty()) // Even with position=none, because parsers discard an unfinished block.
+        out_.push_copy(id + '\n');
 }
 
 /// A browser that returns by itself shows this id, and learns that there is no more.

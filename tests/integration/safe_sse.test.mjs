@@ -7,6 +7,7 @@ import { assertProblem, call, fill } from "./support/http.mjs";
 import { sse } from "./support/requests.mjs";
 import { renewEpochs } from "./support/restore.mjs";
 import { withSse } from "./support/sse.mjs";
+import { within } from "./support/wait.mjs";
 
 describe("safe=true", () => {
   const gateway = sharedGateway();
@@ -45,6 +46,16 @@ describe("safe=true", () => {
 
   test("a pattern reports a position of another store as a gap event", async () => {
     assert.equal((await gapAfter("/events?match=*&safe=true", "0123456789abcdef-1")).reason, "epoch");
+  });
+
+  test("without it, a connected subscriber with position=none still learns the epoch of a deleted stream", async () => {
+    await fill(gateway, "deleted", 1);
+    await withSse(gateway, "/streams/deleted/events?after=0&position=none", {}, async (stream) => {
+      await stream.message();
+      await call(gateway, "DELETE", "/streams/deleted");
+      await within(stream.ended, "the end of the response");
+      assert.match(stream.text, /id: 1\.[0-9a-f]{16}\n\n$/);
+    });
   });
 
   test("invalid values and other transports are rejected", async () => {
