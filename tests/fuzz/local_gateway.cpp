@@ -59,21 +59,28 @@ local_gateway::~local_gateway() {
     gateway_.join_threads();
 }
 
-// libFuzzer's clock is a signal, which interrupts calls.
 std::string local_gateway::answer(std::string_view bytes) const {
-    const int client = connect_to(settings_.listen.front().path);
+    // To a stream or a WebSocket the end means that the client has left, and needs no answer.
     const bool is_whole_get = bytes.starts_with("GET ") && contains(bytes, "\r\n\r\n");
+    return answer(bytes, [&](std::string_view received) {
+        return !is_whole_get || !received.empty();
+    });
+}
+
+// libFuzzer's clock is a signal, which interrupts calls.
+std::string local_gateway::answer(
+    std::string_view bytes, const std::function<bool(std::string_view)>& is_enough
+) const {
+    const int client = connect_to(settings_.listen.front().path);
     while (!bytes.empty()) {
         const auto sent =
             TEMP_FAILURE_RETRY(::send(client, bytes.data(), bytes.size(), MSG_NOSIGNAL));
         if (sent < 0) break;
         bytes.remove_prefix(static_cast<std::size_t>(sent));
     }
-    // To a stream or a WebSocket the end means that the client has left, and needs no answer.
-    if (char first = 0; is_whole_get) TEMP_FAILURE_RETRY(::recv(client, &first, 1, MSG_PEEK));
-    ::shutdown(client, SHUT_WR);
     std::string received;
     for (char piece[16 * 1024];;) {
+        if (is_enough(received)) ::shutdown(client, SHUT_WR);
         const auto count = TEMP_FAILURE_RETRY(::recv(client, piece, sizeof piece, 0));
         if (count <= 0) break;
         received.append(piece, static_cast<std::size_t>(count));

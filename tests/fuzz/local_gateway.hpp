@@ -6,6 +6,7 @@
 #include "server/open_addresses.hpp"
 #include "support/temp_dir.hpp"
 
+#include <functional>
 #include <thread>
 
 namespace streamld::fuzz {
@@ -19,6 +20,10 @@ public:
     /// Connects, sends the bytes and their end, and returns all that comes until the gateway
     /// closes.
     [[nodiscard]] std::string answer(std::string_view bytes) const;
+
+    /// The same, but the client ends its side only when `is_enough` accepts what it has received.
+    [[nodiscard]] std::string
+    answer(std::string_view bytes, const std::function<bool(std::string_view)>& is_enough) const;
 
 private:
     tests::temp_dir folder_;

@@ -10,13 +10,13 @@ list(TRANSFORM fuzz_targets REPLACE "[.]txt$" "")
 
 file(GLOB fuzz_sources CONFIGURE_DEPENDS RELATIVE "${CMAKE_CURRENT_SOURCE_DIR}" fuzz/targets/*.cpp)
 list(APPEND fuzz_sources fuzz/corpus.cpp fuzz/second_parser.cpp fuzz/local_gateway.cpp support/temp_dir.cpp
-     support/gateway/signed_token.cpp
+     support/gateway/signed_token.cpp fuzz/http2_script.cpp fuzz/http2_responses.cpp
 )
 
 add_executable(streamld_fuzz)
 set_target_properties(streamld_fuzz PROPERTIES STREAMLD_OWN_SQLITE ON)
 target_include_directories(streamld_fuzz PRIVATE "${CMAKE_CURRENT_SOURCE_DIR}")
-target_link_libraries(streamld_fuzz PRIVATE streamld_gateway streamld_options OpenSSL::Crypto)
+target_link_libraries(streamld_fuzz PRIVATE streamld_gateway streamld_options OpenSSL::Crypto PkgConfig::libnghttp2)
 
 # streamld_fuzz_group(<name> <compiler's options> <source>...): as one translation unit.
 function(streamld_fuzz_group name options)

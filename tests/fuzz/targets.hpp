@@ -35,6 +35,7 @@ bool try_export_lines(std::string_view input);
 bool try_import(std::string_view input);
 bool try_session(std::string_view input);
 bool try_guarded_session(std::string_view input);
+bool try_http2_session(std::string_view input);
 
 struct target {
     std::string_view name;
@@ -70,6 +71,7 @@ inline constexpr target targets[] = {
     {"import", try_import},
     {"session", try_session},
     {"guarded_session", try_guarded_session},
+    {"http2_session", try_http2_session},
 };
 
 /// Null: there is none of that name.

@@ -1,6 +1,8 @@
 // All that a client sends on one connection, through the handlers to the store and back.
 #include "base/ascii.hpp"
 #include "base/percent_encoding.hpp"
+#include "fuzz/http2_responses.hpp"
+#include "fuzz/http2_script.hpp"
 #include "fuzz/local_gateway.hpp"
 #include "fuzz/oracle.hpp"
 #include "fuzz/second_parser.hpp"
@@ -24,7 +26,7 @@ public:
         log::set_level(log::level::error);
     }
 
-    std::string answer(std::string_view input) {
+    const local_gateway& for_next_input() {
         constexpr std::size_t inputs_max = 500;
         if (inputs_++ % inputs_max == 0) {
             gateway_.emplace(tokens_);
@@ -32,7 +34,7 @@ public:
             publish("s", "[2]");
             publish("private", private_payload);
         }
-        return gateway_->answer(input);
+        return *gateway_;
     }
 
 private:
@@ -72,6 +74,7 @@ struct answer_head {
     std::optional<std::size_t> length;
     bool is_chunked = false;
     bool promises_json = false;
+    bool is_compressed = false;
 };
 
 answer_head take_answer_head(std::string_view& rest) {
@@ -88,6 +91,7 @@ answer_head take_answer_head(std::string_view& rest) {
         const auto name = take_part(line, ": ");
         if (name == "Content-Length") head.length = std::stoul(std::string(line));
         head.is_chunked |= name == "Transfer-Encoding";
+        head.is_compressed |= name == "Content-Encoding";
         head.promises_json |= name == "Content-Type" &&
                               (line == "application/json" || line == "application/problem+json");
     }
@@ -110,12 +114,15 @@ int require_answers(std::string_view rest, bool may_lack_bodies) {
         if (!head.length) break;
         const auto body = take_bytes(rest, *head.length);
         require(body.size() == head.length, "a body has its length");
+        if (head.is_compressed) continue;
         require(!head.promises_json || body.empty() || is_json(body), "a body is JSON", body);
     }
     return head.status;
 }
 
 bool is_served(std::string_view input, std::string_view answers) {
+    // try_http2_session checks the responses to the HTTP/2 preface.
+    if (contains(input, "PRI * HTTP/2.0") && !answers.starts_with("HTTP/")) return false;
     const int status = require_answers(answers, contains(input, "HEAD "));
     return status > 100 && status < 400;
 }
@@ -126,19 +133,39 @@ bool is_served(std::string_view input, std::string_view answers) {
 
 bool try_session(std::string_view input) {
     thread_local stocked_gateway open("");
-    return !asks_to_wait(input) && is_served(input, open.answer(input));
+    return !asks_to_wait(input) && is_served(input, open.for_next_input().answer(input));
 }
 
 bool try_guarded_session(std::string_view input) {
     thread_local stocked_gateway guarded(std::string(owner_token).append(behind_owner_token));
     if (asks_to_wait(input) || mentions(input, private_payload)) return false;
-    const auto answers = guarded.answer(input);
+    const auto answers = guarded.for_next_input().answer(input);
     require(
         std::ranges::search(answers, private_payload).empty(),
         "nobody reads what no token covers",
         answers
     );
     return is_served(input, answers);
+}
+
+bool try_http2_session(std::string_view input) {
+    thread_local stocked_gateway guarded(std::string(owner_token).append(behind_owner_token));
+    if (asks_to_wait(input) || mentions(input, private_payload)) return false;
+    const auto script = parse_http2_script(input);
+    http2_responses responses(script);
+    const auto received =
+        guarded.for_next_input().answer(script.bytes, [&](std::string_view so_far) {
+            responses.parse(so_far);
+            return responses.is_settled();
+        });
+    require(responses.is_settled(), "each complete request gets a response or an error", received);
+    for (const auto& [id, response] : responses.by_stream())
+        require(
+            std::ranges::search(response.body, private_payload).empty(),
+            "no response contains an event that the token cannot read",
+            response.body
+        );
+    return responses.is_successful();
 }
 
 } // namespace streamld::fuzz
