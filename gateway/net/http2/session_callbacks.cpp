@@ -1,8 +1,10 @@
 #include "net/http2/session_callbacks.hpp"
 
 #include "net/http2/connection.hpp"
+#include "net/http2/sparse_buffer.hpp"
 
 #include <array>
+#include <cstdlib>
 #include <limits>
 #include <new>
 
@@ -51,8 +53,18 @@ nghttp2_session* session_callbacks::create_session(connection& owner) {
     nghttp2_option_set_glitch_rate_limit(options.get(), unlimited, unlimited);
 #endif
 
+    // nghttp2 allocates its frame buffer by calling realloc with a null pointer.
+    nghttp2_mem allocator{
+        nullptr,
+        [](auto bytes, void*) { return std::malloc(bytes); },
+        [](void* block, void*) { std::free(block); },
+        [](auto count, auto bytes, void*) { return std::calloc(count, bytes); },
+        [](void* block, auto bytes, void*) {
+            return block == nullptr ? allocate_sparse_buffer(bytes) : std::realloc(block, bytes);
+        },
+    };
     nghttp2_session* session = nullptr;
-    if (nghttp2_session_server_new2(&session, table.get(), &owner, options.get()) != 0)
+    if (nghttp2_session_server_new3(&session, table.get(), &owner, options.get(), &allocator) != 0)
         throw std::bad_alloc{};
     const std::array<nghttp2_settings_entry, 3> settings{{
         {NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS, static_cast<std::uint32_t>(owner.streams_max_)},
