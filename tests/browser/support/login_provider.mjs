@@ -1,11 +1,11 @@
 // A real OpenID provider (oidc-provider) on loopback, and a static page that logs in through it.
 
-import { generateKeyPairSync } from "node:crypto";
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { createServer } from "node:http";
 import { text } from "node:stream/consumers";
 import Provider from "oidc-provider";
+import { makeKeyPair } from "../../integration/support/key_pair.mjs";
 import { freePort } from "../../integration/support/port.mjs";
 
 const html = { "content-type": "text/html; charset=utf-8" };
@@ -30,7 +30,7 @@ export async function serveLoginPage(t) {
 }
 
 function signingKey(kid) {
-  const { privateKey } = generateKeyPairSync("rsa", { modulusLength: 2048 });
+  const { privateKey } = makeKeyPair("rsa", { modulusLength: 2048 });
   return { ...privateKey.export({ format: "jwk" }), kid };
 }
 
