@@ -182,7 +182,7 @@ endif()
 
 set(STREAMLD_TESTED_PROGRAM $<TARGET_FILE:streamld> CACHE STRING "The executable that the Node tests run")
 
-# streamld_node_test(<name> <label> <source> <sqlite|postgres>)
+# streamld_node_test(<name> <label> <source> <sqlite|postgres> [VARIABLE=value...])
 function(streamld_node_test name label source engine)
   set(wrapper "")
   if(engine STREQUAL "postgres")
@@ -195,7 +195,7 @@ function(streamld_node_test name label source engine)
   )
   set(environment
       "${test_environment}" "STREAMLD_BIN=${STREAMLD_TESTED_PROGRAM}"
-      "STREAMLD_SANITIZE=${STREAMLD_SANITIZE}" "STREAMLD_TEST_STORE=${engine}"
+      "STREAMLD_SANITIZE=${STREAMLD_SANITIZE}" "STREAMLD_TEST_STORE=${engine}" ${ARGN}
   )
   set_tests_properties(
     ${name} PROPERTIES LABELS ${label} TIMEOUT 900 ENVIRONMENT "${environment}"
@@ -207,6 +207,12 @@ function(streamld_node_test name label source engine)
     set_tests_properties(${name} PROPERTIES RUN_SERIAL TRUE)
   endif()
 endfunction()
+
+# Under sanitizers, the integration tests for both engines use HTTP/2, and so do these tests for one engine.
+# The release build runs all of them over HTTP/1.1.
+set(http2_single_engine
+    access_ends access_streams connection_limit http2_clients limit_answers links logs site tickets tls
+)
 
 # streamld_node_tests(<folder> <engine>...): each *.test.mjs of the folder, on each engine. The
 # first line of a file that is about one engine says so: "// engine: sqlite".
@@ -220,12 +226,19 @@ function(streamld_node_tests folder)
     if(mark)
       string(REGEX REPLACE "^// engine: ([a-z]+).*" "\\1" engines "${mark}")
     endif()
+    if(NOT folder STREQUAL "integration")
+      set(http STREAMLD_TEST_HTTP=1)
+    elseif(STREAMLD_SANITIZE AND (NOT mark OR name IN_LIST http2_single_engine))
+      set(http STREAMLD_TEST_HTTP_DEFAULT=2)
+    else()
+      set(http STREAMLD_TEST_HTTP_DEFAULT=1)
+    endif()
     foreach(engine IN LISTS engines)
       if(engine STREQUAL "postgres")
         string(REGEX REPLACE "^postgres_" "" name "${name}")
-        streamld_node_test(${folder}.postgres.${name} ${folder} "${source}" postgres)
+        streamld_node_test(${folder}.postgres.${name} ${folder} "${source}" postgres ${http})
       else()
-        streamld_node_test(${folder}.${name} ${folder} "${source}" ${engine})
+        streamld_node_test(${folder}.${name} ${folder} "${source}" ${engine} ${http})
       endif()
     endforeach()
   endforeach()

@@ -16,6 +16,7 @@ import {
 } from "./support/credentials.mjs";
 import { sharedGateway, startGateway } from "./support/gateway.mjs";
 import { assertProblem, at, call, publish, tokens } from "./support/http.mjs";
+import { overHttp } from "./support/protocol.mjs";
 import { RawConnection } from "./support/raw.mjs";
 import { scaled } from "./support/scale.mjs";
 import { WsClient, withWs } from "./support/websocket.mjs";
@@ -44,6 +45,8 @@ const asKeeper = { headers: as("keeper") };
 describe("rights over HTTP", () => {
   const gateway = sharedGateway({ args: ["--log-level", "debug", "--tokens", operatorFile(tokenLines(grants))] });
   const get = (path, headers) => call(gateway, "GET", path, { headers });
+  // HTTP/2 forbids an absolute URL as the path, and spaces around a header value. Node's client also refuses a second Authorization.
+  const getOverHttp1 = (path, headers) => call(overHttp(1, gateway), "GET", path, { headers });
   before(async () => {
     for (const n of [1, 2, 3]) await publish(gateway, "orders.a", { n }, asKeeper);
     await publish(gateway, "secret.plan", { text: classified }, asKeeper);
@@ -167,7 +170,7 @@ describe("rights over HTTP", () => {
       ];
       for (const detour of detours) {
         for (const rest of ["", "/events", "/events/1", "/events?after=0", "/events?stream=orders.a"]) {
-          const answer = await get(detour + rest, as("reader"));
+          const answer = await (detour.startsWith("/") ? get : getOverHttp1)(detour + rest, as("reader"));
           assert.ok([400, 403, 404].includes(answer.status), `${detour}${rest}: ${answer.status} ${answer.text}`);
         }
       }
@@ -230,7 +233,7 @@ describe("rights over HTTP", () => {
 
     test("the scheme is written in any case, with any number of spaces behind it", async () => {
       for (const authorization of [`bearer ${token}`, `BEARER ${token}`, `bEaReR    ${token}`, `Bearer ${token}  `]) {
-        assert.equal((await get(path, { authorization })).status, 200, authorization);
+        assert.equal((await getOverHttp1(path, { authorization })).status, 200, authorization);
       }
     });
 
@@ -252,7 +255,7 @@ describe("rights over HTTP", () => {
         `Bearer ${"x".repeat(4000)}`,
         `Bearer caf\u00e9-caf\u00e9-caf\u00e9-caf\u00e9`,
       ]) {
-        const answer = await get(path, { authorization });
+        const answer = await (authorization.endsWith(" ") ? getOverHttp1 : get)(path, { authorization });
         assert.equal(answer.status, 401, `${authorization}: ${answer.text}`);
         assert.match(answer.headers["www-authenticate"] ?? "", /^Bearer\b/, authorization);
       }
@@ -279,7 +282,7 @@ describe("rights over HTTP", () => {
         [`?access_token=${token}&ticket=abc`, {}],
         ["?ticket=abc", bearer(token)],
       ]) {
-        assertProblem(await get(path + query, headers), 400, "invalid-request", `${query} ${JSON.stringify(headers)}`);
+        assertProblem(await getOverHttp1(path + query, headers), 400, "invalid-request", `${query} ${JSON.stringify(headers)}`);
       }
       assertProblem(await get(`${path}?access_token=${token}&access_token=${token}`), 400, "invalid-parameter");
     });

@@ -5,10 +5,18 @@ import { test } from "node:test";
 import { fileURLToPath } from "node:url";
 import { startGateway } from "./support/gateway.mjs";
 import { run } from "./support/process.mjs";
+import { startTlsGateway } from "./support/tls_gateway.mjs";
 
 const kit = (...args) => run(process.execPath, [fileURLToPath(new URL("../conformance/main.mjs", import.meta.url)), ...args]);
 
-test("the gateway keeps every rule but HTTP/2, which takes a proxy", async (t) => {
+test("the gateway passes every check over TLS", async (t) => {
+  const { base, certificate } = await startTlsGateway(t);
+  const { code, stdout } = await kit(base, "--ca", certificate);
+  assert.match(stdout, /^18 pass, 0 fail, 0 error, 0 skip/m);
+  assert.equal(code, 0);
+});
+
+test("without TLS, the kit uses HTTP/1.1 as a browser does, and only that check fails", async (t) => {
   const { base } = await startGateway(t);
   const [text, json] = await Promise.all([kit(base), kit(base, "--json", "--skip", "sse.http2")]);
   assert.match(text.stdout, /^17 pass, 1 fail, 0 error/m);

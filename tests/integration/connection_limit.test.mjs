@@ -5,6 +5,7 @@ import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { startGateway } from "./support/gateway.mjs";
 import { assertProblem, at, call } from "./support/http.mjs";
+import { httpVersion } from "./support/protocol.mjs";
 import { RawConnection } from "./support/raw.mjs";
 import { until } from "./support/wait.mjs";
 
@@ -37,7 +38,7 @@ describe("beyond the limit of connections", () => {
     const refused = await call(gateway, "GET", at("full", "/events"), fresh);
     assertProblem(refused, 429, "too-many-requests");
     assert.ok(Number(refused.headers["retry-after"]) >= 1);
-    assert.equal(refused.headers.connection, "close");
+    assert.equal(refused.headers.connection, httpVersion === 1 ? "close" : undefined);
 
     for (const place of places) place.destroy();
     await until(async () => (await call(gateway, "GET", at("full", "/events"), fresh)).status === 200, "a place is free again");

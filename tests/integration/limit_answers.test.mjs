@@ -11,6 +11,7 @@ import { startGateway } from "./support/gateway.mjs";
 import { assertProblem, at, call } from "./support/http.mjs";
 import { metric } from "./support/metrics.mjs";
 import { SqliteSession } from "./support/process.mjs";
+import { httpVersion } from "./support/protocol.mjs";
 import { RawConnection, RawWebSocket } from "./support/raw.mjs";
 import { until } from "./support/wait.mjs";
 
@@ -32,7 +33,7 @@ describe("a limit that is reached", () => {
 
     assertProblem(refusal, 429, "too-many-requests");
     assert.ok(Number(refusal.headers["retry-after"]) >= 1);
-    assert.equal(refusal.headers.connection, "close");
+    assert.equal(refusal.headers.connection, httpVersion === 1 ? "close" : undefined);
     assert.equal((await call(gateway, "GET", "/healthz", fresh)).status, 200);
     assert.equal(await refused(gateway, "connections_per_address"), 1);
     await until(() => gateway.stderr.includes("refusing clients: --max-connections-per-address was reached"), "a line in the log");

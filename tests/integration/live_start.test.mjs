@@ -7,7 +7,7 @@ import { tokenOf } from "./support/credentials.mjs";
 import { sharedGateway } from "./support/gateway.mjs";
 import { at, call, publish } from "./support/http.mjs";
 import { RawConnection, RawWebSocket } from "./support/raw.mjs";
-import { RawEventStream } from "./support/sse.mjs";
+import { openPausableSse } from "./support/sse.mjs";
 
 /** So many that a gateway which looked for their heads behind its answer would find the last one too late. */
 const manyStreams = (name) => Array.from({ length: 1000 }, (_, n) => `${name}${n}`);
@@ -67,7 +67,7 @@ describe("an event published right behind the answer", () => {
     const publishNow = await openPublisher(t, gateway);
     const streams = manyStreams("sse");
     const last = streams.at(-1);
-    const events = await RawEventStream.open(gateway, `/events${queryOf(streams)}`);
+    const events = await openPausableSse(gateway, `/events${queryOf(streams)}`);
     const published = publishNow(last);
     assert.equal((await events.message()).frame.event.streamId, last);
     assert.equal((await published).status, 201);

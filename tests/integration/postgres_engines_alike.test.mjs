@@ -40,7 +40,10 @@ class Epochs {
   /** The same in a text, where epochs may stand anywhere, times behind their names, and the gateway's own address. */
   inText(text) {
     const known = this.#seen.reduce((all, epoch, i) => all.replaceAll(epoch, `epoch ${i + 1}`), text);
-    return known.replace(/("(?:createdAt|createdAtMs|lastEventAt)":)\d+/g, "$1recently").replace(/127\.0\.0\.1:\d+/g, "here");
+    return known
+      .replace(/("(?:createdAt|createdAtMs|lastEventAt)":)\d+/g, "$1recently")
+      .replace(/127\.0\.0\.1:\d+/g, "here")
+      .replace(/"page-\d+-\d+"/, "page tag");
   }
 }
 

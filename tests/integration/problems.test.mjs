@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { sharedGateway } from "./support/gateway.mjs";
 import { assertProblem, at, call, fill, publish, tokens } from "./support/http.mjs";
+import { overHttp } from "./support/protocol.mjs";
 import { requestsTo, upgrade } from "./support/requests.mjs";
 import { withSse } from "./support/sse.mjs";
 
@@ -124,7 +125,7 @@ describe("problems", () => {
   });
 
   test("the replication endpoint asks for an upgrade", async () => {
-    const plain = await get("/replication");
+    const plain = await call(overHttp(1, gateway), "GET", "/replication");
     const old = await call(gateway, "GET", "/replication", { headers: { ...upgrade, "sec-websocket-version": "8" }, fresh: true });
 
     assertProblem(plain, 426, "upgrade-required");

@@ -8,9 +8,10 @@ import { startGateway } from "./support/gateway.mjs";
 import { at, call, publishBatch, streamInfo } from "./support/http.mjs";
 import { usesPostgres } from "./support/postgres.mjs";
 import { run } from "./support/process.mjs";
+import { overHttp } from "./support/protocol.mjs";
 import { RawWebSocket } from "./support/raw.mjs";
 import { isSlow, scaled } from "./support/scale.mjs";
-import { RawEventStream } from "./support/sse.mjs";
+import { openPausableSse } from "./support/sse.mjs";
 import { until, within } from "./support/wait.mjs";
 
 const events = Number(env.STREAMLD_SLOW_READER_EVENTS ?? scaled(50_000, 6_000));
@@ -34,7 +35,7 @@ async function pour(gateway, stream, first, last) {
 
 /** Takes frames first..last from a reader, each with its own number. */
 async function takeFrames(reader, first, last) {
-  const next = reader instanceof RawEventStream ? async () => (await reader.message()).frame : () => reader.message();
+  const next = reader instanceof RawWebSocket ? () => reader.message() : async () => (await reader.message()).frame;
   for (let n = first; n <= last; n += 1) {
     const frame = await next();
     assert.equal(frame.cursor, n);
@@ -43,7 +44,7 @@ async function takeFrames(reader, first, last) {
 }
 
 const open = {
-  SSE: (gateway, stream, after) => RawEventStream.open(gateway, at(stream, `/events?after=${after}`)),
+  SSE: (gateway, stream, after) => openPausableSse(gateway, at(stream, `/events?after=${after}`)),
   WebSocket: (gateway, stream, after) => RawWebSocket.open(gateway, `/replication?stream=${stream}&after=${after}`),
 };
 
@@ -107,7 +108,7 @@ describe("readers that stop reading", () => {
   for (const transport of Object.keys(open)) {
     test(`a stalled ${transport} reader leaves little in the kernel's memory, which all share`, async (t) => {
       const gateway = await startGateway(t);
-      const reader = await open[transport](gateway, "kept", 0);
+      const reader = await open[transport](overHttp(1, gateway), "kept", 0);
       reader.pause();
       const total = 2000;
       let most = 0;

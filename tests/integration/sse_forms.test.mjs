@@ -6,6 +6,7 @@ import { EventSource } from "eventsource";
 import { unhurriedDrain } from "./support/drain.mjs";
 import { sharedGateway, startGateway } from "./support/gateway.mjs";
 import { assertProblem, at, call, fill, publish, subscriptionCount, tokens } from "./support/http.mjs";
+import { httpVersion } from "./support/protocol.mjs";
 import { CutProxy } from "./support/proxy.mjs";
 import { exchangeRaw } from "./support/raw.mjs";
 import { letLook, renewEpochs } from "./support/restore.mjs";
@@ -18,7 +19,7 @@ describe("forms of event streams", () => {
   test("nothing on the way is to change them", async () => {
     await withSse(gateway, at("plain", "/events"), {}, async ({ headers }) => {
       assert.ok(tokens(headers["cache-control"]).includes("no-transform"));
-      assert.equal(headers["transfer-encoding"], "chunked");
+      assert.equal(headers["transfer-encoding"], httpVersion === 1 ? "chunked" : undefined);
     });
   });
 

@@ -2,17 +2,17 @@
 
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
-import { dirname } from "node:path";
 import { describe, test } from "node:test";
-import { makeCertificate } from "./support/certificate.mjs";
 import { startClosedGateway } from "./support/closed_gateway.mjs";
 import { as, operatorFile } from "./support/credentials.mjs";
-import { program, sharedGateway, startGateway } from "./support/gateway.mjs";
+import { program, sharedGateway } from "./support/gateway.mjs";
 import { assertProblem, at, call, publish, readAll, streamInfo } from "./support/http.mjs";
 import { curl, run } from "./support/process.mjs";
+import { httpVersion } from "./support/protocol.mjs";
 import { generator } from "./support/random.mjs";
 import { RawConnection } from "./support/raw.mjs";
 import { setSchema } from "./support/schemas.mjs";
+import { startTlsGateway } from "./support/tls_gateway.mjs";
 import { openUpload, pipeInto, reachesHead } from "./support/upload.mjs";
 import { until } from "./support/wait.mjs";
 
@@ -62,9 +62,19 @@ describe("a streaming publish", { concurrency: true }, () => {
   });
 
   test("takes curl -T - over TLS", async (t) => {
-    const { certificate, key } = await makeCertificate(dirname(operatorFile("", t)));
-    const secure = await startGateway(t, { args: ["--tls-certificate", certificate, "--tls-key", key] });
-    const writer = pipeInto(t, "curl", "-sS", "--cacert", certificate, "-T", "-", `${secure.base}/streams/s/events?each=line`);
+    const secure = await startTlsGateway(t);
+    const { certificate } = secure;
+    const writer = pipeInto(
+      t,
+      "curl",
+      "-sS",
+      httpVersion === 1 ? "--http1.1" : "--http2",
+      "--cacert",
+      certificate,
+      "-T",
+      "-",
+      `${secure.base}/streams/s/events?each=line`,
+    );
     writer.stdin.write("first\n");
     await until(async () => JSON.parse(await curl("--cacert", certificate, `${secure.base}/streams/s`)).head === 1, "the first line");
     writer.stdin.end(`${"x".repeat(100_000)}\n`.repeat(3));

@@ -12,8 +12,10 @@ import { makeCertificate } from "./support/certificate.mjs";
 import { unhurriedDrain } from "./support/drain.mjs";
 import { Gateway, runToEnd } from "./support/gateway.mjs";
 import { curl, curlLines, run } from "./support/process.mjs";
+import { httpVersion } from "./support/protocol.mjs";
 import { until, within } from "./support/wait.mjs";
 
+const curlVersion = httpVersion === 1 ? "--http1.1" : "--http2";
 const folder = mkdtempSync(join(tmpdir(), "streamld-it-"));
 after(() => rmSync(folder, { recursive: true, force: true }));
 
@@ -24,7 +26,7 @@ describe("TLS", () => {
   before(async () => {
     const { certificate, key, text } = await makeCertificate(folder);
     ca = text;
-    trusted = ["--cacert", certificate];
+    trusted = ["--cacert", certificate, curlVersion];
     gateway = await new Gateway({ args: ["--tls-certificate", certificate, "--tls-key", key, ...unhurriedDrain] }).start();
   });
   after(() => gateway.discard());
@@ -80,15 +82,15 @@ describe("TLS", () => {
     assert.match(answer, /https:\/\//);
   });
 
-  test("HTTP/1.1 is agreed on, old versions are refused, and sessions are resumed", async () => {
-    const first = await connect({ ALPNProtocols: ["h2", "http/1.1"] });
-    assert.equal(first.alpnProtocol, "http/1.1");
+  test("ALPN prefers HTTP/2, old versions are refused, and sessions are resumed", async () => {
+    const first = await connect({ ALPNProtocols: ["http/1.1", "h2"] });
+    assert.equal(first.alpnProtocol, "h2");
     const session = await within(new Promise((resolve) => first.once("session", resolve)), "a ticket");
     first.destroy();
     const second = await connect({ session });
     assert.ok(second.isSessionReused());
     second.destroy();
-    for (const options of [{ ALPNProtocols: ["h2"] }, { maxVersion: "TLSv1.1", minVersion: "TLSv1", ciphers: "DEFAULT@SECLEVEL=0" }])
+    for (const options of [{ ALPNProtocols: ["spdy/3"] }, { maxVersion: "TLSv1.1", minVersion: "TLSv1", ciphers: "DEFAULT@SECLEVEL=0" }])
       await assert.rejects(connect(options), /alert/i);
     (await connect({ maxVersion: "TLSv1.2" })).destroy();
   });
@@ -125,7 +127,7 @@ describe("TLS", () => {
 
   // Last: it ends the gateway. curl reports an end without close_notify.
   test("the end of a stream is told from a cut", async () => {
-    const reading = run("curl", ["-sSN", "-k", "-H", "Accept: text/event-stream", `${gateway.base}/streams/live/events?after=0`]);
+    const reading = run("curl", ["-sSN", "-k", curlVersion, "-H", "Accept: text/event-stream", `${gateway.base}/streams/live/events?after=0`]);
     const count = async () => Number(/^streamld_readers\{transport="sse"\} (\d+)/m.exec(await ask("/metrics", "-k"))?.[1]);
     await until(async () => (await count()) > 0, "the reader");
 

@@ -1,10 +1,8 @@
 // Plain HTTP: requests whose every header is ours, and what the answers must look like.
 
 import assert from "node:assert/strict";
-import http from "node:http";
+import { openRequest } from "./protocol.mjs";
 import { until, within } from "./wait.mjs";
-
-const agent = new http.Agent({ keepAlive: true, maxSockets: 256 });
 
 /** The address of a stream's resource: `at("a/b", "/events")`. */
 export const at = (stream, rest = "") => `/streams/${encodeURIComponent(stream)}${rest}`;
@@ -12,17 +10,12 @@ export const at = (stream, rest = "") => `/streams/${encodeURIComponent(stream)}
 /** One request and its whole answer. The path goes out as it stands; `gateway.headers` go with every request. */
 export function call(gateway, method, path, { headers = {}, body, seconds = 60, fresh = false } = {}) {
   const answer = new Promise((resolve, reject) => {
-    const all = { ...gateway.headers, ...headers };
-    const options = { host: "127.0.0.1", port: gateway.port, method, path, headers: all, agent: fresh ? false : agent };
-    const request = http.request(options, (response) => {
+    openRequest(gateway, { method, path, headers: { ...gateway.headers, ...headers }, body, fresh }).response.then((response) => {
       const parts = [];
       response.on("data", (part) => parts.push(part));
       response.on("error", reject);
       response.on("end", () => resolve(new Answer(response, Buffer.concat(parts))));
-    });
-    request.on("error", reject);
-    // As bytes: node would send the headers in the encoding of a text body.
-    request.end(typeof body === "string" ? Buffer.from(body) : body);
+    }, reject);
   });
   return within(answer, `the answer to ${method} ${path.slice(0, 200)}`, seconds);
 }

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { setTimeout as pause } from "node:timers/promises";
 import { at, call, readAll } from "./http.mjs";
 import { RawWebSocket } from "./raw.mjs";
-import { RawEventStream } from "./sse.mjs";
+import { openPausableSse } from "./sse.mjs";
 
 /** What one subscriber has seen of one stream; refuses a miss, a repeat and a reordering at once. */
 export class Account {
@@ -29,7 +29,7 @@ export class Account {
 async function byEventStream(gateway, stream, account, chance, enough) {
   const inHeader = chance.chance(0.5);
   const path = at(stream, inHeader ? "/events?after=0" : `/events?after=${account.cursor}`);
-  const events = await RawEventStream.open(gateway, path, inHeader ? { "Last-Event-ID": `${account.cursor}` } : {});
+  const events = await openPausableSse(gateway, path, inHeader ? { "Last-Event-ID": `${account.cursor}` } : {});
   assert.equal(events.status, 200, account.whose);
   try {
     await readSome(account, chance, enough, events, async () => (await events.message()).frame.event);

@@ -1,7 +1,7 @@
-// Event streams: the parser of the HTML standard, a reader over node:http, and one over a bare socket that can stop reading.
+// Event streams: the parser of the HTML standard, a reader for both HTTP versions, and one over a bare socket that can stop reading.
 
-import http from "node:http";
 import { StringDecoder } from "node:string_decoder";
+import { openRequest, usesHttp2 } from "./protocol.mjs";
 import { RawConnection } from "./raw.mjs";
 import { Inbox, within } from "./wait.mjs";
 
@@ -127,6 +127,14 @@ export class EventStream extends EventReader {
     return JSON.parse(this.text);
   }
 
+  pause() {
+    this.response.pause();
+  }
+
+  resume() {
+    this.response.resume();
+  }
+
   close() {
     this.response.destroy();
   }
@@ -134,21 +142,8 @@ export class EventStream extends EventReader {
 
 /** Opens an event stream; resolves at the response's head, whatever its status. */
 export function openSse(gateway, path, { headers = {}, method = "GET", seconds = 60, keepText = true } = {}) {
-  const opened = new Promise((resolve, reject) => {
-    const request = http.request(
-      {
-        host: "127.0.0.1",
-        port: gateway.port,
-        method,
-        path,
-        headers: { accept: "text/event-stream", ...headers },
-        agent: false,
-      },
-      (response) => resolve(new EventStream(response, { keepText })),
-    );
-    request.on("error", reject);
-    request.end();
-  });
+  const { response } = openRequest(gateway, { method, path, headers: { accept: "text/event-stream", ...headers }, isLongLived: true });
+  const opened = response.then((received) => new EventStream(received, { keepText }));
   return within(opened, `the head of the event stream ${path.slice(0, 200)}`, seconds);
 }
 
@@ -192,3 +187,7 @@ export class RawEventStream extends EventReader {
     this.connection.destroy();
   }
 }
+
+/** Opens an event stream whose pause() stalls the gateway's writes, by the flow control of HTTP/2 or of TCP. */
+export const openPausableSse = (gateway, path, headers = {}) =>
+  usesHttp2(gateway) ? openSse(gateway, path, { headers, keepText: false }) : RawEventStream.open(gateway, path, headers);

@@ -2,9 +2,10 @@
 // with `unixSocket`: that holds some 200 KB, where the kernel lets the buffers of TCP grow to many megabytes.
 
 import assert from "node:assert/strict";
-import net from "node:net";
+import { once } from "node:events";
+import { finished } from "node:stream/promises";
 import { at, publishBatch } from "./http.mjs";
-import { RawConnection } from "./raw.mjs";
+import { openRequest } from "./protocol.mjs";
 import { within } from "./wait.mjs";
 
 /** Events 1..400, of 16 MB together. */
@@ -12,22 +13,21 @@ export const fillLong = (gateway, stream) => publishBatch(gateway, stream, Array
 
 /** Resolves to what reads on, and says how the range ended: "end" or "cut". */
 export async function stallRange(t, gateway, stream) {
-  const connection = new RawConnection(net.connect(gateway.socketPath));
-  t.after(() => connection.destroy());
-  connection.write(`GET ${at(stream, "/events")} HTTP/1.1\r\nHost: localhost\r\nAccept: application/x-ndjson\r\n\r\n`);
-  const head = await connection.readHead();
-  assert.equal(head.status, 200);
+  const options = { method: "GET", path: at(stream, "/events"), headers: { accept: "application/x-ndjson" } };
+  const range = await within(openRequest(gateway, { ...options, socketPath: gateway.socketPath, isLongLived: true }).response, "the range");
+  t.after(() => range.destroy());
+  assert.equal(range.statusCode, 200);
+  const ended = finished(range).then(
+    () => "end",
+    () => "cut",
+  );
 
   // The head is sent before any event is read. Until then the range may still begin elsewhere.
-  let ended;
-  const begun = new Promise((onBytes) => {
-    ended = new Promise((onEnd) => connection.consumeBody(head, onBytes, onEnd));
-  });
-  await within(begun, "the first event of the range");
-  connection.socket.pause();
+  await within(once(range, "data"), "the first event of the range");
+  range.pause();
 
   return () => {
-    connection.socket.resume();
+    range.resume();
     return within(ended, "the end of the range");
   };
 }

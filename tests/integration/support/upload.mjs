@@ -1,29 +1,18 @@
 // Writers whose input stays open, for streaming publishes.
 
 import { spawn } from "node:child_process";
-import { once } from "node:events";
-import http from "node:http";
 import { buffer, text } from "node:stream/consumers";
 import { Answer, at, call } from "./http.mjs";
+import { openRequest } from "./protocol.mjs";
 import { until, within } from "./wait.mjs";
 
-/** Returns a chunked request with the additional method `answer()`. */
+/** Returns a request of unknown length, with the additional method `answer()`. */
 export function openUpload(gateway, stream, { query = "", headers = {} } = {}) {
   const path = at(stream, `/events?each=line${query}`);
-  const request = http.request({
-    host: "127.0.0.1",
-    port: gateway.port,
-    method: "POST",
-    path,
-    headers: { ...gateway.headers, ...headers },
-    agent: false,
-  });
-  const answer = once(request, "response").then(async ([response]) => new Answer(response, await buffer(response)));
+  const { request, response } = openRequest(gateway, { method: "POST", path, headers: { ...gateway.headers, ...headers }, isStreaming: true });
+  const answer = response.then(async (received) => new Answer(received, await buffer(received)));
   // A test that breaks the request does not ask for its answer.
   answer.catch(() => {});
-  request.on("error", () => {});
-  request.setNoDelay(true);
-  request.flushHeaders();
   return Object.assign(request, { answer: () => within(answer, `the answer to ${path}`) });
 }
 
