@@ -1,65 +1,16 @@
-// The six configurations of docs/operations/proxies.md, with the real proxies and the gateway settings that the page gives.
-// Only host names, ports and file paths are replaced.
+// The configurations of docs/operations/proxies.md, with the real proxies and the gateway settings that the page gives.
 
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { readFile } from "node:fs/promises";
-import { connect } from "node:http2";
 import { join } from "node:path";
-import { text as readText } from "node:stream/consumers";
 import { test } from "node:test";
-import { connect as connectTls } from "node:tls";
 import WebSocket from "ws";
-import { namedBlock } from "../examples/support/named_block.mjs";
-import { makeCertificate } from "../integration/support/certificate.mjs";
-import { startGateway } from "../integration/support/gateway.mjs";
-import { freePort } from "../integration/support/port.mjs";
 import { until, within } from "../integration/support/wait.mjs";
-import { changed, runPastedBlock, startServer } from "./support/proxies.mjs";
+import { clientAddress, events, h2cPrograms, layouts, openClient, startSite } from "./support/manual_site.mjs";
+import { runPastedBlock } from "./support/proxies.mjs";
 
-const page = "docs/operations/proxies.md";
-const layouts = { host: { name: "events.example", prefix: "" }, path: { name: "app.example", prefix: "/live" } };
-const clientAddress = "127.0.0.5";
 const forgedHeaders = { forwarded: "for=127.0.0.9", "x-forwarded-for": "127.0.0.9", "x-forwarded-prefix": "/forged" };
-const events = "streams/chat%2F7/events";
-
-/** Starts the proxy and its gateway. `base` is the public URL, with a trailing slash. */
-async function startSite(t, program, layout) {
-  const { name, prefix } = layouts[layout];
-  const gatewayAddress = `127.0.0.1:${await freePort()}`;
-  const block = changed(namedBlock(page, `${program}-${layout}`), [
-    [name, "localhost"],
-    ["127.0.0.1:8080", gatewayAddress],
-  ]).replace("127.0.0.1:3000", `127.0.0.1:${await freePort()}`);
-  let tls;
-  const proxy = await startServer(t, {}, async (server) => {
-    tls = await makeCertificate(server.folder);
-    return runPastedBlock[program](server, block, tls);
-  });
-  const config = proxy.write("streamld.conf", changed(namedBlock(page, `gateway-${layout}`), [[name, `localhost:${proxy.port}`]]));
-  const gateway = await startGateway(t, { args: ["--config", config, "--listen", gatewayAddress] });
-  return { proxy, gateway, ca: tls.text, base: new URL(`https://localhost:${proxy.port}${prefix}/`) };
-}
-
-/** An HTTP/2 client that connects from `clientAddress`. */
-function openClient({ proxy, ca, base }) {
-  const options = { host: "127.0.0.1", port: proxy.port, servername: "localhost", localAddress: clientAddress, ca, ALPNProtocols: ["h2"] };
-  const session = connect(base.origin, { createConnection: () => connectTls(options) });
-  const open = async (target, headers = {}, body = undefined) => {
-    const url = new URL(target, base);
-    assert.equal(url.origin, base.origin);
-    const stream = session.request({ ":path": url.pathname + url.search, ":method": body ? "POST" : "GET", ...headers });
-    stream.end(body);
-    const [received] = await within(once(stream, "response"), `the response for ${url}`);
-    return { status: received[":status"], headers: received, stream };
-  };
-  const request = async (...args) => {
-    const response = await open(...args);
-    return { ...response, text: await within(readText(response.stream), "the response body") };
-  };
-  const publish = (payload) => request(events, { "content-type": "application/json", origin: base.origin }, JSON.stringify(payload));
-  return { open, request, publish, close: () => session.destroy() };
-}
 
 async function checkLinks(client) {
   await client.publish(1);
@@ -115,12 +66,13 @@ async function checkGatewayDown(client, { gateway }) {
   assert.ok(published.status >= 502, `a publish got ${published.status}`);
 }
 
-const configurations = Object.keys(runPastedBlock).flatMap((program) => Object.keys(layouts).map((layout) => [program, layout]));
+const inEachLayout = (programs, upstream) => programs.flatMap((program) => Object.keys(layouts).map((layout) => [program, layout, upstream]));
+const configurations = [...inEachLayout(Object.keys(runPastedBlock), "HTTP/1.1"), ...inEachLayout(h2cPrograms, "h2c")];
 
 test("the configurations of the manual", { concurrency: true }, async (suite) => {
-  const check = ([program, layout]) =>
-    suite.test(`${program}, ${layout}`, async (t) => {
-      const site = await startSite(t, program, layout);
+  const check = ([program, layout, upstream]) =>
+    suite.test(`${program}, ${layout}, ${upstream}`, async (t) => {
+      const site = await startSite(t, program, layout, upstream);
       const client = openClient(site);
       try {
         for (const step of [checkLinks, checkSseAndClientAddress, checkWebSocket, checkDashboard, checkGatewayDown]) await step(client, site);

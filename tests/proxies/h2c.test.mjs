@@ -1,0 +1,102 @@
+// Caddy and HAProxy with HTTP/2 to the gateway, configured as in the manual. manual.test.mjs checks WebSocket and forwarding.
+
+import assert from "node:assert/strict";
+import { execFileSync, spawn } from "node:child_process";
+import { once } from "node:events";
+import { test } from "node:test";
+import { assertSequences, at, call, publish } from "../integration/support/http.mjs";
+import { metric } from "../integration/support/metrics.mjs";
+import { EventStream } from "../integration/support/sse.mjs";
+import { fillLong } from "../integration/support/stalled_range.mjs";
+import { pipeInto, reachesHead } from "../integration/support/upload.mjs";
+import { until, within } from "../integration/support/wait.mjs";
+import { h2cPrograms, openClient, startSite } from "./support/manual_site.mjs";
+
+function connect(t, site) {
+  const client = openClient(site);
+  t.after(client.close);
+  return client;
+}
+
+async function subscribe(client, name) {
+  const { stream } = await client.open(at(name, "/events"), { accept: "text/event-stream" });
+  const reader = new EventStream(stream, { keepText: false });
+  await reader.named("position");
+  return reader;
+}
+
+const checks = {
+  async "readers share connections, and may leave at any time"(t, site) {
+    const clients = Array.from({ length: 5 }, () => connect(t, site));
+    const readers = [];
+    for (let round = 0; round < 25; round += 1) for (const client of clients) readers.push(await subscribe(client, "shared"));
+    assert.equal(await metric(site.gateway, "streamld_http2_streams"), readers.length);
+    // A stalled reader blocks its whole connection in HAProxy, so different clients must not share one.
+    assert.equal(await metric(site.gateway, "streamld_http2_connections"), site.program === "haproxy" ? clients.length : 1);
+
+    for (const reader of readers.splice(0, 50)) reader.close();
+    await publish(site.gateway, "shared", "7");
+    for (const reader of readers) assert.equal((await reader.message()).frame.event.payload, 7);
+    await until(async () => (await metric(site.gateway, "streamld_http2_streams")) === readers.length, "the end of the cancelled streams");
+    assert.equal(await metric(site.gateway, "streamld_http2_limits_total"), 0);
+  },
+
+  async "a streaming publish is forwarded as it arrives"(t, { base, gateway }) {
+    for (const version of ["--http1.1", "--http2"]) {
+      const writer = pipeInto(t, "curl", "-sSk", version, "-T", "-", base.origin + at(version, "/events?each=line"));
+      for (const head of [1, 2]) {
+        writer.stdin.write("line\n");
+        await reachesHead(gateway, version, head);
+      }
+      writer.stdin.end();
+      assert.equal(JSON.parse(await writer.output()).count, 2);
+    }
+  },
+
+  async "a stalled reader does not block another client"(t, site) {
+    const stalled = await subscribe(connect(t, site), "long");
+    const active = await subscribe(connect(t, site), "long");
+    stalled.pause();
+    await fillLong(site.gateway, "long");
+    for (const reader of [active, stalled]) {
+      reader.resume();
+      assertSequences(
+        (await reader.messages(400)).map(({ frame }) => frame.event),
+        1,
+        400,
+      );
+    }
+  },
+};
+
+/** Version 2.6 of both proxies hides an abort, whichever protocol the upstream uses. HAProxy does so only for HTTP/2 clients. */
+function hidesAborts(program, curlVersion) {
+  const env = { ...process.env, PATH: `${process.env.PATH}:/usr/sbin` };
+  const banner = execFileSync(program, [program === "caddy" ? "version" : "-v"], { encoding: "utf8", env });
+  return /\d+\.\d+/.exec(banner)[0] === "2.6" && (program === "caddy" || curlVersion === "--http2");
+}
+
+/** Deletes a stream while curl downloads it, and returns the exit status of curl. */
+async function abortDownload(t, { base, gateway }, curlVersion) {
+  await fillLong(gateway, "aborted");
+  const reader = spawn("curl", ["-sNk", curlVersion, "-H", "accept: application/x-ndjson", base.origin + at("aborted", "/events")]);
+  t.after(() => reader.kill("SIGKILL"));
+  const exit = once(reader, "exit");
+  await within(once(reader.stdout, "readable"), "the first event");
+  assert.equal((await call(gateway, "DELETE", at("aborted"))).status, 204);
+  reader.stdout.resume();
+  return (await within(exit, "the end of curl"))[0];
+}
+
+for (const program of h2cPrograms) {
+  test(`${program} with an h2c upstream`, async (suite) => {
+    const site = { program, ...(await startSite(suite, program, "host", "h2c")) };
+    for (const [name, check] of Object.entries(checks)) await suite.test(name, (t) => check(t, site));
+    for (const version of ["--http1.1", "--http2"]) {
+      const skip = hidesAborts(program, version) && "this version of the proxy hides it, as the manual says";
+      await suite.test(`curl ${version} notices an aborted response`, { skip }, async (t) =>
+        assert.notEqual(await abortDownload(t, site, version), 0),
+      );
+    }
+  });
+}
