@@ -10,7 +10,7 @@ const soak = fileURLToPath(new URL("run", import.meta.url));
 for (const [args, status, words] of [
   [["--help"], 0, /^usage: /],
   [["1h"], 2, /MINUTES is a whole number/],
-  [["--readers", "5"], 2, /--readers is a whole number from 240 on/],
+  [["--readers", "5"], 2, /--readers is a whole number from 270 on/],
   [["--reader", "500"], 2, /Unknown option/],
 ]) {
   test(`${args.join(" ")} ends with ${status}`, async () => {

@@ -11,7 +11,9 @@ const streamsPerGroup = 4;
 export const bulkTextBytes = 8192;
 
 /** Caddy 2.6 makes half a range look whole (docs/operations/proxies.md), and a pattern's has only the position of its end. This can go with 2.6. */
-const routesFor = (kind, routes) => routes.filter(({ hidesCuts }) => !(hidesCuts && kind.mustSeeCuts));
+const missesCuts = (kind, route) => route.hidesCuts && kind.mustSeeCuts;
+const supports = (kind, route) => !missesCuts(kind, route) && !(route.http2Clients && kind.needsHttp1);
+const routesFor = (kind, routes) => routes.filter((route) => supports(kind, route));
 
 export class Crowd {
   readers = [];
@@ -38,15 +40,22 @@ export class Crowd {
   }
 
   /** The bulk stream has the large events, which fill the gateway's caches and the connections of stalled readers. */
-  #addBulkReaders([steady, ...others]) {
+  #addBulkReaders([steady, steadyHttp2, ...others]) {
     this.bulk = new Ledger("bulk.0", fork(this.#setting.random), { textBytes: [bulkTextBytes, bulkTextBytes] });
     const group = { match: "bulk.*", ledgers: [this.bulk] };
     const live = kinds.filter(({ polls }) => !polls);
     // A shard caches only what is read there, and the kernel chooses the shard: so there are several. Keys spare this process work.
     this.cacheHolders = live.filter(({ hasKey }) => hasKey).flatMap((kind) => Array.from({ length: 7 }, () => this.#add(kind, steady, group)));
+    const liveKindFor = (route) =>
+      pick(
+        this.#setting.random,
+        live.filter((kind) => supports(kind, route)),
+      );
     this.stallers = [
-      ...kinds.filter(({ hasKey }) => !hasKey).map((kind) => this.#add(kind, steady, group)),
-      ...others.map((route) => this.#add(pick(this.#setting.random, live), route, group)),
+      ...kinds
+        .filter(({ hasKey }) => !hasKey)
+        .flatMap((kind) => routesFor(kind, [steady, steadyHttp2]).map((route) => this.#add(kind, route, group))),
+      ...others.map((route) => this.#add(liveKindFor(route), route, group)),
     ];
   }
 
@@ -56,6 +65,7 @@ export class Crowd {
       name: `${engine} reader ${this.readers.length} (${kind.name}; by ${route.name})`,
       kind,
       port: route.port,
+      http2: route.http2Clients && pick(random, route.http2Clients),
       ...(kind.hasPattern ? group : { ledgers: [pick(random, group.ledgers)] }),
       key: kind.hasKey ? pick(random, keys) : undefined,
       restMs,

@@ -34,7 +34,7 @@ async function assertHead(gateway, { name, acknowledged }) {
 }
 
 export class EngineRun {
-  published = zeros([...ways, "trims", "repeats"]);
+  published = zeros([...ways, "http2", "trims", "repeats"]);
   disturbed = zeros(Object.keys(disturbances));
   samples = [];
   slopes = [];
@@ -169,6 +169,7 @@ export class EngineRun {
     await this.#stopRoutines();
     for (const publisher of this.#publishers) publisher.hangUp();
     await Promise.all(this.crowd.readers.map((reader) => reader.leave()));
+    for (const client of this.site.http2Clients) client.disconnect();
   }
 
   #assertSound() {

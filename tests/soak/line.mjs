@@ -2,12 +2,19 @@
 // keeps nothing that it has handed on, and a broken connection is an outcome, not an error.
 
 import http from "node:http";
+import { constants } from "node:http2";
 import { setTimeout as pause } from "node:timers/promises";
 import WebSocket from "ws";
 import { patiently } from "./patience.mjs";
 
 /** What gateways and proxies answer while a gateway or its store is away, or a client was too slow to ask. */
 const passingStatuses = new Set([408, 502, 503, 504]);
+
+/** The HTTP/2 error codes that a restart, an aborted response or a cut can cause. */
+const passingResets = new Set(["NO_ERROR", "INTERNAL_ERROR", "REFUSED_STREAM", "CANCEL"].map((name) => constants[`NGHTTP2_${name}`]));
+
+const isProtocolError = ({ code, cause, rstCode = 0 }) =>
+  code?.startsWith("HPE_") || cause?.code === "ERR_HTTP2_ERROR" || !passingResets.has(rstCode);
 
 export const isPassingError = (message) => message["@type"] === "Error" && ["shutting-down", "store-unavailable"].includes(message.type);
 
@@ -27,7 +34,7 @@ export async function insist(what, attempt) {
 
 /** The body of a GET, over a connection of its own. */
 export async function textOf({ port }, path) {
-  const line = new Line(port);
+  const line = new Line({ port });
   const answer = await insist(`GET ${path}`, () => line.request("GET", path)).finally(() => line.cut());
   if (answer.status !== 200) throw unexpected(answer);
   return answer.text;
@@ -39,9 +46,9 @@ export class Line {
   #cut = null;
   #isStalled = false;
 
-  /** `tally` counts requests. */
-  constructor(port, tally = { requests: 0 }) {
-    Object.assign(this, { port, tally });
+  /** `tally` counts requests. With `http2`, an Http2Client, each request is a stream on a connection that other lines share. */
+  constructor({ port, http2 }, tally = { requests: 0 }) {
+    Object.assign(this, { port, http2, tally });
   }
 
   /**
@@ -50,29 +57,40 @@ export class Line {
    */
   request(method, path, { headers, body, onBytes } = {}) {
     this.tally.requests += 1;
-    this.#agent ??= new http.Agent({ keepAlive: true });
     return new Promise((resolve, reject) => {
-      const request = http.request({ host: "127.0.0.1", port: this.port, method, path, headers, agent: this.#agent });
-      this.#cut = () => request.destroy();
       let isAnswered = false;
-      request.on("error", (error) => {
-        if (error.code?.startsWith("HPE_")) reject(error);
+      const onError = (error) => {
+        if (isProtocolError(error)) reject(error);
         else if (!isAnswered) resolve(null);
-      });
-      request.on("response", (response) => {
+      };
+      const onResponse = (response) => {
         isAnswered = true;
         this.#cut = () => response.destroy(); // The request's would drop what is unread, and let the answer end as if whole.
         const status = response.statusCode;
         const parts = [];
         this.#read(response, "data", status === 200 && onBytes ? onBytes : (bytes) => parts.push(bytes), reject);
         let isWhole = false;
+        response.on("error", onError);
         response.on("end", () => (isWhole = true));
         response.on("close", () =>
           resolve(isWhole && !passingStatuses.has(status) ? { status, headers: response.headers, text: `${Buffer.concat(parts)}` } : null),
         );
-      });
-      request.end(body);
+      };
+      this.#send({ method, path, headers, body }, onResponse, onError);
     });
+  }
+
+  #send({ body, ...options }, onResponse, onError) {
+    if (this.http2) {
+      const { response, cancel } = this.http2.request({ ...options, body });
+      this.#cut = cancel;
+      response.then(onResponse, onError);
+    } else {
+      this.#agent ??= new http.Agent({ keepAlive: true });
+      const request = http.request({ ...options, host: "127.0.0.1", port: this.port, agent: this.#agent });
+      this.#cut = () => request.destroy();
+      request.on("response", onResponse).on("error", onError).end(body);
+    }
   }
 
   /** Sends `first` over a new WebSocket, and calls `onMessage(message, socket)` until that has closed. */
@@ -110,7 +128,7 @@ export class Line {
     this.#source?.resume();
   }
 
-  /** Ends what is under way, and the connection. The next request makes a new one. */
+  /** Ends what is under way, and the connection unless it is shared. The next request makes a new one. */
   cut() {
     this.#cut?.();
     this.#agent?.destroy();

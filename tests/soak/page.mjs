@@ -48,6 +48,7 @@ function engineTable({ runs }) {
   return table([
     row("", (run) => run.engine),
     ...ways.map((way) => row(`events published by ${way}`, (run) => run.published[way])),
+    row("of all these, over HTTP/2", (run) => run.published.http2),
     row("trims", (run) => run.published.trims),
     row("publishes and trims sent again", (run) => run.published.repeats),
     ...Object.keys(runs[0].disturbed).map((name) => row(name, (run) => run.disturbed[name])),
@@ -55,6 +56,7 @@ function engineTable({ runs }) {
     row("largest store, MiB", (run) => peak(run.samples, "store")),
     row(`largest WAL, MiB (limit ${walMiBMax})`, (run) => peak(run.samples, "wal")),
     row("most memory, MiB", (run) => peak(run.samples, "memory")),
+    row("most HTTP/2 streams", (run) => peak(run.samples, "http2Streams")),
     row("readers at the head in the end", (run) => run.readersAtHead),
   ]);
 }

@@ -3,7 +3,7 @@
 export const MiB = 2 ** 20;
 
 /** Enough for each kind of reader on each route of each engine, and for those of the bulk stream. */
-export const readersMin = 240;
+export const readersMin = 270;
 
 export const longPlan = ({ minutes, seed, readers, rate }) => ({
   minutes,

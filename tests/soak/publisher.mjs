@@ -38,10 +38,10 @@ const attempts = {
 
 /** It does one thing at a time. */
 export class Publisher {
-  /** `sql`: what openSqlPublisher() gives. `tally` counts the events of each way, trims and repeats. */
+  /** `sql`: what openSqlPublisher() gives. `tally` counts the events of each way, those sent over HTTP/2, trims and repeats. */
   constructor({ routes, sql, random, tally }) {
     Object.assign(this, { sql, random, tally });
-    this.lines = routes.map(({ port }) => new Line(port));
+    this.lines = routes.map(({ port, http2Clients }) => new Line({ port, http2: http2Clients?.[0] }));
   }
 
   /** Only batches and SQL take more than one event. Resolves to the last number. */
@@ -53,7 +53,12 @@ export class Publisher {
         const texts = events.map(({ payload }) => JSON.stringify(payload));
         await patiently(this.sql.publish(ledger.name, texts), what);
       } else {
-        const last = await this.#insist(what, (line) => attempts[way](line, ledger.name, events));
+        let usedHttp2;
+        const last = await this.#insist(what, (line) => {
+          usedHttp2 = line.http2 && way !== "WebSocket";
+          return attempts[way](line, ledger.name, events);
+        });
+        if (usedHttp2) this.tally.http2 += count;
         assert.equal(last, ledger.offered, `${what} got the number ${last}, not ${ledger.offered}`);
       }
       this.tally[way] += count;

@@ -17,10 +17,10 @@ export class Reader {
   #startsOver = false;
 
   /** `ledgers`: of its stream, or of all that fit `match`. `restMs()`: the time between two visits. */
-  constructor({ name, kind, port, ledgers, match, key, restMs, findings, tally }) {
+  constructor({ name, kind, port, http2, ledgers, match, key, restMs, findings, tally }) {
     Object.assign(this, { name, kind, ledgers, match, key, restMs, tally });
     this.report = (finding, text) => findings.add(finding, `${name}: ${text}`);
-    this.line = new Line(port, tally);
+    this.line = new Line({ port, http2 }, tally);
     tally.readers += 1;
     this.#openAccounts();
   }

@@ -24,6 +24,7 @@ export async function takeSample({ steady, postgres }) {
     tails: read("streamld_tail_bytes") / MiB,
     readers: read("streamld_readers"),
     connections: read("streamld_connections"),
+    http2Streams: read("streamld_http2_streams"),
     descriptors: read("streamld_process_open_fds") - read("streamld_connections"),
     store: read("streamld_store_bytes") / MiB,
     wal: walBytes / MiB,
@@ -49,9 +50,13 @@ export async function untilDeserted(site, seconds = 60) {
   let last;
   const isDeserted = async () => {
     last = await takeSample(site);
-    return last.readers === 0 && last.connections === 1;
+    return last.readers === 0 && last.connections === 1 && last.http2Streams === 0;
   };
   await until(isDeserted, "a gateway without clients", seconds).catch((error) => {
-    throw last ? new Error(`${error.message}; it keeps ${last.readers} readers and ${last.connections - 1} connections`) : error;
+    throw last
+      ? new Error(
+          `${error.message}; it keeps ${last.readers} readers and ${last.connections - 1} connections, with ${last.http2Streams} HTTP/2 streams`,
+        )
+      : error;
   });
 }

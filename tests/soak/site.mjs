@@ -3,6 +3,7 @@
 
 import assert from "node:assert/strict";
 import { startGateway } from "../integration/support/gateway.mjs";
+import { Http2Client } from "../integration/support/http2.mjs";
 import { PostgresServer, SqlSession } from "../integration/support/postgres.mjs";
 import { shippedCaddy, shippedHaproxy, shippedNginx } from "../proxies/support/proxies.mjs";
 
@@ -11,6 +12,12 @@ export const eventsKept = 60;
 
 /** Where SQLite's write-ahead log is made to start over (store/options.hpp). Postgres is given the same aim. */
 export const walAimMiB = 64;
+
+/** In a long run, each connection of the route carries about 100 readers. */
+function http2Route(name, share, { port }, plan) {
+  const http2Clients = Array.from({ length: Math.ceil((plan.readers * share) / 5000) }, () => new Http2Client(port));
+  return { name: `${name} over HTTP/2`, share, port, http2Clients };
+}
 
 /** `owner.after()` takes what ends the servers, to be called last to first. */
 export async function startSite(owner, engine, plan) {
@@ -36,9 +43,12 @@ export async function startSite(owner, engine, plan) {
   site.restarted = await startGateway(owner, { store: site.steady.store, args });
   site.proxies = [];
   site.routes = [
-    { name: "the steady gateway", share: 14, port: site.steady.port },
-    { name: "the restarted gateway", share: 3, port: site.restarted.port },
+    { name: "the steady gateway", share: 9, port: site.steady.port },
+    http2Route("the steady gateway", 5, site.steady, plan),
+    { name: "the restarted gateway", share: 2, port: site.restarted.port },
+    http2Route("the restarted gateway", 1, site.restarted, plan),
   ];
+  site.http2Clients = site.routes.flatMap(({ http2Clients = [] }) => http2Clients);
   for (const [name, start] of Object.entries({ nginx: shippedNginx, HAProxy: shippedHaproxy, Caddy: shippedCaddy })) {
     const proxy = await start(owner, [site.steady, site.restarted]);
     site.proxies.push(proxy);

@@ -105,9 +105,9 @@ async function durableLongPoll(reader) {
 
 /** `share`: of 200 readers. Those that poll are few, since a request costs this process as much as ten events. */
 export const kinds = [
-  { name: "WebSocket", share: 32, visit: webSocket },
-  { name: "WebSocket, key", share: 18, visit: webSocket, hasKey: true },
-  { name: "WebSocket, pattern", share: 4, visit: webSocket, hasPattern: true },
+  { name: "WebSocket", share: 32, visit: webSocket, needsHttp1: true },
+  { name: "WebSocket, key", share: 18, visit: webSocket, needsHttp1: true, hasKey: true },
+  { name: "WebSocket, pattern", share: 4, visit: webSocket, needsHttp1: true, hasPattern: true },
   { name: "SSE", share: 68, visit: eventStream },
   { name: "SSE, key", share: 42, visit: eventStream, hasKey: true },
   { name: "SSE, pattern", share: 4, visit: eventStream, hasPattern: true },
