@@ -2,6 +2,8 @@
 
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
+import { setTimeout as pause } from "node:timers/promises";
+import { CutProxy } from "../integration/support/proxy.mjs";
 import { startTlsGateway } from "../integration/support/tls_gateway.mjs";
 import { sharedBrowser } from "./support/browser.mjs";
 import { checkTwentyTabs, checkWebSocket, sendFrom } from "./support/tabs.mjs";
@@ -16,9 +18,10 @@ describe("direct TLS", () => {
 
   // Only the last ID tells the browser the old epoch, and a browser may discard the data that precedes a reset.
   test("an EventSource never continues in a stream that was deleted and created again", async (t) => {
-    const page = await openSite(t);
+    const network = await CutProxy.open(t, await startTlsGateway(t));
+    const page = await openPage(t, `https://127.0.0.1:${network.port}/healthz`, { ignoreHTTPSErrors: true });
     const publish = async (payload) => assert.equal(await sendFrom(page, "POST", "/streams/s/events", JSON.stringify(payload)), 201);
-    const forms = ["", "&position=id", "&position=none", "&format=payload"].flatMap((form) => Array(5).fill(form));
+    const forms = ["", "&position=id", "&position=none", "&format=payload"];
     await publish("old");
     await page.evaluate((all) => {
       globalThis.readers = all.map((form) => {
@@ -29,7 +32,10 @@ describe("direct TLS", () => {
     }, forms);
     await page.waitForFunction(() => globalThis.readers.every(({ received }) => received.length === 1));
 
-    assert.equal(await sendFrom(page, "DELETE", "/streams/s"), 204);
+    // The network stalls for a second, so everything that the gateway sends in that time arrives at once.
+    network.hold();
+    const [status] = await Promise.all([sendFrom(page, "DELETE", "/streams/s"), pause(1000).then(() => network.release())]);
+    assert.equal(status, 204);
     for (const payload of ["new 1", "new 2"]) await publish(payload);
 
     await page.waitForFunction(() =>
