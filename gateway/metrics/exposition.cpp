@@ -26,9 +26,15 @@ std::uint64_t readers_ended(shard_list shards, std::size_t by, std::size_t why) 
 }
 
 void write_connections(metric_writer& out, shard_list shards) {
-    out.gauge("connections", "Open client connections.", sum(shards, [](const probes& shard) {
-                  return shard.connections();
-              }));
+    out.gauge(
+        "connections",
+        "Open client connections, as --max-connections counts them: each additional concurrent "
+        "request on an HTTP/2 connection counts as one.",
+        sum(shards,
+            [](const probes& shard) {
+                return shard.connections() + shard.additional_streams.value();
+            })
+    );
     out.counter(
         "connections_opened_total",
         "Client connections accepted.",

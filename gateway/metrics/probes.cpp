@@ -60,7 +60,8 @@ std::string_view name_of(http2_limit reached) noexcept {
         "resets_received",
         "resets_sent",
         "useless_frames",
-        "zero_window"};
+        "zero_window",
+        "buffered_bytes"};
     return names[static_cast<std::size_t>(reached)];
 }
 

@@ -85,9 +85,10 @@ enum class http2_limit {
     resets_received,
     resets_sent,
     useless_frames,
-    zero_window
+    zero_window,
+    buffered_bytes
 };
-inline constexpr std::size_t http2_limit_count = 7;
+inline constexpr std::size_t http2_limit_count = 8;
 
 // As labels and the log have them.
 [[nodiscard]] std::string_view name_of(transport by) noexcept;

@@ -13,6 +13,7 @@ struct connection_limits {
     bool allows_http2 = true;
     std::size_t http2_streams_max = 1000;
     std::size_t http2_header_count_max = 500; // Browsers send each cookie as a separate field.
+    std::size_t http2_buffered_bytes_max = std::size_t{128} << 20;
     // Request line and headers: 431 (414 where the target alone is over target_bytes_max).
     std::size_t head_bytes_max = 64 * 1024;
     std::size_t target_bytes_max = 16 * 1024;

@@ -121,6 +121,7 @@ void connection::start_requests() {
             context().shard_probes.http2_streams.add();
             if (primary_ == nullptr) primary_ = started.get();
             has_had_request_ = true;
+            if (started->has_waited_long()) report(http2_limit::streams);
             started->start();
             handler_(std::move(started));
             if (wants_drain_) go_away();
@@ -168,6 +169,13 @@ void connection::flush() {
 
 void connection::tick(clock::time_point now) {
     if (state_ == state::closed) return;
+    // If the socket is full, the streams get the time for a last event that on_stall() promises.
+    if (link_->out.is_stuck(now, limits().write_timeout) &&
+        !std::exchange(has_reported_stall_, true)) {
+        link_->out.restart_write_timer();
+        for (stream& each : active_)
+            each.report_stall();
+    }
     for (stream& each : active_)
         each.tick(now);
     if (!waiting_.empty()) schedule();
@@ -205,8 +213,8 @@ void connection::send_final_goaway() noexcept {
 bool connection::make_room(clock::time_point now) noexcept {
     const bool may_be_reused = has_had_request_ && state_ == state::open;
     const auto idle_max = may_be_reused ? limits().crowded_idle_timeout : limits().crowded_timeout;
-    if (!active_.empty() || link_->out.pending_bytes() > 0 || now - idle_since_ < idle_max)
-        return false;
+    const bool is_busy = !active_.empty() || (!waiting_.empty() && waiting_.front()->has_headers());
+    if (is_busy || link_->out.pending_bytes() > 0 || now - idle_since_ < idle_max) return false;
     terminate(NGHTTP2_NO_ERROR, {});
     link_->out.flush();
     abort();

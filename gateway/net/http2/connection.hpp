@@ -86,6 +86,9 @@ private:
     bool is_trusted_;
     bool has_had_request_ = false;
     bool wants_drain_ = false;
+    bool has_reported_stall_ = false; // Since the last DATA frame.
+    clock::time_point last_data_sent_;
+    std::size_t buffered_bytes_ = 0;             // See stream::set_buffered_bytes().
     std::list<std::unique_ptr<stream>> waiting_; // Their handlers have not started.
     boost::intrusive::list<stream> active_;
     const stream* primary_ = nullptr; // The active stream that counts as this connection.

@@ -27,7 +27,7 @@ void flood_guard::refill(clock::time_point now) noexcept {
     const double added = elapsed.count() * refill_per_second;
     resets_received_ = std::min(resets_received_ + added, reset_burst_);
     resets_sent_ = std::min(resets_sent_ + added, burst);
-    if (frames_ < burst) frames_ = std::min(frames_ + added, burst);
+    frames_ = frames_ < burst ? std::min(frames_ + added, burst) : std::min(frames_, earned_max);
 }
 
 std::optional<http2_limit> flood_guard::exceeded() const noexcept {

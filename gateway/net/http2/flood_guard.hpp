@@ -43,6 +43,7 @@ public:
 private:
     static constexpr double burst = 1000;
     static constexpr double refill_per_second = 100;
+    static constexpr double earned_max = 200'000; // Enough for a socket buffer of small frames.
 
     void refill(clock::time_point now) noexcept;
 

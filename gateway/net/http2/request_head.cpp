@@ -29,6 +29,8 @@ std::optional<refusal> request_head::parse(request& out) {
     if (exceeded())
         return refusal{431, "The request headers are too large. Send fewer or shorter headers."};
     if (method_ == "CONNECT") return refusal{400, "The CONNECT method is not supported."};
+    if (!path_.starts_with('/') && path_ != "*")
+        return refusal{400, "The request target must begin with a slash."};
     std::string start = method_ + ' ' + path_ + " HTTP/1.1\r\n";
     if (!authority_.empty()) start.append("host: ").append(authority_).append("\r\n");
     text_.insert(0, start).append("\r\n");

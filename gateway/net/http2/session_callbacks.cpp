@@ -148,8 +148,7 @@ void session_callbacks::frame_begins(connection& self, const nghttp2_frame_hd& h
     if (header.type != NGHTTP2_HEADERS ||
         header.stream_id <= nghttp2_session_get_last_proc_stream_id(self.session()))
         return;
-    if (std::max(self.open_streams_, self.active_.size()) >= self.streams_max_)
-        self.report(http2_limit::streams);
+    if (self.open_streams_ >= self.streams_max_) self.report(http2_limit::streams);
 }
 
 void session_callbacks::headers_begin(connection& self, const nghttp2_frame& frame) {
@@ -177,7 +176,7 @@ int session_callbacks::header_received(
         return NGHTTP2_ERR_TEMPORAL_CALLBACK_FAILURE;
     }
     // Trailers are ignored.
-    if (found->phase_ == stream::phase::receiving_headers) found->input_->head.add(name, value);
+    if (!found->has_headers()) found->input_->head.add(name, value);
     return 0;
 }
 
@@ -216,6 +215,8 @@ int session_callbacks::send_data(
     self.send_copy(header);
     find(self, id)->out().move_to(self.link_->out, bytes);
     self.guard_.data_sent();
+    self.last_data_sent_ = self.context().shard_turn.now();
+    self.has_reported_stall_ = false;
     return self.link_->out.is_ready() ? 0 : NGHTTP2_ERR_PAUSE;
 }
 

@@ -48,7 +48,8 @@ stream::stream(std::shared_ptr<connection> owner, std::int32_t id)
 stream::~stream() {
     abort();
     nghttp2_session_set_stream_user_data(connection_->session(), id_, nullptr);
-    if (is_additional_) connection_->context().shard_probes.additional_streams.subtract();
+    stop_counting();
+    connection_->buffered_bytes_ -= buffered_bytes_;
     if (is_linked()) connection_->remove(*this);
 }
 
@@ -62,7 +63,27 @@ void stream::start() {
     nghttp2_session_change_extpri_stream_priority(connection_->session(), id_, &incremental, 1);
 }
 
+/// A finished request no longer counts toward --max-connections. Otherwise a client without a token
+/// could fill the gateway with error responses that it does not read.
+void stream::stop_counting() noexcept {
+    if (std::exchange(is_additional_, false))
+        connection_->context().shard_probes.additional_streams.subtract();
+}
+
+/// Records the size of the whole body that this stream holds in memory. If the body is large, and
+/// the connection's other streams already hold too much, resets the stream.
+void stream::set_buffered_bytes(std::size_t bytes) {
+    const std::size_t others = connection_->buffered_bytes_ - std::exchange(buffered_bytes_, bytes);
+    connection_->buffered_bytes_ = others + bytes;
+    if (others < connection_->limits().http2_buffered_bytes_max ||
+        bytes <= NGHTTP2_INITIAL_WINDOW_SIZE || connection_->is_trusted_ || out_.is_closed())
+        return;
+    connection_->report(http2_limit::buffered_bytes);
+    reset(NGHTTP2_ENHANCE_YOUR_CALM, ending::stuck);
+}
+
 void stream::respond(response answer) {
+    stop_counting();
     const bool is_head = input_->parsed.method == "HEAD";
     const bool allows_body = may_have_body(answer.status);
     const bool has_body = allows_body && !is_head && !answer.body.empty();
@@ -72,6 +93,7 @@ void stream::respond(response answer) {
     // Some clients read the response only after they have sent their whole body.
     if (!has_request_ended_) acknowledge_body();
     std::string{}.swap(input_->body);
+    set_buffered_bytes(has_body ? answer.body.size() : 0);
     submit_response(answer, has_body);
     if (has_body) {
         const auto text = std::make_shared<const std::string>(std::move(answer.body));
@@ -109,7 +131,7 @@ void stream::submit_response(const response& answer, bool has_body) {
     connection_->schedule();
 }
 
-/// If the client is still sending, it has linger_timeout to finish. Some clients would discard the
+/// If the client is still sending, its body is discarded for a while. Some clients would drop the
 /// response after an immediate RST_STREAM, although RFC 9113, 8.1 allows one.
 void stream::response_sent() noexcept {
     phase_ = phase::response_sent;
@@ -169,15 +191,21 @@ void stream::tick(clock::time_point now) {
     }
     if (now >= deadline_) wakeup_.notify();
     const connection_limits& limits = connection_->limits();
-    if (!out_.is_stalled(now - (is_turned_away_ ? limits.linger_timeout : limits.write_timeout)))
-        return;
-    if (on_stall_) {
-        out_.restart_write_timer();
-        std::exchange(on_stall_, nullptr)();
-        return;
-    }
+    const auto since = now - (is_turned_away_ ? limits.linger_timeout : limits.write_timeout);
+    if (!out_.is_stalled(since)) return;
+    // On a slow connection, a stream with an open window may just be waiting for its turn.
+    const bool has_window =
+        nghttp2_session_get_stream_remote_window_size(connection_->session(), id_) > 0;
+    if ((has_window && connection_->last_data_sent_ > since) || report_stall()) return;
     connection_->report(http2_limit::zero_window);
     reset(NGHTTP2_INTERNAL_ERROR, ending::stuck);
+}
+
+bool stream::report_stall() {
+    if (!on_stall_) return false;
+    out_.restart_write_timer();
+    std::exchange(on_stall_, nullptr)();
+    return true;
 }
 
 bool stream::is_secure() const noexcept {
@@ -190,11 +218,9 @@ address_counts::place& stream::client_place() noexcept {
     return uses_connection ? connection_->link_->client_place : client_place_;
 }
 
-/// A refused stream stops counting, so that one client cannot fill the gateway with them.
 void stream::turn_away() noexcept {
     is_turned_away_ = true;
-    if (std::exchange(is_additional_, false))
-        connection_->context().shard_probes.additional_streams.subtract();
+    stop_counting();
     if (connection_->primary_ == this && !connection_->is_trusted_) connection_->go_away();
 }
 

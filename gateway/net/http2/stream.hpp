@@ -77,7 +77,10 @@ private:
 
     enum class phase { receiving_headers, handling, responding, headers_sent, response_sent };
 
+    [[nodiscard]] bool has_headers() const noexcept { return phase_ != phase::receiving_headers; }
+
     // In stream_request.cpp.
+    [[nodiscard]] bool has_waited_long() const noexcept;
     void headers_received();
     void data_received(std::string_view bytes);
     void request_ended() noexcept;
@@ -87,11 +90,16 @@ private:
     void acknowledge_body();
 
     void start();
+    void stop_counting() noexcept;
+    void set_buffered_bytes(std::size_t bytes);
     void submit_response(const response& answer, bool has_body);
     void response_sent() noexcept;
     void reset(std::uint32_t error_code, ending why) noexcept;
     void close(ending why) noexcept;
     void tick(clock::time_point now);
+    /// Calls the function of on_stall(). Returns false if there is none, or if it was called
+    /// before.
+    bool report_stall();
     /// Waits for input, a close or the deadline. It may also return early.
     boost::asio::awaitable<void> wait_until(clock::time_point deadline);
 
@@ -103,6 +111,7 @@ private:
     bool is_turned_away_ = false;
     response_body out_;
     std::unique_ptr<input> input_;
+    std::size_t buffered_bytes_ = 0;
     clock::time_point deadline_; // Of the current wait for the client.
     wakeup wakeup_;
     std::function<void()> on_stall_;

@@ -16,7 +16,7 @@ const request& stream::current() const noexcept {
 }
 
 bool stream::has_late_headers(clock::time_point now) const noexcept {
-    return phase_ == phase::receiving_headers && now >= deadline_;
+    return !has_headers() && now >= deadline_;
 }
 
 void stream::headers_received() {
@@ -30,16 +30,22 @@ void stream::headers_received() {
 /// Some clients end a request without a body in a separate, empty DATA frame. Handlers need to know
 /// whether there is a body, so a request that does not announce one waits briefly for that frame.
 bool stream::can_start() const noexcept {
-    if (phase_ == phase::receiving_headers) return false;
+    if (!has_headers()) return false;
     const request& head = input_->parsed;
     return has_request_ended_ || !input_->body.empty() || head.content_length ||
            head.expects_continue || clock::now() >= deadline_;
+}
+
+/// On a full connection, a short wait for the handler of a cancelled request is normal.
+bool stream::has_waited_long() const noexcept {
+    return clock::now() - deadline_ > std::chrono::seconds(1);
 }
 
 void stream::data_received(std::string_view bytes) {
     if (is_streaming()) return; // The window stays closed, which limits the unwanted input.
     if (phase_ == phase::handling) {
         input_->body += bytes;
+        set_buffered_bytes(input_->body.size());
         wakeup_.notify();
     } else {
         nghttp2_session_consume_stream(connection_->session(), id_, bytes.size());
@@ -47,7 +53,7 @@ void stream::data_received(std::string_view bytes) {
 }
 
 void stream::request_ended() noexcept {
-    has_request_ended_ = true;
+    has_request_ended_ = !out_.is_closed(); // A request that was reset must not take effect.
     wakeup_.notify();
 }
 
@@ -88,6 +94,7 @@ stream::read_body_part(std::string& into, std::chrono::milliseconds wait) {
     acknowledge_body();
     into += std::exchange(input_->body, {});
     input_->acknowledged_bytes = 0;
+    set_buffered_bytes(0);
     if (has_request_ended_) co_return body_part::last;
     co_return out_.is_closed() ? body_part::broken : body_part::more;
 }
