@@ -4,7 +4,9 @@ import assert from "node:assert/strict";
 import { before, beforeEach, describe, test } from "node:test";
 import { sharedGateway, startGateway } from "../integration/support/gateway.mjs";
 import { assertDense, at, publish, publishBatch } from "../integration/support/http.mjs";
+import { metric } from "../integration/support/metrics.mjs";
 import { openSqlPublisher } from "../integration/support/sql_publisher.mjs";
+import { until } from "../integration/support/wait.mjs";
 import { connectSilently, openHttp2 } from "./support/http2_client.mjs";
 import {
   bytes,
@@ -67,6 +69,16 @@ describe("HTTP/2 limits of one connection", () => {
     });
   });
 
+  test("streams: a proxy can replace a reader on a full connection", async (t) => {
+    const proxy = await openHttp2(t, gateway, { isUnix: true });
+    await Promise.all(repeat(streamsMax, () => proxy.subscribe("silent").expect(200)));
+    const replaceReader = () => {
+      proxy.send(reset(1));
+      return proxy.subscribe("silent");
+    };
+    await expectLimits(gateway, {}, () => proxy.batch(replaceReader).expect(200));
+  });
+
   test("streams: a reset stream counts until its work has ended", async (t) => {
     const client = await openHttp2(t, gateway);
     const writer = await openSqlPublisher(gateway);
@@ -74,10 +86,12 @@ describe("HTTP/2 limits of one connection", () => {
     await writer.hold("locked");
     const publishes = repeat(streamsMax, (i) => client.publish("locked", i));
     await expectGauge(gateway, "streamld_store_waiting_appends", streamsMax);
+    const countWaits = () => metric(gateway, "streamld_http2_limits_total", { limit: "streams" });
+    const waitsBefore = await countWaits();
     await expectLimits(gateway, { streams: 1 }, async () => {
       client.send(publishes.map(({ id }) => reset(id)));
       const waiting = client.get("/healthz");
-      await client.roundTrip();
+      await until(async () => (await countWaits()) > waitsBefore, "the waiting request is counted");
       await expectHealthy(await openHttp2(t, gateway));
       await client.roundTrip();
       assert.deepEqual(waiting.history, []);
@@ -384,6 +398,15 @@ describe("HTTP/2 does not bypass the limits of the gateway", () => {
     client.send(streams.slice(0, 5).map(({ id }) => data(id, "hello", END_STREAM)));
     for (const stream of streams.slice(0, 5)) await stream.expect(100, 201, "END_STREAM");
     await client.get("/streams").expectResponse(200);
+  });
+
+  test("one address cannot fill --max-connections with responses that it does not read", async (t) => {
+    const small = await startGateway(t, withProxy("--max-connections", "10", "--max-connections-per-address", "3"));
+    const client = await openHttp2(t, small, { streamWindow: 0 });
+    const unread = ["/nowhere", "/healthz"].flatMap((path) => repeat(10, () => client.get(path)));
+    await client.until(() => unread.every(({ history }) => history.length > 0), "the response headers");
+    const proxy = await openHttp2(t, small, { isUnix: true });
+    await proxy.get("/streams", from(1)).expectResponse(200);
   });
 
   test("each stream counts toward the --publish-rate of its client", async (t) => {

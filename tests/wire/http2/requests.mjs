@@ -119,6 +119,7 @@ export const choices = [
   ["9110 7.4", "an authority that is not served gets 403", replacing(":authority", "other.example"), answered(403)],
   ["9110 7.2", "an authority with a comma gets 400", replacing(":authority", "localhost,localhost"), answered(400)],
   ["9113 8.3.1", "the scheme https is also served without TLS", replacing(":scheme", "https"), stored],
+  ["9113 8.3.1", "a URL as the path gets 400 with another scheme", bodiless("GET", "http://localhost/streams", { ":scheme": "ftp" }), answered(400)],
   ["9113 8.3.1", "a relative path with another scheme gets 400", bodiless("GET", "healthz", { ":scheme": "ftp" }), answered(400)],
   [
     "9113 8.5",
