@@ -69,9 +69,10 @@ bool connection::advance() {
     start_requests();
     send();
     check_flood();
+    // After a graceful shutdown, no stream is left to close.
     if (state_ != state::closed && nghttp2_session_want_read(session_) == 0 &&
         nghttp2_session_want_write(session_) == 0)
-        close(ending::protocol_error); // After a graceful shutdown, no stream is left to close.
+        close(ending::protocol_error);
     return state_ != state::closed;
 }
 
@@ -184,6 +185,14 @@ void connection::tick(clock::time_point now) {
     if (now >= goaway_deadline_) send_final_goaway();
     const auto idle_max = wants_drain_ ? limits().last_request_timeout : limits().idle_timeout;
     if (is_idle() && now - idle_since_ >= idle_max) go_away();
+}
+
+/// Streams that end together share one PING, so that the client does not take them for a flood.
+std::uint64_t connection::send_ping() noexcept {
+    if (!std::exchange(is_ping_queued_, true))
+        nghttp2_submit_ping(session_, NGHTTP2_FLAG_NONE, nullptr);
+    schedule();
+    return pings_sent_ + 1;
 }
 
 void connection::begin_drain() {

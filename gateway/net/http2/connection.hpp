@@ -69,6 +69,8 @@ private:
     void send_copy(std::string_view bytes);
     void flush();
     void tick(clock::time_point now);
+    /// Returns the value that pings_answered_ has once the client has received all earlier output.
+    std::uint64_t send_ping() noexcept;
     void go_away();
     void send_final_goaway() noexcept;
     void check_flood();
@@ -86,6 +88,7 @@ private:
     bool is_trusted_;
     bool has_had_request_ = false;
     bool wants_drain_ = false;
+    bool is_ping_queued_ = false;
     bool has_reported_stall_ = false; // Since the last DATA frame.
     clock::time_point last_data_sent_;
     std::size_t buffered_bytes_ = 0;             // See stream::set_buffered_bytes().
@@ -95,6 +98,8 @@ private:
     std::size_t open_streams_ = 0;    // As the protocol counts them.
     std::size_t header_block_bytes_ = 0;
     std::size_t header_block_fields_ = 0;
+    std::uint64_t pings_sent_ = 0;
+    std::uint64_t pings_answered_ = 0;
     clock::time_point goaway_deadline_ = clock::time_point::max();
     clock::time_point idle_since_ = clock::now();
     request_handler handler_;

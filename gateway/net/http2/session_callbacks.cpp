@@ -181,7 +181,8 @@ int session_callbacks::header_received(
 }
 
 void session_callbacks::frame_received(connection& self, const nghttp2_frame& frame) {
-    if (frame.hd.type == NGHTTP2_PING && (frame.hd.flags & NGHTTP2_FLAG_ACK) != 0)
+    if (frame.hd.type == NGHTTP2_PING && (frame.hd.flags & NGHTTP2_FLAG_ACK) != 0 &&
+        ++self.pings_answered_ >= self.pings_sent_)
         self.send_final_goaway();
     stream* const found = find(self, frame.hd.stream_id);
     if (found == nullptr) return;
@@ -223,7 +224,11 @@ int session_callbacks::send_data(
 void session_callbacks::frame_sent(connection& self, const nghttp2_frame& frame) {
     // A PING that was queued together with the GOAWAY would overtake it.
     if (frame.hd.type == NGHTTP2_GOAWAY && self.state_ == connection::state::going_away)
-        nghttp2_submit_ping(self.session(), NGHTTP2_FLAG_NONE, nullptr);
+        self.send_ping();
+    if (frame.hd.type == NGHTTP2_PING && (frame.hd.flags & NGHTTP2_FLAG_ACK) == 0) {
+        self.is_ping_queued_ = false;
+        ++self.pings_sent_;
+    }
     if (frame.hd.type == NGHTTP2_RST_STREAM) {
         const std::uint32_t code = frame.rst_stream.error_code;
         if (code != NGHTTP2_NO_ERROR && code != NGHTTP2_INTERNAL_ERROR) self.guard_.reset_sent();

@@ -148,15 +148,18 @@ boost::asio::awaitable<void> stream::closed() {
         co_await wakeup_.wait();
 }
 
-/// Clients discard unread data when a stream is reset, so the reset follows it after a pause.
+/// Browsers discard data that arrives together with a reset. The reset therefore waits for the
+/// reply to a PING, which shows that the data has arrived, and then leaves time to read it.
 boost::asio::awaitable<void> stream::drain_and_abort() {
-    constexpr std::chrono::milliseconds pause{250};
-    auto deadline = clock::time_point::max();
+    constexpr std::chrono::milliseconds pause{100};
+    while (!out_.is_empty())
+        co_await wait_until(clock::now());
+    const std::uint64_t ping = connection_->send_ping();
+    auto deadline = clock::now() + connection_->limits().close_timeout;
     while (!out_.is_closed() && clock::now() < deadline) {
-        out_.flush();
         const auto soon = clock::now() + pause;
-        if (out_.is_empty()) deadline = std::min(deadline, soon);
-        co_await wait_until(std::min(deadline, soon));
+        if (connection_->pings_answered_ >= ping) deadline = std::min(deadline, soon);
+        co_await wait_until(soon);
     }
     abort();
 }
