@@ -269,18 +269,6 @@ foreach(suite IN LISTS suites)
   include("${suite}")
 endforeach()
 
-# ---------------------------------------------------------------- bench
-
-# Built by `./dev bench` only. It knows nothing of the project's libraries.
-file(GLOB bench_sources CONFIGURE_DEPENDS "bench/*.cpp")
-find_library(LIBURING uring)
-add_executable(streamld_bench EXCLUDE_FROM_ALL ${bench_sources})
-target_include_directories(streamld_bench PRIVATE "${CMAKE_CURRENT_SOURCE_DIR}")
-target_link_libraries(
-  streamld_bench PRIVATE streamld_options streamld_sqlite PkgConfig::libpq
-                         $<$<BOOL:${LIBURING}>:${LIBURING}>
-)
-
 # ---------------------------------------------------------------- lints
 
 find_package(Python3 COMPONENTS Interpreter)

@@ -1,10 +1,3 @@
-# While tests/CMakeLists.txt still defines the target, only add the libraries. Remove both together.
-file(STRINGS "${CMAKE_CURRENT_SOURCE_DIR}/CMakeLists.txt" old_bench REGEX "add_executable.streamld_bench")
-if(old_bench)
-  cmake_language(DEFER CALL target_link_libraries streamld_bench PRIVATE OpenSSL::SSL nghttp2)
-  return()
-endif()
-
 # The load generator, which only `./dev bench` builds. It uses none of the gateway's code.
 file(GLOB bench_sources CONFIGURE_DEPENDS "${CMAKE_CURRENT_LIST_DIR}/*.cpp")
 find_library(LIBURING uring)

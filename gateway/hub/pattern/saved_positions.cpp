@@ -10,7 +10,9 @@ std::optional<journal_place> place_in(const store::journal_page& journal, std::s
     auto position = parse_position(text);
     if (!position) return std::nullopt;
     if (position->epoch.empty()) return position->place;
-    const journal_position current{.epoch = journal.epoch, .origins = store::origins_of(journal)};
+    journal_position current;
+    current.epoch = journal.epoch;
+    current.origins = store::origins_of(journal);
     adopt_position(*position, current);
     if (judge_position(*position, journal.epoch, journal.head) != store::verdict::resolvable)
         return std::nullopt;

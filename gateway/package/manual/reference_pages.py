@@ -181,7 +181,8 @@ def label_item(label: str, values: list[str]) -> str:
         return f"- Buckets: {float(values[0]) * 1e6:.0f} µs to {float(values[-2]):.1f} s, in powers of two"
     if label == "reason":
         return "\n".join([f"- Label `{label}`:", *(f"  - `{value}`: {REASONS[value]}" for value in values)])
-    return f"- Label `{label}`: " + OPEN_LABELS.get(label, ", ".join(f"`{value}`" for value in values))
+    item = f"- Label `{label}`: " + OPEN_LABELS.get(label, ", ".join(f"`{value}`" for value in values))
+    return textwrap.fill(item, 120, subsequent_indent="  ", break_on_hyphens=False)
 
 
 def section_of(family: Family) -> str:
