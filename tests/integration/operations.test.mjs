@@ -15,7 +15,6 @@ import { metric, parseMetrics, readMetrics, sum } from "./support/metrics.mjs";
 import { freePort } from "./support/port.mjs";
 import { usesPostgres } from "./support/postgres.mjs";
 import { sqliteOk } from "./support/process.mjs";
-import { httpVersion } from "./support/protocol.mjs";
 import { RawConnection } from "./support/raw.mjs";
 import { scaled } from "./support/scale.mjs";
 import { openSse, withSse } from "./support/sse.mjs";
@@ -88,7 +87,7 @@ describe("probes and metrics", () => {
 
     await until(async () => (await gauge("streamld_readers", { transport: "sse" })) === 3, "three event streams");
     await until(async () => (await gauge("streamld_readers", { transport: "websocket" })) === 2, "two subscriptions over WebSocket");
-    assert.equal(await gauge("streamld_connections"), before_ + sockets.length + (httpVersion === 1 ? streams.length : 0));
+    assert.equal(await gauge("streamld_connections"), before_ + 5);
     for (const stream of streams) stream.close();
     for (const socket of sockets) socket.terminate();
     await until(async () => (await gauge("streamld_connections")) === before_, "they are counted off");

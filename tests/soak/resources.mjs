@@ -19,13 +19,15 @@ export async function takeSample({ steady, postgres }) {
     return sum(metrics, name);
   };
   const walBytes = postgres ? Number(await postgres.value("SELECT sum(size) FROM pg_ls_waldir()")) : read("streamld_store_log_bytes");
+  // streamld_connections also counts each HTTP/2 stream after the first of its connection, which has no descriptor.
+  const sockets = read("streamld_connections") - Math.max(0, read("streamld_http2_streams") - read("streamld_http2_connections"));
   return {
     memory: (await steady.rss()) / MiB,
     tails: read("streamld_tail_bytes") / MiB,
     readers: read("streamld_readers"),
-    connections: read("streamld_connections"),
+    connections: sockets,
     http2Streams: read("streamld_http2_streams"),
-    descriptors: read("streamld_process_open_fds") - read("streamld_connections"),
+    descriptors: read("streamld_process_open_fds") - sockets,
     store: read("streamld_store_bytes") / MiB,
     wal: walBytes / MiB,
   };
