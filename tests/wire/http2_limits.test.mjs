@@ -288,6 +288,21 @@ describe("HTTP/2 in normal use reaches no limit", () => {
   });
 });
 
+test("buffered_bytes: unread pages are limited, but small responses continue", async (t) => {
+  const gateway = await startGateway(t, withProxy());
+  await publishBatch(gateway, "large", Array(8).fill(`"${"x".repeat(1_000_000)}"`));
+  const client = await openHttp2(t, gateway, { connectionWindow: int31Max });
+  const requestPage = () => client.get(at("large", "/events"));
+  await expectLimits(gateway, { buffered_bytes: 1 }, async () => {
+    for (let page = 0; page < 17; page += 1) await requestPage().expect(200);
+    await requestPage().expect("ENHANCE_YOUR_CALM");
+    await client.publish("small", "hello").expectResponse(201);
+    client.send(reset(1));
+    await expectStreams(gateway, 16);
+    await requestPage().expect(200);
+  });
+});
+
 // These cases need real time, because the timeouts are their subject.
 describe("HTTP/2 timeouts", () => {
   const gateway = sharedGateway(withProxy("--write-timeout", "500ms", "--head-timeout", "500ms", "--body-timeout", "1s"));
