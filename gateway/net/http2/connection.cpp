@@ -114,7 +114,7 @@ void connection::start_requests() {
         if ((*next)->out().is_closed()) {
             next = waiting_.erase(next);
         } else if (active_.size() >= streams_max_ || !(*next)->can_start()) {
-            ++next;
+            (*next++)->report_long_wait();
         } else {
             std::unique_ptr<stream> started = std::move(*next);
             next = waiting_.erase(next);
@@ -122,7 +122,6 @@ void connection::start_requests() {
             context().shard_probes.http2_streams.add();
             if (primary_ == nullptr) primary_ = started.get();
             has_had_request_ = true;
-            if (started->has_waited_long()) report(http2_limit::streams);
             started->start();
             handler_(std::move(started));
             if (wants_drain_) go_away();

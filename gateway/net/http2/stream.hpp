@@ -80,7 +80,7 @@ private:
     [[nodiscard]] bool has_headers() const noexcept { return phase_ != phase::receiving_headers; }
 
     // In stream_request.cpp.
-    [[nodiscard]] bool has_waited_long() const noexcept;
+    void report_long_wait();
     void headers_received();
     void data_received(std::string_view bytes);
     void request_ended() noexcept;
@@ -109,6 +109,7 @@ private:
     bool has_request_ended_ = false;
     bool is_additional_ = false;
     bool is_turned_away_ = false;
+    bool has_reported_wait_ = false;
     response_body out_;
     std::unique_ptr<input> input_;
     std::size_t buffered_bytes_ = 0;

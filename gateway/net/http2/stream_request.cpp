@@ -37,8 +37,10 @@ bool stream::can_start() const noexcept {
 }
 
 /// On a full connection, a short wait for the handler of a cancelled request is normal.
-bool stream::has_waited_long() const noexcept {
-    return clock::now() - deadline_ > std::chrono::seconds(1);
+void stream::report_long_wait() {
+    if (clock::now() - deadline_ > std::chrono::seconds(1) &&
+        !std::exchange(has_reported_wait_, true))
+        connection_->report(http2_limit::streams);
 }
 
 void stream::data_received(std::string_view bytes) {
