@@ -21,7 +21,7 @@ constexpr std::string_view variable_prefix = "STREAMLD_";
 std::string variable_of(std::string_view setting_name) {
     std::string variable{variable_prefix};
     for (const char c : setting_name)
-        variable += c == '-' || c == '.' ? '_' : static_cast<char>(std::toupper(c));
+        variable += c == '-' ? '_' : static_cast<char>(std::toupper(c));
     return variable;
 }
 
