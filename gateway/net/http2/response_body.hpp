@@ -17,6 +17,7 @@ class connection;
 class response_body final : public stream_writer {
 public:
     response_body(connection& owner, std::int32_t stream_id) noexcept;
+    virtual ~response_body() = default;
 
     void push(piece whole) override;
     void push_copy(std::string_view text) override;
