@@ -307,7 +307,7 @@ set(mostly_waiting
     integration.failures integration.jwt integration.limits integration.listener integration.logs
     integration.long_poll integration.mirror_hanging_store integration.operations integration.pgbouncer
     integration.restart integration.retention integration.retention_strain integration.sse_forms
-    integration.sse_waits integration.start integration.tickets proxies.reconnect
+    integration.sse_waits integration.start integration.tickets proxies.reconnect soak.short
 )
 get_directory_property(all_tests TESTS)
 foreach(test IN LISTS all_tests)

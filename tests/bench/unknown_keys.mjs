@@ -3,13 +3,14 @@
 
 import assert from "node:assert/strict";
 import { fork } from "node:child_process";
-import { createPrivateKey, generateKeyPairSync, randomUUID } from "node:crypto";
+import { createPrivateKey, randomUUID } from "node:crypto";
 import { once } from "node:events";
 import { createServer } from "node:http";
 import { setTimeout as pause } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { bearer, dateIn, encoded, jwt } from "../integration/support/credentials.mjs";
 import { Gateway } from "../integration/support/gateway.mjs";
+import { makeKeyPair } from "../integration/support/key_pair.mjs";
 import { call, publish } from "../integration/support/http.mjs";
 import { until } from "../integration/support/wait.mjs";
 
@@ -107,7 +108,7 @@ function summarize(results) {
 }
 
 async function compare() {
-  const { publicKey, privateKey } = generateKeyPairSync("rsa", { modulusLength: 2048 });
+  const { publicKey, privateKey } = makeKeyPair("rsa", { modulusLength: 2048 });
   const provider = await startProvider(publicKey);
   const { issuer } = provider;
   const token = sign(privateKey, issuer, "probe");

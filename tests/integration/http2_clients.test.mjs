@@ -8,7 +8,7 @@ import { json } from "node:stream/consumers";
 import { test } from "node:test";
 import { everything } from "./support/closed_gateway.mjs";
 import { as, operatorFile, tokenLines } from "./support/credentials.mjs";
-import { runToEnd, startGateway } from "./support/gateway.mjs";
+import { program, runToEnd, startGateway } from "./support/gateway.mjs";
 import { assertProblem, assertSequences, at, call, publish, readAll } from "./support/http.mjs";
 import { metric } from "./support/metrics.mjs";
 import { curl, curlLines, run } from "./support/process.mjs";
@@ -160,4 +160,11 @@ test("--http2 determines the version that clients get, and streamld doctor repor
       assert.match(withTls, isOn ? /HTTP\/2 is available, so browser/ : /does not offer HTTP\/2/);
     });
   await Promise.all(["on", "off"].map(check));
+});
+
+test("the HTTP/2 settings have environment variables", async () => {
+  for (const variable of ["STREAMLD_HTTP2", "STREAMLD_MAX_HTTP2_STREAMS"]) {
+    const { stderr } = await run("env", [`${variable}=banana`, program, "check"]);
+    assert.match(stderr, new RegExp(`${variable}.* must be`));
+  }
 });
