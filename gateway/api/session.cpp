@@ -118,9 +118,9 @@ boost::asio::awaitable<void> serve_http2(
     const bool is_trusted = shard.settings.trusted_proxies.contains(info.from);
     const auto connection = std::make_shared<net::http2::connection>(std::move(link), is_trusted);
     shard.connections.add(*connection);
-    if (shard.shared.is_draining) connection->begin_drain();
+    if (shard.shared.is_draining) connection->drain_after_response();
     net::http2::connection::request_handler handler = [&](auto stream) {
-        if (shard.shared.is_draining) connection->begin_drain();
+        if (shard.shared.is_draining) connection->drain_after_response();
         connection_info own = info;
         if (stream->is_additional()) own.is_surplus = shard.shared.limits.gate.is_crowded();
         shard.sessions.spawn(

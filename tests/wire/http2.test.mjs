@@ -86,6 +86,7 @@ describe("HTTP/2", () => {
       const client = await openHttp2(t, gateway);
       const stream = await client.request(requestFields("POST", "/nowhere")).expect(404, "END_STREAM", "NO_ERROR");
       assert.equal(JSON.parse(stream.text).status, 404);
+      assert.ok(client.sendWindow(stream) > 10_000_000, "a client can finish a large body before it reads the response");
       client.send(data(stream.id, "still in transit"));
       await client.get("/healthz").expectResponse(200);
     });

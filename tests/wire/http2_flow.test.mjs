@@ -224,7 +224,7 @@ describe("HTTP/2 shutdown", { concurrency: true }, () => {
     assert.match((await live.expectResponse(200)).text, /"reason":"shutdown"/);
     for (const other of [idle, unresponsive]) {
       await other.ended();
-      assert.deepEqual(other.goaways, goaways(1));
+      assert.deepEqual(other.goaways.at(-1), { lastId: 1, error: "NO_ERROR" });
     }
     await client.until(() => client.goaways.length === 2, "the final GOAWAY");
     assert.deepEqual(client.goaways, goaways(upload.id));

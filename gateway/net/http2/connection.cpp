@@ -124,7 +124,6 @@ void connection::start_requests() {
             has_had_request_ = true;
             started->start();
             handler_(std::move(started));
-            if (wants_drain_) go_away();
         }
     }
 }
@@ -134,6 +133,7 @@ void connection::remove(stream& finished) noexcept {
     context().shard_probes.http2_streams.subtract();
     if (primary_ == &finished) primary_ = nullptr;
     idle_since_ = clock::now();
+    if (wants_drain_) go_away();
     if (!waiting_.empty()) schedule();
 }
 
@@ -196,13 +196,16 @@ std::uint64_t connection::send_ping() noexcept {
 
 void connection::begin_drain() {
     wants_drain_ = true;
-    if (has_had_request_) go_away();
+    if (!has_had_request_) return;
+    // A connection in a client's pool would not react to GOAWAY, and would delay the shutdown.
+    const auto quiet = limits().linger_timeout;
+    if (link_->silence() < quiet || !close_if_idle(clock::now() - quiet)) go_away();
 }
 
-/// A graceful shutdown as in RFC 9113, 6.8. The reply to the PING shows that the client has seen
-/// the first GOAWAY.
+/// A graceful shutdown as in RFC 9113, 6.8. It does not measure the round trip with a PING, because
+/// some clients treat a PING after GOAWAY as a protocol error.
 void connection::go_away() {
-    constexpr std::chrono::milliseconds round_trip_max{500};
+    constexpr std::chrono::milliseconds round_trip_max{250};
     if (state_ != state::open) return;
     state_ = state::going_away;
     goaway_deadline_ = clock::now() + round_trip_max;
@@ -221,8 +224,12 @@ void connection::send_final_goaway() noexcept {
 bool connection::make_room(clock::time_point now) noexcept {
     const bool may_be_reused = has_had_request_ && state_ == state::open;
     const auto idle_max = may_be_reused ? limits().crowded_idle_timeout : limits().crowded_timeout;
+    return close_if_idle(now - idle_max);
+}
+
+bool connection::close_if_idle(clock::time_point since) noexcept {
     const bool is_busy = !active_.empty() || (!waiting_.empty() && waiting_.front()->has_headers());
-    if (is_busy || link_->out.pending_bytes() > 0 || now - idle_since_ < idle_max) return false;
+    if (is_busy || link_->out.pending_bytes() > 0 || idle_since_ > since) return false;
     terminate(NGHTTP2_NO_ERROR, {});
     link_->out.flush();
     abort();

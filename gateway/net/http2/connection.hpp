@@ -33,6 +33,9 @@ public:
     /// Serves requests until the connection closes. `input` is what was already read from it.
     boost::asio::awaitable<void> run(std::string input, request_handler handler);
 
+    /// Sends GOAWAY after the next response. Some clients cannot read a response that follows it.
+    void drain_after_response() noexcept { wants_drain_ = true; }
+
     void begin_drain() override;
     bool make_room(clock::time_point now) noexcept override;
     void abort() noexcept override;
@@ -71,6 +74,7 @@ private:
     void tick(clock::time_point now);
     /// Returns the value that pings_answered_ has once the client has received all earlier output.
     std::uint64_t send_ping() noexcept;
+    bool close_if_idle(clock::time_point since) noexcept;
     void go_away();
     void send_final_goaway() noexcept;
     void check_flood();

@@ -181,9 +181,8 @@ int session_callbacks::header_received(
 }
 
 void session_callbacks::frame_received(connection& self, const nghttp2_frame& frame) {
-    if (frame.hd.type == NGHTTP2_PING && (frame.hd.flags & NGHTTP2_FLAG_ACK) != 0 &&
-        ++self.pings_answered_ >= self.pings_sent_)
-        self.send_final_goaway();
+    if (frame.hd.type == NGHTTP2_PING && (frame.hd.flags & NGHTTP2_FLAG_ACK) != 0)
+        ++self.pings_answered_;
     stream* const found = find(self, frame.hd.stream_id);
     if (found == nullptr) return;
     if (frame.hd.type == NGHTTP2_RST_STREAM && found->phase_ < stream::phase::headers_sent)
@@ -222,9 +221,6 @@ int session_callbacks::send_data(
 }
 
 void session_callbacks::frame_sent(connection& self, const nghttp2_frame& frame) {
-    // A PING that was queued together with the GOAWAY would overtake it.
-    if (frame.hd.type == NGHTTP2_GOAWAY && self.state_ == connection::state::going_away)
-        self.send_ping();
     if (frame.hd.type == NGHTTP2_PING && (frame.hd.flags & NGHTTP2_FLAG_ACK) == 0) {
         self.is_ping_queued_ = false;
         ++self.pings_sent_;

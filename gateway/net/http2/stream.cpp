@@ -91,7 +91,7 @@ void stream::respond(response answer) {
     if (allows_body && !(is_head && answer.body.empty()))
         answer.set("Content-Length", std::to_string(answer.body.size()));
     // Some clients read the response only after they have sent their whole body.
-    if (!has_request_ended_) acknowledge_body();
+    if (!has_request_ended_) set_window(connection_->limits().linger_bytes_max);
     std::string{}.swap(input_->body);
     set_buffered_bytes(has_body ? answer.body.size() : 0);
     submit_response(answer, has_body);
@@ -131,8 +131,8 @@ void stream::submit_response(const response& answer, bool has_body) {
     connection_->schedule();
 }
 
-/// If the client is still sending, its body is discarded for a while. Some clients would drop the
-/// response after an immediate RST_STREAM, although RFC 9113, 8.1 allows one.
+/// If the client is still sending, its body is discarded within the linger limits. Some clients
+/// would drop the response after an immediate RST_STREAM, although RFC 9113, 8.1 allows one.
 void stream::response_sent() noexcept {
     phase_ = phase::response_sent;
     deadline_ = clock::now() + connection_->limits().linger_timeout;
@@ -189,7 +189,8 @@ boost::asio::awaitable<void> stream::wait_until(clock::time_point deadline) {
 void stream::tick(clock::time_point now) {
     if (out_.is_closed()) return;
     if (phase_ == phase::response_sent) {
-        if (now >= deadline_) reset(NGHTTP2_NO_ERROR, ending::finished);
+        const auto end = out_.last_push() + connection_->limits().linger_total_timeout;
+        if (now >= std::min(deadline_, end)) reset(NGHTTP2_NO_ERROR, ending::finished);
         return;
     }
     if (now >= deadline_) wakeup_.notify();
@@ -224,7 +225,8 @@ address_counts::place& stream::client_place() noexcept {
 void stream::turn_away() noexcept {
     is_turned_away_ = true;
     stop_counting();
-    if (connection_->primary_ == this && !connection_->is_trusted_) connection_->go_away();
+    if (connection_->primary_ == this && !connection_->is_trusted_)
+        connection_->drain_after_response();
 }
 
 } // namespace streamld::net::http2

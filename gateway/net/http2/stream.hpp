@@ -86,6 +86,7 @@ private:
     void request_ended() noexcept;
     [[nodiscard]] bool can_start() const noexcept;
     [[nodiscard]] bool has_late_headers(clock::time_point now) const noexcept;
+    void set_window(std::size_t bytes);
     void request_more_body();
     void acknowledge_body();
 

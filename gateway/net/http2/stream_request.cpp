@@ -44,13 +44,13 @@ void stream::report_long_wait() {
 }
 
 void stream::data_received(std::string_view bytes) {
-    if (is_streaming()) return; // The window stays closed, which limits the unwanted input.
     if (phase_ == phase::handling) {
         input_->body += bytes;
         set_buffered_bytes(input_->body.size());
         wakeup_.notify();
-    } else {
-        nghttp2_session_consume_stream(connection_->session(), id_, bytes.size());
+    } else if (phase_ == phase::response_sent) {
+        // The window does not reopen, which limits the input that is discarded.
+        deadline_ = clock::now() + connection_->limits().linger_timeout;
     }
 }
 
@@ -67,10 +67,7 @@ boost::asio::awaitable<body_state> stream::read_body(std::size_t bytes_max) {
     if (take_arrived_body(bytes_max)) co_return body_state::ready;
     if (input_->parsed.content_length > bytes_max) co_return body_state::too_large;
     // The initial window would allow only 64 KiB per round trip.
-    const auto window = std::clamp<std::size_t>(bytes_max, NGHTTP2_INITIAL_WINDOW_SIZE, 1U << 20U);
-    nghttp2_session_set_local_window_size(
-        connection_->session(), NGHTTP2_FLAG_NONE, id_, static_cast<std::int32_t>(window)
-    );
+    set_window(std::clamp<std::size_t>(bytes_max, NGHTTP2_INITIAL_WINDOW_SIZE, 1U << 20U));
     const auto pause_max = connection_->limits().body_timeout;
     auto last_data = clock::now();
     const auto end = last_data + body_timeouts_max * pause_max;
@@ -99,6 +96,12 @@ stream::read_body_part(std::string& into, std::chrono::milliseconds wait) {
     set_buffered_bytes(0);
     if (has_request_ended_) co_return body_part::last;
     co_return out_.is_closed() ? body_part::broken : body_part::more;
+}
+
+void stream::set_window(std::size_t bytes) {
+    nghttp2_session_set_local_window_size(
+        connection_->session(), NGHTTP2_FLAG_NONE, id_, static_cast<std::int32_t>(bytes)
+    );
 }
 
 void stream::request_more_body() {
