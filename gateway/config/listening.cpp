@@ -95,11 +95,6 @@ std::string read_proxy(const std::string& text, net::trusted_proxies& to) {
     return "must be an IP address such as 10.0.0.1, a network such as 10.0.0.0/8, or unix";
 }
 
-std::string read_on_off(const std::string& text, bool& to) {
-    to = text == "on";
-    return to || text == "off" ? "" : "must be on or off, not '" + text + "'";
-}
-
 setting tls_file(setting row) {
     row.is_door_on = [](const config& of) { return of.tls.are_given(); };
     return reloadable(std::move(row));
@@ -149,13 +144,11 @@ setting_group listening_settings() {
                 "from the certificate file.",
                 [](auto& all) -> auto& { return all.tls.key; }
             )),
-            reloadable(one_value(
-                {"http2", "on|off"},
+            reloadable(on_off_setting(
+                "http2",
                 "Whether new connections can use HTTP/2. Clients select it by ALPN over TLS, and "
                 "by prior knowledge on plain ports and Unix sockets. See docs/reference/http2.md.",
-                [](auto& all) -> auto& { return all.connections.allows_http2; },
-                &read_on_off,
-                [](bool value) { return std::string(value ? "on" : "off"); }
+                [](auto& all) -> auto& { return all.connections.allows_http2; }
             )),
             text_setting(
                 {"public-url", "URL"},

@@ -10,8 +10,8 @@ import { setTimeout as pause } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { bearer, dateIn, encoded, jwt } from "../integration/support/credentials.mjs";
 import { Gateway } from "../integration/support/gateway.mjs";
-import { makeKeyPair } from "../integration/support/key_pair.mjs";
 import { call, publish } from "../integration/support/http.mjs";
+import { makeKeyPair } from "../integration/support/key_pair.mjs";
 import { until } from "../integration/support/wait.mjs";
 
 const [rounds = 5, requests = 10_000, rate = 2000] = process.argv.slice(2).map(Number);
