@@ -158,6 +158,9 @@ void session_callbacks::headers_begin(connection& self, const nghttp2_frame& fra
     self.waiting_.push_back(std::make_unique<stream>(self.shared_from_this(), frame.hd.stream_id));
     ++self.open_streams_;
     self.guard_.request_received();
+    // The final GOAWAY is queued, and tells the client that it can safely repeat this request.
+    if (self.state_ == connection::state::draining)
+        self.waiting_.back()->reset(NGHTTP2_REFUSED_STREAM, ending::shutdown);
 }
 
 /// A request with too many fields normally gets status 431. But a small header block can decompress
