@@ -4,6 +4,7 @@
 
 #include "api/durable/append_queues.hpp"
 #include "api/exchange/exchange.hpp"
+#include "net/http_connection.hpp"
 #include "retention/rule_registry.hpp"
 #include "schemas/schema_registry.hpp"
 #include "support/gateway/loopback.hpp"
