@@ -22,7 +22,7 @@ function optionsIn(markdown) {
 
 // Options that the manual mentions although they are not streamld's.
 const foreignOptions = Object.values({
-  curl: ["--data-binary", "--fail-with-body", "--retry"],
+  curl: ["--compressed", "--data-binary", "--fail-with-body", "--retry"],
   docker: ["--network", "--scale"],
   pg_restore: ["--single-transaction"],
   "./dev bench": ["--cores", "--epoll", "--only"],
