@@ -45,6 +45,7 @@ void append_post(std::string& out, const publisher_place& place, std::string_vie
     const auto start = out.size();
     const auto path = events_of(place.stream) + (place.key.empty() ? "" : "?key=" + place.key);
     out += http_post(path, is_batch ? "application/x-ndjson" : "application/json", payload);
+    add_bearer_token(out, start, place.token);
     if (place.key.empty()) return;
     out.insert(out.find("\r\n", start), "\r\nIdempotency-Key: " + place.idempotency_key);
 }

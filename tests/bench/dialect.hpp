@@ -16,6 +16,7 @@ struct publisher_place {
     std::size_t connection = 0;
     std::string key; // This and the idempotency key are sent only over HTTP, and only together.
     std::string idempotency_key;
+    std::string token; // A bearer token for HTTP, or empty.
 };
 
 struct dialect {

@@ -1,5 +1,6 @@
 // Whether streamld does what the project wants of it. A goal is {atLeast, of}, a ratio to another program, or {atMost},
 // a value. It is about the entries' figure unless it names another `member`. The median of the rounds decides.
+// A goal that names a `variant` applies only to that variant.
 
 import { baseline, labelled, ours, ratiosOf, valuesOf } from "./rounds.mjs";
 
@@ -21,7 +22,10 @@ function verdict(work, rounds, label, { member = "figure", atLeast, of, atMost }
 /** A verdict for each goal and variant; `isMet` is null where a program that it needs has not run. */
 export function judge(work, rounds) {
   const entries = labelled(rounds).filter(({ program }) => program === ours);
+  const goals = [work.headline ?? [], work.goals ?? []].flat();
   return (entries.length > 0 ? entries : [{ label: ours }]).flatMap(({ label, variant }) =>
-    (work.goals ?? []).map((goal) => ({ work: variant ? `${work.name}, ${variant}` : work.name, ...verdict(work, rounds, label, goal) })),
+    goals
+      .filter((goal) => !variant || (goal.variant ?? variant) === variant)
+      .map((goal) => ({ work: variant ? `${work.name}, ${variant}` : work.name, ...verdict(work, rounds, label, goal) })),
   );
 }

@@ -63,6 +63,11 @@ std::string http_post(std::string_view path, std::string_view content_type, std:
     return request.append(std::to_string(body.size())).append(end_of_head).append(body);
 }
 
+void add_bearer_token(std::string& requests, std::size_t start, const std::string& token) {
+    if (token.empty()) return;
+    requests.insert(requests.find(end_of_head, start), "\r\nAuthorization: Bearer " + token);
+}
+
 std::string http_get(const address& server, const std::string& path) {
     const auto socket = connect_to(server, 0);
     const auto deadline = in_seconds(10);

@@ -19,6 +19,9 @@ std::size_t http_head_size(std::string_view received);
 
 std::string http_post(std::string_view path, std::string_view content_type, std::string_view body);
 
+// Adds an Authorization header to the request that begins at `start`, unless the token is empty.
+void add_bearer_token(std::string& requests, std::size_t start, const std::string& token);
+
 // One request on a connection of its own; returns the body.
 std::string http_get(const address& server, const std::string& path);
 

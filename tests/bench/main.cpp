@@ -22,9 +22,13 @@ constexpr std::array commands{
         streamld::bench::run_fanout,
         "--readers N --in-flight K --warmup S [--after N] [--epoll] [--tls [--http2-streams N]]"},
     command{
+        "streams",
+        streamld::bench::run_streams,
+        "--streams N --connections N --warmup S [--warmup-events N] [--tls] [--tokens FILE]"},
+    command{
         "publish",
         streamld::bench::run_publish,
-        "--connections N --streams N --batch LINES --warmup S"},
+        "--connections N --streams N --batch LINES --warmup S [--warmup-events N]"},
     command{"fill", streamld::bench::run_fill, "--events N [--batch LINES] [--depth N]"},
     command{
         "sow", streamld::bench::run_sow, "--store FILE --first N --count N: streams by plain SQL"},

@@ -14,6 +14,7 @@
 #include <future>
 #include <sched.h>
 #include <thread>
+#include <unistd.h>
 
 namespace streamld::bench {
 
@@ -56,6 +57,7 @@ struct schedule {
 
 struct paced_answers {
     histogram latency;
+    histogram wakeup_delay; // How late this thread ran after a sleep: the load generator's error.
     bool had_priority = false;
 };
 
@@ -72,6 +74,8 @@ paced_answers publish_paced(const publishing& publish, const schedule& plan, pay
         const auto began_ns = early_ns > 0 ? now_ns() : due_ns;
         publish(text.stamped({number, began_ns}));
         if (number > plan.last_of_warmup) found.latency.record(now_ns() - began_ns);
+        if (number > plan.last_of_warmup && early_ns > 0)
+            found.wakeup_delay.record(began_ns - due_ns);
         due_ns += 1'000'000'000 / plan.rate;
     }
     return found;
@@ -149,6 +153,8 @@ void run_paced(options& given) {
     };
     audience listening(told, static_cast<std::size_t>(readers), plan);
     const auto server_cpu = cpu_ns(told.pids);
+    const auto own_cpu = cpu_ns({getpid()});
+    const auto began = now_ns();
     auto same = start(told.stream, plan);
     auto other = start("other" + told.stream, other_plan);
     const auto has_all = listening.receive_all();
@@ -156,15 +162,23 @@ void run_paced(options& given) {
     if (!has_all) throw std::runtime_error("events have not reached all readers");
 
     const auto server_ns = static_cast<double>(cpu_ns(told.pids) - server_cpu);
+    const auto elapsed = seconds_since(began);
     report found("paced");
     found
         .number(
             "server_us_per_delivery", server_ns / 1e3 / static_cast<double>(plan.last * readers)
         )
+        .number("server_cores", server_ns / 1e9 / elapsed)
+        .number("load_cores", static_cast<double>(cpu_ns({getpid()}) - own_cpu) / 1e9 / elapsed)
         .text("publishers_priority", answers.had_priority ? "real-time" : "normal")
         .durations("latency", listening.latency())
         .durations("answer", answers.latency);
-    if (other_plan.last > 0) found.durations("other_answer", other.get().latency);
+    if (other_plan.last > 0) {
+        const auto others = other.get();
+        found.number("other_samples", static_cast<double>(others.latency.count()))
+            .durations("other_answer", others.latency)
+            .durations("other_wakeup_delay", others.wakeup_delay);
+    }
     found.print();
 }
 

@@ -55,10 +55,12 @@ public:
         }
     }
 
-    // From now on, each publish gets a random stream, key and idempotency key.
+    // From now on, each publish gets a random stream. With `keys`, it also gets a random key and
+    // idempotency key.
     void scatter(const std::string& prefix, std::size_t streams, std::size_t keys) {
         choose_place_ = [=, random = std::mt19937_64(now_ns())](publisher_place& place) mutable {
             place.stream = prefix + std::to_string(random() % streams);
+            if (keys == 0) return;
             place.key = "key" + std::to_string(random() % keys);
             place.idempotency_key = std::to_string(random()) + std::to_string(random());
             place.idempotency_key.resize(36, '0'); // The length of a UUID.
@@ -128,11 +130,14 @@ void run_publish(options& given) {
     const auto batch = static_cast<std::size_t>(given.number("batch", 1));
     const auto keys = static_cast<std::size_t>(given.number("keys", 0));
     const auto warmup = given.seconds("warmup", 1);
+    const auto warmup_events = static_cast<std::uint64_t>(given.number("warmup-events", 0));
     given.check_all_known();
 
     publish_work work(told, connections, streams, batch, 1);
-    if (keys > 0) work.scatter(told.stream, streams, keys);
+    if (keys > 0 || streams > connections) work.scatter(told.stream, streams, keys);
     work.run(warmup, no_limit);
+    while (work.answered() < warmup_events)
+        work.run(0.1, no_limit);
     work.forget();
     const auto own_cpu = cpu_ns({getpid()});
     const auto server_cpu = cpu_ns(told.pids);

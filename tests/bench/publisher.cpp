@@ -40,7 +40,10 @@ void publisher::send(std::string_view bytes) {
 
 void publisher::receive() {
     thread_local std::array<char, 1 << 16> buffer;
-    const auto bytes = receive_some(fd(), buffer);
+    take(receive_some(fd(), buffer));
+}
+
+void publisher::take(std::string_view bytes) {
     received_.append(tls_ ? tls_->decrypt(bytes) : bytes);
 }
 
@@ -53,6 +56,15 @@ void publisher::publish(std::string_view payload) {
 
 std::size_t publisher::receive_answers() {
     receive();
+    return count_answers();
+}
+
+std::size_t publisher::take_answers(std::string_view bytes) {
+    take(bytes);
+    return count_answers();
+}
+
+std::size_t publisher::count_answers() {
     if (!dialect_.is_answered) {
         received_.clear();
         return 0;

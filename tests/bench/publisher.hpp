@@ -22,6 +22,8 @@ public:
     void publish(std::string_view payload);
     // Reads what has arrived and returns how many publishes it answers.
     std::size_t receive_answers();
+    // Does the same for an owner that has read the bytes from the socket itself.
+    std::size_t take_answers(std::string_view bytes);
     // Waits until every publish is answered.
     void await_answers();
 
@@ -32,6 +34,8 @@ public:
 private:
     void send(std::string_view bytes);
     void receive();
+    void take(std::string_view bytes);
+    std::size_t count_answers();
     void await_hello_answer();
 
     const dialect& dialect_;

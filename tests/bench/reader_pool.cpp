@@ -27,11 +27,17 @@ reader_pool::reader_pool(
 void reader_pool::open(
     std::size_t count, const std::string& stream, std::uint64_t after, std::size_t wave
 ) {
+    const auto request =
+        server_.http2_streams > 0 ? events_path(stream, after) : dialect_.subscribe(stream, after);
+    open(std::vector(count, request), wave);
+}
+
+void reader_pool::open(std::vector<std::string> requests, std::size_t wave) {
     close();
+    requests_ = std::move(requests);
+    const auto count = requests_.size();
     readers_.assign(count, {});
     being_served_ = 0;
-    request_ =
-        server_.http2_streams > 0 ? events_path(stream, after) : dialect_.subscribe(stream, after);
     const auto deadline = in_seconds(open_seconds_max);
     while (being_served_ < count) {
         const auto wanted = std::min(count, being_served_ + wave);
@@ -60,10 +66,11 @@ void reader_pool::connection::send(std::string_view bytes) {
 
 void reader_pool::subscribe(std::size_t number) {
     auto& self = connections_[number];
-    if (server_.http2_streams == 0) return self.send(request_);
+    const auto& request = requests_[number * readers_per_connection_];
+    if (server_.http2_streams == 0) return self.send(request);
     const auto remaining = readers_.size() - number * readers_per_connection_;
     self.http2 =
-        std::make_unique<http2_client>(request_, std::min(remaining, readers_per_connection_));
+        std::make_unique<http2_client>(request, std::min(remaining, readers_per_connection_));
     self.send(self.http2->take_output());
 }
 

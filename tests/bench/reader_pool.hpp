@@ -1,4 +1,4 @@
-// Many readers of one stream on one thread. It knows which events arrive and when; what that
+// Many readers on one thread. It knows which events arrive and when; what that
 // means is its owner's business.
 #pragma once
 
@@ -31,6 +31,10 @@ public:
     // Opens that many, at most `wave` of them at a time, and returns when all are served.
     // Events may arrive meanwhile. Those that were open before are closed first.
     void open(std::size_t count, const std::string& stream, std::uint64_t after, std::size_t wave);
+
+    // Does the same with one reader for each request. With HTTP/2, a request is only a path, and
+    // all readers of a connection use the path of its first reader.
+    void open(std::vector<std::string> requests, std::size_t wave);
 
     void close() { connections_.clear(); }
 
@@ -65,7 +69,7 @@ private:
     address server_;
     arrival_handler handler_;
     std::size_t readers_per_connection_;
-    std::string request_; // With HTTP/2, only the path.
+    std::vector<std::string> requests_;
     std::vector<connection> connections_;
     std::vector<reader> readers_;
     std::size_t being_served_ = 0;

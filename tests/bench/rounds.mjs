@@ -52,6 +52,7 @@ export const summarise = (work, rounds) =>
       p50: of("p50"),
       p99: of("p99"),
       stolen: of("stolen"),
+      loadCores: spread(rounds.map((round) => entryOf(round, label)?.report?.load_cores)),
       note,
     };
   });

@@ -1,6 +1,6 @@
 // Measures streamld beside its peers and beside what the machine allows; prints tables. See docs/development/benchmarks.md.
 //
-//   node tests/bench/run.mjs [--rounds N] [--seconds N] [--against BINARY] [--only REGEX] [--quick] [--cores one|all] [work...]
+//   node tests/bench/run.mjs [--rounds N] [--seconds N] [--against BINARY] [--only REGEX] [--quick] [--cores one|all] [work...|headline]
 //   node tests/bench/run.mjs [--quick] growth [readers|payload|streams|log...]
 
 import { access, constants, mkdir, writeFile } from "node:fs/promises";
@@ -12,9 +12,10 @@ import { measureGrowth } from "./growth.mjs";
 import { outputs, processorTime, settleDisk, stolenSince, useAllCores } from "./machine.mjs";
 import { baseline, ours, summarise } from "./rounds.mjs";
 import { percent, toBaseline, toGoals, toMarkdown, toOverview } from "./table.mjs";
-import { works } from "./works/all.mjs";
+import { works as allWorks } from "./works/all.mjs";
+import { headlineWorks } from "./works/headline.mjs";
 
-const { values: given, positionals: names } = parseArgs({
+const { values: given, positionals } = parseArgs({
   allowPositionals: true,
   options: {
     rounds: { type: "string" },
@@ -27,6 +28,10 @@ const { values: given, positionals: names } = parseArgs({
   },
 });
 
+const isHeadline = positionals.includes("headline");
+const names = positionals.filter((name) => name !== "headline");
+const works = isHeadline ? headlineWorks : allWorks;
+
 function positive(name, otherwise) {
   const value = Number(given[name] ?? otherwise);
   if (!(value > 0)) throw new Error(`--${name} takes a number above 0`);
@@ -34,7 +39,8 @@ function positive(name, otherwise) {
 }
 
 const rounds = Math.ceil(positive("rounds", given.quick ? 1 : 5));
-const seconds = positive("seconds", given.quick ? 1 : 4);
+const usualSeconds = isHeadline ? 2 : 4;
+const seconds = positive("seconds", given.quick ? 1 : usualSeconds);
 const scale = { seconds, events: Math.ceil(seconds * 150) * 1000, commits: Math.ceil(seconds * 60), readers: given.quick ? 2000 : 10_000 };
 
 const gateways = [{ name: ours }];

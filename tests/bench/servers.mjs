@@ -2,6 +2,7 @@
 // and ended by its own process id. One that does not speak HTTP names its `protocol`.
 
 import { spawn } from "node:child_process";
+import { randomBytes } from "node:crypto";
 import { existsSync, readFileSync, rmSync } from "node:fs";
 import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { connect, createServer } from "node:net";
@@ -11,6 +12,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { makeCertificate } from "../integration/support/certificate.mjs";
 import { createStream } from "./jetstream.mjs";
 import { here, isPinned, load, outputs, pinned } from "./machine.mjs";
+import { secretFile } from "./tokens.mjs";
 
 const running = new Map();
 for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, () => process.exit(1));
@@ -98,7 +100,15 @@ function sharedCertificate() {
 
 const tlsFlags = ({ certificate, key }) => ["--tls-certificate", certificate, "--tls-key", key];
 
-/** options: name and binary, for another build; store, a URL; isFree, to have all cores and a shard on each; hasTls. */
+/** streamld and the Bun server take the same flags for TLS and tokens. */
+async function securityFlags(dir, { hasTls, hasTokens }) {
+  const flags = hasTls ? tlsFlags(await sharedCertificate()) : [];
+  if (!hasTokens) return flags;
+  await writeFile(secretFile(dir), randomBytes(32).toString("hex"), { mode: 0o600 });
+  return [...flags, "--jwt-keys", secretFile(dir)];
+}
+
+/** options: name and binary, for another build; store, a URL; isFree, to have all cores and a shard on each; hasTls; hasTokens. */
 export const streamld = (options = {}) => ({
   name: options.name ?? "streamld",
   start: () =>
@@ -113,7 +123,7 @@ export const streamld = (options = {}) => ({
         options.store ?? `sqlite:${join(dir, "events.db")}`,
         "--log-level",
         "warning",
-        ...(options.hasTls ? tlsFlags(await sharedCertificate()) : []),
+        ...(await securityFlags(dir, options)),
         ...(isPinned() && !options.isFree ? ["--shards", "1"] : []),
       ],
       { isFree: options.isFree, signal: "SIGKILL" }, // Nobody needs its drain or its store.
@@ -130,10 +140,18 @@ export const bareAppend = {
   start: () => start("append", (dir, port) => [load, "append", "--port", String(port), "--file", join(dir, "log")]),
 };
 
-export const bun = {
+export const bunWith = (security) => ({
   name: "Bun",
-  start: () => start("bun", (_, port) => [join(here, "peers/node_modules/.bin/bun"), join(here, "peers/bun_server.mjs"), String(port)]),
-};
+  start: () =>
+    start("bun", async (dir, port) => [
+      join(here, "peers/node_modules/.bin/bun"),
+      join(here, "peers/bun_server.mjs"),
+      String(port),
+      ...(await securityFlags(dir, security)),
+    ]),
+});
+
+export const bun = bunWith({});
 
 export const node = {
   name: "Node",
@@ -244,7 +262,18 @@ const redisStart = (name, protocol, ...durability) => ({
 });
 
 export const redis = redisStart("redis", "redis");
-export const redisAlways = redisStart("redis, appendfsync always", "redis-stream", "--appendonly", "yes", "--appendfsync", "always");
+
+// By default, Redis forks to rewrite its log at 64 MB, which it reaches within seconds. The child would share its core.
+const withoutRewrites = ["--auto-aof-rewrite-percentage", "0"];
+export const redisAlways = redisStart(
+  "redis, appendfsync always",
+  "redis-stream",
+  "--appendonly",
+  "yes",
+  "--appendfsync",
+  "always",
+  ...withoutRewrites,
+);
 
 export const nats = {
   name: "nats",

@@ -37,9 +37,13 @@ function line(row, isFirst) {
 export function toMarkdown(rows, failures, calm) {
   const lines = rows.map((row, at) => line(row, at === 0 || rows[at - 1].work !== row.work));
   const disturbed = rows.filter((row) => row.stolen?.median > calm);
+  const saturated = rows.filter((row) => row.loadCores?.median > 0.9);
   const remarks = [
     ...failures.map((each) => `- not measured: ${each}`),
     ...disturbed.map(({ work, label, stolen }) => `- disturbed: ${work}, ${label}; the host took ${range(stolen, percent)} of the processors' time`),
+    ...saturated.map(
+      ({ work, label, loadCores }) => `- compare by CPU: ${work}, ${label}; the load generator used ${range(loadCores, percent)} of a core`,
+    ),
   ];
   return [...head, ...lines, ...(remarks.length > 0 ? ["", ...remarks] : [])].join("\n");
 }

@@ -43,6 +43,7 @@ void tls_client::continue_handshake() {
     const unsigned char* selected = nullptr;
     unsigned size = 0;
     SSL_get0_alpn_selected(session_.get(), &selected, &size);
+    if (size == 0 && protocol_ == "http/1.1") return; // The default of a server without ALPN.
     if (std::string_view(reinterpret_cast<const char*>(selected), size) != protocol_)
         throw std::runtime_error("the server did not select " + protocol_);
 }

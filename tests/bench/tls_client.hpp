@@ -12,7 +12,7 @@ namespace streamld::bench {
 
 class tls_client {
 public:
-    // Starts the handshake on a connected socket. The server must select `protocol` by ALPN.
+    // Starts the handshake on a connected socket. The server must agree to `protocol`.
     tls_client(int socket, std::string protocol);
 
     bool is_established() const { return is_established_; }

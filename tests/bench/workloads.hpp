@@ -6,6 +6,7 @@
 namespace streamld::bench {
 
 void run_fanout(options& given);
+void run_streams(options& given);
 void run_publish(options& given);
 void run_fill(options& given);
 void run_sow(options& given);

@@ -34,6 +34,9 @@ export const inFolder = (label, run) => ({
 /** It runs in every third round only: no goal depends on it, or its figure hardly varies. */
 export const occasional = (contender) => ({ ...contender, isOccasional: true });
 
+/** With many streams, SQLite starts to merge staged events at 65,536 rows. A measurement must include that work. */
+export const stagingWarmup = { warmup: 1, "warmup-events": 80_000 };
+
 export const about = ({ port, pidsNow }) => ({ port, pid: pidsNow() });
 
 export const percentiles = (report, name) => ({ p50: report[`${name}_p50_us`], p99: report[`${name}_p99_us`] });

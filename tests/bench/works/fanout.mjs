@@ -13,13 +13,14 @@ export const fanoutOn = (protocol, options) => (server) =>
     return [{ figure: report.deliveries_per_second, cpu: report.server_us_per_delivery, ...percentiles(report, "latency"), report }];
   });
 
-function fanout({ protocol, readers, inFlight, rival, others = [], goals }) {
+function fanout({ protocol, readers, inFlight, rival, others = [], headline, goals }) {
   const contender = fanoutOn(protocol, { readers, "in-flight": inFlight });
   return {
     name: `fanout-${protocol}-${readers}${inFlight > 1 ? `-${inFlight}` : ""}`,
     title: `fan-out, ${protocol}, ${readers} readers, ${inFlight > 1 ? `${inFlight} events` : "one event"} in flight`,
     unit: "deliveries/s",
     limit: loop.name,
+    headline,
     goals,
     contenders: (gateways) => [
       ...[...gateways.map(streamld), loop, rival].map(contender),
@@ -34,7 +35,7 @@ const byCpu = (atLeast, server) => ({ member: "cpu", atLeast, of: server.name })
 const kept = [noWorse, { ...noWorse, member: "cpu" }];
 
 export const fanoutWorks = [
-  fanout({ ...websocket, goals: [byCpu(0.95, loop), { atLeast: 1, of: bun.name }, ...kept] }),
+  fanout({ ...websocket, headline: byCpu(0.95, loop), goals: [{ atLeast: 1, of: bun.name }, ...kept] }),
   fanout({ ...websocket, readers: 10_000 }),
   fanout({ ...websocket, inFlight: 16, others: [nchan, redis], goals: [byCpu(1.5, bun), byCpu(1.2, loop), ...kept] }),
   fanout({ ...sse, others: [node], goals: [byCpu(2.3, nchan), ...kept] }),

@@ -33,12 +33,15 @@ const paced = {
     ),
 };
 
+// The second rate is not a multiple of the first, so its publishes arrive in every phase of a fan-out. The run is
+// three times as long as others, because a 99th percentile needs about a thousand samples.
 const beforeCrowd = (server) =>
   on(server, async (started, { readers, seconds }) => {
-    const report = await runLoad("paced", { ...about(started), readers, rate: 5, "other-rate": 200, seconds });
+    const report = await runLoad("paced", { ...about(started), readers, rate: 5, "other-rate": 199, seconds: 3 * seconds });
+    const note = `${report.other_samples} samples; load generator's own p99 delay: ${Math.round(report.other_wakeup_delay_p99_us)} us`;
     return [
       { variant: "their stream", ...waited(report, "answer", "p99") },
-      { variant: "another stream", ...waited(report, "other_answer", "p99") },
+      { variant: "another stream", ...waited(report, "other_answer", "p99"), note },
     ];
   });
 
@@ -47,6 +50,7 @@ const publisher = {
   title: "a publisher's wait while a crowd of WebSocket readers listens",
   unit: "us (p99)",
   isBetterLow: true,
+  headline: { variant: "another stream", atMost: 5000 },
   contenders: (gateways) => [...gateways.map(streamld).map(beforeCrowd), ...[loop, nchan].map(beforeCrowd).map(occasional)],
 };
 

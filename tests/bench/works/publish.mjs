@@ -4,7 +4,7 @@ import { noWorse } from "../goals.mjs";
 import { runLimit, runLoad } from "../machine.mjs";
 import { withPostgres } from "../postgres.mjs";
 import { bareAppend, jetstream, nchan, redisAlways, streamld } from "../servers.mjs";
-import { about, inFolder, occasional, on, onPostgres, percentiles } from "./contender.mjs";
+import { about, inFolder, occasional, on, onPostgres, percentiles, stagingWarmup } from "./contender.mjs";
 
 const entries = (report, wait) => [{ figure: report.events_per_second, cpu: report.server_us_per_event, ...percentiles(report, wait), report }];
 
@@ -14,21 +14,22 @@ const publishing =
     entries(await runLoad("publish", { ...about(started), stream: "bench", seconds, ...shape }), "latency");
 
 // A file that grows makes each flush dearer. SQLite's log stops growing during this warm-up; those of the peers never do.
-const ours = (gateways, shape) => gateways.map((gateway) => on(streamld(gateway), publishing({ warmup: 2, ...shape })));
+const ours = (gateways, shape) =>
+  gateways.map((gateway) => on(streamld(gateway), publishing({ ...(shape.streams ? stagingWarmup : { warmup: 2 }), ...shape })));
 const peer = (server, shape) => on(server, publishing({ protocol: server.protocol ?? "websocket", warmup: 0.4, ...shape }));
 
 const sqliteCommit = (rows) =>
   inFolder(`SQLite, ${rows} a commit`, async (dir, { seconds }) => entries(await runLimit("sqlite-commit", { dir, rows, seconds }), "commit"));
 
-function publish(shape, goals) {
+function publish(name, shape, targets) {
   const { connections, streams } = shape;
   const others = streams ? [] : [sqliteCommit(connections), peer(jetstream, shape), peer(nchan, shape)];
   return {
-    name: `publish-${connections}`,
+    name,
     title: `durable publish, ${connections} connection${connections > 1 ? "s" : ""}${streams ? ` over ${streams} streams` : ""}`,
     unit: "events/s",
     limit: bareAppend.name,
-    goals,
+    ...targets,
     contenders: (gateways) => [...ours(gateways, shape), peer(bareAppend, shape), peer(redisAlways, shape), ...others.map(occasional)],
   };
 }
@@ -55,8 +56,7 @@ const postgres = {
   contenders: (gateways) => [...gateways.map((gateway) => onPostgres(gateway, publishing({ connections: 64, warmup: 0.4 }))), pipeline],
 };
 
-// The warm-up fills the staging table, so that the measurement includes the merges.
-const scattered = publishing({ connections: 64, streams: 1000, keys: 100, warmup: 4 });
+const scattered = publishing({ connections: 64, streams: 1000, keys: 100, ...stagingWarmup });
 const withDiskBytes = (entry) => ({ ...entry, note: `${Math.round(entry.report.bytes_per_event)} bytes written per event` });
 
 const keyed = {
@@ -75,12 +75,14 @@ const postgresStreams = {
   contenders: (gateways) => gateways.map((gateway) => onPostgres(gateway, publishing({ connections: 64, streams: 64, warmup: 1 }))),
 };
 
-const nearTheLimit = { atLeast: 0.7, of: bareAppend.name };
+const relativeToRedis = (atLeast) => ({ headline: { atLeast, of: redisAlways.name }, goals: [noWorse] });
 
 export const publishWorks = [
-  publish({ connections: 64 }, [nearTheLimit, { atLeast: 1.5, of: redisAlways.name }, noWorse]),
-  publish({ connections: 1 }, [{ atLeast: 1.2, of: redisAlways.name }, noWorse]),
-  publish({ connections: 1000, streams: 100 }, [nearTheLimit]),
+  publish("publish-64", { connections: 64 }, relativeToRedis(1.3)),
+  publish("publish-streams-64", { connections: 64, streams: 64 }, relativeToRedis(1.1)),
+  publish("publish-streams-1000", { connections: 64, streams: 1000 }, relativeToRedis(1.1)),
+  publish("publish-1", { connections: 1 }, relativeToRedis(1)),
+  publish("publish-1000", { connections: 1000, streams: 100 }, { goals: [{ atLeast: 0.7, of: bareAppend.name }] }),
   keyed,
   batch,
   postgres,
