@@ -176,7 +176,7 @@ hub::follow_once(const tail_key& input, std::vector<lagging_tail> lagging) {
     for (auto next = lagging.begin(); next != lagging.end() && !is_closing_;) {
         const page_request wanted{input.stream, input.format, next->last};
         // Not one that began before the hint came.
-        const page_ptr page = co_await reads_.fresh_page(wanted);
+        const page_ptr page = co_await reads_.batched_page(wanted);
         std::optional<filter_batch> events;
         if (page->block && input.format.how == framing::stored)
             events.emplace(filter_batch::origin{rows_, input.stream}, *page->block);

@@ -6,12 +6,27 @@
 
 #include <boost/scope_exit.hpp>
 
+#include <algorithm>
 #include <exception>
 #include <optional>
 #include <utility>
 #include <vector>
 
 namespace streamld {
+
+namespace {
+
+constexpr std::size_t reads_before_batching = 4;
+constexpr std::size_t batch_pages_max = 256;
+constexpr std::size_t batch_full_pages_max = 8; // Limits the bytes of a batch.
+
+} // namespace
+
+struct shared_reads::page_batch {
+    std::vector<page_request> requests;
+    std::vector<page_ptr> pages;         // For the first requests, up to the size limit of a read.
+    shared_reading<std::size_t> reading; // Yields the number of pages.
+};
 
 shared_reads::shared_reads(
     store::engine& log, turn& owner, probes& counters, const hub_limits& limits
@@ -91,15 +106,70 @@ shared_reads::serve_page(page_request wanted, std::shared_ptr<page_reading> begu
 
 boost::asio::awaitable<page_ptr> shared_reads::fresh_page(page_request wanted) {
     const slot mine = co_await take_slot();
+    store::read_request request = request_for(wanted);
+    const store::event_page read = co_await start_read(std::move(request), wanted.mode);
+    co_return encode(wanted, read);
+}
+
+boost::asio::awaitable<page_ptr> shared_reads::batched_page(page_request wanted) {
+    const bool is_busy =
+        is_serving_batches_ || under_way_ >= std::min(reads_before_batching, limits_.reads_max);
+    if (is_busy) return join_batch(std::move(wanted));
+    return fresh_page(std::move(wanted));
+}
+
+boost::asio::awaitable<page_ptr> shared_reads::join_batch(page_request wanted) {
+    if (batches_.empty() || batches_.back()->requests.size() == batch_pages_max)
+        batches_.push_back(std::make_shared<page_batch>());
+    const std::shared_ptr<page_batch> batch = batches_.back();
+    const std::size_t index = batch->requests.size();
+    batch->requests.push_back(wanted);
+    if (!std::exchange(is_serving_batches_, true)) jobs_.spawn("batch", serve_batches());
+    const std::size_t pages = co_await batch->reading.result(turn_);
+    if (index < pages) co_return std::move(batch->pages[index]);
+    page_ptr page = co_await fresh_page(std::move(wanted));
+    co_return page;
+}
+
+boost::asio::awaitable<void> shared_reads::serve_batches() {
+    while (!batches_.empty()) {
+        const std::shared_ptr<page_batch> batch = std::move(batches_.front());
+        batches_.pop_front();
+        co_await batch->reading.serve(read_batch(*batch));
+    }
+    is_serving_batches_ = false;
+}
+
+boost::asio::awaitable<std::size_t> shared_reads::read_batch(page_batch& batch) {
+    const slot mine = co_await take_slot();
+    std::vector<store::read_request> requests;
+    for (const page_request& wanted : batch.requests)
+        requests.push_back(request_for(wanted));
+    const std::size_t bytes_max = limits_.page_bytes_max * batch_full_pages_max;
+    try {
+        const auto pages = co_await engine_.read_many(std::move(requests), bytes_max, deadline());
+        for (std::size_t i = 0; i < pages.size(); ++i)
+            batch.pages.push_back(encode(batch.requests[i], pages[i]));
+    } catch (const store::error& fault) {
+        // Any other error may concern a single stream, so each stream is then read separately.
+        if (fault.which() == store::errc::unavailable || fault.which() == store::errc::busy) throw;
+    }
+    co_return batch.pages.size();
+}
+
+store::read_request shared_reads::request_for(const page_request& wanted) const {
     store::read_request request;
     request.stream = wanted.stream;
     request.after = wanted.after;
     request.through = wanted.through;
-    request.key = std::move(wanted.key);
+    request.key = wanted.key;
     request.includes_kept = wanted.includes_kept;
     request.events_max = limits_.page_events_max;
     request.bytes_max = limits_.page_bytes_max;
-    const store::event_page read = co_await start_read(std::move(request), wanted.mode);
+    return request;
+}
+
+page_ptr shared_reads::encode(const page_request& wanted, const store::event_page& read) const {
     auto page = std::make_shared<frame_page>();
     page->bounds = read.bounds;
     page->scanned = read.scanned;
@@ -119,7 +189,7 @@ boost::asio::awaitable<page_ptr> shared_reads::fresh_page(page_request wanted) {
         }
         if (builder.size() > 0) page->block = builder.finish({});
     }
-    co_return page;
+    return page;
 }
 
 boost::asio::awaitable<store::event_page>

@@ -19,6 +19,7 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <vector>
 
 namespace streamld {
 
@@ -80,6 +81,10 @@ public:
     /// A page whose reading begins after the call.
     boost::asio::awaitable<page_ptr> fresh_page(page_request wanted);
 
+    /// As fresh_page(), for a page in read_mode::all that is probably short. While the store is
+    /// busy, the pages of many streams are fetched with one read.
+    boost::asio::awaitable<page_ptr> batched_page(page_request wanted);
+
     /// Never shared.
     boost::asio::awaitable<store::event_page> events(store::read_request request, read_mode mode);
 
@@ -99,6 +104,14 @@ private:
         bool is_served = false;
     };
 
+    struct page_batch;
+
+    boost::asio::awaitable<page_ptr> join_batch(page_request wanted);
+    boost::asio::awaitable<void> serve_batches();
+    boost::asio::awaitable<std::size_t> read_batch(page_batch& batch);
+    [[nodiscard]] store::read_request request_for(const page_request& wanted) const;
+    [[nodiscard]] page_ptr encode(const page_request& wanted, const store::event_page& read) const;
+
     void leave_slot() noexcept;
     boost::asio::awaitable<store::event_page>
     start_read(store::read_request request, read_mode mode);
@@ -116,6 +129,8 @@ private:
     latest_reads latest_;
     std::map<std::string, bounds_queue> bounds_queues_;
     std::map<page_request, std::shared_ptr<page_reading>> page_readings_;
+    std::deque<std::shared_ptr<page_batch>> batches_; // Their reads have not begun.
+    bool is_serving_batches_ = false;
     std::size_t under_way_ = 0;
     std::deque<wakeup*> waiting_for_slot_;
     nursery jobs_;
