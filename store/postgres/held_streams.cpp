@@ -3,6 +3,7 @@
 #include "store/postgres/queries.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace streamld::store::postgres {
 
@@ -142,9 +143,39 @@ boost::asio::awaitable<bool> held_streams::attempt(const std::string& stream, he
     }
     const milliseconds wait = patience(members);
     append_list left = co_await commit_.run(*db, std::move(members), wait);
+    const bool was_released = left.empty() && !db->is_broken() && !db->is_overdue();
     held.queue.push_front(std::move(left));
     if (is_closing_) held.queue.hurry(clock::now() + wait_at_close);
+    if (was_released && turns_.size() > 1) co_await attempt_together(*db);
     co_return true;
+}
+
+/// Tries the streams that wait for a lane in one transaction, without waiting for locks. Another
+/// gateway's commit releases hundreds of streams at once. With one commit for each of them, new
+/// publishes could arrive faster than the lanes finish.
+boost::asio::awaitable<void> held_streams::attempt_together(connection& db) {
+    const std::deque<std::string> taken = std::exchange(turns_, {});
+    append_queue waiting;
+    for (const std::string& stream : taken)
+        for (pending_ptr& next : streams_.at(stream).queue.take_all())
+            waiting.push(std::move(next));
+    append_list members = waiting.take_group(options_.group_events_max, group_bytes_max);
+    add(waiting.take_all());
+    postgres::refuse_late(members, clock::now());
+    if (!members.empty()) {
+        append_list left = co_await commit_.run(db, std::move(members), milliseconds(0));
+        add(std::move(left));
+    }
+    // The streams keep their order, so each of them eventually gets a lane that waits for its lock.
+    for (auto stream = taken.rbegin(); stream != taken.rend(); ++stream) {
+        append_queue& queue = streams_.at(*stream).queue;
+        if (is_closing_) queue.hurry(clock::now() + wait_at_close);
+        if (queue.empty())
+            finish(*stream);
+        else
+            turns_.push_front(*stream);
+    }
+    has_turn_.notify();
 }
 
 milliseconds held_streams::patience(const append_list& members) const {

@@ -59,6 +59,7 @@ private:
 
     boost::asio::awaitable<void> serve();
     boost::asio::awaitable<bool> attempt(const std::string& stream, held_stream& held);
+    boost::asio::awaitable<void> attempt_together(connection& db);
     boost::asio::awaitable<void> tell_who_holds(std::string stream, int waiting_pid);
     [[nodiscard]] std::chrono::milliseconds patience(const append_list& members) const;
     void finish(const std::string& stream);
