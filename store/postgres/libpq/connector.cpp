@@ -114,26 +114,34 @@ void finish_connection::operator()(pg_conn* raw) const noexcept {
 asio::awaitable<raw_connection>
 connect(asio::any_io_executor loop, const dsn& where, deadline_t deadline) {
     const std::vector<dsn::host> hosts = where.hosts();
-    std::optional<postgres_fault> last_fault;
-    for (std::size_t host = 0; host < hosts.size(); ++host) {
-        const deadline_t hosts_end = share_of(deadline, hosts.size() - host);
+    std::optional<postgres_fault> reported;
+    // A standby's "session is read-only" has no SQLSTATE, and must not hide why the primary
+    // refused.
+    const auto note = [&reported](const postgres_fault& fault) {
+        if (!reported || reported->sqlstate().empty()) reported.emplace(fault);
+    };
+    const std::size_t first = where.first_host();
+    for (std::size_t tried = 0; tried < hosts.size(); ++tried) {
+        const std::size_t host = (first + tried) % hosts.size();
+        const deadline_t hosts_end = share_of(deadline, hosts.size() - tried);
         std::vector<dsn::host> addresses;
         try {
             addresses = co_await resolve(loop, hosts[host], hosts_end);
         } catch (const postgres_fault& fault) {
-            last_fault.emplace(fault);
+            note(fault);
         }
         for (std::size_t i = 0; i < addresses.size(); ++i) {
             const deadline_t until = capped(share_of(hosts_end, addresses.size() - i), where);
             try {
                 raw_connection made = co_await connect_to(loop, where, addresses[i], until);
+                where.note_connected(host);
                 co_return made;
             } catch (const postgres_fault& fault) {
-                last_fault.emplace(fault);
+                note(fault);
             }
         }
     }
-    throw *last_fault;
+    throw *reported;
 }
 
 } // namespace streamld::store::postgres

@@ -21,7 +21,8 @@ struct finish_connection {
 
 using raw_connection = std::unique_ptr<pg_conn, finish_connection>;
 
-/// Throws postgres_fault of the last address tried. `where` outlives the call.
+/// Throws the postgres_fault of the first server that refused the session, or else that of the last
+/// address tried. `where` outlives the call.
 boost::asio::awaitable<raw_connection>
 connect(boost::asio::any_io_executor loop, const dsn& where, deadline_t deadline);
 

@@ -163,6 +163,11 @@ std::vector<dsn::host> dsn::hosts() const {
     return all;
 }
 
+void dsn::note_connected(std::size_t host_index) const {
+    const std::string wanted = value_of("target_session_attrs");
+    if (wanted == "read-write" || wanted == "primary") *first_host_ = host_index;
+}
+
 std::string dsn::place() const {
     std::string text;
     for (const host& each : hosts()) {

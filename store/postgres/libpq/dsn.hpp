@@ -1,8 +1,11 @@
 #pragma once
 // Where the database is: a libpq URI (postgres://user@host/db?sslmode=require) or its other form
 // (host=... user=... dbname=...), taken apart by libpq itself, with this program's defaults added
-// where the user said nothing. A value.
+// where the user said nothing. A value, except that copies share first_host().
 
+#include <atomic>
+#include <cstddef>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -38,8 +41,16 @@ public:
         std::string port;
     };
 
-    /// In the order in which they are tried; at least one.
+    /// In the order of the URL; at least one.
     [[nodiscard]] std::vector<host> hosts() const;
+
+    /// The index of the host to try first: the last known primary. A failed machine that precedes
+    /// it in the URL would otherwise delay every new connection. Any thread.
+    [[nodiscard]] std::size_t first_host() const noexcept { return *first_host_; }
+
+    /// Updates first_host() if the settings ask for a primary. Otherwise the order of the hosts is
+    /// the user's preference, and stays.
+    void note_connected(std::size_t host_index) const;
 
     /// The same place with one setting more, or another value of it.
     [[nodiscard]] dsn with(const std::string& name, const std::string& value) const;
@@ -54,6 +65,8 @@ private:
     void check_ports() const;
 
     std::vector<setting> settings_;
+    std::shared_ptr<std::atomic<std::size_t>> first_host_ =
+        std::make_shared<std::atomic<std::size_t>>(0);
 };
 
 } // namespace streamld::store::postgres

@@ -14,7 +14,8 @@ using std::chrono::milliseconds;
 
 // How long connecting is not tried again after it has failed.
 constexpr milliseconds connect_pause_least{100};
-constexpr milliseconds connect_pause_most{2000};
+constexpr milliseconds connect_pause_most{500}; // Adds to the duration of a failover.
+constexpr milliseconds full_server_pause_most{2000};
 
 // How often it is looked whether an overdue connection has been answered, while somebody waits.
 constexpr milliseconds overdue_look{100};
@@ -230,7 +231,8 @@ void pool::note_failure(const postgres_fault& fault) noexcept {
     const auto now = clock::now();
     // Those that began together fail together, and count once.
     if (last_fault_ && now < refuse_until_) return;
-    pause_ = std::clamp(pause_ * 2, connect_pause_least, connect_pause_most);
+    const milliseconds most = fault.is_full_server() ? full_server_pause_most : connect_pause_most;
+    pause_ = std::clamp(pause_ * 2, connect_pause_least, most);
     refuse_until_ = now + pause_;
     last_fault_.emplace(fault);
     if (!fault.is_full_server()) tell_outage_();
