@@ -353,6 +353,25 @@ public:
 
     /// For the log: the store works, but a safeguard is disabled.
     virtual void warning(std::string_view /*what*/) noexcept {}
+
+    /// A hint from a read-only engine, where changes reach the journal later than their streams.
+    virtual void journal_advanced() noexcept {}
+};
+
+enum class replica_state { streaming, lagging, disconnected, primary };
+
+/// What a read-only engine knows about its server's replication.
+struct replica_figures {
+    replica_state state = replica_state::streaming;
+    // The server has replayed everything that its primary had committed by this time.
+    std::chrono::steady_clock::time_point current_as_of;
+    std::uint64_t version = 0;       // Rises when the server has replayed something.
+    bool is_journal_stalled = false; // No engine at the primary assigns journal positions.
+
+    [[nodiscard]] std::chrono::milliseconds lag() const noexcept {
+        const auto elapsed = std::chrono::steady_clock::now() - current_as_of;
+        return std::chrono::duration_cast<std::chrono::milliseconds>(elapsed);
+    }
 };
 
 /// Sizes for the metrics; read from the engine without touching its files' contents.
@@ -364,6 +383,7 @@ struct engine_figures {
     std::uint64_t connections = 0;    // To a database server.
     std::uint64_t reconnects = 0;     // Of the connection that listens to it.
     std::uint64_t held_streams = 0;   // Publishes to these wait for another program's transaction.
+    std::optional<replica_figures> replica = {}; // Set if the engine is read-only.
 };
 
 class engine {
@@ -421,7 +441,7 @@ public:
     ) = 0;
 
     /// Throws unless a write would succeed now. Never answers from memory alone for longer than a
-    /// second.
+    /// second. A read-only engine checks a read instead.
     virtual boost::asio::awaitable<void> probe(deadline_t deadline) = 0;
 
     /// Those of these streams that there are, in byte order of names; no other rows are read.

@@ -39,9 +39,11 @@ struct journal_request {
     std::int64_t after = 0;
     std::string prefix;            // Only streams whose names begin so.
     std::size_t entries_max = 512; // 0 asks for the epoch and the head alone.
+    bool wants_unplaced = false;
 };
 
 /// Of one snapshot, which has all that was committed before the call.
+/// The exception is a read-only engine, which cannot assign positions; see `unplaced`.
 struct journal_page {
     std::string epoch;     // 16 lower-case hex digits; another one after a restore.
     std::int64_t head = 0; // The newest position. It only rises.
@@ -50,6 +52,9 @@ struct journal_page {
     std::int64_t scanned = 0;
     std::vector<journal_entry> entries;
     std::string origins; // Opaque. Records which positions of other stores an import has preserved.
+    // With wants_unplaced, the first entry of each stream that was committed but had no position
+    // when the call began. Only `stream` and `after` are set.
+    std::vector<journal_entry> unplaced = {};
 };
 
 } // namespace streamld::store

@@ -16,6 +16,7 @@ struct postgres_options {
     std::size_t connections_max{8}; // For reads; about as many again serve writes and the watch.
     std::chrono::milliseconds start_patience{15'000}; // Waiting for the database at the open.
     std::chrono::milliseconds outage_patience{2000};  // A publish waits so long for its return.
+    bool is_read_only = false; // The engine never writes, so the server can be a hot standby.
 };
 
 struct open_options {

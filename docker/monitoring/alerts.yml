@@ -181,6 +181,22 @@ groups:
           summary: "Gateway {{ $labels.instance }} is dropping log lines"
           description: The program that reads the gateway's standard error is stuck or too slow. Check that program.
 
+      - alert: StreamldReplicaLags
+        expr: streamld_replica_lag_seconds > 30
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: "Read replica {{ $labels.instance }} lags behind its primary"
+          description: Subscribers of the replica receive new events late or not at all. Check the standby's log.
+
+      - alert: StreamldReplicaPatternsStalled
+        expr: streamld_replica_patterns_stalled == 1
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: "Patterns cannot advance on read replica {{ $labels.instance }}"
+          description: Run a gateway without `--read-only` on the primary.
+
       - alert: StreamldMirrorDoesNotCopy
         expr: streamld_mirror_connected == 0
         for: 2m

@@ -40,6 +40,17 @@ net::response plain_text(std::string_view content_type, std::string body) {
     return answer;
 }
 
+std::string replica_json(const store::replica_figures& replica) {
+    constexpr std::string_view states[] = {"streaming", "lagging", "disconnected", "primary"};
+    std::string json;
+    json_object(json)
+        .text("state", states[static_cast<std::size_t>(replica.state)])
+        .number("lagMs", replica.lag().count())
+        .text("patterns", replica.is_journal_stalled ? "stalled" : "advancing")
+        .close();
+    return json;
+}
+
 } // namespace
 
 answer_t tell_health(exchange&) {
@@ -55,12 +66,16 @@ answer_t tell_readiness(exchange& request) {
         throw problem(kind::store_unavailable, "this mirror has not completed its first copy");
     const auto deadline = std::chrono::steady_clock::now() + probe_timeout;
     co_await request.shared.engine.probe(deadline);
-    const bool is_polling = request.shared.engine.figures().is_woken_by_polling;
+    const auto figures = request.shared.engine.figures();
+    const auto lag_max = request.shard.hub.limits().replica.lag_max;
+    if (figures.replica && lag_max.count() > 0 && figures.replica->lag() > lag_max)
+        throw problem(kind::store_unavailable, "the standby lags by more than --replica-max-lag");
     auto answer = json_answer(200);
     json_object body(answer.body);
     body.text("status", "ready");
     // How soon commits of other processes are noticed; late is not broken.
-    body.text("wakes", is_polling ? "polling" : "notified");
+    body.text("wakes", figures.is_woken_by_polling ? "polling" : "notified");
+    if (figures.replica) body.raw("replica", replica_json(*figures.replica));
     body.close();
     co_return answer;
 }

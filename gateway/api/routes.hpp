@@ -20,6 +20,11 @@ struct route {
     handler answer;
     bool is_new_work = false;                    // Refused while the gateway drains.
     std::span<const representation> offers = {}; // What Accept chooses from.
+
+    /// The other POST routes, for tickets and mirrors, only read.
+    [[nodiscard]] bool is_write() const noexcept {
+        return needed == auth::right::publish || method == "PUT" || method == "DELETE";
+    }
 };
 
 struct route_match {

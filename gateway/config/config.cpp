@@ -8,6 +8,7 @@
 #include "http_client/target.hpp"
 #include "net/inherited_sockets.hpp"
 #include "net/sender.hpp"
+#include "store/open_store.hpp"
 
 #include <algorithm>
 #include <fstream>
@@ -139,6 +140,26 @@ void check_mirror(const given_values& given, config_result& result) {
     }
 }
 
+void apply_read_only(const given_values& given, config& to) {
+    if (!to.store.postgres.is_read_only) return;
+    to.hub.replica.is_enabled = true;
+    if (!given.contains("poll-interval")) to.store.poll_interval = std::chrono::milliseconds{50};
+}
+
+void check_read_only(const given_values& given, config_result& result) {
+    if (!result.value.store.postgres.is_read_only) return;
+    const std::string place = place_of(given, "read-only");
+    if (!store::is_postgres_url(result.value.store_url))
+        result.faults.push_back(
+            place + " requires a Postgres store; for a read-only copy of a SQLite store, run "
+                    "`streamld mirror`"
+        );
+    if (!result.value.mirror.upstream.empty())
+        result.faults.push_back(
+            place + " cannot be combined with --mirror, which writes copies to the store"
+        );
+}
+
 /// Whoever writes a .socket unit says there where to listen.
 void take_inherited_sockets(config_result& result) {
     try {
@@ -179,6 +200,7 @@ config_result interpret(const source_result& given) {
     take_audience_from_url(given.values, result.value);
     check_logins(given.values, result);
     take_inherited_sockets(result);
+    apply_read_only(given.values, result.value);
     auto& mirrored = result.value.hub.mirrored.patterns;
     if (!result.value.mirror.upstream.empty() && mirrored.empty()) mirrored.emplace_back("*");
     result.value.api.is_loopback =
@@ -223,6 +245,7 @@ config_result read_config(std::span<const char* const> arguments) {
     config_result result = interpret(given);
     check_access(given.values, result);
     check_mirror(given.values, result);
+    check_read_only(given.values, result);
     return result;
 }
 

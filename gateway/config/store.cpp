@@ -86,7 +86,7 @@ setting_group store_settings() {
                 "poll-interval",
                 "How often the gateway polls the store for events that other processes have "
                 "published. Polling is a fallback: the gateway normally learns of these events "
-                "immediately.",
+                "immediately. With --read-only, it relies on polling, and the default is 50ms.",
                 {milliseconds{10}, milliseconds{60'000}},
                 [](auto& all) -> auto& { return all.store.poll_interval; }
             ),

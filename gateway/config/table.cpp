@@ -24,6 +24,7 @@ const std::vector<setting_group>& all_settings() {
         login_settings(),
         store_settings(),
         mirror_settings(),
+        replica_settings(),
         limit_settings(),
         running_settings(),
         log_settings()};

@@ -24,6 +24,7 @@ namespace streamld::app {
 [[nodiscard]] setting_group login_settings();
 [[nodiscard]] setting_group store_settings();
 [[nodiscard]] setting_group mirror_settings();
+[[nodiscard]] setting_group replica_settings();
 [[nodiscard]] setting_group limit_settings();
 [[nodiscard]] setting_group running_settings();
 [[nodiscard]] setting_group log_settings();

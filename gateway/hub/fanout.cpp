@@ -234,6 +234,12 @@ void fanout::look_at_all() noexcept {
         boost::asio::post(shard->shard_turn().loop(), [shard] { shard->look_at_all(); });
 }
 
+void fanout::journal_advanced() noexcept {
+    const std::lock_guard lock{mutex_};
+    for (hub* const shard : shards_)
+        boost::asio::post(shard->shard_turn().loop(), [shard] { shard->look_at_journal(); });
+}
+
 void fanout::restored() noexcept {
     const std::lock_guard lock{mutex_};
     for (hub* const shard : shards_)

@@ -44,6 +44,7 @@ public:
     [[nodiscard]] bool is_followed(std::string_view stream) noexcept override;
     void grown(std::vector<grown_stream> streams) noexcept override;
     void look_at_all() noexcept override;
+    void journal_advanced() noexcept override;
     void restored() noexcept override;
     void trouble(boost::system::error_code code, std::string_view what) noexcept override;
     void warning(std::string_view what) noexcept override;

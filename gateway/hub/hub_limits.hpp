@@ -8,6 +8,12 @@
 
 namespace streamld {
 
+struct replica_limits {
+    bool is_enabled = false;               // --read-only
+    std::chrono::milliseconds wait{5'000}; // --replica-wait
+    std::chrono::milliseconds lag_max{0};  // --replica-max-lag
+};
+
 struct hub_limits {
     std::size_t tail_bytes_max = std::size_t{16} << 20; // All tails of this shard together.
     std::size_t page_events_max = 512;                  // One catch-up read,
@@ -17,6 +23,7 @@ struct hub_limits {
     std::chrono::milliseconds outage_patience{60'000};
     std::size_t reads_max = 64; // Reads under way; more wait their turn.
     mirrored_streams mirrored = {};
+    replica_limits replica = {};
 
     /// All feeds of patterns together, beside the tails.
     [[nodiscard]] std::size_t feed_bytes_max() const noexcept { return tail_bytes_max / 2; }

@@ -171,6 +171,28 @@ void write_histogram(
     out.sample({}, std::to_string(at_most), "_count");
 }
 
+void write_replica(metric_writer& out, const std::optional<store::replica_figures>& replica) {
+    out.gauge("replica", "1 if the gateway runs with --read-only; otherwise 0.", replica ? 1 : 0);
+    out.family(
+        "replica_lag_seconds",
+        "gauge",
+        "Time since the standby was last known to have all commits of its primary."
+    );
+    out.sample(
+        {}, number_text(replica ? std::chrono::duration<double>(replica->lag()).count() : 0)
+    );
+    out.gauge(
+        "replica_disconnected",
+        "1 if the standby is not streaming from its primary; otherwise 0.",
+        replica && replica->state == store::replica_state::disconnected ? 1 : 0
+    );
+    out.gauge(
+        "replica_patterns_stalled",
+        "1 if patterns cannot advance because no gateway runs on the primary; otherwise 0.",
+        replica && replica->is_journal_stalled ? 1 : 0
+    );
+}
+
 void write_store(metric_writer& out, shard_list shards, const store::engine_figures& figures) {
     out.counter(
         "store_reads_total",
@@ -298,6 +320,7 @@ std::string exposition(
         &probes::commit_to_wire
     );
     write_store(out, shards, figures);
+    write_replica(out, figures.replica);
     write_process(out, process, version);
     write_reloads(out, reloads);
     return out.take();

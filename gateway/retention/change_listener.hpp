@@ -44,6 +44,8 @@ public:
 
     void warning(std::string_view what) noexcept override { readers_.warning(what); }
 
+    void journal_advanced() noexcept override { readers_.journal_advanced(); }
+
 private:
     store::store_observer& readers_;
     rule_registry& registry_;

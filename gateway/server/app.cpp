@@ -110,6 +110,7 @@ private:
             .asks_for_tokens = !gateway_.who().is_open(),
             .public_url = reloader_.in_force().api.public_url,
             .is_mirror = !reloader_.in_force().mirror.upstream.empty(),
+            .is_replica = reloader_.in_force().hub.replica.is_enabled,
         };
     }
 

@@ -85,6 +85,7 @@ void gateway::start() {
     schema_watch_.start();
     for (const auto& one : shards_)
         one->start();
+    if (engine_->figures().replica) return;
     keeper_.start();
     expirer_.start();
     if (mirror_) mirror_->start();

@@ -36,6 +36,10 @@ std::string greeting(const greeting_facts& facts) {
         out << "listening on " << url_of(each, facts.is_secure) << "\n";
     out << "\n";
     if (!needs_socket) out << "browser:  " << url << "/\n";
+    if (facts.is_replica) {
+        out << "This gateway is a read replica. Subscribe here, and publish at the primary.\n\n";
+        return out.str();
+    }
     if (facts.is_mirror) {
         out << "This gateway is a mirror. Subscribe here, and publish to the upstream.\n\n";
         return out.str();

@@ -17,6 +17,7 @@ struct greeting_facts {
     bool asks_for_tokens = false; // The commands show where a token goes.
     std::string public_url = {};  // Where clients reach it, if that is known.
     bool is_mirror = false;       // It rejects publishes to the streams that it copies.
+    bool is_replica = false;
 };
 
 /// Where clients reach the gateway, as far as that is known: what links begin with.

@@ -21,6 +21,15 @@ public:
     caller_lane(engine_loop& loop, pool& callers, std::function<void()> server_changed)
         : loop_(loop), callers_(callers), server_changed_(std::move(server_changed)) {}
 
+    /// Makes every write fail. `require_readable` can refuse a read before it takes a connection.
+    void make_read_only(std::function<void()> require_readable) {
+        require_readable_ = std::move(require_readable);
+    }
+
+    void require_writable() const {
+        if (require_readable_) throw error(errc::unavailable, "the store was opened read-only");
+    }
+
     /// A read: idle connections that turn out to be dead are no reason to fail it.
     template <class T, class Work>
     boost::asio::awaitable<T> look_up(Work work, deadline_t deadline) {
@@ -32,6 +41,7 @@ public:
 
     template <class T, class Work>
     boost::asio::awaitable<T> write(Work work, deadline_t deadline) {
+        require_writable();
         auto on_loop = [this, work = std::move(work), deadline]() mutable {
             return run_on<T>(callers_, std::move(work), deadline, 1);
         };
@@ -46,6 +56,7 @@ public:
         for (int i = 0; i < tries && clock::now() < deadline; ++i) {
             if (i > 0) co_await sleep_until(std::min(deadline, clock::now() + i * retry_pause));
             fault.reset();
+            if (require_readable_) require_readable_();
             lease db;
             try {
                 db = co_await from.acquire(deadline);
@@ -59,6 +70,8 @@ public:
             } catch (const postgres_fault& caught) {
                 fault = caught;
             }
+            // A standby cancels a statement that conflicts with recovery.
+            if (fault->sqlstate() == "40001" || fault->sqlstate() == "40P01") continue;
             if (!fault->ends_connection()) break;
             db.give_back();
             server_changed_();
@@ -80,6 +93,7 @@ private:
     engine_loop& loop_;
     pool& callers_;
     std::function<void()> server_changed_;
+    std::function<void()> require_readable_; // Set if the engine is read-only.
 };
 
 } // namespace streamld::store::postgres

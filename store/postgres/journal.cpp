@@ -33,6 +33,18 @@ SELECT place, kind, stream, epoch, after, through,
                                           R"( AS s WHERE name = stream) END
 FROM streamld.read_journal($1, $2, $3))";
 
+constexpr const char* unplaced_statement = R"(
+SELECT i.name, q.after
+FROM (
+    SELECT e.id, min(e.after) AS after
+    FROM streamld.journal_queue
+    CROSS JOIN unnest(stream_ids, afters) AS e (id, after)
+    WHERE serial >= (SELECT streamld.first_queued())
+    GROUP BY e.id
+) AS q
+CROSS JOIN LATERAL (SELECT name FROM streamld.stream_identity WHERE id = q.id LIMIT 1) AS i
+WHERE starts_with(i.name, $1))";
+
 journal_entry journal_entry_in(const result& rows, int row) {
     journal_entry entry;
     entry.position = rows.integer(row, 0);
@@ -64,6 +76,22 @@ awaitable<journal_page> read_placed(connection& db, journal_request request, dea
     co_return page;
 }
 
+/// Reads the queue first, so that an entry that moves to the journal meanwhile is not missed.
+awaitable<journal_page>
+read_with_unplaced(connection& db, journal_request request, deadline_t deadline) {
+    std::vector<journal_entry> unplaced;
+    if (request.wants_unplaced && is_plain_utf8(request.prefix)) {
+        query what(unplaced_statement);
+        what.text(request.prefix);
+        const result rows = co_await ask(db, std::move(what), deadline);
+        for (int row = 0; row < rows.rows(); ++row)
+            unplaced.push_back({.stream = rows.text(row, 0), .after = rows.integer(row, 1)});
+    }
+    journal_page page = co_await read_placed(db, std::move(request), deadline);
+    page.unplaced = std::move(unplaced);
+    co_return page;
+}
+
 } // namespace
 
 awaitable<placing> place_entries(connection& db, bool waits, deadline_t deadline) {
@@ -88,6 +116,14 @@ awaitable<journal_page> journal_reader::read(journal_request request, deadline_t
         }
     }
     auto work = [&](connection& db) { return read_placed(db, request, deadline); };
+    auto page =
+        co_await lane_.run_on<journal_page>(callers_, work, deadline, caller_lane::read_tries);
+    restores_.observe_journal(page.head);
+    co_return page;
+}
+
+awaitable<journal_page> journal_reader::read_only(journal_request request, deadline_t deadline) {
+    auto work = [&](connection& db) { return read_with_unplaced(db, request, deadline); };
     auto page =
         co_await lane_.run_on<journal_page>(callers_, work, deadline, caller_lane::read_tries);
     restores_.observe_journal(page.head);

@@ -27,6 +27,9 @@ public:
 
     boost::asio::awaitable<journal_page> read(journal_request request, deadline_t deadline);
 
+    /// The same for a read-only engine, which relies on other engines to assign positions.
+    boost::asio::awaitable<journal_page> read_only(journal_request request, deadline_t deadline);
+
 private:
     boost::asio::awaitable<void> take_step(deadline_t deadline);
 

@@ -80,12 +80,14 @@ public:
             one->admit_by([this](deadline_t until, bool is_new) {
                 return watcher_.look_after_outage(until, is_new);
             });
+        if (is_read_only()) lane_.make_read_only([this] { watcher_.restores().require_no_loss(); });
         loop_.post([this] { start(); });
     }
 
     ~postgres_engine() override { stop(); }
 
     awaitable<append_outcome> append(append_request request, deadline_t deadline) override {
+        lane_.require_writable();
         checked_append publish = check_append(std::move(request));
         const append_outcome outcome = co_await appender_.append(std::move(publish), deadline);
         co_return outcome;
@@ -110,7 +112,9 @@ public:
 
     awaitable<journal_page> read_journal(journal_request request, deadline_t deadline) override {
         auto work = [this, request = std::move(request), deadline] {
-            return journal_.read(request, deadline);
+            if (!is_read_only()) return journal_.read(request, deadline);
+            watcher_.standby().require_advancing_journal();
+            return journal_.read_only(request, deadline);
         };
         return loop_.run<journal_page>(std::move(work));
     }
@@ -343,11 +347,14 @@ public:
 
     awaitable<void>
     transaction(std::function<awaitable<void>(tx_handle&)> work, deadline_t deadline) override {
+        lane_.require_writable();
         co_await transactions_.run(std::move(work), deadline);
     }
 
     awaitable<void> probe(deadline_t deadline) override {
-        auto work = [this, deadline] { return probe_on_loop(deadline); };
+        auto work = [this, deadline] {
+            return is_read_only() ? probe_reads(deadline) : probe_on_loop(deadline);
+        };
         co_await loop_.run<nothing>(std::move(work));
     }
 
@@ -361,6 +368,7 @@ public:
                             (watcher_.is_listening() ? 1 : 0);
         sizes.reconnects = watcher_.reconnects();
         sizes.held_streams = appender_.held_streams_now();
+        if (is_read_only()) sizes.replica = watcher_.standby().figures();
         return sizes;
     }
 
@@ -372,6 +380,8 @@ public:
     }
 
 private:
+    [[nodiscard]] bool is_read_only() const noexcept { return options_.postgres.is_read_only; }
+
     /// `is_in_order`: a stream's commits are reported as they follow each other.
     group_commit::actions actions(bool is_in_order) {
         group_commit::actions what;
@@ -414,10 +424,12 @@ private:
         appender_.start();
         notifier_.start();
         watcher_.start();
-        sweeper_.start();
         loop_.spawn(measure());
-        for (pool* one : {&writers_, &callers_})
-            loop_.spawn(open_first(*one));
+        if (!is_read_only()) {
+            sweeper_.start();
+            loop_.spawn(open_first(writers_));
+        }
+        loop_.spawn(open_first(callers_));
     }
 
     /// So that there is one should the server be full later.
@@ -451,6 +463,15 @@ private:
         sweeper_.close();
     }
 
+    awaitable<nothing> probe_reads(deadline_t deadline) {
+        auto read = [deadline](connection& db) {
+            return ask(db, query(queries::current_snapshot), deadline);
+        };
+        co_await lane_.run_on<result>(background_, std::move(read), deadline, 2);
+        co_await watcher_.look_after_outage(deadline, true);
+        co_return nothing{};
+    }
+
     awaitable<nothing> probe_on_loop(deadline_t deadline) {
         if (health_.is_known_good()) co_return nothing{};
         auto touch = [deadline](connection& db) { return touch_probe(db, deadline); };
@@ -458,7 +479,10 @@ private:
             co_await lane_.run_on<nothing>(background_, std::move(touch), deadline, 1);
         } catch (const postgres_fault& fault) {
             health_.bad(fault, fault.for_log());
-            throw;
+            if (fault.sqlstate() != "25006") throw;
+            throw error(
+                fault.which(), fault.detail() + " (to serve reads from a standby, use --read-only)"
+            );
         }
         health_.good();
         co_return nothing{};
@@ -528,6 +552,12 @@ std::unique_ptr<engine> open_postgres_engine(
     const std::string& url, const open_options& options, store_observer* observer
 ) {
     const dsn where = dsn::parse(url);
+    // Connections to different standbys would see different states.
+    if (options.postgres.is_read_only && where.hosts().size() > 1)
+        throw error(
+            errc::foreign,
+            "--read-only requires a database URL with a single host; run one gateway per standby"
+        );
     silent_observer nobody;
     std::string secret = prepare_database(where, options, observer != nullptr ? *observer : nobody);
     return std::make_unique<postgres_engine>(where, options, observer, std::move(secret));

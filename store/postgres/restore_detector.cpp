@@ -35,7 +35,8 @@ SELECT
     NOT current_setting('transaction_read_only')::boolean AND has_table_privilege('streamld.meta', 'UPDATE'),
     current_setting('synchronous_standby_names') <> '' AND current_setting('synchronous_commit') NOT IN ('off', 'local'),
     (extract(epoch FROM clock_timestamp()) * 1000)::bigint,
-    coalesce((SELECT head FROM streamld.journal_head ORDER BY head DESC LIMIT 1), -1)
+    coalesce((SELECT head FROM streamld.journal_head ORDER BY head DESC LIMIT 1), -1),
+    CASE WHEN pg_is_in_recovery() THEN (extract(epoch FROM pg_last_xact_replay_timestamp()) * 1000)::bigint END
 FROM streamld.meta
 WHERE key IN ('epochs_renewed', 'journal_epoch', 'timeline', 'schema_version'))";
 
@@ -54,9 +55,10 @@ SET value = excluded.value)";
 // Finds a stream in $1 that lacks its event in $2 or its end in $3, or whose event was written
 // after the time $4. The latter is a different event with the same number. A mirror rewinds its
 // copies on purpose, and leaves a row in `meta` when it does.
+// $5 has an earlier time for each stream, which does not apply to a copy's foreign timestamps.
 constexpr const char* find_missing_event = R"(
 SELECT 1
-FROM unnest($1, $2, $3) AS k (name, head, has_ended)
+FROM unnest($1, $2, $3, $5) AS k (name, head, has_ended, written_by)
 LEFT JOIN streamld.stream AS s ON s.name = k.name
 WHERE NOT EXISTS (SELECT 1 FROM streamld.deleted_stream AS d WHERE d.name = k.name AND d.head >= k.head)
     AND NOT EXISTS (SELECT 1 FROM streamld.meta WHERE key = 'deleted_copy:' || k.name)
@@ -65,7 +67,9 @@ WHERE NOT EXISTS (SELECT 1 FROM streamld.deleted_stream AS d WHERE d.name = k.na
             SELECT 1 FROM streamld.stream_head AS h WHERE h.stream_id = s.id AND h.head = k.head AND h.is_closed))
         OR (SELECT e.created_at * 1000 + coalesce(e.millisecond, 0)
             FROM streamld.event AS e
-            WHERE e.stream_id = s.id AND e.sequence = k.head) > $4)
+            WHERE e.stream_id = s.id AND e.sequence = k.head) > coalesce(
+                (SELECT $4 FROM streamld.attribute AS a WHERE a.stream_id = s.id AND a.name = 'streamld.mirrored'),
+                k.written_by))
 LIMIT 1)";
 
 /// Timelines of different clusters, as before and after pg_upgrade, cannot be compared.
@@ -93,9 +97,21 @@ void restore_detector::observe(const std::string& stream, offset_t head, bool ha
     if (!is_verified()) return;
     if (recent_heads_.size() == observed_streams_max)
         older_heads_ = std::exchange(recent_heads_, {});
-    auto& state = recent_heads_[stream];
-    state = std::max(state, {head, has_ended});
     observed_at_ = std::chrono::steady_clock::now();
+    auto& known = recent_heads_[stream];
+    if (known.state < std::pair(head, has_ended)) known = {{head, has_ended}, observed_at_};
+}
+
+void restore_detector::require_no_loss() const {
+    if (!awaited_loss_) return;
+    throw error(
+        errc::unavailable,
+        awaited_loss_ == restore_cause::timeline_changed
+            ? "the database was promoted, and no gateway without --read-only has checked it for "
+              "lost commits yet"
+            : "the database lacks commits that this read replica has seen; if a failover has lost "
+              "them, run `streamld restore` on the primary"
+    );
 }
 
 void restore_detector::observe_journal(std::int64_t position) noexcept {
@@ -117,18 +133,19 @@ awaitable<std::optional<restore_cause>> restore_detector::check(connection& db, 
     }
 
     // A standby may still catch up, unless its primary has already renewed the epochs.
-    if (now.is_standby && loss && known_ && now.renewal == known_->renewal) {
-        is_standby_behind_ = true;
+    const bool may_write = !now.is_standby && !is_read_only_;
+    if (!may_write && loss && (!known_ || now.renewal == known_->renewal)) {
+        awaited_loss_ = loss;
         co_return std::nullopt;
     }
-    if (loss && !now.is_standby) {
+    if (loss && may_write) {
         pending_loss_ = loss;
         // A dump that is being loaded would bring its old epochs after the renewal.
         if (!now.is_complete || (known_ && known_->has_streams && !now.has_streams))
             co_return std::nullopt;
         co_await renew(db, now, until);
     }
-    if (!now.is_standby && now.is_complete) {
+    if (may_write && now.is_complete) {
         if (!is_verified()) co_await repair_sequences(db, until);
         const std::string timeline = now.is_synchronous ? "" : now.timeline;
         if (now.is_writable && !now.timeline.empty() && timeline != now.recorded_timeline)
@@ -168,6 +185,7 @@ restore_detector::read_state(connection& db, deadline_t until) {
     state.is_synchronous = row.boolean(0, 9);
     state.server_time_ms = row.integer(0, 10);
     state.journal_head = row.integer(0, 11);
+    if (!row.is_null(0, 12)) state.replayed_time_ms = row.integer(0, 12);
     if (known_) state.timeline = known_->timeline;
     co_return state;
 }
@@ -214,15 +232,15 @@ awaitable<bool> restore_detector::lacks_observed_events(
 ) {
     if (recent_heads_.empty() && older_heads_.empty()) co_return false;
     head_map observed = recent_heads_;
-    for (const auto& [stream, state] : older_heads_)
-        observed[stream] = std::max(observed[stream], state);
+    for (const auto& [stream, head] : older_heads_)
+        if (head.state >= observed[stream].state) observed[stream] = head;
     array_builder streams(type_oid::text);
     array_builder heads(type_oid::int8);
     array_builder ends(type_oid::boolean);
-    for (const auto& [stream, state] : observed) {
+    for (const auto& [stream, head] : observed) {
         streams.add(stream);
-        heads.add(std::int64_t{state.first});
-        ends.add(state.second);
+        heads.add(std::int64_t{head.state.first});
+        ends.add(head.state.second);
     }
 
     // Timestamps are compared only if the history may have forked, because a mirror or an import
@@ -234,9 +252,16 @@ awaitable<bool> restore_detector::lacks_observed_events(
         written_by_ms = known_->server_time_ms + clock_tolerance_ms +
                         std::chrono::ceil<std::chrono::milliseconds>(elapsed).count();
     }
+    // A standby can stay on the old timeline long after a failover, so its clock says nothing about
+    // the age of its events. The time of its last commit does.
+    array_builder times(type_oid::int8);
+    for (const auto& [stream, head] : observed) {
+        const bool was_replayed = known_->replayed_time_ms && head.since < known_->requested_at;
+        times.add(was_replayed ? *known_->replayed_time_ms + clock_tolerance_ms : written_by_ms);
+    }
     query find(find_missing_event);
     find.array(std::move(streams)).array(std::move(heads)).array(std::move(ends));
-    find.integer(written_by_ms);
+    find.integer(written_by_ms).array(std::move(times));
     const result missing = co_await ask(db, std::move(find), until);
     co_return missing.rows() > 0;
 }
@@ -265,7 +290,7 @@ bool restore_detector::accept(database_state now) {
     }
     journal_head_ = std::max(journal_head_, now.journal_head);
     pending_loss_.reset();
-    is_standby_behind_ = false;
+    awaited_loss_.reset();
     known_ = std::move(now);
     return has_new_epochs;
 }

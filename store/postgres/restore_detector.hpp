@@ -15,6 +15,9 @@
 // one recorded in `streamld.meta`: Postgres starts a new timeline at every promotion and
 // point-in-time recovery, and either may have lost commits. A primary with synchronous replication
 // records no timeline, because its failover loses nothing.
+//
+// A read-only engine cannot renew epochs. It refuses reads until the missing commits arrive, or
+// until an engine at the primary has renewed the epochs or accepted the new timeline.
 
 #include "store/common/restore_cause.hpp"
 #include "store/postgres/libpq/connection.hpp"
@@ -32,7 +35,8 @@ namespace streamld::store::postgres {
 
 class restore_detector {
 public:
-    explicit restore_detector(store_observer& observer) : observer_(observer) {}
+    restore_detector(store_observer& observer, bool is_read_only)
+        : observer_(observer), is_read_only_(is_read_only) {}
 
     /// Returns the cause if epochs have changed since the last check, whether this call or another
     /// process changed them. Throws store::error; the next call then repeats the check.
@@ -54,10 +58,18 @@ public:
     [[nodiscard]] bool is_verified() const noexcept { return verified_outages_ == outages_; }
 
     /// True while the server is a standby that lacks observed commits.
-    [[nodiscard]] bool is_standby_behind() const noexcept { return is_standby_behind_; }
+    [[nodiscard]] bool is_standby_behind() const noexcept { return awaited_loss_.has_value(); }
+
+    /// Throws error(errc::unavailable) while this engine cannot resolve a possible loss itself.
+    void require_no_loss() const;
 
 private:
-    using head_map = std::unordered_map<std::string, std::pair<offset_t, bool>>; // As in observe().
+    struct observed_head {
+        std::pair<offset_t, bool> state; // As in observe().
+        std::chrono::steady_clock::time_point since;
+    };
+
+    using head_map = std::unordered_map<std::string, observed_head>;
 
     struct database_state {
         std::string instance; // Changes with a restart, a promotion or a table rewrite.
@@ -73,6 +85,7 @@ private:
         bool is_writable = false;
         bool is_synchronous = false; // Commits wait for a standby.
         std::int64_t server_time_ms = 0;
+        std::optional<std::int64_t> replayed_time_ms; // Of a standby's newest commit.
         std::chrono::steady_clock::time_point requested_at;
     };
 
@@ -86,6 +99,7 @@ private:
     bool accept(database_state now);
 
     store_observer& observer_;
+    const bool is_read_only_;
     std::optional<database_state> known_; // As of the last check that reached a result.
 
     // Heads observed since the journal last advanced, and in the period before that.
@@ -97,7 +111,7 @@ private:
     std::uint64_t outages_ = 1; // The start counts as one.
     std::uint64_t verified_outages_ = 0;
     std::optional<restore_cause> pending_loss_; // Stays set until the epochs are renewed.
-    bool is_standby_behind_ = false;
+    std::optional<restore_cause> awaited_loss_; // Only the primary can resolve it.
     bool has_warned_ = false;
 };
 

@@ -122,6 +122,22 @@ std::string read_or_create_secret(const operator_session& db) {
     }
 }
 
+/// Waits until the current schema has arrived from the primary.
+void await_schema(const operator_session& db, deadline_t until, store_observer& observer) {
+    trouble_report waiting(observer, std::chrono::seconds(5));
+    while (read_format(db) != current_format) {
+        const error reason = db.refusal(
+            errc::unavailable,
+            "the streamld schema is missing or has an older format, and --read-only cannot change "
+            "it; start a gateway on the primary first"
+        );
+        if (std::chrono::steady_clock::now() >= until) throw reason;
+        waiting.raise(reason);
+        std::this_thread::sleep_for(std::chrono::milliseconds(100));
+    }
+    waiting.clear();
+}
+
 } // namespace
 
 operator_session
@@ -161,6 +177,19 @@ std::string
 prepare_database(const dsn& where, const open_options& options, store_observer& observer) {
     const auto until = std::chrono::steady_clock::now() + options.postgres.start_patience;
     const auto db = open_setup_session(where, options.postgres.start_patience, observer);
+    if (options.postgres.is_read_only) {
+        await_schema(db, until, observer);
+        db.run("SELECT streamld.first_queued()"); // Fails if the role lacks privileges.
+        if (db.value("SELECT pg_has_role('pg_read_all_stats', 'USAGE')") != "t")
+            observer.warning(
+                "the database role lacks pg_read_all_stats, so a standby that cannot follow its "
+                "primary after a failover appears to be up to date; grant it on the primary"
+            );
+        return db.value(queries::find_secret);
+    }
+    if (db.value("SELECT pg_is_in_recovery()") == "t")
+        observer.warning("the database is a standby, so this gateway is not ready until it is "
+                         "promoted; to run a read replica, add --read-only");
     await_promotion(db, until, observer);
     if (read_format(db) == 0) create_schema(db);
     if (read_format(db) < current_format) migrate_if_unused(db, options);

@@ -43,11 +43,13 @@ watcher::watcher(
 )
     : loop_(loop), listen_at_(listen_at), background_(background), observer_(observer),
       options_(options), poll_trouble_(observer, reminder), listen_trouble_(observer),
-      restores_(observer), name_(std::to_string(std::random_device{}())),
-      poll_now_(loop.executor()), closing_(loop.executor()), looked_(loop.executor()) {}
+      restores_(observer, options.postgres.is_read_only),
+      name_(std::to_string(std::random_device{}())), poll_now_(loop.executor()),
+      closing_(loop.executor()), looked_(loop.executor()) {}
 
 void watcher::start() {
     loop_.spawn(poll());
+    if (options_.postgres.is_read_only) return;
     captures_.start();
     if (options_.postgres.notify) loop_.spawn(listen());
 }
@@ -157,23 +159,33 @@ boost::asio::awaitable<void> watcher::look_after_outage(deadline_t until, bool i
             );
         co_await looked_.wait(until);
     }
+    if (!options_.postgres.is_read_only || restores_.is_verified()) co_return;
+    restores_.require_no_loss();
+    throw error(errc::unavailable, "the database could not be checked for lost commits");
 }
 
 boost::asio::awaitable<void> watcher::look() {
     const auto until = clock::now() + watch_patience;
     lease db = co_await background_.acquire(until);
     const bool is_first = snapshot_.empty();
+    std::optional<std::string> standby_snapshot;
+    if (options_.postgres.is_read_only) {
+        const bool is_due = co_await standby_.poll(*db, until);
+        if (!is_due && !is_first && restores_.is_verified()) co_return;
+        standby_snapshot = co_await read_standby_snapshot(*db, snapshot_, until);
+    }
     const auto restore = co_await restores_.check(*db, until);
     if (restore) {
         tell_restored(*restore);
         co_return;
     }
+    if (options_.postgres.is_read_only) restores_.require_no_loss();
     // What is told from here on may be newer than the answer, and then must not be told again.
     heads_.age();
     if (is_first) {
         query now(queries::current_snapshot);
         const result row = co_await ask(*db, std::move(now), until);
-        snapshot_ = row.text(0, 0);
+        snapshot_ = standby_snapshot.value_or(row.text(0, 0));
         journal_head_ = row.integer(0, 1);
         observer_.look_at_all();
         co_return;
@@ -181,7 +193,9 @@ boost::asio::awaitable<void> watcher::look() {
     query changes(queries::changed_streams);
     changes.text(snapshot_).integer(journal_head_).integer(changed_max + 1);
     const result rows = co_await ask(*db, std::move(changes), until);
-    snapshot_ = rows.text(0, 0);
+    snapshot_ = standby_snapshot.value_or(rows.text(0, 0));
+    if (options_.postgres.is_read_only && rows.integer(0, 1) != journal_head_)
+        observer_.journal_advanced();
     journal_head_ = rows.integer(0, 1);
     if (rows.rows() > changed_max) {
         observer_.look_at_all();

@@ -15,6 +15,7 @@
 #include "store/postgres/libpq/pool.hpp"
 #include "store/postgres/notifier.hpp"
 #include "store/postgres/restore_detector.hpp"
+#include "store/postgres/standby_monitor.hpp"
 
 #include <atomic>
 #include <memory>
@@ -51,7 +52,8 @@ public:
 
     /// At the start and after an outage the database may lack events. This then waits for a look,
     /// so that the epochs are renewed before a number is assigned or read again. A look that fails
-    /// also ends the wait. Throws error(errc::busy) at the deadline.
+    /// also ends the wait. Throws error(errc::busy) at the deadline. A read-only engine also throws
+    /// if the look has not verified the database.
     boost::asio::awaitable<void> look_after_outage(deadline_t until, bool is_new_connection);
 
     [[nodiscard]] restore_detector& restores() noexcept { return restores_; }
@@ -59,6 +61,8 @@ public:
     void close() noexcept;
 
     // Any thread.
+
+    [[nodiscard]] const standby_monitor& standby() const noexcept { return standby_; }
 
     [[nodiscard]] bool is_by_polling() const noexcept { return !is_notified_.load(); }
 
@@ -92,6 +96,7 @@ private:
     std::int64_t journal_head_ = 0; // In that snapshot.
     known_heads heads_;             // Told lately.
     restore_detector restores_;
+    standby_monitor standby_{observer_}; // Used only if the engine is read-only.
     capture_relay captures_{loop_, background_, *this, observer_, options_};
     std::unique_ptr<connection> ear_;
     std::string name_; // Tells its questions from those of other gateways.

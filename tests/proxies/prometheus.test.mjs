@@ -48,6 +48,8 @@ const cases = {
   StreamldHasNoJwtKeys: { streamld_jwks_keys: ["2x40", "0x40"] },
   StreamldCannotFetchJwtKeys: { streamld_jwks_up: ["1x40", "0x40"] },
   StreamldStoreLogGrows: { streamld_store_log_bytes: ["60000000x40", "70000000x40"] },
+  StreamldReplicaLags: { streamld_replica_lag_seconds: ["1x40", "60x40"] },
+  StreamldReplicaPatternsStalled: { streamld_replica_patterns_stalled: ["0x40", "1x40"] },
   StreamldMirrorDoesNotCopy: { streamld_mirror_connected: ["1x40", "0x40"] },
   StreamldMirrorRefusesStreams: { streamld_mirror_refused_streams: ["0x40", "1x40"] },
   StreamldLogIsStuck: { streamld_log_lines_lost_total: ["9x40", "0+1x40"] },

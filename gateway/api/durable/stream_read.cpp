@@ -6,6 +6,7 @@
 #include "api/durable/wire.hpp"
 #include "api/exchange/answers.hpp"
 #include "api/exchange/conditions.hpp"
+#include "api/read/replica_wait.hpp"
 #include "base/utc_time.hpp"
 
 #include <utility>
@@ -55,12 +56,16 @@ resolve(exchange& request, std::string_view offset, const store::stream_bounds& 
     return place->after;
 }
 
-/// At a mirror, the reader's offset may still be on its way.
+/// At a mirror or a read replica, the reader's offset may still be on its way.
 boost::asio::awaitable<stream_state> look_up_for(exchange& request, std::string_view offset) {
-    stream_state state = co_await look_up(request);
     hub& shard_hub = request.shard.hub;
     const std::string& stream = request.names[0];
     const auto place = parse_place(offset);
+    if (is_replica(request.shard)) {
+        const expected_stream expected{stream, place ? place->after : 0, place ? place->epoch : ""};
+        co_await await_stream(request.shard, expected);
+    }
+    stream_state state = co_await look_up(request);
     if (place && place->after > state.bounds.head && shard_hub.limits().mirrored.has(stream)) {
         co_await shard_hub.wait_for_copy(stream, state.bounds, place->after, place->epoch);
         state = co_await look_up(request);
@@ -158,7 +163,7 @@ answer_t read_stream(exchange& request) {
     start.after = resolve(request, offset, bounds);
     if (mode != read_mode::at_once)
         start.cursor = next_cursor(value_or(request.query.find("cursor"), ""));
-    if (start.state.renewed_rule()) co_await renew_ttl(request);
+    if (start.state.renewed_rule() && !is_replica(request.shard)) co_await renew_ttl(request);
 
     if (mode == read_mode::event_stream) {
         opened_read opened = co_await open_live(request, start);

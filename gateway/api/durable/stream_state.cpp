@@ -1,5 +1,6 @@
 #include "api/durable/stream_state.hpp"
 
+#include "api/read/replica_wait.hpp"
 #include "base/moment.hpp"
 #include "store/attributed.hpp"
 
@@ -24,6 +25,8 @@ describe_unexpired(exchange& request, std::vector<std::string> attributes) {
     for (const auto deadline = request.deadline();; require_time_left(deadline)) {
         auto found = co_await engine.describe(request.names[0], attributes, deadline);
         if (!is_expired(found)) co_return found;
+        // Only the primary knows whether the stream was renewed, and its deletion will arrive.
+        if (is_replica(request.shard)) co_return found;
         store::delete_request removal;
         removal.stream = request.names[0];
         removal.expected_epoch = found.info.bounds.epoch;

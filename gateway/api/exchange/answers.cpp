@@ -87,6 +87,14 @@ void refuse_mirrored(const shard_services& shard, std::string_view stream) {
     );
 }
 
+void refuse_on_replica(const shard_services& shard) {
+    if (!shard.hub.limits().replica.is_enabled) return;
+    throw problem(
+        kind::forbidden,
+        "this gateway is a read-only replica; send writes to a gateway on the primary"
+    );
+}
+
 void refuse_while_draining(const exchange& request, std::string_view what) {
     if (request.shared.is_draining)
         throw problem(

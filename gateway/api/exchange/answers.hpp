@@ -39,6 +39,9 @@ void refuse_while_draining(const exchange& request, std::string_view what);
 /// Throws problem forbidden for a name under which this gateway keeps a copy.
 void refuse_mirrored(const shard_services& shard, std::string_view stream);
 
+/// Throws problem if the gateway is a read replica.
+void refuse_on_replica(const shard_services& shard);
+
 /// Waits for the request's body, at most `bytes_max`; it is in request.http->body() then.
 /// Throws problem, before anything is read if the length is announced.
 boost::asio::awaitable<void> read_body(exchange& request, std::size_t bytes_max);

@@ -136,7 +136,7 @@ constexpr problem_page pages[] = {
      "Forbidden",
      "The token lacks the required permission, or the gateway does not allow the request's Origin "
      "(see --allow-origin) or Host (see --public-url). A mirror also returns this error for a "
-     "publish to a stream that it copies.",
+     "publish to a stream that it copies, and a read replica for every write.",
      do_not_retry},
     {kind::too_many_requests,
      "too-many-requests",

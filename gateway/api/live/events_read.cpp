@@ -11,6 +11,7 @@
 #include "api/read/gap_answer.hpp"
 #include "api/read/located_start.hpp"
 #include "api/read/page.hpp"
+#include "api/read/replica_wait.hpp"
 #include "api/read/stream_name.hpp"
 #include "api/read/subscribe_request.hpp"
 #include "encoding/frame.hpp"
@@ -184,12 +185,22 @@ bool is_gap_reported(const cursor& reader, const store::stream_bounds& bounds, w
            reader.judge({}, bounds) == store::verdict::trimmed;
 }
 
+/// A backward page would leave a hole if the standby lacked the events just before `before`.
+boost::asio::awaitable<void> await_page(exchange& request, const subscribe_request& asked) {
+    const std::string* const before = request.query.find("before");
+    if (before == nullptr) return await_start(request.shard, asked, true);
+    return await_stream(
+        request.shard, {asked.stream, parse_offset(*before).value_or(0) - 1, asked.epoch}
+    );
+}
+
 answer_t read_page(exchange& request, wire_format format) {
     const auto asked = requested_read(request, store::start_kind::oldest);
     page_facts facts;
     facts.limit = page_limit(request.query);
     facts.format = format;
     facts.stream = asked.stream;
+    if (is_replica(request.shard)) co_await await_page(request, asked);
     read_range range;
     store::event_page page;
     // If a trim overtakes the first page of a table, a retry keeps a small table on one page.

@@ -4,6 +4,7 @@
 #include "api/exchange/answers.hpp"
 #include "api/exchange/handlers.hpp"
 #include "api/http/problem.hpp"
+#include "api/read/replica_wait.hpp"
 #include "hub/pattern/journal_watch.hpp"
 #include "mirror/answering.hpp"
 #include "mirror/status.hpp"
@@ -16,10 +17,27 @@ namespace {
 
 constexpr std::size_t question_bytes_max = std::size_t{1} << 20;
 
+/// A mirror that has copied from the primary would take a lagging standby for a restored store.
+boost::asio::awaitable<void> await_copied(exchange& request, const mirror::question& asked) {
+    const auto requested_at = std::chrono::steady_clock::now();
+    const auto position = parse_position(asked.position).value_or(journal_position());
+    co_await await_position(request.shard, position);
+    for (const auto& [stream, after] : asked.cursors) {
+        if (!store::is_valid_name(stream) || !request.rights.may(auth::right::subscribe, stream))
+            continue;
+        const expected_stream expected{stream, after, "", false, requested_at};
+        co_await await_stream(request.shard, expected);
+    }
+}
+
 boost::asio::awaitable<mirror::answer> wait_for_news(exchange& request, mirror::question asked) {
     shard_services& shard = request.shard;
     const auto until = watchdog::clock::now() + asked.wait;
     const auto progress = [&] {
+        if (const auto replica = shard.shared.engine.figures().replica)
+            if (replica->state == store::replica_state::lagging ||
+                replica->state == store::replica_state::disconnected)
+                return mirror::progress::lagging;
         return shard.shared.mirroring != nullptr
                    ? shard.shared.mirroring->progress_for(asked.patterns)
                    : mirror::progress::current;
@@ -63,6 +81,7 @@ answer_t answer_mirror(exchange& request) {
             kind::invalid_payload,
             "this path is only for `streamld mirror`; other clients use /events?match=PATTERN"
         );
+    if (is_replica(request.shard)) co_await await_copied(request, *asked);
     mirror::answer given = co_await wait_for_news(request, std::move(*asked));
     request.rights.require_current();
     if (request.shared.mirroring != nullptr) given.hops = request.shared.mirroring->hops();

@@ -7,6 +7,7 @@
 #include "api/read/gap_answer.hpp"
 #include "api/read/located_start.hpp"
 #include "api/read/page.hpp"
+#include "api/read/replica_wait.hpp"
 #include "delivery/gzip_writer.hpp"
 #include "delivery/ndjson_sink.hpp"
 #include "delivery/pattern_sinks.hpp"
@@ -39,6 +40,7 @@ wire_format line_format(const parameters& query) {
 /// commits.
 boost::asio::awaitable<opened_read>
 open_range(exchange& request, subscribe_request wanted, wire_format format) {
+    if (is_replica(request.shard)) co_await await_start(request.shard, wanted, true);
     const located_start start = co_await locate_start(request, wanted);
     if (!start.bounds.exists)
         throw problem(

@@ -1,6 +1,7 @@
 #include "api/read/live_read.hpp"
 
 #include "api/read/filtered_reads.hpp"
+#include "api/read/replica_wait.hpp"
 #include "auth/policy.hpp"
 #include "hub/pattern/pattern_subscription.hpp"
 #include "hub/pattern/saved_positions.hpp"
@@ -101,6 +102,7 @@ std::string opened_read::gap_json(bool is_jsonld, std::string_view ref_json) con
 boost::asio::awaitable<opened_read> open_read(
     shard_services& shard, const access& rights, subscribe_request request, wire_format format
 ) {
+    if (is_replica(shard)) co_await await_start(shard, request, false);
     opened_read opened{std::move(request)};
     if (opened.request.pattern)
         opened.pattern = co_await open_pattern(shard, rights, opened.request, format);

@@ -8,6 +8,7 @@
 #include "hub/view.hpp"
 #include "store/engine.hpp"
 
+#include <chrono>
 #include <optional>
 #include <span>
 #include <string>
@@ -28,6 +29,7 @@ struct subscribe_request {
     std::optional<store::offset_t> latest_through;
     std::optional<pattern_request> pattern; // Replaces `stream`.
     view_options view;
+    std::chrono::steady_clock::time_point received_at = std::chrono::steady_clock::now();
 
     [[nodiscard]] bool is_from_latest() const noexcept {
         return latest_through == store::offset_max;

@@ -4,6 +4,7 @@
 #include "api/exchange/handlers.hpp"
 #include "api/http/problem.hpp"
 #include "api/publish/cloud_binding.hpp"
+#include "api/read/replica_wait.hpp"
 #include "base/json_string.hpp"
 #include "encoding/cloud_event_rules.hpp"
 #include "encoding/cloud_events.hpp"
@@ -101,6 +102,10 @@ net::response event_answer(exchange& request, const store::event_page& page, eve
 answer_t get_event(exchange& request) {
     const auto form = read_event_form(request);
     const auto number = read_number(request.names[1]);
+    if (is_replica(request.shard)) {
+        const expected_stream expected{request.names[0], number};
+        co_await await_stream(request.shard, expected);
+    }
     store::read_request wanted;
     wanted.stream = request.names[0];
     wanted.after = number > 0 ? number - 1 : 0;

@@ -301,6 +301,7 @@ void websocket_session::unsubscribe(const websocket_message& message) {
 }
 
 boost::asio::awaitable<void> websocket_session::save_offset(const websocket_message& message) {
+    refuse_on_replica(shard_);
     message.check_members();
     const auto deadline = std::chrono::steady_clock::now() + shard_.settings.store_timeout;
     if (auto named = message.to_pattern_consumer()) {
@@ -328,6 +329,7 @@ boost::asio::awaitable<void> websocket_session::begin_publish(const websocket_me
         message.to_append_request(*names_, shard_.settings.payload_bytes_max);
     check_ttl(request);
     rights_.require(auth::right::publish, request.stream);
+    refuse_on_replica(shard_);
     refuse_mirrored(shard_, request.stream);
     meter_publish(shard_, rights_, client_);
     if (message.is_until_disconnect()) tie_to_connection(request);

@@ -5,6 +5,7 @@
 #include "cli/doctor/cures.hpp"
 #include "cli/doctor/paths.hpp"
 #include "http_client/connection.hpp"
+#include "http_client/json_body.hpp"
 
 #include <algorithm>
 #include <string>
@@ -121,9 +122,26 @@ finding check_compression(const patient& who) {
 
 // ---------------------------------------------------------------- others
 
+finding check_replica(boost::json::object status) {
+    const std::string text = "the gateway is a read replica";
+    if (status["state"] == "disconnected")
+        return {"", verdict::fault, text + ", and its standby is not connected to the primary"};
+    if (status["patterns"] == "stalled")
+        return {
+            "",
+            verdict::fault,
+            text +
+                ", and patterns cannot advance; run a gateway without --read-only on the primary"};
+    if (status["state"] == "lagging")
+        return {"", verdict::remark, text + ", and its standby lags behind the primary"};
+    return {"", verdict::good, text + " and can read its store"};
+}
+
 finding check_readiness(const patient& who) {
     const http_client::response answer =
         http_client::connection{who.at}.send(quick_question("/readyz"));
+    auto body = http_client::object_in(answer).value_or(boost::json::object());
+    if (const auto* replica = body["replica"].if_object()) return check_replica(*replica);
     if (answer.status == 200) return {"", verdict::good, "the gateway can write to its store"};
     return {"", verdict::fault, "the gateway is not ready: " + refusal_text(answer)};
 }

@@ -29,13 +29,17 @@ boost::asio::awaitable<store::verdict> rewind_heads(
     std::map<std::string_view, store::offset_t*> pending;
     for (store::stream_info& info : streams)
         pending.emplace(info.stream, &info.bounds.head);
-    store::journal_request request{.after = at.place.entry};
+    store::journal_request request{.after = at.place.entry, .wants_unplaced = true};
     request.entries_max = std::min(2 * streams.size(), limits.page_events_max);
     for (std::int64_t end = store::offset_max;;) {
         if (timer) timer->check();
         if (!pending.empty())
             request.prefix = common_prefix(pending.begin()->first, pending.rbegin()->first);
         const store::journal_page page = co_await log.read_journal(request, read_deadline(limits));
+        request.wants_unplaced = false;
+        for (const store::journal_entry& entry : page.unplaced)
+            if (const auto head = pending.find(entry.stream); head != pending.end())
+                *head->second = std::min(*head->second, entry.after);
         for (const store::journal_entry& entry : page.entries)
             if (const auto head = pending.extract(entry.stream))
                 *head.mapped() = std::min(*head.mapped(), entry.after);

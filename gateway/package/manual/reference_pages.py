@@ -44,6 +44,7 @@ METRIC_SECTIONS = [
     ("Retention", "retention", ""),
     ("JSON Schema", "schema", ""),
     ("Mirror", "mirror", "These metrics are present only on a [mirror](../operations/mirrors.md)."),
+    ("Read replica", "replica", "These metrics are 0 except on a [read replica](../operations/replicas.md)."),
     ("Login providers", "jwks",
      "These metrics are present only with [keys from a URL](authentication.md#keys-from-a-url)."),
     ("Process and configuration", "", ""),

@@ -296,6 +296,14 @@ export class PostgresServer {
     return copy;
   }
 
+  /** A running hot standby that streams from this server. */
+  async streamingStandby(t, port) {
+    const copy = this.standby(t);
+    copy.port = port ?? (await freePort());
+    appendFileSync(copy.#path("data/postgresql.conf"), `primary_conninfo = '${this.url()}'\nwal_retrieve_retry_interval = 100\n`);
+    return copy.start();
+  }
+
   /** Gives a standby that is not started yet the whole log of its stopped server. */
   takeLogOf(server) {
     const from = join(server.folder, "data/pg_wal");
