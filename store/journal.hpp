@@ -40,6 +40,7 @@ struct journal_request {
     std::string prefix;            // Only streams whose names begin so.
     std::size_t entries_max = 512; // 0 asks for the epoch and the head alone.
     bool wants_unplaced = false;
+    std::int64_t unplaced_loss_max = 0; // See journal_page::unplaced_loss.
 };
 
 /// Of one snapshot, which has all that was committed before the call.
@@ -55,6 +56,10 @@ struct journal_page {
     // With wants_unplaced, the first entry of each stream that was committed but had no position
     // when the call began. Only `stream` and `after` are set.
     std::vector<journal_entry> unplaced = {};
+    // The highest queue serial, up to unplaced_loss_max, of an entry that signals a deletion or a
+    // trim but has no position yet; 0 if there is none. The entries of the lost events are already
+    // omitted.
+    std::int64_t unplaced_loss = 0;
 };
 
 } // namespace streamld::store

@@ -53,6 +53,12 @@ public:
     /// The text, until the next next().
     [[nodiscard]] std::string& message() noexcept { return message_; }
 
+    /// When message() was read from the socket. Messages that were read together have the same
+    /// time.
+    [[nodiscard]] std::chrono::steady_clock::time_point received_at() const noexcept {
+        return heard_at_;
+    }
+
     /// Also notified when the way out has room again, or is closed. For one that waits.
     [[nodiscard]] wakeup& news() noexcept { return news_; }
 

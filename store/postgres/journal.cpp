@@ -45,6 +45,17 @@ FROM (
 CROSS JOIN LATERAL (SELECT name FROM streamld.stream_identity WHERE id = q.id LIMIT 1) AS i
 WHERE starts_with(i.name, $1))";
 
+constexpr const char* unplaced_loss_statement = R"(
+SELECT coalesce(max(q.serial), 0)
+FROM streamld.journal_queue AS q
+CROSS JOIN unnest(q.stream_ids, q.afters) AS e (id, after)
+WHERE q.serial BETWEEN (SELECT streamld.first_queued()) AND $2
+    AND starts_with(CASE q.kind
+        WHEN 2 THEN (SELECT name FROM streamld.deleted_stream WHERE stream_id = e.id LIMIT 1)
+        ELSE (SELECT name FROM )" STREAMLD_STREAMS
+                                                R"( AS s WHERE s.id = e.id AND s.horizon > e.after)
+    END, $1))";
+
 journal_entry journal_entry_in(const result& rows, int row) {
     journal_entry entry;
     entry.position = rows.integer(row, 0);
@@ -87,7 +98,15 @@ read_with_unplaced(connection& db, journal_request request, deadline_t deadline)
         for (int row = 0; row < rows.rows(); ++row)
             unplaced.push_back({.stream = rows.text(row, 0), .after = rows.integer(row, 1)});
     }
+    std::int64_t unplaced_loss = 0;
+    if (request.unplaced_loss_max > 0 && is_plain_utf8(request.prefix)) {
+        query what(unplaced_loss_statement);
+        what.text(request.prefix).integer(request.unplaced_loss_max);
+        const result row = co_await ask(db, std::move(what), deadline);
+        unplaced_loss = row.integer(0, 0);
+    }
     journal_page page = co_await read_placed(db, std::move(request), deadline);
+    page.unplaced_loss = unplaced_loss;
     page.unplaced = std::move(unplaced);
     co_return page;
 }

@@ -156,6 +156,45 @@ describe("a read replica", () => {
     assert.deepEqual(await Promise.all(paths.map(settled)), ["ahead", "epoch", "ahead", 404]);
   });
 
+  test("lets the pending requests of a WebSocket share a wait", async () => {
+    const position = `${/after=([0-9a-f]{16})/.exec(await afterPattern(writer, "new"))[1]}-9999`;
+    const requests = Array.from({ length: 100 }, (_, n) => (n % 2 ? { stream: "orders", after: 99 } : { match: `p${n}*`, after: position }));
+    await withWs(impatient, "", async (client) => {
+      // One wait per request would take at least 100 seconds.
+      const askAll = () => Promise.all(requests.map((request) => client.ask({ "@type": "SubscriptionRequest", ...request }, 20)));
+      await until(async () => (await askAll()).every(({ reason }) => reason === "ahead"), "a gap for every request");
+      await pause();
+      await publish(writer, "new", 3);
+      for (const answer of await askAll()) assert.match(answer.detail, /has not caught up/);
+    });
+  });
+
+  test("does not finish a pattern read before the signal for a deletion or trim has a position", async () => {
+    const streams = ["deleted", "trimmed", "intact"];
+    const [deleted, trimmed, intact] = await Promise.all(streams.map((stream) => afterPattern(writer, stream)));
+    for (const stream of streams) await publish(writer, stream, 1);
+    await afterPattern(writer, "intact"); // Assigns the positions.
+    const readAll = (gateway) =>
+      Promise.all(
+        [deleted, trimmed].flatMap((path) => [
+          get(gateway, path),
+          call(gateway, "GET", path, { headers: { accept: "application/x-ndjson" }, fresh: true }),
+        ]),
+      );
+    await withSql(primary.url(), async (session) => {
+      await session.run("BEGIN; SELECT pg_advisory_xact_lock(1400130628, -3)"); // Blocks assign_positions().
+      await call(writer, "DELETE", at("deleted"));
+      await publish(writer, "trimmed", 2);
+      await call(writer, "DELETE", at("trimmed", "/events?through=2"));
+      await untilHead(replica, "intact", await publish(writer, "intact", 2));
+      const waiting = readAll(replica);
+      assert.equal((await get(impatient, intact)).status, 200);
+      for (const answer of await readAll(impatient)) assertProblem(answer, 503, "store-unavailable");
+      await session.run("COMMIT");
+      for (const answer of await waiting) assert.match(answer.text, /GapSignal/);
+    });
+  });
+
   test("signals a deletion that commits after a later transaction", async (t) => {
     await fill(writer, "doomed", 1);
     const readers = [await follow(t, at("doomed", "/events?after=0&gap=event")), await follow(t, "/events?match=doom*&after=0")];
@@ -243,6 +282,24 @@ describe("a read replica", () => {
     await publish(writer, "orders", 6);
     await standby.start();
     assert.equal((await reader.message()).frame.event.sequence, 6);
+  });
+
+  test("keeps its subscribers, without a gap, while the standby follows a new timeline", async (t) => {
+    await untilHead(replica, "switched", await publish(writer, "switched", 1));
+    const readers = [await follow(t, at("switched", "/events?after=0&gap=event")), await follow(t, "/events?match=switch*&after=0")];
+    for (const reader of readers) await reader.message();
+    const successor = primary.standby(suite);
+    await primary.stop("fast");
+    successor.takeLogOf(primary);
+    primary = await successor.start();
+    await primary.promote();
+    await until(async () => (await get(writer, "/readyz")).status === 200, "the writer");
+    await publish(writer, "switched", 2);
+    for (const reader of readers) {
+      assert.equal((await reader.message()).frame.event.sequence, 2);
+      assert.doesNotMatch(reader.text, /GapSignal/);
+    }
+    assert.equal(Number(await sql(standby, "SELECT received_tli FROM pg_stat_wal_receiver")), 2);
   });
 
   test("refuses reads after a failover has replaced events that it delivered, until the epochs are renewed", async (t) => {

@@ -98,11 +98,11 @@ answer_t answer_long_poll(exchange& request, wire_format format) {
         requested_read(request, waits ? store::start_kind::live : store::start_kind::oldest);
     wanted.view.conflate = std::min(wanted.view.conflate, poll_conflation_max);
     const std::size_t limit = page_limit(request.query);
+    const auto extent = waits ? read_extent::first_events : read_extent::to_head;
     opened_read opened =
-        co_await open_read(request.shard, request.rights, std::move(wanted), format);
+        co_await open_read(request.shard, request.rights, std::move(wanted), format, extent);
     if (opened.has_gap())
         co_return gap_response(opened.gap_json(format.is_jsonld()), format.is_jsonld());
-    opened.extent = waits ? read_extent::first_events : read_extent::to_head;
     const auto poll = opened.request.pattern ? poll_pattern : poll_stream;
     auto polling = poll(request, std::move(opened), {format, limit, watchdog::clock::now() + wait});
     co_return co_await std::move(polling);

@@ -21,7 +21,7 @@ constexpr std::size_t question_bytes_max = std::size_t{1} << 20;
 boost::asio::awaitable<void> await_copied(exchange& request, const mirror::question& asked) {
     const auto requested_at = std::chrono::steady_clock::now();
     const auto position = parse_position(asked.position).value_or(journal_position());
-    co_await await_position(request.shard, position);
+    co_await await_position(request.shard, position, requested_at);
     for (const auto& [stream, after] : asked.cursors) {
         if (!store::is_valid_name(stream) || !request.rights.may(auth::right::subscribe, stream))
             continue;

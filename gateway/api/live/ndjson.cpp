@@ -57,6 +57,7 @@ open_range(exchange& request, subscribe_request wanted, wire_format format) {
         );
     found.latest_through = start.latest_through;
     opened_read opened{std::move(wanted), std::move(found)};
+    opened.extent = read_extent::to_head;
     co_return opened;
 }
 
@@ -66,11 +67,12 @@ answer_t answer_ndjson(exchange& request) {
     const subscribe_request wanted = requested_read(request, store::start_kind::oldest);
     const std::uint64_t limit = line_limit(request.query);
     const wire_format format = line_format(request.query);
-    auto opens = wanted.pattern ? open_read(request.shard, request.rights, wanted, format)
-                                : open_range(request, wanted, format);
+    auto opens =
+        wanted.pattern
+            ? open_read(request.shard, request.rights, wanted, format, read_extent::to_head)
+            : open_range(request, wanted, format);
     opened_read opened = co_await std::move(opens);
     if (opened.has_gap()) co_return gap_response(opened.gap_json(false), false);
-    opened.extent = read_extent::to_head;
 
     net::response head{200};
     head.set("Content-Type", "application/x-ndjson");

@@ -100,10 +100,19 @@ std::string opened_read::gap_json(bool is_jsonld, std::string_view ref_json) con
 }
 
 boost::asio::awaitable<opened_read> open_read(
-    shard_services& shard, const access& rights, subscribe_request request, wire_format format
+    shard_services& shard,
+    const access& rights,
+    subscribe_request request,
+    wire_format format,
+    read_extent extent
 ) {
-    if (is_replica(shard)) co_await await_start(shard, request, false);
+    if (is_replica(shard)) {
+        co_await await_start(shard, request, false);
+        if (request.pattern && extent == read_extent::to_head)
+            co_await await_loss_signals(shard, request.pattern->names.prefix);
+    }
     opened_read opened{std::move(request)};
+    opened.extent = extent;
     if (opened.request.pattern)
         opened.pattern = co_await open_pattern(shard, rights, opened.request, format);
     else

@@ -24,7 +24,11 @@ struct opened_read {
 
 /// The read will miss no event that is published after this call. Throws store::error.
 boost::asio::awaitable<opened_read> open_read(
-    shard_services& shard, const access& rights, subscribe_request request, wire_format format
+    shard_services& shard,
+    const access& rights,
+    subscribe_request request,
+    wire_format format,
+    read_extent extent = read_extent::endless
 );
 
 /// A subscription that is listed in GET /subscriptions.

@@ -24,7 +24,7 @@ awaitable<void> await_replay(
 ) {
     using std::chrono::milliseconds;
     const auto wait = shard.hub.limits().replica.wait;
-    const auto deadline = std::chrono::steady_clock::now() + wait;
+    const auto deadline = requested_at + wait;
     std::optional<std::uint64_t> checked_version;
     for (milliseconds pause{5};; pause = std::min(2 * pause, milliseconds{100})) {
         const auto standby = shard.shared.engine.figures().replica.value();
@@ -61,12 +61,19 @@ bool includes_position(const journal_position& head, journal_position position) 
            std::max(position.place.entry, position.began) <= head.place.entry;
 }
 
+awaitable<store::journal_page>
+read_journal_head(shard_services& shard, store::journal_request request) {
+    request.entries_max = 0;
+    const shared_reads::slot slot = co_await shard.hub.reads().take_slot();
+    auto journal =
+        co_await shard.shared.engine.read_journal(request, read_deadline(shard.hub.limits()));
+    co_return journal;
+}
+
 awaitable<bool> has_replayed_position(shard_services& shard, const journal_position& position) {
     if (includes_position(shard.feeds.position(), position)) co_return true;
-    const shared_reads::slot slot = co_await shard.hub.reads().take_slot();
-    const store::journal_request head_only{.entries_max = 0};
-    const auto journal =
-        co_await shard.shared.engine.read_journal(head_only, read_deadline(shard.hub.limits()));
+    const store::journal_request all_streams;
+    const auto journal = co_await read_journal_head(shard, all_streams);
     const journal_position head{journal.epoch, {journal.head}, 0, store::origins_of(journal)};
     co_return includes_position(head, position);
 }
@@ -79,20 +86,46 @@ awaitable<void> await_stream(shard_services& shard, expected_stream expected) {
     co_await await_replay(shard, expected.requested_at, has_arrived);
 }
 
-awaitable<void> await_position(shard_services& shard, journal_position position) {
+awaitable<void> await_position(
+    shard_services& shard,
+    journal_position position,
+    std::chrono::steady_clock::time_point requested_at
+) {
     if (position.epoch.empty()) co_return;
     const auto has_arrived = [&] { return has_replayed_position(shard, position); };
-    co_await await_replay(shard, std::chrono::steady_clock::now(), has_arrived);
+    co_await await_replay(shard, requested_at, has_arrived);
 }
 
 awaitable<void>
 await_start(shard_services& shard, const subscribe_request& request, bool must_exist) {
     if (request.pattern)
-        return await_position(shard, request.pattern->after.value_or(journal_position()));
+        return await_position(
+            shard, request.pattern->after.value_or(journal_position()), request.received_at
+        );
     expected_stream expected{request.stream, 0, request.epoch, must_exist, request.received_at};
     if (request.start.kind == store::start_kind::after && !request.is_from_latest())
         expected.head = std::max(request.start.value, request.latest_through.value_or(0));
     return await_stream(shard, std::move(expected));
+}
+
+awaitable<void> await_loss_signals(shard_services& shard, std::string prefix) {
+    constexpr std::chrono::milliseconds pause{100};
+    const auto deadline = std::chrono::steady_clock::now() + shard.hub.limits().replica.wait;
+    store::journal_request request{
+        .prefix = std::move(prefix), .unplaced_loss_max = store::offset_max};
+    for (;;) {
+        const auto journal = co_await read_journal_head(shard, request);
+        if (journal.unplaced_loss == 0) co_return;
+        // Later entries are ignored, so that continuous trimming cannot starve the read.
+        request.unplaced_loss_max = journal.unplaced_loss;
+        if (shard.hub.is_draining()) throw store::error(store::errc::closed);
+        if (std::chrono::steady_clock::now() >= deadline)
+            throw store::error(
+                store::errc::unavailable,
+                "this read replica has not received the pattern position of a deletion or trim"
+            );
+        co_await shard.hub.pause(pause);
+    }
 }
 
 } // namespace streamld::api

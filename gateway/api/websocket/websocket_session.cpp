@@ -193,6 +193,7 @@ boost::asio::awaitable<void> websocket_session::dispatch(const websocket_message
     if (message.is_ping()) throw problem(kind::invalid_request, no_ping_needed);
     if (type == "SubscriptionRequest") {
         subscribe_request asked = message.to_subscribe_request(*names_);
+        asked.received_at = connection_->received_at();
         std::string ref_json{message.ref_json()};
         co_await subscribe(std::move(asked), std::move(ref_json));
     } else if (type == "Publish") {
