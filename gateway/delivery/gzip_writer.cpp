@@ -8,11 +8,6 @@ namespace streamld {
 gzip_writer::gzip_writer(turn& shard_turn, net::stream_writer& out)
     : out_(out), queue_(shard_turn, [this](std::string_view bytes) { write_compressed(bytes); }) {}
 
-void gzip_writer::push_copy(std::string_view text) {
-    const auto copy = std::make_shared<const std::string>(text);
-    push({copy, *copy});
-}
-
 void gzip_writer::watch(wakeup& waiting) {
     watchers_.push_back(&waiting);
     out_.watch(waiting);

@@ -18,8 +18,6 @@ public:
 
     void push(net::piece whole) override { queue_.push(std::move(whole)); }
 
-    void push_copy(std::string_view text) override;
-
     void flush() override { out_.flush(); }
 
     /// Call this only if the body is complete. See gzip_queue::finish().

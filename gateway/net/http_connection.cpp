@@ -290,11 +290,11 @@ void http_connection::respond(response answer) {
     const bool is_length_known = heard_->head.method != "HEAD" || !answer.body.empty();
     if (may_have_body(answer.status) && is_length_known)
         framing.content_length = answer.body.size();
-    auto text = std::make_shared<std::string>(response_head(answer, framing));
-    if (has_body) *text += answer.body;
+    std::string text = response_head(answer, framing);
+    if (has_body) text += answer.body;
     link_->context.shard_probes.request_answered(answer.status);
     // It leaves at the end of the turn, with those of other connections, but not behind a crowd.
-    link_->out.push(piece{text, *text});
+    link_->out.push(make_piece(std::move(text)));
     if (link_->context.shard_sender.is_behind()) link_->out.flush();
     if (framing.keeps_alive) return;
     phase_ = phase::ending;

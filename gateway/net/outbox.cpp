@@ -56,12 +56,6 @@ void outbox::push(piece whole) {
     pieces_.push_back(std::move(whole));
 }
 
-void outbox::push_copy(std::string_view text) {
-    if (is_closed() || text.empty()) return;
-    const auto copy = std::make_shared<const std::string>(text);
-    push(piece{copy, *copy});
-}
-
 void outbox::open_chunk() {
     is_in_chunk_ = true;
     chunk_at_ = pieces_.size();

@@ -34,7 +34,6 @@ public:
     void secure_with(tls_stream* by) noexcept { tls_ = by; }
 
     void push(piece whole) override;
-    void push_copy(std::string_view text) override;
 
     /// From now on what is pushed is a chunked body (RFC 9112, 7.1). All that leaves with one write
     /// is one chunk, whatever the number of its pieces.

@@ -14,11 +14,6 @@ std::string size_line_of(std::size_t bytes) {
     return std::string(digits.begin(), written.ptr) + "\r\n";
 }
 
-piece own(std::string text) {
-    const auto kept = std::make_shared<const std::string>(std::move(text));
-    return piece{kept, *kept};
-}
-
 bool is_same(const piece& one, const piece& other) noexcept {
     return one.bytes.data() == other.bytes.data() && one.bytes.size() == other.bytes.size() &&
            one.owner == other.owner;
@@ -32,7 +27,7 @@ piece shared_chunks::whole(const piece& text) {
         chunk.reserve(chunk.size() + text.bytes.size() + end_of_chunk.size());
         chunk += text.bytes;
         chunk += end_of_chunk;
-        whole_ = own(std::move(chunk));
+        whole_ = make_piece(std::move(chunk));
         text_ = text;
     }
     return whole_;
@@ -40,7 +35,7 @@ piece shared_chunks::whole(const piece& text) {
 
 piece shared_chunks::size_line(std::size_t bytes) {
     if (bytes != bytes_) {
-        size_line_ = own(size_line_of(bytes));
+        size_line_ = make_piece(size_line_of(bytes));
         bytes_ = bytes;
     }
     return size_line_;

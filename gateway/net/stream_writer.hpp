@@ -19,7 +19,9 @@ public:
 
     /// These queue bytes, which are sent at the end of the turn. They do nothing after a close.
     virtual void push(piece whole) = 0;
-    virtual void push_copy(std::string_view text) = 0;
+
+    void push_copy(std::string_view text) { push(make_piece(std::string(text))); }
+
     /// Tries to send the queued bytes now.
     virtual void flush() = 0;
 

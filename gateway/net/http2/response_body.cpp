@@ -19,11 +19,6 @@ void response_body::push(piece whole) {
     pieces_.push_back(std::move(whole));
 }
 
-void response_body::push_copy(std::string_view text) {
-    const auto copy = std::make_shared<const std::string>(text);
-    push(piece{copy, *copy});
-}
-
 void response_body::complete() {
     resume();
     is_complete_ = true;

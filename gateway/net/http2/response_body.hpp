@@ -20,7 +20,6 @@ public:
     virtual ~response_body() = default;
 
     void push(piece whole) override;
-    void push_copy(std::string_view text) override;
     void flush() override;
 
     [[nodiscard]] bool is_ready() const noexcept override {

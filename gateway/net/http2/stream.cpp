@@ -95,10 +95,7 @@ void stream::respond(response answer) {
     std::string{}.swap(input_->body);
     set_buffered_bytes(has_body ? answer.body.size() : 0);
     submit_response(answer, has_body);
-    if (has_body) {
-        const auto text = std::make_shared<const std::string>(std::move(answer.body));
-        out_.push(piece{text, *text});
-    }
+    if (has_body) out_.push(make_piece(std::move(answer.body)));
     out_.complete();
     if (connection_->context().shard_sender.is_behind()) out_.flush();
 }
