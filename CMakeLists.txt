@@ -270,6 +270,9 @@ target_link_libraries(
 
 # The linker keeps the first copy of an inline function, so the objects are listed with the optimized ones first.
 add_executable(streamld $<TARGET_OBJECTS:streamld_store> $<TARGET_OBJECTS:streamld_gateway> gateway/main.cpp)
+if(NOT STREAMLD_SANITIZE)
+  target_sources(streamld PRIVATE gateway/allocator.cpp)
+endif()
 target_compile_definitions(streamld PRIVATE $<$<BOOL:${STREAMLD_STATIC}>:STREAMLD_STATIC>)
 target_link_libraries(streamld PRIVATE streamld_gateway streamld_options)
 target_link_options(streamld PRIVATE LINKER:-z,relro,-z,now)
