@@ -41,7 +41,7 @@ void append_on_one_line(std::string& out, std::string_view json) {
 void append_integer(std::string& out, std::int64_t value) {
     std::array<char, 24> digits{};
     const auto [end, fault] = std::to_chars(digits.data(), digits.data() + digits.size(), value);
-    out.append(digits.data(), end);
+    out.append(digits.data(), static_cast<std::size_t>(end - digits.data()));
 }
 
 void json_object::begin(std::string_view name) {

@@ -6,6 +6,7 @@
 #include "config/sources.hpp"
 #include "config/table.hpp"
 #include "http_client/target.hpp"
+#include "hub/fanout.hpp"
 #include "net/inherited_sockets.hpp"
 #include "net/sender.hpp"
 #include "store/open_store.hpp"
@@ -227,7 +228,6 @@ std::string file_value(const std::string& text) {
 
 const config& default_config() {
     static const config defaults = [] {
-        constexpr std::size_t shards_max = 64;
         config all;
         all.shards = std::min(allowed_processors(), shards_max);
         all.is_batching_sends = net::sender::can_batch();

@@ -170,6 +170,7 @@ void block_builder::encode(
     case framing::websocket:
     case framing::websocket_deflate:
         scratch_.clear();
+        scratch_.reserve(estimated_bytes(event));
         append_frame(scratch_, event, members);
         append_message(out, scratch_);
         break;
@@ -194,7 +195,14 @@ void block_builder::encode(
     }
 }
 
+std::size_t block_builder::estimated_bytes(const store::event_view& event) const noexcept {
+    constexpr std::size_t envelope_bytes = 224;
+    return envelope_bytes + stream_json_.size() + event.key.size() + event.payload.size();
+}
+
 void block_builder::add(const store::event_view& event) {
+    // Most live blocks have one event, which would otherwise grow the string several times.
+    if (block_->empty()) block_->bytes_.reserve(estimated_bytes(event));
     encode(block_->bytes_, event, {});
     frame_block::entry entry;
     entry.sequence = event.offset;

@@ -143,6 +143,7 @@ public:
     [[nodiscard]] block_ptr finish(std::chrono::steady_clock::time_point noticed_at);
 
 private:
+    [[nodiscard]] std::size_t estimated_bytes(const store::event_view& event) const noexcept;
     void append_id(std::string& out, offset_t sequence) const;
     void append_cloud_frame(std::string& out, const store::event_view& stored) const;
     void append_message(std::string& out, std::string_view text) const;

@@ -6,6 +6,7 @@
 #include <boost/asio/post.hpp>
 
 #include <algorithm>
+#include <map>
 #include <memory>
 #include <set>
 #include <utility>
@@ -27,16 +28,13 @@ struct delivery {
 /// One followed (stream, format) within one commit: its events run on from block to block.
 struct encoding_run {
     wire_format format;
-    std::vector<bool> shards;
+    shard_set shards;
     block_builder builder;
 
     encoding_run(
-        std::string_view stream,
-        std::string_view epoch,
-        const wire_format& how,
-        std::vector<bool> who
+        std::string_view stream, std::string_view epoch, const wire_format& how, shard_set who
     )
-        : format(how), shards(std::move(who)), builder(stream, epoch, how) {}
+        : format(how), shards(who), builder(stream, epoch, how) {}
 };
 
 store::event_view view_of(const store::store_observer::committed_append& append, std::size_t i) {
@@ -63,7 +61,7 @@ public:
     }
 
     std::vector<encoding_run>& begin(std::string_view stream) {
-        return runs_.try_emplace(std::string{stream}).first->second;
+        return runs_.try_emplace(stream).first->second;
     }
 
     void
@@ -97,7 +95,7 @@ private:
     }
 
     std::chrono::steady_clock::time_point noticed_at_ = std::chrono::steady_clock::now();
-    std::map<std::string, std::vector<encoding_run>, std::less<>> runs_;
+    std::map<std::string_view, std::vector<encoding_run>> runs_;
     std::vector<std::vector<delivery>> deliveries_;
 };
 
@@ -117,12 +115,12 @@ void fanout::close() {
 
 void fanout::follow(std::size_t shard, const std::string& stream, wire_format format) {
     const std::lock_guard lock{mutex_};
-    std::vector<followed>& formats = followed_[stream];
+    followed_formats& formats = followed_[stream];
     auto at = std::find_if(formats.begin(), formats.end(), [&](const followed& one) {
         return one.format == format;
     });
     if (at == formats.end()) {
-        formats.push_back({format, std::vector<bool>(shards_.size(), false)});
+        formats.push_back({format, {}});
         at = std::prev(formats.end());
     }
     at->shards[shard] = true;
@@ -132,13 +130,12 @@ void fanout::forget(std::size_t shard, const std::string& stream, wire_format fo
     const std::lock_guard lock{mutex_};
     const auto of_stream = followed_.find(stream);
     if (of_stream == followed_.end()) return;
-    std::erase_if(of_stream->second, [&](followed& one) {
+    followed_formats& formats = of_stream->second;
+    for (followed& one : formats)
         if (one.format == format) one.shards[shard] = false;
-        return std::none_of(one.shards.begin(), one.shards.end(), [](bool follows) {
-            return follows;
-        });
-    });
-    if (of_stream->second.empty()) followed_.erase(of_stream);
+    const auto is_unused = [](const followed& one) { return one.shards.none(); };
+    formats.erase(std::remove_if(formats.begin(), formats.end(), is_unused), formats.end());
+    if (formats.empty()) followed_.erase(of_stream);
 }
 
 void fanout::follow_pattern(hub& shard, const name_pattern& pattern) {
@@ -166,10 +163,10 @@ void fanout::wake_feeds(std::span<const Change> changes) {
             boost::asio::post(shard->shard_turn().loop(), [shard] { shard->look_at_journal(); });
 }
 
-std::vector<fanout::followed> fanout::followers_of(std::string_view stream) {
+fanout::followed_formats fanout::followers_of(std::string_view stream) {
     const std::lock_guard lock{mutex_};
     const auto at = followed_.find(stream);
-    return at == followed_.end() ? std::vector<followed>{} : at->second;
+    return at == followed_.end() ? followed_formats{} : at->second;
 }
 
 std::vector<hub*> fanout::shards() {
@@ -184,13 +181,11 @@ void fanout::committed(std::span<const committed_append> appends) noexcept {
     for (const committed_append& append : appends) {
         std::vector<encoding_run>* runs = encoder.runs_of(append.stream);
         if (runs == nullptr) {
-            if (!is_followed(append.stream)) continue;
+            const followed_formats formats = followers_of(append.stream);
+            if (formats.empty()) continue;
             runs = &encoder.begin(append.stream);
-            for (followed& one : followers_of(append.stream))
-                if (one.shards.size() == shards.size())
-                    runs->emplace_back(
-                        append.stream, append.epoch, one.format, std::move(one.shards)
-                    );
+            for (const followed& one : formats)
+                runs->emplace_back(append.stream, append.epoch, one.format, one.shards);
         }
         encoder.add(append, *runs);
     }

@@ -8,16 +8,22 @@
 #include "encoding/frame.hpp"
 #include "store/engine.hpp"
 
+#include <boost/container/small_vector.hpp>
+
+#include <bitset>
 #include <cstddef>
-#include <map>
 #include <mutex>
 #include <string>
 #include <string_view>
+#include <unordered_map>
 #include <vector>
 
 namespace streamld {
 
 class hub;
+
+inline constexpr std::size_t shards_max = 64;
+using shard_set = std::bitset<shards_max>;
 
 class fanout final : public store::store_observer {
 public:
@@ -52,16 +58,22 @@ public:
 private:
     struct followed {
         wire_format format;
-        std::vector<bool> shards;
+        shard_set shards;
     };
 
-    [[nodiscard]] std::vector<followed> followers_of(std::string_view stream);
+    using followed_formats = boost::container::small_vector<followed, 1>;
+
+    struct name_hash : std::hash<std::string_view> {
+        using is_transparent = void;
+    };
+
+    [[nodiscard]] followed_formats followers_of(std::string_view stream);
     [[nodiscard]] std::vector<hub*> shards();
     template <class Change>
     void wake_feeds(std::span<const Change> changes);
 
     std::mutex mutex_; // Guards what follows; held for a look-up only.
-    std::map<std::string, std::vector<followed>, std::less<>> followed_;
+    std::unordered_map<std::string, followed_formats, name_hash, std::equal_to<>> followed_;
     pattern_index<hub*> patterns_;
     std::size_t changes_since_all_looked_ = 0;
     std::vector<hub*> shards_;
