@@ -61,6 +61,9 @@ struct append_request {
     // newer event by then. All events must have keys. See engine::expire_due().
     std::chrono::milliseconds ttl{0};
     std::int64_t lease_owner = 0; // Lets engine::renew_leases() change that time.
+    // Lets SQLite commit on the caller's executor, which is then blocked during the disk sync. It
+    // does so only for a lone publisher, and while commits are fast.
+    bool may_commit_inline = false;
 
     append_request() = default;
 

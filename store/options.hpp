@@ -32,6 +32,8 @@ struct open_options {
     // it. Otherwise, or if this is false, the open fails with errc::foreign.
     bool may_migrate = true;
     job_watch migration_watch; // See migrate() in maintenance.hpp.
+    // See append_request::may_commit_inline. A slower commit suspends inline commits.
+    std::chrono::milliseconds fast_commit_max{1};
 };
 
 } // namespace streamld::store

@@ -1,6 +1,7 @@
 // How it works while it runs, and how it ends.
 
 #include "config/table.hpp"
+#include "hub/fanout.hpp"
 #include "net/sender.hpp"
 
 namespace streamld::app {
@@ -14,7 +15,7 @@ setting shards() {
         "shards",
         "Number of shards. A shard is a thread with its own event loop that serves a share of the "
         "connections.",
-        {1, 64},
+        {1, shards_max},
         [](auto& all) -> auto& { return all.shards; }
     );
     row.shown_default = "one per CPU core"; // The help must be the same on every machine.
@@ -52,6 +53,13 @@ setting_group running_settings() {
         {
             shards(),
             io_uring(),
+            reloadable(on_off_setting(
+                "inline-commit",
+                "Whether a shard commits to SQLite itself while a single client publishes without "
+                "pause and commits take less than 1 ms. This speeds up that client, but a sudden "
+                "disk stall then also pauses the shard's other connections.",
+                [](auto& all) -> auto& { return all.api.may_commit_inline; }
+            )),
             reloadable(duration_setting(
                 "heartbeat",
                 "Interval between keep-alive messages on an idle subscription. Keep it shorter "

@@ -62,14 +62,7 @@ public:
 
     awaitable<append_outcome> append(append_request request, deadline_t deadline) override {
         space_.check();
-        // It changes hands some times on its way to the writer, cheaply so.
-        auto publish = std::make_unique<checked_append>(check_append(std::move(request)));
-        const std::size_t events = publish->request.events.size();
-        const std::size_t bytes = bytes_of(publish->request);
-        auto work = [publish = std::move(publish)](write_transaction& transaction) {
-            return transaction.append(*publish);
-        };
-        return writer_.run(std::move(work), deadline, events, bytes);
+        return writer_.append(check_append(std::move(request)), deadline);
     }
 
     awaitable<event_page> read(read_request request, deadline_t deadline) override {

@@ -1,5 +1,7 @@
 #include "store/sqlite/writer.hpp"
 
+#include <boost/asio/this_coro.hpp>
+
 #include <algorithm>
 
 namespace streamld::store::sqlite {
@@ -13,6 +15,11 @@ constexpr std::chrono::seconds shared_interval{1};
 constexpr std::chrono::milliseconds give_way_max{2};
 // So long without work is a rest: publishers that wait for each answer are back by then.
 constexpr std::chrono::milliseconds rest_after{2};
+
+// An inline commit blocks the publisher's thread, so it must be small and very likely fast.
+constexpr std::size_t commits_before_inline = 8;
+constexpr std::size_t inline_bytes_max = 16384;
+constexpr std::size_t inline_events_max = 16;
 
 /// Nobody waits for it.
 class empty_turn final : public pending_write {
@@ -37,7 +44,8 @@ writer::writer(
     signals tell
 )
     : settings_(settings), observer_(observer), files_(files), board_(board),
-      tell_(std::move(tell)), queue_(options), health_(observer) {
+      tell_(std::move(tell)), fast_commit_max_(options.fast_commit_max), queue_(options),
+      health_(observer) {
     transaction(); // Opening the connection finds the work that an earlier run has left.
     thread_ = std::thread([this] { serve(); });
 }
@@ -48,19 +56,53 @@ writer::~writer() {
 
 void writer::stop() {
     queue_.close();
+    loan_->recall();
     if (thread_.joinable()) thread_.join();
+}
+
+// The coroutine owns the publish, so the thread that allocated the payloads also frees them.
+boost::asio::awaitable<append_outcome> writer::append(checked_append publish, deadline_t deadline) {
+    const auto caller = co_await boost::asio::this_coro::executor;
+    const auto start = [&](completion<append_outcome> done) {
+        const std::size_t events = publish.request.events.size();
+        const std::size_t bytes = bytes_of(publish.request);
+        auto work = [&publish](write_transaction& open) { return open.append(publish); };
+        queue_.push(std::make_unique<pending_write_of<decltype(work)>>(
+            work, std::move(done), deadline, events, bytes
+        ));
+        const bool is_inline = publish.request.may_commit_inline && loan_->is_offered() &&
+                               events <= inline_events_max && bytes <= inline_bytes_max;
+        if (!is_inline) return loan_->recall();
+        // Requests that are ready run first. If one of them publishes, both share a normal commit.
+        boost::asio::post(caller, [this, loan = loan_] {
+            loan->borrow([this] { return commit_inline(); });
+        });
+    };
+    auto committing = await_completion<append_outcome>(start);
+    co_return co_await std::move(committing);
+}
+
+bool writer::commit_inline() noexcept {
+    if (queue_.size() != 1 || files_.would_sync_block()) {
+        fast_lone_commits_ = 0;
+        return false;
+    }
+    commit_group(true);
+    return fast_lone_commits_ > 0;
 }
 
 boost::asio::awaitable<nothing> writer::enter(std::shared_ptr<session> own) {
     auto start = [this, own = std::move(own)](completion<nothing> done) mutable {
         own->entered = std::move(done);
         queue_.push(std::move(own));
+        loan_->recall();
     };
     return await_completion<nothing>(std::move(start));
 }
 
 void writer::look_again() {
     queue_.push(std::make_unique<empty_turn>(clock::now() + settings_.busy_timeout));
+    loan_->recall();
 }
 
 // ---------------------------------------------------------------- the thread
@@ -70,11 +112,13 @@ void writer::serve() {
         // Each kind of work gets its turn, so none can starve another.
         const auto own = queue_.take_session();
         if (queue_.size() > 0) {
-            commit_group();
+            commit_group(false);
             give_way(last_group_.time);
         }
         if (own) serve_session(own);
         if (is_sweep_due()) sweep_alone();
+        if (fast_lone_commits_ >= commits_before_inline)
+            loan_->offer(rest_after, [this] { return !queue_.is_idle(); });
     }
 }
 
@@ -89,6 +133,7 @@ bool writer::wait_for_work() {
 
 /// Others' commits are the watcher's business again, until the next turn.
 void writer::rest() {
+    fast_lone_commits_ = 0;
     if (!board_.is_resting() && transaction_ && !transaction_->is_in_transaction())
         transaction_->record_newest_publish();
     if (board_.begin_rest()) tell_.rests();
@@ -120,6 +165,20 @@ void writer::begin() {
     files_.sync_checkpoint(has_foreign);
 }
 
+bool writer::begin_unless_locked() {
+    connection& db = transaction().database();
+    const auto timeout = db.be_patient({});
+    try {
+        begin();
+    } catch (const error& fault) {
+        db.be_patient(timeout);
+        if (fault.which() != errc::busy || db.is_in_transaction()) throw;
+        return false;
+    }
+    db.be_patient(timeout);
+    return true;
+}
+
 void writer::commit() {
     transaction_->commit();
     files_.confirm_commit();
@@ -137,15 +196,20 @@ void writer::finish_commit() {
     health_.good();
 }
 
-void writer::commit_group() {
+void writer::commit_group(bool is_inline) {
     const auto began = clock::now();
     const bool sweeps = sweep_.goes_with_groups();
     write_group members;
     std::exception_ptr fault;
     try {
-        begin();
+        if (!is_inline) {
+            begin();
+        } else if (!begin_unless_locked()) {
+            fast_lone_commits_ = 0;
+            return;
+        }
         // Taken under the lock: what came in while we waited for it joins this group.
-        members = queue_.take_group();
+        members = is_inline ? queue_.take_group(1) : queue_.take_group();
         apply_group(members);
         if (sweeps) sweep_beside(members);
         commit();
@@ -165,6 +229,10 @@ void writer::commit_group() {
     }
     last_group_.size = members.size();
     last_group_.time = clock::now() - began;
+    const bool is_lone = members.size() == 1 && began - foreign_at_ > shared_interval;
+    const bool is_fast =
+        !fault && transaction_->has_written() && last_group_.time <= fast_commit_max_;
+    fast_lone_commits_ = is_lone && is_fast ? fast_lone_commits_ + 1 : 0;
 }
 
 // Whoever waits for SQLite's lock looks for it now and then, and would hardly ever find it between

@@ -2,12 +2,14 @@
 // The one thread that writes. What waits is taken together and made durable by one commit (group
 // commit); each waiter is answered after it. A request that fails its own check fails alone; if the
 // storage fails, all of the group do, and the connection is opened anew by itself. Between groups
-// it runs the callers' transactions. It deletes hidden rows as its sweep_plan says.
+// it runs the callers' transactions. It deletes hidden rows as its sweep_plan says. For a lone
+// publisher, it can lend its role to the publisher's thread (an inline commit).
 
 #include "store/common/write_health.hpp"
 #include "store/sqlite/change_board.hpp"
 #include "store/sqlite/file/held_files.hpp"
 #include "store/sqlite/write_queue.hpp"
+#include "store/sqlite/writer_loan.hpp"
 
 #include <functional>
 #include <memory>
@@ -47,9 +49,12 @@ public:
             queue_.push(std::make_unique<pending_write_of<Work>>(
                 std::move(work), std::move(done), deadline, events, bytes
             ));
+            loan_->recall();
         };
         return await_completion<result>(std::move(start));
     }
+
+    boost::asio::awaitable<append_outcome> append(checked_append publish, deadline_t deadline);
 
     /// Waits until the transaction of `own` has begun. From then on its deadline ends it.
     boost::asio::awaitable<nothing> enter(std::shared_ptr<session> own);
@@ -72,7 +77,9 @@ private:
     void begin();
     void commit();
     void finish_commit();
-    void commit_group();
+    void commit_group(bool is_inline);
+    bool begin_unless_locked();
+    bool commit_inline() noexcept;
     void give_way(deadline_t::duration group_time);
     void apply_group(const write_group& members);
     void serve_session(const std::shared_ptr<session>& own);
@@ -88,14 +95,18 @@ private:
     held_files& files_;
     change_board& board_;
     const signals tell_;
+    const std::chrono::milliseconds fast_commit_max_;
     write_queue queue_;
     write_health health_;
+    // Shared with the tasks that borrow it, which can outlive the writer.
+    const std::shared_ptr<writer_loan> loan_ = std::make_shared<writer_loan>();
 
-    // The writer's thread only.
+    // Only for the writer's thread, or for the borrower of loan_.
     sweep_plan sweep_;
     std::unique_ptr<write_transaction> transaction_;
     past_group last_group_;
-    deadline_t foreign_at_{}; // When another program's commit was last met.
+    std::size_t fast_lone_commits_ = 0; // In a row, without a rest.
+    deadline_t foreign_at_{};           // When another program's commit was last met.
 
     std::thread thread_;
 };

@@ -75,6 +75,11 @@ std::vector<recording_observer::commit> recording_observer::commits() const {
     return commits_;
 }
 
+std::thread::id recording_observer::last_commit_thread() const {
+    const std::lock_guard lock(mutex_);
+    return commits_.back().thread;
+}
+
 std::size_t recording_observer::calls() const {
     const std::lock_guard lock(mutex_);
     return calls_;

@@ -16,6 +16,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <thread>
 #include <vector>
 
 namespace streamld::tests {
@@ -29,6 +30,7 @@ public:
         std::vector<std::string> payloads;
         store::offset_t first = 0;
         std::int64_t created_at_ms = 0;
+        std::thread::id thread = std::this_thread::get_id();
     };
 
     void committed(std::span<const committed_append> appends) noexcept override;
@@ -39,6 +41,7 @@ public:
     void trouble(boost::system::error_code code, std::string_view what) noexcept override;
 
     [[nodiscard]] std::vector<commit> commits() const;
+    [[nodiscard]] std::thread::id last_commit_thread() const;
     [[nodiscard]] std::size_t calls() const; // Of committed().
     [[nodiscard]] store::offset_t grown_head(const std::string& stream) const;
     /// From now on this stream's news come with their events, where the engine has them at hand.
