@@ -6,12 +6,17 @@
 
 namespace streamld {
 
-template <class Object>
-void fetch_ahead(const Object& next) noexcept {
+/// `Bytes` can exceed the object, since a prefetch never faults.
+template <std::size_t Bytes>
+[[gnu::always_inline]] inline void fetch_ahead(const void* begin) noexcept {
     constexpr std::size_t cache_line = 64;
-    const char* const begin = reinterpret_cast<const char*>(&next);
-    for (std::size_t at = 0; at < sizeof(Object); at += cache_line)
-        __builtin_prefetch(begin + at, 1);
+    for (std::size_t at = 0; at < Bytes; at += cache_line)
+        __builtin_prefetch(static_cast<const char*>(begin) + at, 1);
+}
+
+template <class Object>
+[[gnu::always_inline]] inline void fetch_ahead(const Object& next) noexcept {
+    fetch_ahead<sizeof(Object)>(&next);
 }
 
 } // namespace streamld

@@ -1,13 +1,14 @@
 #pragma once
 // One per shard: what has to happen before this loop goes back to waiting for the kernel. Woken
-// coroutines are resumed in order from one posted handler (a wake-all of 10,000 readers is one
-// post), then every outbox that gathered bytes is flushed once, so a burst leaves in one system
+// coroutines are resumed in order from one posted handler and
+// then every outbox that gathered bytes is flushed once, so a burst leaves in one system
 // call a connection. Single thread.
 
 #include <boost/asio/io_context.hpp>
 #include <boost/intrusive/list.hpp>
 
 #include <chrono>
+#include <optional>
 
 namespace streamld {
 
@@ -33,6 +34,7 @@ public:
         friend class turn;
         action act_;
         void* self_;
+        bool is_sliced_ = false;
     };
 
     explicit turn(boost::asio::io_context& loop) noexcept : loop_(loop) {}
@@ -40,11 +42,27 @@ public:
     turn(const turn&) = delete;
     turn& operator=(const turn&) = delete;
 
-    /// Runs the task soon, never inside this call. Queued twice is queued once.
+    /// Runs the task soon, never inside this call. Queued twice is queued once. Within a slice,
+    /// this is the same as in_slice(), so that all work of a fan-out shares one budget.
     void soon(task& work);
 
     /// Runs the task after all that is queued by soon(). Queued twice is queued once.
     void at_end(task& work);
+
+    /// For one short step of a large fan-out. Each turn runs such tasks for a limited time (a
+    /// slice) after its sends, so requests and small streams are served in between.
+    void in_slice(task& work);
+
+    /// For the sends of a fan-out, which get at least half of each slice.
+    void at_slice_end(task& work);
+
+    [[nodiscard]] bool is_in_slice() const noexcept { return is_in_slice_; }
+
+    [[nodiscard]] std::chrono::nanoseconds slice_time() const noexcept { return slice_time_; }
+
+    [[nodiscard]] bool has_deferred_work() const noexcept {
+        return has_sliced_work() || !background_.empty();
+    }
 
     /// For one short step of a long computation. Such tasks run in order after the turn's sends,
     /// and share a time budget, so their number does not affect how long other work waits.
@@ -62,15 +80,25 @@ public:
 private:
     using queue = boost::intrusive::list<task, boost::intrusive::constant_time_size<false>>;
 
+    [[nodiscard]] bool has_sliced_work() const noexcept {
+        return !sliced_.empty() || !at_slice_end_.empty();
+    }
+
     void arm();
     void run();
-    void run_background();
+    void run_slice();
+    static void run_until(queue& tasks, std::chrono::steady_clock::time_point deadline);
     static void drain(queue& tasks, queue& source);
 
     boost::asio::io_context& loop_;
     queue soon_;
     queue at_end_;
+    queue sliced_;
+    queue at_slice_end_;
     queue background_;
+    std::optional<std::chrono::steady_clock::time_point> slice_paused_at_;
+    std::chrono::nanoseconds slice_time_{};
+    bool is_in_slice_ = false;
     bool is_armed_ = false;
     bool is_running_ = false;
     unsigned questions_ = 0;

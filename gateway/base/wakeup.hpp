@@ -33,6 +33,13 @@ public:
     /// Ends the wait, or the next one if nobody waits. Many notifies before a wait are one.
     void notify() noexcept;
 
+    /// Like notify(), but calls the stand-in at once. No stand-in may call this.
+    void notify_now() noexcept {
+        if (waiter_ == nullptr || !is_handled()) notify();
+    }
+
+    [[nodiscard]] turn& owner() const noexcept { return turn_; }
+
     /// From now on a notify during a wait calls `first(self)`, which spares a coroutine from being
     /// resumed for little. If that returns true the wait goes on. An exception counts as false.
     void handle_first(stand_in first, void* self) noexcept;

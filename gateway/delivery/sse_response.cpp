@@ -32,6 +32,11 @@ public:
     stream_part(std::shared_ptr<sse_response> response, std::size_t index) noexcept
         : writer_sink(response->out_), response_(std::move(response)), index_(index) {}
 
+    void prefetch() const noexcept override {
+        writer_sink::prefetch();
+        fetch_ahead(*response_);
+    }
+
     void frames(const frame_slice& slice) override { response_->frames(index_, slice); }
 
     void moved(offset_t scanned) override {

@@ -1,7 +1,9 @@
 #pragma once
 // The part of a sink that writes into a stream_writer. Single thread.
 
+#include "base/fetch_ahead.hpp"
 #include "hub/sink.hpp"
+#include "net/outbox.hpp"
 #include "net/stream_writer.hpp"
 
 namespace streamld {
@@ -15,6 +17,8 @@ public:
     void watch(wakeup& waiting) final { out_.watch(waiting); }
 
     void unwatch(wakeup& waiting) noexcept final { out_.unwatch(waiting); }
+
+    void prefetch() const noexcept override { fetch_ahead<sizeof(net::outbox)>(&out_); }
 
     [[nodiscard]] bool is_ready() const noexcept final { return out_.is_ready(); }
 

@@ -147,7 +147,7 @@ bool hub::learn(stream_tail& tail, const store::stream_bounds& bounds) {
 std::size_t hub::readers_of(const std::string& stream) const {
     std::size_t readers = 0;
     for (const auto& [key, tail] : tails_of(stream))
-        readers += tail->waiter_count();
+        readers += tail->subscribers.size();
     return readers;
 }
 

@@ -21,6 +21,9 @@ public:
 
     virtual void unwatch(wakeup& /*waiting*/) noexcept {}
 
+    /// Starts to load the memory that the next event will touch.
+    virtual void prefetch() const noexcept {}
+
     /// False while the client is slow. The subscription then pauses, and nothing is queued for it.
     [[nodiscard]] virtual bool is_ready() const noexcept { return true; }
 

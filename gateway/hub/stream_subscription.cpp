@@ -15,12 +15,12 @@ stream_subscription::stream_subscription(
     cursor_.expect_rows_through(found.bounds.head);
     if (options_.epoch.empty()) options_.epoch = std::move(found.bounds.epoch);
     if (tail_->timer) round_ = std::make_unique<conflation_round>(found.bounds.head);
-    tail_->add_waiter(wake());
+    tail_->subscribers.add(wakeup_, sink_);
     sink_.opened(*this);
 }
 
 stream_subscription::~stream_subscription() {
-    tail_->remove_waiter(wake());
+    tail_->subscribers.remove(wakeup_);
 }
 
 store::stream_bounds stream_subscription::bounds() const {
@@ -176,9 +176,9 @@ void stream_subscription::give(const block_ptr& block, std::size_t from) {
 }
 
 void stream_subscription::move_to(tail_lease successor) {
-    tail_->remove_waiter(wake());
+    tail_->subscribers.remove(wakeup_);
     tail_ = std::move(successor);
-    tail_->add_waiter(wake());
+    tail_->subscribers.add(wakeup_, sink_);
 }
 
 boost::asio::awaitable<std::optional<ending>> stream_subscription::take_page() {

@@ -1,7 +1,5 @@
 #include "hub/stream_tail.hpp"
 
-#include "base/fetch_ahead.hpp"
-
 #include <boost/assert.hpp>
 
 #include <algorithm>
@@ -13,7 +11,7 @@ stream_tail::stream_tail(std::string stream, tail_format format)
       filter_(format_.view ? std::make_unique<event_filter>() : nullptr) {}
 
 stream_tail::~stream_tail() {
-    BOOST_ASSERT(waiters_.empty());
+    BOOST_ASSERT(subscribers.size() == 0);
 }
 
 tail_change stream_tail::place(offset_t head) {
@@ -84,11 +82,11 @@ void stream_tail::restart(offset_t head) {
 }
 
 void stream_tail::abandon() noexcept {
+    subscribers.flush(); // A deletion must not overtake the last events.
     restart(0);
     is_placed_ = false;
     is_abandoned_ = true;
     notify_all();
-    waiters_.clear(); // Nothing will ever come here. So each leaves without being searched for.
 }
 
 tail_view stream_tail::view() const noexcept {
@@ -124,28 +122,6 @@ std::pair<const block_ptr*, std::size_t> stream_tail::find_after(offset_t positi
     while (block->sequence(index) <= position)
         ++index;
     return {&block, index};
-}
-
-void stream_tail::add_waiter(wakeup& waiting) {
-    waiters_.push_back(&waiting);
-}
-
-void stream_tail::remove_waiter(wakeup& waiting) noexcept {
-    const auto at = std::find(waiters_.begin(), waiters_.end(), &waiting);
-    if (at == waiters_.end()) return;
-    *at = waiters_.back();
-    waiters_.pop_back();
-}
-
-void stream_tail::notify_all() noexcept {
-    constexpr std::size_t ahead = 8;
-    for (std::size_t i = 0; i < waiters_.size(); ++i) {
-        if (i + ahead < waiters_.size()) fetch_ahead(*waiters_[i + ahead]);
-        waiters_[i]->notify();
-    }
-    // Next time the last are first: their sockets are still in the processor's cache, and no
-    // reader is always served last.
-    std::ranges::reverse(waiters_);
 }
 
 void stream_tail::notify_extended(offset_t previous_last) noexcept {

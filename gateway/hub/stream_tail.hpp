@@ -5,11 +5,11 @@
 //
 // The tail of a filtered view keeps only the matching frames, and that of a conflated view none.
 
-#include "base/wakeup.hpp"
 #include "encoding/frame.hpp"
 #include "hub/conflation.hpp"
 #include "hub/cursor.hpp"
 #include "hub/event_filter.hpp"
+#include "hub/subscriber_list.hpp"
 #include "hub/tail_format.hpp"
 #include "store/cursor_verdict.hpp"
 
@@ -19,7 +19,6 @@
 #include <memory>
 #include <string>
 #include <utility>
-#include <vector>
 
 namespace streamld {
 
@@ -71,12 +70,8 @@ public:
     /// For a view: the first frame after `position`, or a null block.
     [[nodiscard]] std::pair<const block_ptr*, std::size_t> find_after(offset_t position
     ) const noexcept;
-    void add_waiter(wakeup& waiting);
-    void remove_waiter(wakeup& waiting) noexcept;
 
-    [[nodiscard]] std::size_t waiter_count() const noexcept { return waiters_.size(); }
-
-    void notify_all() noexcept;
+    void notify_all() noexcept { subscribers.notify_all(); }
 
     /// Wakes the readers if the events after `previous_last` concern them.
     void notify_extended(offset_t previous_last) noexcept;
@@ -94,6 +89,8 @@ public:
     void abandon() noexcept;
 
     [[nodiscard]] bool is_abandoned() const noexcept { return is_abandoned_; }
+
+    subscriber_list subscribers;
 
     // Kept by the hub: what is known of the log, and what was only heard of it.
     store::stream_bounds bounds;
@@ -114,7 +111,6 @@ private:
     std::unique_ptr<event_filter> filter_; // Only for a view.
     offset_t dropped_through_ = 0;         // A view has all its frames after this event.
     std::deque<block_ptr> blocks_;
-    std::vector<wakeup*> waiters_;
     std::size_t memory_ = 0;
     offset_t last_ = 0;
     offset_t last_frame_ = 0;

@@ -3,7 +3,7 @@
 namespace streamld {
 
 subscription::subscription(hub& owner, sink& output, transport by)
-    : hub_(owner), transport_(by), output_(output), wakeup_(owner.shard_turn()) {
+    : wakeup_(owner.shard_turn()), hub_(owner), transport_(by), output_(output) {
     // A live event costs each subscriber a plain call. The coroutine resumes only for other steps.
     wakeup_.handle_first(
         [](void* self) {

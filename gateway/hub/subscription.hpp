@@ -7,6 +7,7 @@
 #include "hub/hub.hpp"
 #include "hub/outage.hpp"
 #include "hub/sink.hpp"
+#include "hub/subscriber_list.hpp"
 
 namespace streamld {
 
@@ -62,6 +63,7 @@ protected:
         return std::nullopt;
     }
 
+    subscriber_list::member wakeup_; // First, because the list prefetches what follows it.
     hub& hub_;
     std::optional<ending> stopped_;
     bool was_caught_up_ = false;
@@ -73,7 +75,6 @@ private:
     bool has_ended_ = false;
     transport transport_;
     sink& output_;
-    wakeup wakeup_;
 };
 
 } // namespace streamld

@@ -36,6 +36,7 @@ outbox::outbox(asio::ip::tcp::socket& socket, sender& owner, std::size_t high_wa
 
 outbox::~outbox() {
     if (waiting_) *waiting_ = nullptr;
+    if (slice_entry_ != nullptr) *slice_entry_ = nullptr;
 }
 
 void outbox::push(piece whole) {
@@ -95,10 +96,6 @@ void outbox::flush() {
 
 bool outbox::wants_to_send() const noexcept {
     return !is_closed_ && pending_bytes_ > 0 && !waiting_;
-}
-
-int outbox::socket() const noexcept {
-    return const_cast<asio::ip::tcp::socket&>(socket_).native_handle();
 }
 
 std::size_t outbox::gather(std::span<iovec> into) noexcept {
@@ -181,13 +178,19 @@ void outbox::drop_sent(std::size_t bytes) noexcept {
         if (pieces_.capacity() <= kept_pieces_max) {
             pieces_.clear();
         } else {
-            std::vector<piece>{}.swap(pieces_);
+            release_pieces();
         }
         front_ = 0;
     } else if (front_ >= sent_pieces_max) {
         pieces_.erase(pieces_.begin(), pieces_.begin() + static_cast<std::ptrdiff_t>(front_));
         front_ = 0;
     }
+}
+
+// No member function returns a small_vector to its internal storage.
+void outbox::release_pieces() noexcept {
+    std::destroy_at(&pieces_);
+    std::construct_at(&pieces_);
 }
 
 void outbox::wait_for_socket() {
@@ -239,7 +242,7 @@ void outbox::keep_only_started() noexcept {
     }
     pieces_.resize(kept);
     if (pending_bytes_ == 0) {
-        std::vector<piece>{}.swap(pieces_);
+        release_pieces();
         front_ = 0;
     }
 }
@@ -252,7 +255,7 @@ void outbox::close(ending why) noexcept {
     front_ = 0;
     front_sent_ = 0;
     is_in_chunk_ = false;
-    std::vector<piece>{}.swap(pieces_);
+    release_pieces();
     notify_watchers();
 }
 

@@ -9,6 +9,7 @@
 #include "net/stream_writer.hpp"
 
 #include <boost/asio/ip/tcp.hpp>
+#include <boost/container/small_vector.hpp>
 
 #include <chrono>
 #include <cstddef>
@@ -54,6 +55,8 @@ public:
 
     [[nodiscard]] std::size_t pending_bytes() const noexcept { return pending_bytes_; }
 
+    [[nodiscard]] bool is_socket_full() const noexcept { return waiting_ != nullptr; }
+
     void watch(wakeup& waiting) override;
     void unwatch(wakeup& waiting) noexcept override;
 
@@ -88,7 +91,9 @@ private:
     [[nodiscard]] bool wants_to_send() const noexcept;
     /// The unsent pieces, as many as fit; returns their number, which may be more.
     std::size_t gather(std::span<iovec> into) noexcept;
-    [[nodiscard]] int socket() const noexcept;
+
+    [[nodiscard]] int socket() const noexcept { return socket_.native_handle(); }
+
     /// The outcome of a send of all that was gathered: bytes, or the error's number, negative.
     void sent(int outcome);
 
@@ -100,11 +105,13 @@ private:
     void take_records(std::size_t bytes);
     void tell_watchers(bool was_ready) noexcept;
     void drop_sent(std::size_t bytes) noexcept;
+    void release_pieces() noexcept;
     void wait_for_socket();
     void notify_watchers() noexcept;
 
     boost::asio::ip::tcp::socket& socket_;
     sender& sender_;
+    outbox** slice_entry_ = nullptr; // In the sender's queue for slices.
     tls_stream* tls_ = nullptr;
     std::size_t high_water_;
     std::size_t pending_bytes_ = 0;
@@ -115,7 +122,7 @@ private:
     bool is_in_chunk_ = false; // One is being pushed.
     ending why_closed_ = ending::client_left;
     // A vector and the place of its first unsent piece: nothing is allocated while nothing waits.
-    std::vector<piece> pieces_;
+    boost::container::small_vector<piece, 1> pieces_;
     std::size_t front_ = 0;
     std::size_t front_sent_ = 0;
     // Shared with the handler that waits for the socket, which may outlive this object. Null while

@@ -3,6 +3,7 @@
 #include "base/fetch_ahead.hpp"
 #include "net/outbox.hpp"
 
+#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <liburing.h>
@@ -19,6 +20,8 @@ constexpr unsigned batch_max = 256;
 // rest is served it looks more often, since a publish needs several turns.
 constexpr unsigned turn_max = 1024;
 constexpr unsigned turn_max_while_behind = 64;
+// An estimate, from which the number of sends in one step of a slice follows.
+constexpr std::chrono::microseconds time_per_send{7};
 // Fewer are sent without the ring, whose call costs more than one send.
 constexpr unsigned ring_least = 3;
 // Pieces of one connection that still go into a batch.
@@ -159,35 +162,61 @@ bool sender::can_batch() noexcept {
 sender::sender(turn& owner, probes& counters, bool is_batching)
     : turn_(owner), probes_(counters),
       task_([](void* self) noexcept { static_cast<sender*>(self)->send_all(); }, this),
-      is_batching_(is_batching) {}
+      slice_task_([](void* self) noexcept { static_cast<sender*>(self)->send_slice(); }, this),
+      is_batching_(is_batching), batch_(std::make_unique<batch>()) {}
 
-sender::~sender() = default;
+sender::~sender() {
+    for (outbox* const each : sliced_)
+        if (each != nullptr) each->slice_entry_ = nullptr;
+}
 
 void sender::add(outbox& from) {
     if (from.is_linked()) return;
-    waiting_.push_back(from);
-    turn_.at_end(task_);
+    if (!turn_.is_in_slice()) {
+        waiting_.push_back(from);
+        turn_.at_end(task_);
+    } else if (from.slice_entry_ == nullptr) {
+        from.slice_entry_ = &sliced_.emplace_back(&from);
+        turn_.at_slice_end(slice_task_);
+    }
 }
 
 void sender::send_all() {
     // What flushing adds waits for the next turn.
     line now;
     now.swap(waiting_);
-    if (!batch_) batch_ = std::make_unique<batch>();
     unsigned left = is_behind_ ? turn_max_while_behind : turn_max;
-    while (left > 0 && !now.empty()) {
-        for (; left > 0 && !now.empty() && !batch_->is_full(); --left) {
-            outbox& next = now.front();
-            now.pop_front();
-            if (!now.empty()) fetch_ahead(now.front());
-            if (next.wants_to_send() && !batch_->add(next)) next.flush();
-        }
-        send_batch();
+    for (; left > 0 && !now.empty(); --left) {
+        outbox& next = now.front();
+        now.pop_front();
+        if (!now.empty()) fetch_ahead(now.front());
+        add_to_batch(next);
     }
+    send_batch();
     is_behind_ = !now.empty();
     if (!is_behind_) return;
     waiting_.splice(waiting_.begin(), now);
     turn_.at_end(task_);
+}
+
+void sender::send_slice() {
+    const auto count = std::min<std::size_t>(turn_.slice_time() / time_per_send, sliced_.size());
+    for (std::size_t i = 0; i < count; ++i)
+        if (sliced_[i] != nullptr) fetch_ahead(*sliced_[i]);
+    for (std::size_t i = 0; i < count; ++i) {
+        outbox* const next = sliced_.front();
+        sliced_.pop_front();
+        if (next == nullptr) continue;
+        next->slice_entry_ = nullptr;
+        add_to_batch(*next);
+    }
+    send_batch();
+    if (!sliced_.empty()) turn_.at_slice_end(slice_task_);
+}
+
+void sender::add_to_batch(outbox& from) {
+    if (from.wants_to_send() && !batch_->add(from)) from.flush();
+    if (batch_->is_full()) send_batch();
 }
 
 void sender::send_batch() {

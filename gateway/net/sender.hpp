@@ -10,6 +10,7 @@
 #include <boost/intrusive/list.hpp>
 
 #include <cstddef>
+#include <deque>
 #include <memory>
 #include <sys/socket.h>
 
@@ -35,7 +36,8 @@ public:
     sender& operator=(const sender&) = delete;
 
     /// `from` is told to flush at the end of this turn, or of a following one where more than 1,024
-    /// wait before it. Once is enough.
+    /// wait before it. Once is enough. An outbox that is added within a slice of the turn is also
+    /// sent in one, unless it is added again from outside.
     void add(outbox& from);
 
     /// Did the last turn leave some waiting? What is urgent should then flush by itself.
@@ -56,17 +58,22 @@ private:
     class ring;
 
     void send_all();
+    void send_slice();
+    void add_to_batch(outbox& from);
     void send_batch();
     [[nodiscard]] bool has_ring() noexcept;
 
     turn& turn_;
     probes& probes_;
     turn::task task_;
+    turn::task slice_task_;
     line waiting_;
+    // Unlike a list, this allows prefetching. A destroyed outbox leaves a null pointer.
+    std::deque<outbox*> sliced_;
     shared_chunks chunks_;
     bool is_batching_;
     bool is_behind_ = false;
-    std::unique_ptr<batch> batch_; // Made when first needed; at a good 100 KB, once a shard.
+    std::unique_ptr<batch> batch_; // About 100 KB.
     std::unique_ptr<ring> ring_;   // Made by the shard's own thread, which alone may use it.
 };
 

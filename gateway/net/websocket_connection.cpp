@@ -187,7 +187,7 @@ void websocket_connection::tick(clock::time_point now) {
 
 void websocket_connection::look_for_life(clock::time_point now) {
     const auto& limits = link_->context.limits;
-    if (link_->out.pending_bytes() > 0) {
+    if (link_->out.is_socket_full()) {
         // A ping would wait behind what waits already, so its silence proves nothing: whether this
         // peer takes what is sent is the write's deadline to judge.
         heard();

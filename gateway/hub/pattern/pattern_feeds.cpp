@@ -50,8 +50,7 @@ feed_page encode_slice(
 } // namespace
 
 void pattern_feed::notify_all() noexcept {
-    for (wakeup* const one : waiters)
-        one->notify();
+    subscribers.notify_all();
 }
 
 pattern_feeds::pattern_feeds(hub& owner, store::engine& log, fanout& group)

@@ -10,6 +10,7 @@
 #include "hub/hub.hpp"
 #include "hub/pattern/feed_block.hpp"
 #include "hub/shared_reading.hpp"
+#include "hub/subscriber_list.hpp"
 
 #include <deque>
 #include <list>
@@ -37,7 +38,7 @@ struct pattern_feed : std::enable_shared_from_this<pattern_feed> {
     feed_key key;
     // The blocks have all items behind this, up to the follower's position. Empty: not yet.
     std::optional<journal_place> begin;
-    std::list<wakeup*> waiters;
+    subscriber_list subscribers;
     std::deque<feed_block_ptr> blocks; // None is empty.
     event_filter filter;
     feed_block next_block; // Empty between two rounds of the follower.

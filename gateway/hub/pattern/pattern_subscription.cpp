@@ -10,13 +10,13 @@ pattern_subscription::pattern_subscription(
 )
     : subscription(owner, to, options.by), feed_(std::move(found.feed)), sink_(to),
       options_(std::move(options)), position_(std::move(found.from)),
-      head_(found.head), through_{store::offset_max}, told_(position_.place),
-      among_waiters_(feed_->waiters.insert(feed_->waiters.end(), &wake())) {
+      head_(found.head), through_{store::offset_max}, told_(position_.place) {
+    feed_->subscribers.add(wakeup_, sink_);
     if (options_.extent == read_extent::to_head) through_ = head_;
 }
 
 pattern_subscription::~pattern_subscription() {
-    feed_->waiters.erase(among_waiters_);
+    feed_->subscribers.remove(wakeup_);
 }
 
 bool pattern_subscription::report_position() {

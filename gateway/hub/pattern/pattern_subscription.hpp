@@ -81,7 +81,6 @@ private:
     journal_place head_;    // At the opening.
     journal_place through_; // Nothing beyond is given.
     journal_place told_;    // The last place that the sink got, with an item or without.
-    std::list<wakeup*>::iterator among_waiters_;
     conflation_round round_{feed_->timer ? head_.entry : store::offset_max};
     outage outage_;
     // The journal leaves out what is gone, and tells of it in a later entry. The feed may have that

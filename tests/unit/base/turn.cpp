@@ -115,4 +115,25 @@ BOOST_AUTO_TEST_CASE(background_tasks_yield_to_the_loop_when_their_budget_is_spe
     BOOST_TEST(ran == "e1p2");
 }
 
+BOOST_AUTO_TEST_CASE(what_a_slice_wakes_is_sliced_unless_other_work_wakes_it_too) {
+    shard_loop shard;
+    turn& loop_turn = shard.shard_turn;
+    std::string ran;
+    job patient{[&] { ran += loop_turn.is_in_slice() ? 'p' : 'P'; }};
+    job urgent{[&] { ran += loop_turn.is_in_slice() ? 'u' : 'U'; }};
+    job slow{[&] {
+        loop_turn.soon(patient.task);
+        loop_turn.soon(urgent.task);
+        boost::asio::post(loop_turn.loop(), [&] { loop_turn.soon(urgent.task); });
+        const auto end = std::chrono::steady_clock::now() + std::chrono::milliseconds(1);
+        while (std::chrono::steady_clock::now() < end) {
+        }
+    }};
+
+    loop_turn.in_slice(slow.task);
+
+    shard.settle();
+    BOOST_TEST(ran == "Up");
+}
+
 BOOST_AUTO_TEST_SUITE_END()

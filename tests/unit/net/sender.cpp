@@ -108,6 +108,34 @@ BOOST_DATA_TEST_CASE(other_work_is_done_before_a_crowd_has_all, both_ways, is_ba
     BOOST_TEST(peers.received == expected + ';');
 }
 
+BOOST_DATA_TEST_CASE(a_response_overtakes_a_sliced_fan_out, both_ways, is_batching) {
+    crowd here{is_batching};
+    loopback peers{here.shard};
+    std::deque<outbox> boxes; // On one socket, which shows their order.
+    auto fan_out = [&] {
+        for (int i = 0; i < 100; ++i)
+            boxes.emplace_back(peers.server, here.ways_out, 1024).push_copy(".");
+        for (const char* text : {"a", "b;", "c", "destroyed"})
+            boxes.emplace_back(peers.server, here.ways_out, 1024).push_copy(text);
+        boost::asio::post(here.shard.loop, [&] {
+            boxes.pop_back();
+            boxes.back().push_copy("!");
+        });
+        const auto slice_end = std::chrono::steady_clock::now() + std::chrono::milliseconds(1);
+        while (std::chrono::steady_clock::now() < slice_end) {
+        }
+    };
+    streamld::turn::task task(
+        [](void* act) noexcept { (*static_cast<decltype(fan_out)*>(act))(); }, &fan_out
+    );
+
+    here.shard.shard_turn.in_slice(task);
+
+    BOOST_TEST(peers.until_received(";"));
+    BOOST_TEST(std::erase(peers.received, '.') == 100U);
+    BOOST_TEST(peers.received == "c!ab;");
+}
+
 BOOST_DATA_TEST_CASE(a_reader_that_takes_nothing_holds_up_nobody, both_ways, is_batching) {
     crowd here{is_batching};
     connection& slow = here.add(4096);
