@@ -151,6 +151,14 @@ std::size_t hub::readers_of(const std::string& stream) const {
     return readers;
 }
 
+void hub::release_delivered(stream_tail& tail, offset_t position) noexcept {
+    if (tail.leases > 1 || !tail.has_blocks() || position < tail.view().last) return;
+    by_age_.erase(tail.by_age);
+    while (tail.has_blocks())
+        tail_bytes_ -= tail.drop_oldest();
+    probes_.tail_holds(tail_bytes_);
+}
+
 tail_change hub::add_to_tail(stream_tail& tail, const block_ptr& block, filter_batch* events) {
     const std::size_t before = tail.memory();
     const bool had_blocks = tail.has_blocks();

@@ -157,6 +157,10 @@ public:
     /// How many subscriptions follow a stream on this shard.
     [[nodiscard]] std::size_t readers_of(const std::string& stream) const;
 
+    /// Frees the frames of a tail whose only reader has received them all. Otherwise, per-user
+    /// streams would fill the cache with frames that nobody reads again.
+    void release_delivered(stream_tail& tail, offset_t position) noexcept;
+
     /// What fanout posts here.
     void take_block(const std::string& stream, wire_format format, const block_ptr& block);
     void take_hint(const store::store_observer::grown_stream& grown);

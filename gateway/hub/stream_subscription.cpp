@@ -145,6 +145,7 @@ void stream_subscription::send_from_tail() {
     give(*block, from);
     if (noticed != std::chrono::steady_clock::time_point{})
         hub_.shard_probes().reached_the_wire(hub_.shard_turn().now() - noticed);
+    hub_.release_delivered(*tail_, position());
 }
 
 /// Gives the frames from index `from` on, up to `through`, in runs that the key lets pass. The
