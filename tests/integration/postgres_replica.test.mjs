@@ -54,7 +54,7 @@ describe("a read replica", () => {
   before(async () => {
     primary = await PostgresServer.create(suite, { fsync: false, settings: { max_standby_streaming_delay: 0, autovacuum: "off" } });
     const schema = await runToEnd(["sql", "--engine", "postgres", "--roles"]);
-    await psqlOk(primary.url(), `${schema.stdout}; CREATE ROLE reader LOGIN IN ROLE streamld_replica`);
+    await psqlOk(primary.url(), `${schema.stdout}; CREATE ROLE reader LOGIN IN ROLE streamld_gateway`);
     writer = await startGateway(suite, { store: primary.url(), args: common });
     await fill(writer, "orders", 3);
     standby = await primary.streamingStandby(suite);
@@ -77,7 +77,7 @@ describe("a read replica", () => {
     for (const cleanup of cleanups) await cleanup();
   });
 
-  test("is ready, and serves every kind of read with the role streamld_replica", async () => {
+  test("is ready, and serves every kind of read with the role streamld_gateway", async () => {
     await untilState(replica, "streaming");
     await publish(writer, "table", 1, { query: "?key=a" });
     await publish(writer, "table", 2, { query: "?key=a" });

@@ -17,8 +17,8 @@ gateway needs no privilege to create database objects.
 
 options:
   --engine NAME  the database engine: sqlite or postgres
-  --roles        also create the roles streamld_publisher, streamld_reader, streamld_gateway
-                 and streamld_replica (Postgres only)
+  --roles        also create the roles streamld_publisher, streamld_reader and streamld_gateway
+                 (Postgres only)
   --additions    print the SQL that migrates an existing schema to the format of this version
                  (Postgres only); as with `streamld migrate`, earlier versions cannot use the
                  store afterwards

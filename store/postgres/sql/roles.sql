@@ -5,7 +5,7 @@ DO $$
 DECLARE
     wanted text;
 BEGIN
-    FOREACH wanted IN ARRAY ARRAY['streamld_publisher', 'streamld_reader', 'streamld_gateway', 'streamld_replica'] LOOP
+    FOREACH wanted IN ARRAY ARRAY['streamld_publisher', 'streamld_reader', 'streamld_gateway'] LOOP
         BEGIN
             EXECUTE format('CREATE ROLE %I NOLOGIN', wanted);
         EXCEPTION
@@ -17,7 +17,7 @@ BEGIN
 END
 $$;
 
-GRANT USAGE ON SCHEMA streamld TO streamld_publisher, streamld_reader, streamld_gateway, streamld_replica;
+GRANT USAGE ON SCHEMA streamld TO streamld_publisher, streamld_reader, streamld_gateway;
 
 -- A publisher cannot read events.
 GRANT EXECUTE ON FUNCTION
@@ -35,13 +35,6 @@ TO streamld_publisher;
 -- A reader changes nothing. save_offset() must be granted separately, because it can advance any consumer's offset.
 GRANT SELECT ON streamld.events, streamld.stream, streamld.consumer, streamld.retention, streamld.schemas TO streamld_reader;
 GRANT EXECUTE ON FUNCTION streamld.text_of(bytea), streamld.latest(text) TO streamld_reader;
-
--- A gateway with --read-only changes nothing.
-GRANT SELECT ON ALL TABLES IN SCHEMA streamld TO streamld_replica;
-GRANT EXECUTE ON FUNCTION
-    streamld.changed_streams, streamld.first_queued, streamld.is_superseded, streamld.merge_positions,
-    streamld.newest_per_key, streamld.read_journal, streamld.read_pages, streamld.scan_positions
-TO streamld_replica;
 
 -- A gateway can serve, import and mirror, but cannot change the schema.
 GRANT EXECUTE ON ALL FUNCTIONS IN SCHEMA streamld TO streamld_gateway;
