@@ -41,6 +41,7 @@ constexpr std::string_view read_help =
     "  --after N        start after event N\n";
 
 constexpr int gap_status = 409;
+constexpr const char* stopped_message = "stopped before the end of the stream";
 
 int count_starts(const invocation& call) {
     int starts = call.has("latest") ? 1 : 0;
@@ -93,6 +94,7 @@ private:
                 throw std::runtime_error(
                     "the stream was restored, or deleted and created again, while it was being read"
                 );
+            if (answer.status == 0 && is_stop_wanted()) throw std::runtime_error(stopped_message);
             require_success(answer, gateway_.where());
             if (!has_printed_) look_for_trim(); // A trim may be the reason for the empty range.
             is_done_ = true;
@@ -102,7 +104,7 @@ private:
         }
         if (!is_stop_wanted()) return;
         out_.flush();
-        throw std::runtime_error("stopped before the end of the stream");
+        throw std::runtime_error(stopped_message);
     }
 
     /// A range that is asked for anew begins at the oldest event that is left.

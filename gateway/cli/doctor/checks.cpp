@@ -141,7 +141,8 @@ finding check_readiness(const patient& who) {
     const http_client::response answer =
         http_client::connection{who.at}.send(quick_question("/readyz"));
     auto body = http_client::object_in(answer).value_or(boost::json::object());
-    if (const auto* replica = body["replica"].if_object()) return check_replica(*replica);
+    const auto* replica = body["replica"].if_object();
+    if (replica != nullptr && answer.status == 200) return check_replica(*replica);
     if (answer.status == 200) return {"", verdict::good, "the gateway can write to its store"};
     return {"", verdict::fault, "the gateway is not ready: " + refusal_text(answer)};
 }
