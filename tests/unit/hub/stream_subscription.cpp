@@ -422,6 +422,21 @@ BOOST_AUTO_TEST_CASE(tails_stay_within_the_total_of_bytes) {
     shard.run(tight.close());
 }
 
+BOOST_AUTO_TEST_CASE(delivered_frames_are_kept_only_if_a_stream_has_several_readers) {
+    reading& first = start_after(0);
+    shard.settle();
+    commit(3);
+    expect(first, 1, 3);
+    BOOST_TEST(shard.counters.tail_bytes.load() == 0U);
+
+    reading& second = start_after(1);
+    expect(second, 2, 3);
+    commit(1);
+    expect(first, 1, 4);
+    expect(second, 2, 4);
+    BOOST_TEST(shard.counters.tail_bytes.load() > 0U);
+}
+
 BOOST_AUTO_TEST_CASE(readers_a_page_behind_the_tail_share_one_read_and_ask_no_bounds) {
     engine.append_silently("s", 10);
     start_after(10);
