@@ -14,6 +14,8 @@ boost::asio::awaitable<table_start> locate_table(
     if (key.empty()) co_return at_floor;
     const table_start at_newest{bounds, found.after, found.after};
     if (found.after > bounds.horizon || bounds.floor() == bounds.horizon) co_return at_newest;
+    // The dense range is empty. The read below could find a later event, which a range would omit.
+    if (bounds.head == bounds.horizon) co_return at_floor;
 
     // Either the first event of the dense range has the key, or only a kept event can have it.
     store::read_request first;
