@@ -52,7 +52,9 @@ describe("a read replica", () => {
   }
 
   before(async () => {
-    primary = await PostgresServer.create(suite, { fsync: false, settings: { max_standby_streaming_delay: 0, autovacuum: "off" } });
+    // Without wal_keep_size, the checkpoint of a base backup can remove WAL that the standby has yet to receive.
+    const settings = { max_standby_streaming_delay: 0, autovacuum: "off", wal_keep_size: "64MB" };
+    primary = await PostgresServer.create(suite, { fsync: false, settings });
     const schema = await runToEnd(["sql", "--engine", "postgres", "--roles"]);
     await psqlOk(primary.url(), `${schema.stdout}; CREATE ROLE reader LOGIN IN ROLE streamld_gateway`);
     writer = await startGateway(suite, { store: primary.url(), args: common });
