@@ -1,8 +1,7 @@
 #pragma once
-// One per shard: what has to happen before this loop goes back to waiting for the kernel. Woken
-// coroutines are resumed in order from one posted handler and
-// then every outbox that gathered bytes is flushed once, so a burst leaves in one system
-// call a connection. Single thread.
+// Schedules the work that a shard does before it polls the kernel again. One posted handler resumes
+// the woken coroutines in order, and then flushes each outbox once, so a burst needs one system
+// call per connection. A slice of any large fan-out and background tasks follow. Single thread.
 
 #include <boost/asio/io_context.hpp>
 #include <boost/intrusive/list.hpp>

@@ -47,7 +47,7 @@ LAYERS = {
     "gateway/cli/common": BELOW_CLI,
     **{f"gateway/{folder}": BELOW_CLI | {"cli/common"} for folder in COMMANDS},
     "gateway/cli": BELOW_CLI | COMMANDS | {"cli/common"},
-    "gateway": {"cli"},  # main.cpp and allocator.cpp
+    "gateway": {"base", "cli"},  # main.cpp and allocator.cpp
 }
 
 BOOST_SMALL = {"asio", "system", "assert", "config", "core", "throw_exception"}

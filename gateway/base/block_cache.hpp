@@ -1,0 +1,86 @@
+#pragma once
+// A cache of freed memory blocks in front of malloc().
+//
+// The requests of a commit group free their buffers and coroutine frames together, and the next
+// group needs the same sizes again. glibc caches only seven blocks per size, and none above 1 KiB.
+// All blocks still come from malloc(), so its statistics and malloc_trim() keep working.
+
+#include <array>
+#include <cstddef>
+#include <cstdlib>
+#include <malloc.h>
+#include <new>
+#include <utility>
+
+namespace streamld {
+
+/// A thread can have one cache, which must be `thread_local`. Any cache can free any block.
+class block_cache {
+public:
+    static constexpr std::size_t cached_bytes_max = std::size_t{1} << 20;
+
+    void* allocate(std::size_t bytes) noexcept {
+        if (bytes > bytes_of_class(size_classes - 1)) return std::malloc(bytes);
+        const std::size_t size_class =
+            bytes <= smallest_block ? 0 : (bytes - smallest_block + size_step - 1) / size_step;
+        free_block*& first = free_lists_[size_class];
+        if (first == nullptr) return std::malloc(bytes_of_class(size_class));
+        room_ += bytes_of_class(size_class);
+        return std::exchange(first, first->next);
+    }
+
+    void deallocate(void* block) noexcept {
+        // For a null pointer, the subtraction wraps around.
+        const std::size_t size_class = (::malloc_usable_size(block) - smallest_block) / size_step;
+        if (size_class >= size_classes || (room_ < bytes_of_class(size_class) && !make_room()))
+            return std::free(block);
+        room_ -= bytes_of_class(size_class);
+        free_lists_[size_class] = new (block) free_block{free_lists_[size_class]};
+    }
+
+private:
+    // These are glibc's own block sizes, so rounding up to them wastes nothing.
+    static constexpr std::size_t smallest_block = 24;
+    static constexpr std::size_t size_step = 16;
+    static constexpr std::size_t size_classes = 256;
+
+    static constexpr std::size_t bytes_of_class(std::size_t size_class) noexcept {
+        return smallest_block + size_class * size_step;
+    }
+
+    struct free_block {
+        free_block* next;
+    };
+
+    /// Other destructors can free memory after this one, so the cache itself has no destructor.
+    struct thread_exit {
+        block_cache& cache;
+
+        ~thread_exit() {
+            cache.clear();
+            cache.room_ = 0;
+            cache.is_closed_ = true;
+        }
+    };
+
+    /// A full cache is emptied, so that sizes that are no longer in use do not occupy it.
+    [[gnu::noinline]] bool make_room() noexcept {
+        if (is_closed_) return false;
+        thread_local const thread_exit at_exit{*this};
+        clear();
+        room_ = cached_bytes_max;
+        return true;
+    }
+
+    void clear() noexcept {
+        for (free_block*& first : free_lists_)
+            while (first != nullptr)
+                std::free(std::exchange(first, first->next));
+    }
+
+    std::array<free_block*, size_classes> free_lists_{};
+    std::size_t room_ = 0;
+    bool is_closed_ = false;
+};
+
+} // namespace streamld
