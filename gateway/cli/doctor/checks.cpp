@@ -175,7 +175,7 @@ finding check_origin(const patient& who) {
     const std::string& url = who.at.url;
     what.headers = {"Origin: " + url.substr(0, url.size() - split_url(url).value().path.size())};
     const http_client::response answer = http_client::connection{who.at}.send(what);
-    if (answer.status != 403) return {"", verdict::good, "web pages on this origin can publish"};
+    if (answer.status != 403) return {"", verdict::good, "web pages on this origin are accepted"};
     return {
         "",
         verdict::fault,
