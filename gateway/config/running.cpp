@@ -52,6 +52,14 @@ setting_group running_settings() {
         "runtime and shutdown",
         {
             shards(),
+            size_setting(
+                "cache-size",
+                "How much memory each shard uses to cache the newest events of streams that have "
+                "subscribers. Patterns have a separate cache of half this size. A subscriber that "
+                "falls behind the cache reads from the store.",
+                {std::size_t{1} << 20, std::size_t{1} << 30},
+                [](auto& all) -> auto& { return all.hub.tail_bytes_max; }
+            ),
             io_uring(),
             reloadable(on_off_setting(
                 "inline-commit",

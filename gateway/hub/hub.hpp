@@ -228,7 +228,7 @@ private:
     probes& probes_;
     hub_limits limits_;
     shared_reads reads_;
-    row_numbers rows_{limits_.row_bytes_max()};
+    row_numbers rows_{limits_.row_bytes_max};
     std::set<tail_key> followers_; // By stream and input format, so all views share one.
     journal_follower* journal_ = nullptr;
     nursery jobs_; // The followers of tails.

@@ -22,14 +22,13 @@ struct hub_limits {
     // Subscriptions outlast a store that is away for this long.
     std::chrono::milliseconds outage_patience{60'000};
     std::size_t reads_max = 64; // Reads under way; more wait their turn.
+    // The keys that all filters together remember for removals.
+    std::size_t row_bytes_max = std::size_t{8} << 20;
     mirrored_streams mirrored = {};
     replica_limits replica = {};
 
     /// All feeds of patterns together, beside the tails.
     [[nodiscard]] std::size_t feed_bytes_max() const noexcept { return tail_bytes_max / 2; }
-
-    /// The keys that all filters together remember for removals.
-    [[nodiscard]] std::size_t row_bytes_max() const noexcept { return tail_bytes_max / 2; }
 };
 
 } // namespace streamld

@@ -178,7 +178,7 @@ page_ptr shared_reads::encode(const page_request& wanted, const store::event_pag
         const bool is_table = wanted.mode == read_mode::table;
         if (is_table) builder.set_latest_through(wanted.through);
         const view_options* const view = wanted.format.view.get();
-        row_numbers rows(limits_.row_bytes_max());
+        row_numbers rows(limits_.row_bytes_max);
         filter_batch batch({rows, wanted.stream, is_table}, read.events);
         event_filter filter;
         for (std::size_t i = 0; i < read.events.size(); ++i) {

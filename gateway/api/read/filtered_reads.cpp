@@ -64,7 +64,7 @@ boost::asio::awaitable<store::event_page> read_view_page(
                            : view.is_conflated() ? read_mode::conflated
                                                  : read_mode::all;
     store::event_page result;
-    row_numbers rows(shard_hub.limits().row_bytes_max());
+    row_numbers rows(shard_hub.limits().row_bytes_max);
     event_filter filter;
     std::size_t bytes = 0;
     for (std::size_t scanned = 0; scanned < scanned_events_max;) {

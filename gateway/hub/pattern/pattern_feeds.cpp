@@ -34,7 +34,7 @@ feed_page encode_slice(
     const hub_limits& limits
 ) {
     const auto block = std::make_shared<feed_block>();
-    row_numbers rows(limits.row_bytes_max());
+    row_numbers rows(limits.row_bytes_max);
     event_filter filter;
     for (const journal_slice::piece& piece : slice.pieces) {
         filter_batch events(

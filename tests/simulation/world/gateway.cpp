@@ -18,6 +18,7 @@ hub_limits choose_limits(choices& how) {
     constexpr std::size_t reads[] = {64, 64, 3, 1};
     hub_limits limits;
     limits.tail_bytes_max = tail_bytes[how.below(4)];
+    limits.row_bytes_max = limits.tail_bytes_max / 2;
     limits.page_events_max = page_events[how.below(4)];
     limits.reads_max = reads[how.below(4)];
     if (how.is_one_in(4)) limits.page_bytes_max = 16;

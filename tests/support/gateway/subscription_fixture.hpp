@@ -120,6 +120,7 @@ struct subscription_fixture {
     static hub_limits small_tails() {
         hub_limits small = small_pages();
         small.tail_bytes_max = 4096;
+        small.row_bytes_max = 2048;
         return small;
     }
 
