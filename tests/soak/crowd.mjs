@@ -44,8 +44,7 @@ export class Crowd {
     this.bulk = new Ledger("bulk.0", fork(this.#setting.random), { textBytes: [bulkTextBytes, bulkTextBytes] });
     const group = { match: "bulk.*", ledgers: [this.bulk] };
     const live = kinds.filter(({ polls }) => !polls);
-    // A shard caches only what is read there, and the kernel chooses the shard: so there are several. Keys spare this process work.
-    this.cacheHolders = live.filter(({ hasKey }) => hasKey).flatMap((kind) => Array.from({ length: 7 }, () => this.#add(kind, steady, group)));
+    this.promptReaders = live.map((kind) => this.#add(kind, steady, group));
     const liveKindFor = (route) =>
       pick(
         this.#setting.random,

@@ -6,13 +6,13 @@ import { pick } from "./choice.mjs";
 import { bulkTextBytes } from "./crowd.mjs";
 import { patiently } from "./patience.mjs";
 
-/** Sends so much through the bulk stream, and trims it when those have it who keep it in the caches. */
-export async function flood({ crowd, publisher }, bytes) {
+/** Publishes to the bulk stream, and trims it once the readers that are not stalled have caught up. */
+async function flood({ crowd, publisher }, bytes) {
   const batch = 32;
   for (let sent = 0; sent < bytes; sent += batch * bulkTextBytes) {
     await publisher.publish(crowd.bulk, "batch", batch);
   }
-  await catchUp(crowd.cacheHolders);
+  await catchUp(crowd.promptReaders);
   await publisher.trim(crowd.bulk, crowd.bulk.acknowledged - 1);
 }
 

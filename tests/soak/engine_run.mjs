@@ -7,7 +7,7 @@ import { openSqlPublisher } from "../integration/support/sql_publisher.mjs";
 import { catchUp } from "./catch_up.mjs";
 import { fork, pick, shuffled } from "./choice.mjs";
 import { Crowd } from "./crowd.mjs";
-import { disturbances, flood } from "./disturbances.mjs";
+import { disturbances } from "./disturbances.mjs";
 import { textOf } from "./line.mjs";
 import { MiB } from "./plan.mjs";
 import { Publisher, ways } from "./publisher.mjs";
@@ -53,7 +53,7 @@ export class EngineRun {
     return this.#ledgers.reduce((sum, { payloadBytes }) => sum + payloadBytes, 0) / MiB;
   }
 
-  /** Servers, streams, readers, and full caches. */
+  /** Starts the servers, creates the streams and connects the readers. */
   async prepare() {
     const { engine, plan } = this;
     const { findings, tallies } = this.#soak;
@@ -71,10 +71,7 @@ export class EngineRun {
     this.sql = await this.#openSql();
     this.#soak.after(() => this.#dismiss());
     for (const ledger of this.#ledgers) await this.publisher.publish(ledger, "SQL");
-    const { readers, cacheHolders } = this.crowd;
-    await admit(cacheHolders);
-    await flood(this, plan.fillBytes);
-    await admit(readers.filter((reader) => !cacheHolders.includes(reader)));
+    await admit(this.crowd.readers);
   }
 
   /** Rounds of all disturbances until the time is over; the first one is whole. */

@@ -10,8 +10,7 @@ export const longPlan = ({ minutes, seed, readers, rate }) => ({
   seed,
   readers,
   rate,
-  // What the bulk stream gets at the start, which in two formats fills a shard's caches, and in each stall.
-  fillBytes: 10 * MiB,
+  // How much is published to the bulk stream while readers are stalled.
   floodBytes: 6 * MiB,
   disturbanceEveryMs: 30_000,
   // In turn. The second outlasts a gateway's patience with a client that does not read.
@@ -30,7 +29,6 @@ export const shortPlan = (seed) => ({
   seed,
   readers: readersMin,
   rate: 16,
-  fillBytes: 0,
   floodBytes: MiB / 2,
   disturbanceEveryMs: 0,
   stallsMs: [0],
