@@ -59,7 +59,9 @@ group_commit::run(connection& db, append_list members, std::chrono::milliseconds
         pipeline.emplace_back(queries::await_stream);
         pipeline.push_back(append_awaited_query(group));
     } else {
-        pipeline.push_back(append_query(group, wait));
+        query& append = pipeline.emplace_back(append_query(group, wait));
+        // The variant for expiring keys has joins, which need a plan for the size of each group.
+        if (append.sql() == queries::append) append.allow_prepare();
     }
     pipeline.emplace_back(queries::commit);
     std::optional<postgres_fault> fault;

@@ -114,7 +114,7 @@ boost::asio::awaitable<void> notifier::serve() {
             lease db = co_await background_.acquire(until);
             std::vector<query> tell;
             for (const std::string& payload : take_payloads())
-                tell.emplace_back(queries::notify).text(payload);
+                tell.emplace_back(queries::notify).text(payload).allow_prepare();
             co_await db->exchange(std::move(tell), until);
         } catch (const error&) {
             heads_.clear();

@@ -125,7 +125,8 @@ describe("behind PgBouncer", { skip: needsCommand(pgbouncer, "--version") }, () 
     // PgBouncer itself keeps application_name and its like apart.
     const settings = `
       SELECT name, setting FROM pg_settings WHERE source = 'session'
-        AND name NOT IN ('application_name', 'client_encoding', 'DateStyle', 'IntervalStyle', 'TimeZone', 'standard_conforming_strings')`;
+        AND name NOT IN ('application_name', 'client_encoding', 'DateStyle', 'IntervalStyle', 'TimeZone', 'standard_conforming_strings')
+      UNION ALL SELECT name, statement FROM pg_prepared_statements`;
     const before = await inEachSession(through, 2, settings);
 
     const gateway = await startGateway(t, { store: through, args: ["--postgres-listen-url", database.url] });

@@ -3,6 +3,7 @@
 #include "store/postgres/libpq/connector.hpp"
 #include "store/postgres/libpq/pipeline.hpp"
 
+#include <algorithm>
 #include <utility>
 
 namespace streamld::store::postgres {
@@ -26,6 +27,12 @@ std::vector<query> as_role_may_write(std::vector<query> transaction) {
                       "FROM pg_settings WHERE name = 'default_transaction_read_only'");
     transaction.insert(transaction.begin() + 1, std::move(own_default));
     return transaction;
+}
+
+/// This happens if an undetected pooler has switched or reset the session.
+bool lacks_prepared_statement(const answers& got, const std::vector<query>& queries) {
+    return got.fault && got.fault->sqlstate() == "26000" &&
+           std::ranges::any_of(queries, &query::may_prepare);
 }
 
 } // namespace
@@ -78,8 +85,20 @@ connection::exchange(std::vector<query> queries, deadline_t deadline, const char
     const bool is_begin = !queries.empty() && queries.front().sql().starts_with("BEGIN");
     const bool must_set_durability = is_begin && may_share_session_;
     if (must_set_durability) queries.emplace(queries.begin() + 1, own_durability);
+    for (const query& next : queries)
+        if (!may_share_session_ && pipeline_->should_prepare(next))
+            co_await pipeline_->prepare(next, deadline);
     pipeline_->send(queries);
     co_await pipeline_->collect(got, deadline, is_commit);
+    if (lacks_prepared_statement(got, queries)) {
+        pipeline_->stop_preparing();
+        if (pipeline_->is_in_failed_transaction())
+            co_await pipeline_->recover("ROLLBACK", deadline);
+        pipeline_->require_unbroken();
+        got = answers();
+        pipeline_->send(queries);
+        co_await pipeline_->collect(got, deadline, is_commit);
+    }
     const bool is_read_only = got.fault && got.fault->sqlstate() == "25006";
     if (is_read_only && is_commit && is_begin) {
         co_await pipeline_->recover("ROLLBACK", deadline);

@@ -3,8 +3,8 @@
 //
 // One connection to Postgres, driven by libpq without blocking. It belongs to one loop on one
 // thread and is used by one coroutine at a time. Always in libpq's pipeline mode: whatever is asked
-// goes out together and costs one round trip. Statements are unnamed and nothing is set for the
-// session that correctness rests on, so a pooler that works per transaction may stand between.
+// goes out together and costs one round trip. Correctness depends on no session state, so the
+// connection works through a transaction pooler. It prepares no statements there.
 
 #include "store/engine.hpp"
 #include "store/postgres/libpq/dsn.hpp"

@@ -24,6 +24,13 @@ postgres_fault no_copy() {
     return {errc::unavailable, "the database refused the statement", {}, "COPY is not supported"};
 }
 
+std::vector<Oid> parameter_types(const query& statement) {
+    std::vector<Oid> types;
+    for (const parameter& each : statement.parameters())
+        types.push_back(static_cast<Oid>(each.type));
+    return types;
+}
+
 } // namespace
 
 // ---------------------------------------------------------------- libpq
@@ -51,37 +58,70 @@ void pipeline::on_notice(void* self, const PGresult* notice) {
 }
 
 void pipeline::send(const query& next) {
-    std::vector<Oid> types;
     std::vector<const char*> values;
     std::vector<int> lengths;
     std::vector<int> formats;
     for (const parameter& each : next.parameters()) {
-        types.push_back(static_cast<Oid>(each.type));
         values.push_back(each.is_null ? nullptr : each.bytes.c_str());
         lengths.push_back(static_cast<int>(each.bytes.size()));
         formats.push_back(each.is_binary ? 1 : 0);
     }
-    const int sent = PQsendQueryParams(
+    const auto count = static_cast<int>(values.size());
+    const auto format = static_cast<int>(next.format());
+    const auto prepared = prepared_names_.find(next.sql());
+    if (next.may_prepare() && prepared != prepared_names_.end()) {
+        const char* const name = prepared->second.c_str();
+        return require_sent(PQsendQueryPrepared(
+            raw_.get(), name, count, values.data(), lengths.data(), formats.data(), format
+        ));
+    }
+    require_sent(PQsendQueryParams(
         raw_.get(),
         next.sql().c_str(),
-        static_cast<int>(types.size()),
-        types.data(),
+        count,
+        parameter_types(next).data(),
         values.data(),
         lengths.data(),
         formats.data(),
-        static_cast<int>(next.format())
-    );
-    if (sent == 1) return;
-    break_off(fault_of(*raw_));
-    require_unbroken();
+        format
+    ));
 }
 
 void pipeline::send(const std::vector<query>& queries) {
     for (const query& next : queries)
         send(next);
-    if (PQpipelineSync(raw_.get()) == 1) return;
+    require_sent(PQpipelineSync(raw_.get()));
+}
+
+void pipeline::require_sent(int status) {
+    if (status == 1) return;
     break_off(fault_of(*raw_));
     require_unbroken();
+}
+
+bool pipeline::should_prepare(const query& next) const {
+    return is_preparing_ && next.may_prepare() && !prepared_names_.contains(next.sql());
+}
+
+asio::awaitable<void> pipeline::prepare(const query& next, deadline_t deadline) {
+    // Even in a session that an undetected pooler shares, a name stands for only one statement.
+    const std::string name = "streamld_" + std::to_string(std::hash<std::string>()(next.sql()));
+    const std::vector<Oid> types = parameter_types(next);
+    require_sent(PQsendPrepare(
+        raw_.get(), name.c_str(), next.sql().c_str(), static_cast<int>(types.size()), types.data()
+    ));
+    require_sent(PQpipelineSync(raw_.get()));
+    answers got;
+    co_await collect(got, deadline, false);
+    if (got.fault)
+        stop_preparing();
+    else
+        prepared_names_.emplace(next.sql(), name);
+}
+
+void pipeline::stop_preparing() noexcept {
+    is_preparing_ = false;
+    prepared_names_.clear();
 }
 
 /// Reads what has come. False: the connection has ended.

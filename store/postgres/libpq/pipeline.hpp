@@ -11,6 +11,7 @@
 #include <boost/asio/awaitable.hpp>
 
 #include <deque>
+#include <map>
 #include <optional>
 #include <string>
 #include <utility>
@@ -39,6 +40,15 @@ public:
     /// statement's fault is in the answers. `is_commit`: past the deadline the connection is left
     /// open, overdue, since the server may go on with it whatever we do.
     boost::asio::awaitable<void> collect(answers& to, deadline_t deadline, bool is_commit);
+
+    [[nodiscard]] bool should_prepare(const query& next) const;
+
+    /// Takes a round trip, after which send() uses the prepared statement. If the server refuses,
+    /// the connection stops preparing.
+    boost::asio::awaitable<void> prepare(const query& next, deadline_t deadline);
+
+    /// From now on, every statement is sent as text.
+    void stop_preparing() noexcept;
 
     /// Ends a failed transaction. What fails here is not told: it has broken the connection.
     boost::asio::awaitable<void> recover(std::string statement, deadline_t deadline);
@@ -76,6 +86,7 @@ public:
 private:
     static void on_notice(void* self, const pg_result* notice);
     void send(const query& next);
+    void require_sent(int status);
     [[nodiscard]] bool read();
     void take_answers(answers& to);
     void take(pg_result* raw, answers& to);
@@ -89,6 +100,8 @@ private:
     std::deque<std::string> notifications_;  // Their payloads.
     std::optional<postgres_fault> farewell_; // The server said that it closes the connection.
     std::optional<postgres_fault> broken_by_;
+    std::map<std::string, std::string> prepared_names_; // By SQL text.
+    bool is_preparing_ = true;
     bool is_overdue_ = false;
     bool is_unconfirmed_ = false;
 };

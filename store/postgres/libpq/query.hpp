@@ -85,6 +85,15 @@ public:
     query& null(type_oid type) &;
     query& inferred(std::string_view value) &; // As text; the server decides the type.
 
+    /// Lets the connection keep the statement prepared. Its text and parameter types must be
+    /// constant, and its pipeline must be one whole transaction, because it may be sent twice.
+    query& allow_prepare() & noexcept {
+        may_prepare_ = true;
+        return *this;
+    }
+
+    [[nodiscard]] bool may_prepare() const noexcept { return may_prepare_; }
+
     /// Replaces the statement and keeps the parameters.
     void set_sql(std::string sql) noexcept { sql_ = std::move(sql); }
 
@@ -97,6 +106,7 @@ public:
 private:
     std::string sql_;
     answer_format format_;
+    bool may_prepare_ = false;
     std::vector<parameter> parameters_;
 };
 

@@ -40,6 +40,16 @@ std::optional<std::string> next_notification(postgres_session& session, deadline
     return session.loop.await(session.db().next_notification(until));
 }
 
+std::vector<query> prepared_insert(int value) {
+    auto transaction = statements({"BEGIN", "INSERT INTO t VALUES ($1)", "COMMIT"});
+    transaction[1].small(value).allow_prepare();
+    return transaction;
+}
+
+std::int64_t prepared_count(postgres_session& session) {
+    return session.ask(query("SELECT count(*) FROM pg_prepared_statements")).integer(0, 0);
+}
+
 } // namespace
 
 BOOST_AUTO_TEST_SUITE(store_postgres_connection)
@@ -57,6 +67,32 @@ BOOST_AUTO_TEST_CASE(pipeline_answers_each_statement_in_order) {
     BOOST_TEST(results[2].rows() == 0);
     BOOST_TEST(!session.db().is_in_transaction());
     BOOST_TEST(session.db().server_version() >= 130000);
+}
+
+BOOST_AUTO_TEST_CASE(transaction_commits_once_if_the_session_loses_its_prepared_statement) {
+    postgres_session session;
+    session.ask(query("CREATE TABLE t (n int)"));
+    for (const int value : {1, 10})
+        BOOST_TEST(session.exchange(prepared_insert(value)).size() == 3U);
+    BOOST_TEST(prepared_count(session) == 1);
+
+    session.ask(query("DEALLOCATE ALL"));
+    for (const int value : {100, 1000})
+        BOOST_TEST(session.exchange(prepared_insert(value)).size() == 3U);
+
+    BOOST_TEST(prepared_count(session) == 0);
+    BOOST_TEST(session.ask(query("SELECT sum(n) FROM t")).integer(0, 0) == 1111);
+}
+
+BOOST_AUTO_TEST_CASE(statement_that_cannot_be_prepared_reports_its_own_error) {
+    postgres_session session;
+
+    const auto fault = session.fault_of(prepared_insert(1));
+
+    BOOST_TEST_REQUIRE(fault.has_value());
+    BOOST_TEST(fault->sqlstate() == "42P01");
+    session.ask(query("CREATE TABLE t (n int)"));
+    BOOST_TEST(session.exchange(prepared_insert(1)).size() == 3U);
 }
 
 BOOST_AUTO_TEST_CASE(failure_in_the_middle_undoes_all_and_leaves_a_usable_connection) {
