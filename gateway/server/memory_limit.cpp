@@ -37,6 +37,14 @@ void release_free_memory() {
 #endif
 }
 
+void limit_retained_memory() {
+#ifdef __GLIBC__
+    ::mallopt(M_TRIM_THRESHOLD, 2 << 20);
+    // That call also freezes this threshold, whose initial 128 KiB would map each batch separately.
+    ::mallopt(M_MMAP_THRESHOLD, 4 << 20);
+#endif
+}
+
 bool is_memory_short() {
     const std::optional<std::uint64_t> limit = memory_limit({});
     const auto is_short = [&limit] { return own_bytes() > *limit / 10 * 9; };

@@ -12,6 +12,7 @@ memory_watch::memory_watch(
     std::chrono::milliseconds interval
 )
     : timer_(loop), gate_(gate), interval_(interval), has_limit_(memory_limit(groups).has_value()) {
+    limit_retained_memory();
     look_later();
 }
 

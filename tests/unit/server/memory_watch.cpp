@@ -10,6 +10,7 @@
 #include <filesystem>
 #include <fstream>
 #include <string>
+#include <thread>
 #include <vector>
 
 using streamld::app::control_groups;
@@ -56,6 +57,25 @@ BOOST_AUTO_TEST_CASE(what_is_freed_in_the_middle_of_the_heap_is_given_back) {
         loop.run_one();
 
     BOOST_TEST(resident() < wanted);
+}
+
+BOOST_AUTO_TEST_CASE(a_thread_returns_the_end_of_its_heap_after_a_large_block_was_freed) {
+    const auto resident = [] { return streamld::read_process_figures().resident_bytes; };
+    boost::asio::io_context loop{1};
+    streamld::net::connection_gate gate;
+    const memory_watch watch{loop, gate};
+    const auto before = resident();
+    auto peak = before;
+
+    std::thread([&] {
+        for (const std::size_t count : {1U, 400U}) {
+            const std::vector<std::string> pieces(count, std::string(24'000'000 / count, 'x'));
+            peak = resident();
+        }
+    }).join();
+
+    BOOST_TEST(peak > before + 16'000'000);
+    BOOST_TEST(resident() < before + 8'000'000);
 }
 #endif
 
