@@ -1,7 +1,4 @@
 // Measures streamld beside its peers and beside what the machine allows; prints tables. See docs/development/benchmarks.md.
-//
-//   node tests/bench/run.mjs [--rounds N] [--seconds N] [--against BINARY] [--only REGEX] [--quick] [--cores one|all] [work...|headline]
-//   node tests/bench/run.mjs [--quick] growth [readers|payload|streams|log...]
 
 import { access, constants, mkdir, writeFile } from "node:fs/promises";
 import { cpus, loadavg, release } from "node:os";
@@ -25,8 +22,19 @@ const { values: given, positionals } = parseArgs({
     quick: { type: "boolean", default: false },
     cores: { type: "string", default: "one" },
     list: { type: "boolean", default: false },
+    help: { type: "boolean", default: false },
   },
 });
+
+if (given.help) {
+  console.log(`usage: ./dev bench [--rounds N] [--seconds N] [--against BINARY] [--only REGEX] [--quick]
+                   [--cores one|all] [WORKLOAD...|headline]
+       ./dev bench [--quick] growth [readers|payload|streams|log...]
+       ./dev bench --list
+
+See docs/development/benchmarks.md for examples and the method.`);
+  process.exit(0);
+}
 
 const isHeadline = positionals.includes("headline");
 const names = positionals.filter((name) => name !== "headline");
