@@ -90,14 +90,13 @@ connection::exchange(std::vector<query> queries, deadline_t deadline, const char
             co_await pipeline_->prepare(next, deadline);
     pipeline_->send(queries);
     co_await pipeline_->collect(got, deadline, is_commit);
-    if (lacks_prepared_statement(got, queries)) {
+    if (!may_share_session_ && lacks_prepared_statement(got, queries)) {
+        may_share_session_ = true;
         pipeline_->stop_preparing();
         if (pipeline_->is_in_failed_transaction())
             co_await pipeline_->recover("ROLLBACK", deadline);
-        pipeline_->require_unbroken();
-        got = answers();
-        pipeline_->send(queries);
-        co_await pipeline_->collect(got, deadline, is_commit);
+        std::vector<result> retried = co_await exchange(std::move(queries), deadline, recovery);
+        co_return retried;
     }
     const bool is_read_only = got.fault && got.fault->sqlstate() == "25006";
     if (is_read_only && is_commit && is_begin) {

@@ -84,6 +84,21 @@ BOOST_AUTO_TEST_CASE(transaction_commits_once_if_the_session_loses_its_prepared_
     BOOST_TEST(session.ask(query("SELECT sum(n) FROM t")).integer(0, 0) == 1111);
 }
 
+BOOST_AUTO_TEST_CASE(session_that_loses_its_prepared_statement_is_treated_as_pooled) {
+    postgres_session session;
+    session.ask(
+        query("CREATE TABLE t (n int, mode text DEFAULT current_setting('synchronous_commit'))")
+    );
+    session.exchange(prepared_insert(1));
+
+    session.ask(query("DEALLOCATE ALL"));
+    session.ask(query("SET synchronous_commit = remote_write"));
+    for (const int value : {2, 3})
+        session.exchange(prepared_insert(value));
+
+    BOOST_TEST(session.ask(query("SELECT count(DISTINCT mode) FROM t")).integer(0, 0) == 1);
+}
+
 BOOST_AUTO_TEST_CASE(statement_that_cannot_be_prepared_reports_its_own_error) {
     postgres_session session;
 
