@@ -60,7 +60,7 @@ test("the workers guide", async (t) => {
     await until(() => /retrying/.test(page.output("worker")) && /curl: /.test(page.output("shell")), "failed requests");
     await page.shell(`
       streamld serve >gateway.log 2>&1 & gateway=$!
-      trap 'kill -KILL $gateway' EXIT
+      trap 'kill -KILL $gateway; wait $gateway || true' EXIT
       streamld publish orders.0 '{"id":206}' --store sqlite:streamld.db
       for consumer in receipts audit; do
         until curl -s $STREAMLD_URL/streams/orders.0/consumers/$consumer | grep -q '"offset":3'; do sleep 0.05; done
