@@ -88,11 +88,15 @@ describe("check looks whether the store opens, and changes nothing", () => {
     assert.match(end.stderr, /there is no directory .*no\/such; create it with: mkdir -p/);
   });
 
-  test("a folder without rights is named", { skip: process.getuid() === 0 && "root may write anywhere" }, async () => {
+  test("a folder without rights is named", async () => {
     mkdirSync(inDir("locked"));
     chmodSync(inDir("locked"), 0o555);
+    // Root ignores permissions unless it gives up this capability.
+    const asUser = process.getuid() === 0 ? ["--bounding-set=-dac_override", "--inh-caps=-dac_override"] : [];
 
-    assert.match((await checkStore("locked/x.db")).stderr, /locked cannot be written by/);
+    const end = await run("setpriv", [...asUser, program, "check", "--store", `sqlite:${inDir("locked/x.db")}`]);
+
+    assert.match(end.stderr, /locked cannot be written by/);
   });
 });
 

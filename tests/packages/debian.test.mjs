@@ -11,7 +11,7 @@ import { fileURLToPath } from "node:url";
 import { gunzipSync } from "node:zlib";
 import { namedBlock } from "../examples/support/named_block.mjs";
 import { program } from "../integration/support/gateway.mjs";
-import { needsRight } from "../integration/support/tools.mjs";
+import { needsCommand, needsRight } from "../integration/support/tools.mjs";
 import { runOk } from "./support/run.mjs";
 
 const here = fileURLToPath(new URL(".", import.meta.url));
@@ -91,7 +91,7 @@ describe("the Debian package", () => {
     assert.match(await readFile(join(here, "../../gateway/package/debian/streamld.service"), "utf8"), /^RuntimeDirectoryPreserve=yes$/m);
   });
 
-  it("has no fault that lintian knows", { skip: needsRight("lintian", "--version") }, async () => {
+  it("has no fault that lintian knows", { skip: needsCommand("lintian", "--version") }, async () => {
     await runOk("bash", "-c", `lintian --fail-on error,warning ${folder}/old/*.deb`);
   });
 });

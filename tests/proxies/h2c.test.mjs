@@ -93,10 +93,10 @@ for (const program of h2cPrograms) {
     const site = { program, ...(await startSite(suite, program, "host", "h2c")) };
     for (const [name, check] of Object.entries(checks)) await suite.test(name, (t) => check(t, site));
     for (const version of ["--http1.1", "--http2"]) {
-      const skip = hidesAborts(program, version) && "this version of the proxy hides it, as the manual says";
-      await suite.test(`curl ${version} notices an aborted response`, { skip }, async (t) =>
-        assert.notEqual(await abortDownload(t, site, version), 0),
-      );
+      await suite.test(`curl ${version} notices an aborted response, except where the manual says that it cannot`, async (t) => {
+        const status = await abortDownload(t, site, version);
+        assert.equal(status === 0, hidesAborts(program, version), `curl exited with status ${status}`);
+      });
     }
   });
 }
