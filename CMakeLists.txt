@@ -91,6 +91,8 @@ target_compile_definitions(streamld_options INTERFACE $<$<CONFIG:Debug>:_GLIBCXX
 if(STREAMLD_SANITIZE)
   add_compile_options(-fsanitize=${STREAMLD_SANITIZE} -fno-sanitize-recover=all -fno-omit-frame-pointer)
   add_link_options(-fsanitize=${STREAMLD_SANITIZE})
+  # Relocating the sanitizers' tables would double the time that a program needs to start.
+  add_link_options($<$<STREQUAL:$<TARGET_PROPERTY:TYPE>,EXECUTABLE>:-no-pie>)
   # With -Og, GCC takes much of the standard library for uninitialised.
   add_compile_options(-Wno-maybe-uninitialized)
   if(STREAMLD_SANITIZE MATCHES "thread" AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")

@@ -4,7 +4,7 @@
 # is read ahead of that namespace. A source that adds to a namespace of others cannot stand in one, and
 # stays alone.
 
-set(test_group_size 12)
+set(test_group_size 30)
 
 # streamld_test_group(<variable> <source>...): writes the group, and sets the variable to its file.
 function(streamld_test_group variable)

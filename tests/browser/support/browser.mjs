@@ -7,7 +7,9 @@ import { after, before } from "node:test";
 import { chromium } from "playwright-core";
 import { patient } from "../../integration/support/scale.mjs";
 
-const program = env.CHROMIUM ?? ["/usr/bin/chromium", "/usr/bin/chromium-browser", "/usr/bin/google-chrome"].find(existsSync);
+// The headless shell has the same engine as the full browser, and needs less than half the CPU time.
+const candidates = ["chromium-headless-shell", "chromium", "chromium-browser", "google-chrome"];
+const program = env.CHROMIUM ?? candidates.map((name) => `/usr/bin/${name}`).find(existsSync);
 const flags = [
   // It must not look for the outside world, which a closed machine does not have.
   "--disable-background-networking",

@@ -7,7 +7,6 @@ import { once } from "node:events";
 import { appendFileSync, chownSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { env } from "node:process";
-import pg from "pg";
 import { freePort } from "./port.mjs";
 import { run } from "./process.mjs";
 import { until, within } from "./wait.mjs";
@@ -17,6 +16,7 @@ export const usesPostgres = env.STREAMLD_TEST_STORE === "postgres";
 
 const running = new Set();
 const folders = new Set();
+let cachedCluster;
 process.on("exit", () => {
   for (const child of running) child.kill("SIGQUIT"); // Ends the server's own children, too.
   for (const folder of folders) rmSync(folder, { recursive: true, force: true });
@@ -45,6 +45,7 @@ export class SqlSession {
   notifications = [];
 
   static async open(url, settings = {}) {
+    const { default: pg } = await import("pg"); // Slow to load, and most tests on SQLite never need it.
     const session = new SqlSession();
     session.client = new pg.Client({ connectionString: url, ...settings });
     session.client.on("error", (error) => (session.lost = error));
@@ -98,7 +99,9 @@ export async function freshDatabase(server = sharedServer()) {
 
 /** SQL by the psql command line, which stops at the first error. */
 export function psql(url, sql, seconds = 60) {
-  return run("psql", ["--no-psqlrc", "--quiet", "--tuples-only", "--no-align", "--set=ON_ERROR_STOP=1", url], { input: sql, seconds });
+  const options = ["--no-psqlrc", "--quiet", "--tuples-only", "--no-align", "--set=ON_ERROR_STOP=1"];
+  const direct = join(binaries(), "psql"); // Debian's psql in PATH is a slower Perl wrapper.
+  return run(existsSync(direct) ? direct : "psql", [...options, url], { input: sql, seconds });
 }
 
 /** The same, which must succeed; returns what it printed. */
@@ -132,7 +135,8 @@ export function serverFolder(user = serverUser()) {
 }
 
 /**
- * A server of one test's own, which it may stop and start: `await PostgresServer.create(t, {fsync, settings, small, bin})`.
+ * A server of one test's own, which it may stop and start: `await PostgresServer.create(t, {fsync, settings, small, bin, cached})`.
+ * `cached`: copy the result of an earlier initdb, which is faster. All cached servers have the same system identifier.
  * `bin`: the folder with the programs of another version.
  * `small`: the size of a file system of its own, which is mounted (root only) and which fill() fills.
  */
@@ -145,13 +149,13 @@ export class PostgresServer {
   #within = [];
   log = "";
 
-  static async create(t, { fsync = true, settings = {}, small, bin = binaries() } = {}) {
+  static async create(t, { fsync = true, settings = {}, small, bin = binaries(), cached = false } = {}) {
     const server = new PostgresServer();
     server.#bin = bin;
     t.after(() => server.discard());
     server.folder = serverFolder(server.#user);
     if (small) await server.#mount(small);
-    server.#initialise({ fsync: fsync ? "on" : "off", ...settings });
+    server.#initialise({ fsync: fsync ? "on" : "off", ...settings }, cached);
     for (let attempt = 1; ; attempt += 1) {
       server.port = await freePort();
       try {
@@ -200,9 +204,19 @@ export class PostgresServer {
     rmSync(this.#path("ballast"));
   }
 
-  #initialise(settings) {
-    const data = join(this.folder, "data");
+  #initdb(folder) {
+    const data = join(folder, "data");
     execFileSync(...this.#command("initdb", "-D", data, "-U", "postgres", "-A", "trust", "-E", "UTF8", "--locale=C.UTF-8", "-N"));
+    return data;
+  }
+
+  #initialise(settings, cached) {
+    if (cached) {
+      cachedCluster ??= this.#initdb(serverFolder());
+      execFileSync("cp", ["--archive", cachedCluster, this.folder]);
+    } else {
+      this.#initdb(this.folder);
+    }
     const all = { listen_addresses: "127.0.0.1", unix_socket_directories: this.folder, max_connections: 200, ...settings };
     const lines = Object.entries(all).map(([name, value]) => `${name} = '${value}'\n`);
     appendFileSync(this.#path("data/postgresql.conf"), lines.join(""));

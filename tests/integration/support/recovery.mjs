@@ -13,8 +13,8 @@ import { until } from "./wait.mjs";
 const settings = { wal_level: "logical", wal_retrieve_retry_interval: "100ms", shared_buffers: "8MB", max_connections: 40 };
 
 /** A server with the role `app`, which is no superuser. */
-async function createServer(t) {
-  const server = await PostgresServer.create(t, { fsync: false, settings });
+async function createServer(t, options) {
+  const server = await PostgresServer.create(t, { fsync: false, settings, ...options });
   await psqlOk(server.url(), "CREATE ROLE app LOGIN; GRANT CREATE ON DATABASE postgres TO app;");
   return server;
 }
@@ -31,7 +31,7 @@ export class Deployment {
   static async start(t, args = ["--poll-interval", "100ms"]) {
     const deployment = new Deployment();
     deployment.t = t;
-    deployment.server = await createServer(t);
+    deployment.server = await createServer(t, { cached: true });
     deployment.gateway = await startGateway(t, { store: deployment.server.url("postgres", "app"), args });
     for (let n = 1; n <= 8; n += 1) await publish(deployment.gateway, "s", n);
     return deployment;
