@@ -1,8 +1,9 @@
 #!/usr/bin/env python3
 """Runs clang-tidy on the C++ files that were created after commit 3046d72.
 
-Older files are exempt, also after a move. Most of clang-tidy's time goes into Boost's headers, so
-the new files of a folder are checked as one translation unit.
+Older files are exempt, also after a move. Without --all, files that have not changed since commit
+98071e8 are left out too. Most of clang-tidy's time goes into Boost's headers, so the files of a
+folder are checked as one translation unit.
 """
 
 import json
@@ -18,6 +19,7 @@ from pathlib import Path
 from sources import ROOT, cpp_files, require_llvm_14
 
 BASELINE = "3046d72"
+LAST_FULL_CHECK = "98071e8"
 BUILD = ROOT / "build/dev"  # The only preset without GCC's precompiled headers, which clang cannot read.
 # As in tests/support/groups.cmake, a test source that adds to another namespace cannot be wrapped in its own.
 ADDS_TO_NAMESPACE = re.compile(r"^(namespace [a-z_:]+ \{|BOOST_TEST_DONT_PRINT_LOG_VALUE)", re.MULTILINE)
@@ -39,6 +41,12 @@ def exempt_files() -> set[str]:
             exempt.remove(old_name)
             exempt.update(new_name)
     return exempt
+
+
+def changed_files() -> set[str]:
+    """The files that differ from the last full check, including uncommitted and untracked ones."""
+    tracked = git("diff", "--name-only", "--no-renames", LAST_FULL_CHECK)
+    return {*tracked, *git("ls-files", "--others", "--exclude-standard")}
 
 
 def is_test_source(name: str) -> bool:
@@ -91,10 +99,13 @@ def main() -> int:
     require_llvm_14("clang-tidy")
     try:
         exempt = exempt_files()
+        changed = changed_files()
     except subprocess.CalledProcessError:
         print(f"check_tidy: skipped, because the git history since {BASELINE} is missing (git fetch --unshallow)")
         return 0
     names = [name for name in cpp_files("store", "gateway", "tests") if name not in exempt]
+    if sys.argv[1:] != ["--all"]:
+        names = [name for name in names if name in changed]
     groups: dict[str, list[str]] = defaultdict(list)
     for name in names:
         groups[group_of(name)].append(name)
