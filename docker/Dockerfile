@@ -21,7 +21,7 @@ RUN ./dev static && mv build/static-*/image /image && chown 10001:10001 /image/d
 
 # ---------------------------------------------------------------- test
 
-# Runs the tests that need neither a browser nor a database server. ./dev test runs all tests.
+# Runs the tests that need neither a browser nor a database server. ./dev test --all runs all tests.
 FROM source AS test
 RUN ./dev build \
     && cmake --build --preset release --target unit_tests contract_tests \

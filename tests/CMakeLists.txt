@@ -1,6 +1,7 @@
 # Test programs and their registration with ctest.
 #
 #   unit.<folder>.<file>   one ctest test per source file, by suite name
+#   allocator              the unit tests that measure glibc's allocator
 #   contract.<file>        the same, over every storage engine
 #   example.<file>         programs that use the store as a library
 #   integration.<file>     the real program, driven by Node
@@ -12,7 +13,6 @@
 #   packages.<file>        what others install, used from outside this folder
 #   postgres.start, .stop  the Postgres server of the run: fixtures, which ctest adds where needed
 #   <folder>.<name>        what that folder's suite.cmake registers (README.md)
-#   lint.<name>            rules about the sources
 #
 # A source with cases must hold a suite named after its path: tests/unit/hub/cursor.cpp has
 # hub_cursor, tests/contract/publish.cpp has contract_publish. A filter that matches nothing
@@ -39,7 +39,7 @@ set(test_environment
 set(postgres_server "${CMAKE_CURRENT_SOURCE_DIR}/support/postgres_server.sh")
 foreach(step IN ITEMS start stop)
   add_test(NAME postgres.${step} COMMAND "${postgres_server}" ${step} "${postgres_file}")
-  set_tests_properties(postgres.${step} PROPERTIES LABELS fixture TIMEOUT 120 SKIP_RETURN_CODE 77)
+  set_tests_properties(postgres.${step} PROPERTIES LABELS needs:postgres TIMEOUT 120 SKIP_RETURN_CODE 77)
 endforeach()
 set_tests_properties(postgres.start PROPERTIES FIXTURES_SETUP postgres)
 set_tests_properties(postgres.stop PROPERTIES FIXTURES_CLEANUP postgres)
@@ -142,6 +142,9 @@ function(streamld_boost_tests program folder prefix timeout)
     set_tests_properties(
       ${name} PROPERTIES LABELS ${folder} TIMEOUT ${timeout} ENVIRONMENT "${test_environment}"
     )
+    if(asks)
+      set_tests_properties(${name} PROPERTIES POSTGRES_ONLY ON)
+    endif()
     if(asks OR (folder STREQUAL "contract" AND NOT path MATCHES "^sqlite_"))
       streamld_needs_postgres(${name})
     endif()
@@ -153,6 +156,19 @@ if(TARGET unit_tests)
   target_sources(unit_tests PRIVATE ${gateway_support_sources})
 endif()
 streamld_boost_tests(contract_tests contract "contract_" ${contract_timeout})
+
+# Sanitizers replace glibc's allocator, so they exclude the cases that measure it. This program has the files with such
+# cases, so that CI need not compile all unit tests a second time.
+if(NOT STREAMLD_SANITIZE)
+  add_executable(
+    allocator_tests unit/base/heap_bytes.cpp unit/encoding/frame.cpp unit/server/memory_watch.cpp support/temp_dir.cpp
+  )
+  target_compile_options(allocator_tests PRIVATE -O0)
+  set_target_properties(allocator_tests PROPERTIES STREAMLD_OWN_SQLITE ON)
+  target_link_libraries(allocator_tests PRIVATE streamld_test_main streamld_test_support streamld_gateway streamld_options)
+  add_test(NAME allocator COMMAND allocator_tests --catch_system_errors=no)
+  set_tests_properties(allocator PROPERTIES TIMEOUT ${unit_timeout} ENVIRONMENT "${test_environment}")
+endif()
 
 # ---------------------------------------------------------------- examples
 
@@ -198,10 +214,15 @@ function(streamld_node_test name label source engine)
       "STREAMLD_SANITIZE=${STREAMLD_SANITIZE}" "STREAMLD_TEST_STORE=${engine}" ${ARGN}
   )
   set_tests_properties(
-    ${name} PROPERTIES LABELS ${label} TIMEOUT 900 ENVIRONMENT "${environment}"
+    ${name} PROPERTIES LABELS ${label} TIMEOUT 900 ENVIRONMENT "${environment}" NODE_SOURCE "${source}"
   )
+  if(NOT label STREQUAL "packages")
+    # Node would parse these certificates at every start, and the tests contact only their own servers.
+    set_tests_properties(${name} PROPERTIES ENVIRONMENT_MODIFICATION NODE_EXTRA_CA_CERTS=unset:)
+  endif()
   if(engine STREQUAL "postgres")
     streamld_needs_postgres(${name})
+    set_tests_properties(${name} PROPERTIES POSTGRES_ONLY ON)
   endif()
   if(source MATCHES "\\.serial\\.test\\.mjs$")
     set_tests_properties(${name} PROPERTIES RUN_SERIAL TRUE)
@@ -269,46 +290,26 @@ foreach(suite IN LISTS suites)
   include("${suite}")
 endforeach()
 
-# ---------------------------------------------------------------- lints
-
-find_package(Python3 COMPONENTS Interpreter)
-if(Python3_FOUND)
-  foreach(
-    script IN ITEMS check_format check_comments check_documents check_reference check_layers
-                    lint_coroutines check_scripts
-  )
-    string(REGEX REPLACE "^[a-z]+_" "lint." name "${script}")
-    add_test(NAME ${name} COMMAND "${Python3_EXECUTABLE}" "${CMAKE_CURRENT_SOURCE_DIR}/lint/${script}.py")
-    set_tests_properties(${name} PROPERTIES LABELS lint TIMEOUT 120)
-  endforeach()
-else()
-  message(WARNING "Python 3 is missing: the lints are not registered")
-endif()
-
-# `./dev lint` also checks the types of web/.
-add_test(
-  NAME lint.javascript
-  COMMAND "${NODE}" "${PROJECT_SOURCE_DIR}/web/lint.mjs"
-  WORKING_DIRECTORY "${CMAKE_CURRENT_SOURCE_DIR}"
-)
-set_tests_properties(lint.javascript PROPERTIES LABELS lint TIMEOUT 120)
+include(support/labels.cmake)
 
 # ---------------------------------------------------------------- what runs beside what
 
-# The presets give ctest fifteen places, of which a test takes four: three work at a time, which keeps
-# two cores busy, and what is left is for those that wait. The long ones begin first. Names stand without
-# their engine.
+# The presets give ctest 19 slots, and a test takes four. Four tests therefore work at a time, which keeps two cores
+# busy, and tests that wait fill the remaining slots. Long tests start first. The names below omit the engine.
 set(only_waiting
     integration.access_ends integration.access_streams integration.deadlines integration.health
-    integration.vanished_peers proxies.containers proxies.idle
+    integration.jwt_grants integration.jwt_key_urls integration.mirror_hanging_store integration.vanished_peers
+    proxies.containers proxies.idle
 )
 set(mostly_waiting
     client.credentials examples.answer integration.cursor_verdicts integration.ended_streams
-    integration.failures integration.jwt integration.limits integration.listener integration.logs
-    integration.long_poll integration.mirror_hanging_store integration.operations integration.pgbouncer
+    integration.failures integration.file_reload integration.internals integration.jwt integration.limits
+    integration.listener integration.logs integration.long_poll integration.operations integration.pgbouncer
     integration.restart integration.retention integration.retention_strain integration.sse_forms
-    integration.sse_waits integration.start integration.tickets proxies.reconnect soak.short
+    integration.sse_waits integration.start integration.tickets proxies.doctor_paths proxies.reconnect soak.short
+    wire.http2_limits
 )
+set(long_running examples.pages integration.format_1 integration.migration integration.recovery integration.replica)
 get_directory_property(all_tests TESTS)
 foreach(test IN LISTS all_tests)
   string(REPLACE ".postgres." "." name "${test}")
@@ -316,7 +317,7 @@ foreach(test IN LISTS all_tests)
     set_tests_properties(${test} PROPERTIES PROCESSORS 1 COST 300)
   elseif(name IN_LIST mostly_waiting)
     set_tests_properties(${test} PROPERTIES PROCESSORS 2 COST 100)
-  elseif(name MATCHES "^(browser|packages|proxies)[.]")
+  elseif(name IN_LIST long_running OR name MATCHES "^(browser|packages|proxies)[.]")
     set_tests_properties(${test} PROPERTIES PROCESSORS 4 COST 200)
   else()
     set_tests_properties(${test} PROPERTIES PROCESSORS 4)

@@ -11,7 +11,11 @@ permissions:
   contents: read
 
 jobs:
-  build:
+  test:
+    strategy:
+      fail-fast: false
+      matrix:
+        part: [lint, sanitizers, release]
     runs-on: ubuntu-24.04
     timeout-minutes: 120
     container:
@@ -23,7 +27,7 @@ jobs:
       - name: Install git
         run: |
           apt-get update
-          apt-get install --yes --no-install-recommends git ca-certificates
+          apt-get install --yes --no-install-recommends git ca-certificates bzip2
           git config --system --add safe.directory '*'
       - uses: actions/checkout@v5
         with:
@@ -34,24 +38,34 @@ jobs:
         if: github.ref_type == 'tag'
         run: grep -F "project(streamld VERSION ${GITHUB_REF_NAME#v} " CMakeLists.txt
 
-      - run: .ci/run
+      # ./dev uses it to install the tools that Debian 12 lacks.
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          micromamba-binary-path: /usr/local/bin/micromamba
+          init-shell: none
+
+      - run: .ci/run ${{ matrix.part }}
+
+      - name: Run clang-tidy on all new files
+        if: github.ref_type == 'tag' && matrix.part == 'lint'
+        run: ./dev lint --all
 
       - name: Build and test the release
-        if: github.ref_type == 'tag'
+        if: github.ref_type == 'tag' && matrix.part == 'release'
         env:
           STREAMLD_REQUIRE_SECURITY_UPDATES: "1"
         run: |
           ./dev release
           ./dev portability downloads
       - uses: actions/upload-artifact@v4
-        if: github.ref_type == 'tag'
+        if: github.ref_type == 'tag' && matrix.part == 'release'
         with:
           name: dist
           path: build/dist/
 
   publish:
     if: github.ref_type == 'tag'
-    needs: build
+    needs: test
     runs-on: ubuntu-24.04
     permissions:
       contents: write

@@ -6,11 +6,10 @@ import { sharedGateway } from "../integration/support/gateway.mjs";
 import { assertDense, publishBatch } from "../integration/support/http.mjs";
 import { CutProxy } from "../integration/support/proxy.mjs";
 import { generator, seed } from "../integration/support/random.mjs";
-import { scaled } from "../integration/support/scale.mjs";
 import { within } from "../integration/support/wait.mjs";
 import { connect, record, transports } from "./support/client.mjs";
 
-const count = scaled(30_000, 5000);
+const count = 30_000;
 const burst = 50;
 
 for (const transport of transports) {

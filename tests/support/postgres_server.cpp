@@ -20,6 +20,7 @@ std::string from_environment(const char* name) {
 /// The environment of a ctest test is fixed before the server has a port; the file is written when
 /// it has one.
 std::string find_server() {
+    if (from_environment("STREAMLD_TEST_STORE") == "sqlite") return {};
     std::string url = from_environment("STREAMLD_TEST_POSTGRES");
     const std::string file = from_environment("STREAMLD_TEST_POSTGRES_FILE");
     if (!url.empty() || file.empty()) return url;

@@ -1,4 +1,5 @@
-// How much work a test does and how long it waits: less and longer in a sanitizer build (ctest tells which build it is).
+// How much work a test does and how long it waits: less and longer in a sanitizer build, and with STREAMLD_SLOW=1,
+// which the quick suite sets.
 
 import { env } from "node:process";
 

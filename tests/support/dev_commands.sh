@@ -1,0 +1,280 @@
+#!/usr/bin/env bash
+# The commands `./dev test`, `./dev races` and `./dev lint`. ./dev sources this file, and provides the set-up and build
+# functions. Labels decide which tests a suite runs, and what it installs and builds for them (labels.cmake).
+
+# ---------------------------------------------------------------- the report
+
+stage_times=()
+test_times=()
+skipped=()
+failures=()
+
+# stage <name> <command>...: runs the command, and records its duration for the report.
+stage() {
+    local name=$1 start=$SECONDS status
+    shift
+    "$@"
+    status=$?
+    stage_times+=("$(time_line $((SECONDS - start)) "$name")")
+    ((status == 0)) || failures+=("$name")
+    return $status
+}
+
+time_line() { printf '%3d:%02d  %s\n' $(($1 / 60)) $(($1 % 60)) "$2"; }
+
+# Adds the times, skipped cases and failures of a preset's last ctest run to the report.
+record_results() {
+    local preset=$1 records=build/$1/Testing/Temporary
+    [[ -f $records/LastTest.log ]] || return 0
+    mapfile -t -O ${#test_times[@]} test_times < <(
+        awk -v preset="$preset" '/^[0-9]+\/[0-9]+ Test: / { test = $3 } /^Test time = / { print $4, preset, test }' "$records/LastTest.log"
+    )
+    # Node and Boost.Test mark skipped and failed cases with these texts.
+    mapfile -t -O ${#skipped[@]} skipped < <(
+        awk -v preset="$preset" '/^[0-9]+\/[0-9]+ Test: / { test = $3 }
+            /# this machine |is skipped because this machine / { $1 = $1; print preset " " test ": " $0 }' "$records/LastTest.log"
+    )
+    [[ -f $records/LastTestsFailed.log ]] || return 0
+    failures+=("$(
+        grep -a -A 1 --no-group-separator -E '^✖ .*ms\)$|error: in "' "$records/LastTest.log" |
+            awk 'NF && !seen[$0]++' | cut -c 1-200 | tail -n 30
+        sed "s/^[0-9]*:/$preset: /" "$records/LastTestsFailed.log"
+    )")
+}
+
+report_times() {
+    say "slowest tests, in seconds"
+    printf '%s\n' "${test_times[@]}" | sort -rn | head -n 20 | awk 'NF { printf "%6.1f  %-8s %s\n", $1, $2, $3 }'
+    say "stages, in minutes"
+    printf '%s\n' "${stage_times[@]}"
+    time_line $SECONDS total
+}
+
+# Fails if any stage has failed.
+report_results() {
+    if ((${#skipped[@]})); then
+        say "skipped, because this machine lacks a tool or a privilege"
+        printf '%s\n' "${skipped[@]}"
+    fi
+    ((${#failures[@]})) || return 0
+    say "failed"
+    printf '%s\n' "${failures[@]}"
+    return 1
+}
+
+# ---------------------------------------------------------------- lints
+
+lint_text() {
+    local status=0 script
+    say "linting"
+    for script in check_format check_comments check_documents check_reference check_layers lint_coroutines check_scripts; do
+        python3 "tests/lint/$script.py" || status=1
+    done
+    (cd web && npm run --silent check) || status=1
+    (cd tests && node ../web/lint.mjs) || status=1
+    return $status
+}
+
+lint_workflow() {
+    if command -v actionlint >/dev/null; then
+        actionlint .github/workflows/*.yml
+    else
+        skipped+=("the check of the GitHub workflow needs actionlint, or micromamba to install it")
+    fi
+}
+
+lint_cpp() { configure dev && python3 tests/lint/check_tidy.py "$@"; }
+
+# full_lint [--all]
+full_lint() {
+    stage "lint: set-up" setup_full_lint
+    stage "lint: text" lint_text
+    lint_workflow || failures+=("lint: the GitHub workflow")
+    stage "lint: clang-tidy" lint_cpp "$@"
+}
+
+command_lint() {
+    [[ $* == "" || $* == --all ]] || fail "the only option of ./dev lint is --all"
+    full_lint "$@"
+    report_results
+}
+
+# ---------------------------------------------------------------- running a selection of tests
+
+# Installs what the tests that these ctest options select need, and sets `targets` to the targets that they run.
+# prepare_tests <preset> [ctest's option...]
+prepare_tests() {
+    local preset=$1 labels tools
+    shift
+    setup_build
+    build_web && configure "$preset" || return 1
+    labels=$(ctest --preset "$preset" --print-labels "$@")
+    mapfile -t tools < <(sed -n 's/^ *needs://p' <<<"$labels")
+    mapfile -t targets < <(sed -n 's/^ *builds://p' <<<"$labels")
+    ((${#targets[@]})) || fail "no test matches; to list the tests, run: ctest --preset $preset --show-only"
+    setup_tools "${tools[@]}"
+}
+
+# build_targets <preset>
+build_targets() {
+    say "building $1: ${targets[*]}"
+    cmake --build --preset "$1" --target "${targets[@]}"
+}
+
+# run_tests <preset> [ctest's option...]
+run_tests() {
+    local preset=$1 status
+    shift
+    say "testing $preset"
+    rm -f "build/$preset"/Testing/Temporary/LastTest*.log
+    ctest --preset "$preset" --no-label-summary "$@"
+    status=$?
+    record_results "$preset"
+    return $status
+}
+
+# build_and_test <preset> [ctest's option...]
+build_and_test() {
+    stage "$1: set-up" prepare_tests "$@" && stage "$1: build" build_targets "$1" && stage "$1: tests" run_tests "$@"
+}
+
+# ---------------------------------------------------------------- ./dev test
+
+ci=(--label-regex '^ci$')
+
+# The sanitizer tests often wait, so the release build starts in the processor time that they leave.
+test_both_builds() {
+    local release_targets builder
+    stage "release: set-up" prepare_tests release "${ci[@]}" || return
+    release_targets=("${targets[@]}")
+    if stage "asan: set-up" prepare_tests asan "${ci[@]}" && stage "asan: build" build_targets asan; then
+        nice -n 19 cmake --build --preset release --target "${release_targets[@]}" >build/release/early.log 2>&1 &
+        builder=$!
+        stage "asan: tests" run_tests asan "${ci[@]}"
+        say "waiting for the release build"
+        stage "release: build, after the asan tests" wait $builder || cat build/release/early.log
+    else
+        targets=("${release_targets[@]}")
+        stage "release: build" build_targets release
+    fi
+    [[ ${failures[*]} == *"release: build"* ]] || stage "release: tests" run_tests release "${ci[@]}"
+}
+
+# A stage runs even if an earlier one has failed, so that one report shows every fault.
+# test_all [lint | sanitizers | release]
+test_all() {
+    export STREAMLD_REQUIRE_TOOLS=1
+    case $* in
+    '')
+        full_lint
+        test_both_builds
+        ;;
+    lint) full_lint ;;
+    sanitizers) build_and_test asan "${ci[@]}" ;;
+    release) build_and_test release "${ci[@]}" ;;
+    *) fail "the parts of ./dev test --all are lint, sanitizers and release" ;;
+    esac
+    report_times
+    report_results
+}
+
+# Occupies a processor until this script ends.
+keep_busy() {
+    while kill -0 $$ 2>/dev/null; do :; done &
+    busy_loop=$!
+    trap 'kill "$busy_loop" 2>/dev/null' EXIT
+}
+
+# test_named [--repeat N] [--busy] [--stall] NAME [ctest's option...]
+test_named() {
+    local repeat=() is_busy=false is_stalled=false
+    while [[ ${1:-} == --* ]]; do
+        case $1 in
+        --busy) is_busy=true ;;
+        --stall) is_stalled=true ;;
+        --repeat)
+            [[ ${2:-} =~ ^[1-9][0-9]*$ ]] || fail "--repeat takes a number: ./dev test --repeat 20 NAME"
+            repeat=(--repeat "until-fail:$2")
+            shift
+            ;;
+        *) fail "$1 is not an option of ./dev test; see ./dev help" ;;
+        esac
+        shift
+    done
+    (($#)) || fail "say which tests: ./dev test --repeat 20 --busy NAME"
+    { prepare_tests release -R "$@" && build_targets release; } || exit 1
+    if $is_stalled; then
+        cmake --build --preset release --target stall_points || exit 1
+        export LD_PRELOAD=$PWD/build/release/tests/libstall_points.so
+    fi
+    $is_busy && keep_busy
+    stage "release: tests" run_tests release "${repeat[@]}" -R "$@"
+    report_results
+}
+
+# Prints a hash of every source file and the compiler's version, or nothing without git.
+fingerprint() {
+    git rev-parse --git-dir >/dev/null 2>&1 || return 0
+    {
+        git ls-files -z --cached --others --exclude-standard | sort -z | xargs -0 sha256sum 2>/dev/null
+        g++ --version
+    } | sha256sum
+}
+
+report_omissions() {
+    say "not run"
+    cat <<'END'
+The quick suite leaves out clang-tidy, the sanitizers, all tests that need Postgres, a browser or a proxy, the manual's
+examples, the packages, and the simulation, crash, fuzz and soak tests. Its load tests use reduced counts.
+./dev test --all runs everything.
+END
+}
+
+# test_quick [--again]
+test_quick() {
+    local quick=(--label-regex '^quick$' --fixture-exclude-any postgres) before linter
+    setup_lint
+    before=$(fingerprint)
+    if [[ $# == 0 && -n $before && -x build/release/streamld && $(head -n 1 build/test.green 2>/dev/null) == "$before" ]]; then
+        say "$(tail -n 1 build/test.green), and nothing has changed since; ./dev test --again runs it anyway"
+        report_omissions
+        return
+    fi
+    rm -f build/test.green
+    prepare_tests release "${quick[@]}" || exit 1
+    lint_text & # A rebuild after a small change leaves a processor free.
+    linter=$!
+    stage "release: build" build_targets release &&
+        STREAMLD_TEST_STORE=sqlite STREAMLD_SLOW=1 stage "release: tests" run_tests release "${quick[@]}"
+    wait $linter || failures+=("the lints; ./dev format fixes faults in formatting, and ./dev lint shows the others")
+    report_results || exit 1
+    if [[ -n $before && $(fingerprint) == "$before" ]]; then
+        printf '%s\n%s\n' "$before" "the quick suite passed on $(date '+%F at %T')" >build/test.green
+    fi
+    say "the quick suite passed in $((SECONDS / 60)) min $((SECONDS % 60)) s"
+    report_omissions
+}
+
+command_test() {
+    case ${1:-} in
+    --all) test_all "${@:2}" ;;
+    --again | '') test_quick "$@" ;;
+    *) test_named "$@" ;;
+    esac
+}
+
+# ---------------------------------------------------------------- ./dev races
+
+# Integration tests in which threads meet: shutdown, reload, several shards and several processes.
+raced=(
+    access_files deletion file_reload jwt_key_urls live_correctness mirror monitoring operations patterns
+    postgres.gateways postgres.replica postgres.restart restored retention_rules schemas sql_publish subscriptions tickets two_processes
+)
+
+# command_races [NAME [ctest's option...]]
+command_races() {
+    [[ ${1:-} != -* ]] || fail "races takes the name of tests, or nothing; see ./dev help"
+    (($#)) || set -- "^(unit|contract)[.]|^integration[.]($(IFS='|' && echo "${raced[*]}"))\$"
+    build_and_test tsan -R "$@"
+    report_results
+}
