@@ -5,7 +5,6 @@ import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { runToEnd, sharedGateway } from "../integration/support/gateway.mjs";
 import { needsRight } from "../integration/support/tools.mjs";
-import { until } from "../integration/support/wait.mjs";
 import { labelledTraefik, plainNginx, websocketLines } from "./support/proxies.mjs";
 
 // What is in force around the location, for all sites of a server.
@@ -82,7 +81,6 @@ describe("doctor, through a Traefik that", { concurrency: 2, skip: needsRight("t
 
   const visit = async (t, settings) => {
     const traefik = await labelledTraefik(t, gateway, settings);
-    await until(async () => (await fetch(`${traefik.base}/healthz`)).ok, "the way to the gateway");
     const { findings } = JSON.parse((await runToEnd(["doctor", traefik.base, "--json"])).stdout);
     return findings.filter(({ verdict }) => verdict === "fault");
   };

@@ -246,8 +246,8 @@ function treeOf(labels) {
 }
 
 /** Traefik as `labels` and `flags` have it, in which everything that has a name is called "site". */
-export function labelledTraefik(t, gateway, { labels = [], flags = [] } = {}) {
-  return startServer(t, {}, (proxy) => {
+export async function labelledTraefik(t, gateway, { labels = [], flags = [] } = {}) {
+  const traefik = await startServer(t, {}, (proxy) => {
     const { http } = treeOf(["traefik.http.routers.site.rule=PathPrefix(`/`)", "traefik.http.routers.site.service=site", ...labels]);
     http.services = { site: { loadBalancer: { servers: [{ url: `http://127.0.0.1:${gateway.port}` }], ...http.services?.site.loadbalancer } } };
     if (http.middlewares) http.routers.site.middlewares = ["site"];
@@ -256,4 +256,7 @@ export function labelledTraefik(t, gateway, { labels = [], flags = [] } = {}) {
     const address = `--entryPoints.site.address=127.0.0.1:${proxy.port}`;
     return proxy.run("traefik", ...quiet, address, `--providers.file.filename=${file}`, ...flags);
   });
+  // Traefik listens before it has loaded its routes.
+  await until(async () => (await fetch(`${traefik.base}/healthz`)).ok, "the route to the gateway");
+  return traefik;
 }
