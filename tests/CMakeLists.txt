@@ -306,8 +306,8 @@ set(mostly_waiting
     integration.failures integration.file_reload integration.internals integration.jwt integration.limits
     integration.listener integration.logs integration.long_poll integration.operations integration.pgbouncer
     integration.restart integration.retention integration.retention_strain integration.sse_forms
-    integration.sse_waits integration.start integration.tickets proxies.doctor_paths proxies.reconnect soak.short
-    wire.http2_limits
+    integration.sse_waits integration.start integration.tickets proxies.doctor proxies.doctor_paths
+    proxies.reconnect soak.short wire.http2_limits
 )
 set(long_running examples.pages integration.format_1 integration.migration integration.recovery integration.replica)
 get_directory_property(all_tests TESTS)

@@ -85,11 +85,15 @@ lint_workflow() {
 
 lint_cpp() { configure dev && python3 tests/lint/check_tidy.py "$@"; }
 
-# full_lint [--all]
-full_lint() {
+lint_except_cpp() {
     stage "lint: set-up" setup_full_lint
     stage "lint: text" lint_text
     lint_workflow || failures+=("lint: the GitHub workflow")
+}
+
+# full_lint [--all]
+full_lint() {
+    lint_except_cpp
     stage "lint: clang-tidy" lint_cpp "$@"
 }
 
@@ -142,22 +146,37 @@ build_and_test() {
 
 ci=(--label-regex '^ci$')
 
-# The sanitizer tests often wait, so the release build starts in the processor time that they leave.
-test_both_builds() {
-    local release_targets builder
+# Starts a command that gets only the processor time that the tests leave unused.
+start_in_idle_time() {
+    {
+        local self=$BASHPID
+        renice -n 19 -p "$self" >/dev/null
+        "$@"
+    } >build/idle.log 2>&1 &
+    idle_job=$!
+}
+
+finish_idle_job() {
+    local status
+    say "waiting for the background job"
+    wait "$idle_job"
+    status=$?
+    cat build/idle.log
+    return $status
+}
+
+# The release build and clang-tidy start beside the tests of the stage before them.
+test_everything() {
+    local has_asan=true has_release=true
+    lint_except_cpp
+    { stage "asan: set-up" prepare_tests asan "${ci[@]}" && stage "asan: build" build_targets asan; } || has_asan=false
     stage "release: set-up" prepare_tests release "${ci[@]}" || return
-    release_targets=("${targets[@]}")
-    if stage "asan: set-up" prepare_tests asan "${ci[@]}" && stage "asan: build" build_targets asan; then
-        nice -n 19 cmake --build --preset release --target "${release_targets[@]}" >build/release/early.log 2>&1 &
-        builder=$!
-        stage "asan: tests" run_tests asan "${ci[@]}"
-        say "waiting for the release build"
-        stage "release: build, after the asan tests" wait $builder || cat build/release/early.log
-    else
-        targets=("${release_targets[@]}")
-        stage "release: build" build_targets release
-    fi
-    [[ ${failures[*]} == *"release: build"* ]] || stage "release: tests" run_tests release "${ci[@]}"
+    start_in_idle_time build_targets release
+    $has_asan && stage "asan: tests" run_tests asan "${ci[@]}"
+    stage "release: build, the part after the asan tests" finish_idle_job || has_release=false
+    start_in_idle_time lint_cpp
+    $has_release && stage "release: tests" run_tests release "${ci[@]}"
+    stage "lint: clang-tidy, the part after the release tests" finish_idle_job
 }
 
 # A stage runs even if an earlier one has failed, so that one report shows every fault.
@@ -165,10 +184,7 @@ test_both_builds() {
 test_all() {
     export STREAMLD_REQUIRE_TOOLS=1
     case $* in
-    '')
-        full_lint
-        test_both_builds
-        ;;
+    '') test_everything ;;
     lint) full_lint ;;
     sanitizers) build_and_test asan "${ci[@]}" ;;
     release) build_and_test release "${ci[@]}" ;;
