@@ -112,7 +112,7 @@ prepare_tests() {
     shift
     setup_build
     build_web && configure "$preset" || return 1
-    labels=$(ctest --preset "$preset" --print-labels "$@")
+    labels=$(ctest --preset "$preset" --print-labels "$@") || return 1
     mapfile -t tools < <(sed -n 's/^ *needs://p' <<<"$labels")
     mapfile -t targets < <(sed -n 's/^ *builds://p' <<<"$labels")
     ((${#targets[@]})) || fail "no test matches; to list the tests, run: ctest --preset $preset --show-only"
@@ -201,10 +201,10 @@ keep_busy() {
     trap 'kill "$busy_loop" 2>/dev/null' EXIT
 }
 
-# test_named [--repeat N] [--busy] [--stall] NAME [ctest's option...]
+# test_named [--repeat N] [--busy] [--stall] NAME... [-- ctest's option...]
 test_named() {
-    local repeat=() is_busy=false is_stalled=false
-    while [[ ${1:-} == --* ]]; do
+    local repeat=() names=() selection is_busy=false is_stalled=false
+    while (($#)); do
         case $1 in
         --busy) is_busy=true ;;
         --stall) is_stalled=true ;;
@@ -213,18 +213,21 @@ test_named() {
             repeat=(--repeat "until-fail:$2")
             shift
             ;;
-        *) fail "$1 is not an option of ./dev test; see ./dev help" ;;
+        --) shift && break ;;
+        -*) fail "$1 is not an option of ./dev test; see ./dev help" ;;
+        *) names+=("$1") ;;
         esac
         shift
     done
-    (($#)) || fail "say which tests: ./dev test --repeat 20 --busy NAME"
-    { prepare_tests release -R "$@" && build_targets release; } || exit 1
+    ((${#names[@]})) || fail "say which tests: ./dev test --repeat 20 --busy NAME"
+    selection=(--tests-regex "$(IFS='|' && echo "${names[*]}")" "$@")
+    { prepare_tests release "${selection[@]}" && build_targets release; } || exit 1
     if $is_stalled; then
         cmake --build --preset release --target stall_points || exit 1
         export LD_PRELOAD=$PWD/build/release/tests/libstall_points.so
     fi
     $is_busy && keep_busy
-    stage "release: tests" run_tests release "${repeat[@]}" -R "$@"
+    stage "release: tests" run_tests release "${repeat[@]}" "${selection[@]}"
     report_results
 }
 
@@ -241,7 +244,7 @@ report_omissions() {
     say "not run"
     cat <<'END'
 The quick suite leaves out clang-tidy, the sanitizers, all tests that need Postgres, a browser or a proxy, the manual's
-examples, the packages, and the simulation, crash, fuzz and soak tests. Its load tests use reduced counts.
+examples, the packages, and the simulation, crash, failover, fuzz and soak tests. Its load tests use smaller counts.
 ./dev test --all runs everything.
 END
 }
@@ -274,6 +277,7 @@ test_quick() {
 command_test() {
     case ${1:-} in
     --all) test_all "${@:2}" ;;
+    --help) usage | grep '^./dev test' ;;
     --again | '') test_quick "$@" ;;
     *) test_named "$@" ;;
     esac
