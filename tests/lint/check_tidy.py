@@ -2,8 +2,8 @@
 """Runs clang-tidy on the C++ files that were created after commit 3046d72.
 
 Older files are exempt, also after a move. Without --all, files that have not changed since commit
-98071e8 are left out too. Most of clang-tidy's time goes into Boost's headers, so the files of a
-folder are checked as one translation unit.
+98071e8 are left out too. Most of clang-tidy's time goes into Boost's headers, so the files that
+the unity build compiles together are checked as one translation unit.
 """
 
 import json
@@ -53,10 +53,17 @@ def is_test_source(name: str) -> bool:
     return name.startswith("tests/") and name.endswith(".cpp")
 
 
+def unity_groups() -> dict[str, str]:
+    """The name of each directory's group, from the calls of streamld_sources() in CMakeLists.txt."""
+    calls = re.findall(r"^streamld_sources\(\S+ (\S+) (\S+) (.*)\)$", (ROOT / "CMakeLists.txt").read_text(), re.M)
+    return {str(Path(parent, each)): parent + level for level, parent, names in calls for each in names.split()}
+
+
 def group_of(name: str) -> str:
     if name.startswith(("tests/unit/", "tests/contract/")) and not ADDS_TO_NAMESPACE.search((ROOT / name).read_text()):
         return "/".join(name.split("/")[:2])
-    return name if is_test_source(name) else str(Path(name).parent)
+    directory = str(Path(name).parent)
+    return name if is_test_source(name) else unity_groups().get(directory, directory)
 
 
 def translation_unit(names: list[str]) -> str:
