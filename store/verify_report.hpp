@@ -27,6 +27,9 @@ public:
     std::uint64_t events = 0; // That can be read: not those of a trim under way.
     std::uint64_t consumers = 0;
     std::uint64_t idempotency_keys = 0;
+    /// SQLite: the application's tables that cannot be checked without its collations, functions or
+    /// extensions, each with the reason.
+    std::vector<std::string> unchecked_tables;
 
     void add_fault(std::string sentence) {
         ++fault_count_;

@@ -1,6 +1,7 @@
 #include "store/sqlite/format_1.hpp"
 
 #include "store/common/embedded_sql.hpp"
+#include "store/sqlite/admin/application_objects.hpp"
 #include "store/sqlite/statistics.hpp"
 
 #include <sqlite3.h>
@@ -112,6 +113,7 @@ public:
         );
         report(watch_, progress_);
         require_free_space(db_, path);
+        const auto broken_before = find_broken_objects(db_);
         rename_columns();
         const std::string users_objects = drop_dependent_objects();
         // In legacy mode, the user's views and triggers keep referring to the original names.
@@ -128,9 +130,29 @@ public:
         execute(
             std::string(embedded_sql("sqlite/sql/migrations/from_format_1.sql")) + users_objects
         );
+        require_working_objects(path, broken_before);
     }
 
 private:
+    void require_working_objects(
+        const std::string& path, const std::map<std::string, std::string>& broken_before
+    ) {
+        std::string names;
+        for (const auto& [object, reason] : find_broken_objects(db_))
+            if (!broken_before.contains(object))
+                names.append(names.empty() ? "the " : " and the ")
+                    .append(object)
+                    .append(" (")
+                    .append(reason) += ')';
+        if (names.empty()) return;
+        throw error(
+            errc::foreign,
+            path + " was not migrated, because that would break " + names +
+                ". Name the columns of streamld's views in its SQL, and use only documented ones; "
+                "see docs/operations/upgrade.md"
+        );
+    }
+
     static std::string old_name(const std::string& table) { return table + "_in_format_1"; }
 
     void execute(const std::string& sql) { db_.execute(sql.c_str()); }

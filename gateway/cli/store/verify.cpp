@@ -40,6 +40,9 @@ int run_verify(const invocation& call) {
         options.watch = line.watch();
         report = store::verify(call.text("store"), options);
     }
+    for (const std::string& table : report.unchecked_tables)
+        std::cerr << "streamld: warning: only your application can check the table "
+                  << printable(table) << "\n";
     for (const std::string& fault : report.faults())
         std::cout << printable(fault) << "\n";
     if (report.fault_count() > report.faults().size())

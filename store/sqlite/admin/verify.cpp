@@ -7,6 +7,7 @@
 
 #include <sqlite3.h>
 
+#include <exception>
 #include <limits>
 #include <map>
 
@@ -81,14 +82,37 @@ private:
     [[nodiscard]] bool is_format_1() const { return report_.schema_version == 1; }
 
     void check_file() {
-        const std::string limit = std::to_string(options_.faults_max);
-        statement check(
-            db_,
-            (options_.is_quick ? "PRAGMA quick_check(" : "PRAGMA integrity_check(") + limit + ")"
-        );
-        while (check.step())
-            if (check.bytes(0) != "ok")
-                report_.add_fault("SQLite reports: " + std::string(check.bytes(0)));
+        if (check_integrity(std::to_string(options_.faults_max)).empty()) return;
+        // For sqlite_schema, SQLite also checks the list of free pages.
+        statement tables(db_, R"(
+            SELECT name, quote(name) FROM main.sqlite_schema WHERE type = 'table'
+            UNION ALL
+            SELECT 'sqlite_schema', quote('sqlite_schema'))");
+        while (tables.step())
+            if (const auto reason = check_integrity(std::string(tables.bytes(1))); !reason.empty())
+                report_.unchecked_tables.push_back(
+                    std::string(tables.bytes(0)) + " (" + reason + ")"
+                );
+    }
+
+    /// Returns SQLite's message if the check needs something that only the application defines.
+    std::string check_integrity(const std::string& limit_or_table) {
+        const std::string pragma = options_.is_quick ? "quick_check" : "integrity_check";
+        std::vector<std::string> faults;
+        std::exception_ptr failure;
+        try {
+            statement check(db_, "PRAGMA main." + pragma + "(" + limit_or_table + ")");
+            while (check.step())
+                if (check.bytes(0) != "ok") faults.emplace_back(check.bytes(0));
+        } catch (const storage_fault&) {
+            if ((sqlite3_errcode(db_.raw()) & 0xFF) == SQLITE_ERROR)
+                return sqlite3_errmsg(db_.raw());
+            failure = std::current_exception();
+        }
+        for (const std::string& fault : faults)
+            report_.add_fault("SQLite reports: " + fault);
+        if (failure) std::rethrow_exception(failure);
+        return {};
     }
 
     void check_streams() {

@@ -1,7 +1,7 @@
 #pragma once
-// A SQLite VFS that reduces the system calls of a commit. SQLite makes two writes for each page
-// that it appends to the write-ahead log, and this VFS combines adjacent ones. It passes everything
-// else to the default VFS, and does not become the default itself.
+// A SQLite VFS that changes two things about the write-ahead log. It combines the two writes that
+// SQLite makes for each appended page, and it restarts the log only under the checkpoint lock. It
+// passes everything else to the default VFS, and does not become the default itself.
 
 #include "store/sqlite/file/connection.hpp"
 
