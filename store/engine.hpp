@@ -170,6 +170,8 @@ struct latest_request {
     // Counts the untrimmed events without a key as one more key. They have no index, so the search
     // scans backwards from `through` until it finds one or reaches `after`.
     bool includes_keyless = false;
+    // If not empty, only these keys are needed. An engine may still return the events of others.
+    std::vector<std::string> keys = {};
 };
 
 /// The newest event of each key up to `through`, if it follows `after` and is untrimmed or kept.

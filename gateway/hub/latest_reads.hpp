@@ -24,29 +24,44 @@ public:
     /// As engine::read, of the events that are their key's newest up to `request.through`. It omits
     /// those that compaction has replaced. With a key, it returns all events of that key, because
     /// locate_table() starts such a read before the newest one. A conflated read ignores the key,
-    /// and counts the events without a key as one key. Throws store::error.
-    boost::asio::awaitable<store::event_page>
-    read(store::read_request request, store::deadline_t deadline, bool is_conflated = false);
+    /// and counts the events without a key as one key. If `keys` is not empty, it may omit the
+    /// events of other keys. Throws store::error.
+    boost::asio::awaitable<store::event_page> read(
+        store::read_request request,
+        store::deadline_t deadline,
+        bool is_conflated = false,
+        std::vector<std::string> keys = {}
+    );
+
+    /// The first events that a conflated read() would return. The bounds are those of the search,
+    /// which can be an earlier one with this epoch. Throws store::error.
+    boost::asio::awaitable<store::latest_offsets>
+    conflated_offsets(store::read_request request, std::string epoch, store::deadline_t deadline);
 
 private:
     /// All such events behind `after` up to `scanned`. True as long as the epoch is the stream's.
     struct finding {
         std::string stream;
-        std::string epoch;
+        store::stream_bounds bounds;
         store::offset_t through = 0;
         store::offset_t after = 0;
         store::offset_t scanned = 0;
         std::vector<store::offset_t> offsets;
         bool is_conflated = false;
 
+        [[nodiscard]] bool can_serve(const store::read_request& request) const;
         [[nodiscard]] store::read_request narrow(store::read_request request) const;
     };
 
     using finding_ptr = std::shared_ptr<const finding>;
 
     [[nodiscard]] finding_ptr recall(const store::read_request& request, bool is_conflated);
-    boost::asio::awaitable<finding_ptr>
-    find(const store::read_request& request, bool is_conflated, store::deadline_t deadline);
+    boost::asio::awaitable<finding_ptr> find(
+        const store::read_request& request,
+        bool is_conflated,
+        store::deadline_t deadline,
+        std::vector<std::string> keys = {}
+    );
     void keep(finding_ptr found);
 
     store::engine& engine_;

@@ -107,7 +107,8 @@ shared_reads::serve_page(page_request wanted, std::shared_ptr<page_reading> begu
 boost::asio::awaitable<page_ptr> shared_reads::fresh_page(page_request wanted) {
     const slot mine = co_await take_slot();
     store::read_request request = request_for(wanted);
-    const store::event_page read = co_await start_read(std::move(request), wanted.mode);
+    const store::event_page read =
+        co_await start_read(std::move(request), wanted.mode, wanted.format.view.get());
     co_return encode(wanted, read);
 }
 
@@ -193,15 +194,18 @@ page_ptr shared_reads::encode(const page_request& wanted, const store::event_pag
 }
 
 boost::asio::awaitable<store::event_page>
-shared_reads::start_read(store::read_request request, read_mode mode) {
+shared_reads::start_read(store::read_request request, read_mode mode, const view_options* view) {
     if (mode == read_mode::all) return engine_.read(std::move(request), deadline());
-    return latest_.read(std::move(request), deadline(), mode == read_mode::conflated);
+    auto keys = view == nullptr ? std::vector<std::string>() : view->keys;
+    return latest_.read(
+        std::move(request), deadline(), mode == read_mode::conflated, std::move(keys)
+    );
 }
 
 boost::asio::awaitable<store::event_page>
-shared_reads::events(store::read_request request, read_mode mode) {
+shared_reads::events(store::read_request request, read_mode mode, const view_options* view) {
     const slot mine = co_await take_slot();
-    store::event_page page = co_await start_read(std::move(request), mode);
+    store::event_page page = co_await start_read(std::move(request), mode, view);
     co_return page;
 }
 

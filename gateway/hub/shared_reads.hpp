@@ -85,8 +85,12 @@ public:
     /// busy, the pages of many streams are fetched with one read.
     boost::asio::awaitable<page_ptr> batched_page(page_request wanted);
 
-    /// Never shared.
-    boost::asio::awaitable<store::event_page> events(store::read_request request, read_mode mode);
+    /// Never shared. The page may lack the events that `view` excludes; `view` can be null.
+    boost::asio::awaitable<store::event_page>
+    events(store::read_request request, read_mode mode, const view_options* view = nullptr);
+
+    /// For a caller that holds a slot.
+    [[nodiscard]] latest_reads& latest() noexcept { return latest_; }
 
     /// The right to read, given back when it is destroyed.
     using slot = std::unique_ptr<shared_reads, leave>;
@@ -114,7 +118,7 @@ private:
 
     void leave_slot() noexcept;
     boost::asio::awaitable<store::event_page>
-    start_read(store::read_request request, read_mode mode);
+    start_read(store::read_request request, read_mode mode, const view_options* view);
 
     boost::asio::awaitable<void> serve_bounds(std::string stream);
     boost::asio::awaitable<store::stream_bounds> read_bounds(std::string stream);

@@ -75,6 +75,18 @@ constexpr const char* latest_statement = R"(
 SELECT )" STREAMLD_BOUNDS R"(, array_to_string(ARRAY(
     SELECT sequence
     FROM streamld.newest_per_key(s.id, greatest($2, s.floor), least($3, s.head), s.purged_through, NULL)
+    WHERE cardinality($6) = 0
+    UNION ALL
+    SELECT e.sequence
+    FROM unnest($6) AS k (key)
+    CROSS JOIN LATERAL (
+        SELECT sequence, content_type
+        FROM streamld.event
+        WHERE stream_id = s.id AND (key, sequence) <= (k.key, least($3, s.head)) AND key >= k.key
+        ORDER BY key DESC, sequence DESC
+        LIMIT 1) AS e
+    WHERE e.sequence > greatest($2, s.floor)
+        AND (e.sequence > s.purged_through OR e.content_type IS DISTINCT FROM 'application/vnd.streamld.tombstone+json')
     UNION ALL (
         SELECT sequence
         FROM streamld.event
@@ -275,6 +287,10 @@ awaitable<latest_offsets> find_latest(connection& db, latest_request request, de
     query what(latest_statement);
     what.text(request.stream).integer(request.after).integer(request.through);
     what.integer(as_limit(request.offsets_max)).boolean(request.includes_keyless);
+    array_builder keys(type_oid::text);
+    for (const std::string& key : request.keys)
+        keys.add(key);
+    what.array(std::move(keys));
     const result rows = co_await ask(db, std::move(what), deadline);
     latest_offsets found;
     if (rows.rows() == 0) co_return found;

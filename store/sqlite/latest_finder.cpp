@@ -85,6 +85,12 @@ struct latest_search {
         if (usual_cache) resize_cache(db, *usual_cache);
     }
 
+    void look_up(const std::vector<std::string>& keys) {
+        for (const std::string& key : keys)
+            if (seen_keys.insert(key).second)
+                if (const auto id = newest_of_key(db, key, after, through)) add(*id);
+    }
+
     void add(std::int64_t id) {
         constexpr const char* has_type =
             "SELECT 1 FROM streamld_event WHERE id = ?1 AND content_type = ?2";
@@ -116,7 +122,9 @@ find_latest(connection& db, const stream_row& stream, const latest_request& requ
         request.includes_keyless};
     search.scan_staged();
     search.scan_keyless();
-    if (through - after > few_events)
+    if (!request.keys.empty())
+        search.look_up(request.keys);
+    else if (through - after > few_events)
         search.walk_keys();
     else
         search.scan_events();

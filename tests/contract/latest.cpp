@@ -37,6 +37,18 @@ CONTRACT_CASE(each_key_gives_its_newest_event_that_is_kept) {
     BOOST_TEST(latest(store, {"a"}) == numbers{6});
 }
 
+CONTRACT_CASE(a_search_for_some_keys_gives_their_part_of_the_whole_result) {
+    for (const char* key : {"z", "y", "z", "x", "w"})
+        store.publish_key("a", key, "1");
+    const std::vector<std::string> keys{"missing", "x", "z"};
+
+    BOOST_TEST(latest(store, {.stream = "a", .keys = keys}) == (numbers{3, 4}));
+    BOOST_TEST(latest(store, {.stream = "a", .through = 2, .keys = keys}) == numbers{1});
+    BOOST_TEST(latest(store, {.stream = "a", .after = 3, .keys = keys}) == numbers{4});
+    store.trim("a", 3);
+    BOOST_TEST(latest(store, {.stream = "a", .keys = keys}) == numbers{4});
+}
+
 CONTRACT_CASE(long_and_short_ranges_agree_with_a_count_by_hand) {
     const auto key_of = [](offset_t offset) {
         return "\u00e9" + std::to_string(offset * offset % (offset < 900 ? 311 : 97));

@@ -12,7 +12,7 @@ bounded_read::bounded_read(exchange& request, transport by, opened_read opened, 
 boost::asio::awaitable<void> bounded_read::poll(timeout_check has_timed_out) {
     has_timed_out_ = std::move(has_timed_out);
     const ending why = co_await run();
-    request_.rights.require_current();
+    reauthorize(request_);
     if (why == ending::store_failed)
         throw problem(
             kind::store_unavailable, "the store cannot be read at the moment; retry later"
@@ -35,7 +35,7 @@ boost::asio::awaitable<ending> bounded_read::run() {
         if (has_timed_out_ && has_timed_out_(now)) read_.source().stop(ending::finished);
         if (request_.http->out().is_closed())
             read_.source().stop(request_.http->out().why_closed());
-        if (const auto expiry = request_.rights.over()) read_.source().stop(*expiry);
+        if (const auto why = request_.rights.why_ended()) read_.source().stop(*why);
     });
     const ending why = co_await read_.source().run();
     request_.shard.client_log.ended(client_, why, {read_.source().place()});

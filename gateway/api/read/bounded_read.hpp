@@ -1,6 +1,6 @@
 #pragma once
 // Runs a read that ends before its handler returns: a long-poll or an NDJSON range. It stops the
-// read when the token expires, and logs its end. Single thread.
+// read when the client's rights end, and logs its end. Single thread.
 
 #include "api/exchange/exchange.hpp"
 #include "api/read/live_read.hpp"
@@ -15,8 +15,8 @@ public:
     /// `request` and `output` must outlive the read.
     bounded_read(exchange& request, transport by, opened_read opened, sink& output);
 
-    /// Fills the sink until the read ends or `has_timed_out`. Throws problem if the token has
-    /// expired or the store has failed.
+    /// Fills the sink until the read ends or `has_timed_out`. Throws problem if the client may no
+    /// longer read, or if the store has failed.
     boost::asio::awaitable<void> poll(timeout_check has_timed_out);
 
     /// Streams the response. If the read is incomplete, it aborts the response, so the client can

@@ -68,7 +68,7 @@ boost::asio::awaitable<store::event_page> read_view_page(
     event_filter filter;
     std::size_t bytes = 0;
     for (std::size_t scanned = 0; scanned < scanned_events_max;) {
-        const store::event_page page = co_await shard_hub.reads().events(request, mode);
+        const store::event_page page = co_await shard_hub.reads().events(request, mode, &view);
         if (scanned == 0) result.bounds = page.bounds;
         // The next request reports a trim or a restore.
         const bool is_overtaken =

@@ -11,14 +11,17 @@ namespace streamld {
 
 namespace {
 
-// Every slice searches each of its streams again, so a slice should cover many entries.
+// Every slice looks up each of its streams again, so a slice should cover many entries.
 constexpr int conflated_journal_pages_max = 256;
 
 /// Selects the entries and events of one slice.
 class slice_conflator {
 public:
-    slice_conflator(store::engine& log, const hub_limits& limits, slice_request wanted)
-        : log_(log), limits_(limits), wanted_(std::move(wanted)), room_(limits.page_events_max) {}
+    slice_conflator(
+        store::engine& log, latest_reads& latest, const hub_limits& limits, slice_request wanted
+    )
+        : log_(log), latest_(latest), limits_(limits), wanted_(std::move(wanted)),
+          room_(limits.page_events_max) {}
 
     boost::asio::awaitable<journal_slice> read() {
         journal_slice slice;
@@ -65,17 +68,21 @@ private:
     }
 
     boost::asio::awaitable<void> find_newest(const std::string& name, stream_state& stream) {
-        store::latest_request request{
+        store::read_request request{
             .stream = name,
             .after = std::max(stream.scanned, stream.bounds.horizon),
             .through = stream.bounds.head,
-            .offsets_max = room_,
-            .includes_keyless = true,
+            .events_max = room_,
         };
         stream.newest.emplace(1, request.through);
         if (request.through - request.after <= 1) co_return;
-        auto found = co_await log_.find_latest(std::move(request), read_deadline(limits_));
-        stream.bounds = std::move(found.bounds);
+        auto found = co_await latest_.conflated_offsets(
+            std::move(request), stream.epoch, read_deadline(limits_)
+        );
+        // A trim or a restore just before the search has hidden events from it.
+        if (found.bounds.epoch != stream.bounds.epoch ||
+            found.bounds.horizon > stream.bounds.horizon)
+            stream.bounds = std::move(found.bounds);
         stream.newest = std::move(found.offsets);
     }
 
@@ -111,6 +118,7 @@ private:
     }
 
     store::engine& log_;
+    latest_reads& latest_;
     const hub_limits& limits_;
     slice_request wanted_;
     std::size_t room_; // For more events and signals.
@@ -121,9 +129,10 @@ private:
 
 } // namespace
 
-boost::asio::awaitable<journal_slice>
-read_conflated_slice(store::engine& log, const hub_limits& limits, slice_request wanted) {
-    slice_conflator conflator(log, limits, std::move(wanted));
+boost::asio::awaitable<journal_slice> read_conflated_slice(
+    store::engine& log, latest_reads& latest, const hub_limits& limits, slice_request wanted
+) {
+    slice_conflator conflator(log, latest, limits, std::move(wanted));
     co_return co_await conflator.read();
 }
 

@@ -3,6 +3,7 @@
 
 #include "hub/hub_limits.hpp"
 #include "hub/pattern/journal_position.hpp"
+#include "hub/view.hpp"
 #include "store/engine.hpp"
 #include "store/errors.hpp"
 
@@ -42,6 +43,7 @@ struct slice_request {
     std::string key;    // If not empty, only events with this key are read.
     stream_predicate is_wanted;
     std::int64_t through = store::offset_max; // The last entry to read.
+    const view_options* view = nullptr;       // A table slice may omit the rows that it excludes.
 };
 
 /// Can a journal with this epoch and head serve the position? Never `trimmed`.

@@ -283,14 +283,18 @@ pattern_feeds::read_page(feed_ptr feed, journal_position from, std::int64_t thro
     const shared_reads::slot mine = co_await reads_.take_slot();
     slice_request wanted = request_for(feed->key, from);
     wanted.through = through;
-    const auto read = feed->timer ? read_conflated_slice : read_slice;
-    const journal_slice slice = co_await read(engine_, hub_.limits(), std::move(wanted));
+    auto reading =
+        feed->timer
+            ? read_conflated_slice(engine_, reads_.latest(), hub_.limits(), std::move(wanted))
+            : read_slice(engine_, hub_.limits(), std::move(wanted));
+    const journal_slice slice = co_await std::move(reading);
     co_return encode_slice(feed->key, from, slice, hub_.limits());
 }
 
 boost::asio::awaitable<feed_page>
 pattern_feeds::load_table(feed_ptr feed, journal_position from, stream_predicate may_read) {
     slice_request wanted = request_for(feed->key, from, std::move(may_read));
+    wanted.view = &feed->key.view;
     const journal_slice slice =
         co_await read_table_slice(engine_, reads_, hub_.limits(), std::move(wanted));
     co_return encode_slice(feed->key, from, slice, hub_.limits());

@@ -63,7 +63,8 @@ boost::asio::awaitable<journal_slice> read_table_slice(
             .events_max = limits.page_events_max,
             .bytes_max = limits.page_bytes_max,
         };
-        store::event_page page = co_await reads.events(std::move(request), read_mode::table);
+        store::event_page page =
+            co_await reads.events(std::move(request), read_mode::table, wanted.view);
         // The stream was deleted or restored. The next slice finds out which.
         if (page.bounds.epoch != info.bounds.epoch) break;
         rows += page.events.size();

@@ -62,4 +62,26 @@ BOOST_AUTO_TEST_CASE(findings_and_pages_of_any_size_join_without_a_seam) {
     }
 }
 
+BOOST_AUTO_TEST_CASE(conflated_pages_continue_one_search_although_the_head_moves) {
+    shard.run(publish("abcdef"));
+    streamld::latest_reads reads{*engine};
+    const auto page_after = [&](store::offset_t after) {
+        const store::read_request request{.stream = "s", .after = after, .events_max = 2};
+        std::string keys;
+        const auto read = [&]() -> awaitable<void> {
+            const store::event_page page = co_await reads.read(request, deadline, true);
+            for (const store::event_view& event : page.events)
+                keys += event.key;
+        };
+        shard.run(read());
+        return keys;
+    };
+    BOOST_TEST(page_after(0) == "ab");
+
+    shard.run(publish("ce"));
+
+    BOOST_TEST(page_after(2) == "cd"); // A new search would have skipped the older `c`.
+    BOOST_TEST(page_after(4) == "fc");
+}
+
 BOOST_AUTO_TEST_SUITE_END()
