@@ -1,6 +1,7 @@
 #include "cli/static_runtime.hpp"
 
-#include <array>
+#include "store/common/system_ca_file.hpp"
+
 #include <cstdlib>
 #include <openssl/crypto.h>
 #include <unistd.h>
@@ -25,16 +26,8 @@ void use_built_in_name_services() {
 
 /// OpenSSL reads these variables. A value that the user has set is kept.
 void locate_ca_certificates() {
-    // In order: Debian, Ubuntu and Arch; Fedora and RHEL (two paths); openSUSE; Alpine.
-    constexpr std::array bundles{
-        "/etc/ssl/certs/ca-certificates.crt",
-        "/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem",
-        "/etc/pki/tls/certs/ca-bundle.crt",
-        "/etc/ssl/ca-bundle.pem",
-        "/etc/ssl/cert.pem",
-    };
-    for (const char* const bundle : bundles)
-        if (::access(bundle, R_OK) == 0) ::setenv("SSL_CERT_FILE", bundle, 0);
+    const std::string bundle = store::system_ca_file();
+    if (::access(bundle.c_str(), R_OK) == 0) ::setenv("SSL_CERT_FILE", bundle.c_str(), 0);
     ::setenv("SSL_CERT_DIR", "/etc/ssl/certs", 0);
 }
 

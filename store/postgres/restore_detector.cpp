@@ -187,6 +187,9 @@ restore_detector::read_state(connection& db, deadline_t until) {
     state.journal_head = row.integer(0, 11);
     if (!row.is_null(0, 12)) state.replayed_time_ms = row.integer(0, 12);
     if (known_) state.timeline = known_->timeline;
+    if (known_ && known_->instance == state.instance) state.clock_lag_ms = known_->clock_lag_ms;
+    state.clock_lag_ms =
+        std::max(state.clock_lag_ms, state.replayed_time_ms.value_or(0) - state.server_time_ms);
     co_return state;
 }
 
@@ -244,19 +247,21 @@ awaitable<bool> restore_detector::lacks_observed_events(
     }
 
     // Timestamps are compared only if the history may have forked, because a mirror or an import
-    // stores timestamps from another machine's clock.
+    // stores timestamps from another machine's clock. A standby cannot undo a commit while it runs.
+    const bool is_same_standby = now.is_standby && now.instance == known_->instance;
     auto written_by_ms = std::numeric_limits<std::int64_t>::max();
-    if (now.timeline.empty() || now.timeline != known_->timeline ||
-        now.table_id != known_->table_id) {
+    if (!is_same_standby && (now.timeline.empty() || now.timeline != known_->timeline ||
+                             now.table_id != known_->table_id)) {
         const auto elapsed = std::max(observed_at_, known_->requested_at) - known_->requested_at;
-        written_by_ms = known_->server_time_ms + clock_tolerance_ms +
+        written_by_ms = known_->server_time_ms + known_->clock_lag_ms + clock_tolerance_ms +
                         std::chrono::ceil<std::chrono::milliseconds>(elapsed).count();
     }
     // A standby can stay on the old timeline long after a failover, so its clock says nothing about
     // the age of its events. The time of its last commit does.
     array_builder times(type_oid::int8);
     for (const auto& [stream, head] : observed) {
-        const bool was_replayed = known_->replayed_time_ms && head.since < known_->requested_at;
+        const bool was_replayed =
+            !is_same_standby && known_->replayed_time_ms && head.since < known_->requested_at;
         times.add(was_replayed ? *known_->replayed_time_ms + clock_tolerance_ms : written_by_ms);
     }
     query find(find_missing_event);

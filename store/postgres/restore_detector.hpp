@@ -86,6 +86,8 @@ private:
         bool is_synchronous = false; // Commits wait for a standby.
         std::int64_t server_time_ms = 0;
         std::optional<std::int64_t> replayed_time_ms; // Of a standby's newest commit.
+        // A standby's clock is at least this far behind its primary's.
+        std::int64_t clock_lag_ms = 0;
         std::chrono::steady_clock::time_point requested_at;
     };
 

@@ -39,7 +39,7 @@ test("SQLite gains the column, and keeps the user's trigger on the view", async 
   );
   await assertWhole(`sqlite:${path}`);
 
-  assert.match(await command(["migrate", `sqlite:${path}`]), /added close_after/);
+  assert.match(await command(["migrate", `sqlite:${path}`]), /updated its views/);
 
   await assertWhole(`sqlite:${path}`);
   const usage = `INSERT INTO streamld_retention (stream, close_after) VALUES ('x', 7);

@@ -46,7 +46,7 @@ int run_migrate(const invocation& call) {
         std::cout << "Nothing to do: schema version " << report.after.version << "\n";
     else if (report.before.version == report.after.version)
         std::cout << "Done: schema version " << report.after.version
-                  << ", added close_after to retention rules\n";
+                  << ", updated its views, functions or triggers\n";
     else
         std::cout << "Done: schema version " << report.after.version << ", migrated from version "
                   << report.before.version << "\n";

@@ -54,6 +54,12 @@ SELECT (2 * (16777216 + 2 * pg_total_relation_size('streamld.stream_head')
         WHERE content_type LIKE 'application/vnd.streamld.attributed%')))::bigint
 FROM (SELECT least(100, 8e8 / (pg_relation_size('streamld.event') + 1))) AS sample (percent))";
 
+constexpr const char* find_outdated_triggers = R"(
+        SELECT
+        FROM pg_trigger
+        WHERE tgrelid IN (to_regclass('streamld.stream_head'), to_regclass('streamld.stream_identity'))
+            AND tgname IN ('continue_numbers', 'renew_journal', 'queue_sweep') AND tgenabled = 'O')";
+
 void replace_every(std::string& text, const std::string& from, const std::string& to) {
     for (auto at = text.find(from); at != std::string::npos; at = text.find(from, at + to.size()))
         text.replace(at, from.size(), to);
@@ -130,7 +136,7 @@ void run_migration(const operator_session& db, const job_watch& watch, bool must
     db.run("COMMIT");
 }
 
-bool lacks_update(const operator_session& db) {
+bool lacks_close_after(const operator_session& db) {
     return db.value(R"(
         SELECT count(*)
         FROM pg_proc
@@ -138,16 +144,55 @@ bool lacks_update(const operator_session& db) {
            ) != "0";
 }
 
-/// Returns the statement of schema.sql that creates `object`, with OR REPLACE.
-std::string replacement_of(const std::string& object, std::string_view terminator) {
-    std::string_view schema = embedded_sql("postgres/sql/schema.sql");
-    schema.remove_prefix(schema.find(object));
-    return "CREATE OR REPLACE " +
-           std::string(schema.substr(0, schema.find(terminator) + terminator.size()));
+bool has_outdated_triggers(const operator_session& db) {
+    return db.value("SELECT EXISTS (" + std::string(find_outdated_triggers) + ")") == "t";
 }
 
-void run_update(const operator_session& db) {
-    db.run(begin_schema_change + update_sql() + "COMMIT");
+/// Returns the part of schema.sql from `start` through the next `terminator`.
+std::string schema_part(const std::string& start, std::string_view terminator) {
+    std::string_view schema = embedded_sql("postgres/sql/schema.sql");
+    schema.remove_prefix(schema.find(start));
+    return std::string(schema.substr(0, schema.find(terminator) + terminator.size()));
+}
+
+std::string close_after_update() {
+    std::string update(embedded_sql("postgres/sql/migrations/add_close_after.sql"));
+    replace_every(
+        update,
+        "@SCHEMA@",
+        "CREATE OR REPLACE " + schema_part("VIEW streamld.retention ", ";\n") +
+            "CREATE OR REPLACE " + schema_part("FUNCTION streamld.set_retention(", "$$;")
+    );
+    return update;
+}
+
+std::string trigger_update() {
+    std::string triggers;
+    for (const std::string name : {"continue_numbers", "renew_journal", "queue_sweep"})
+        triggers += schema_part("CREATE TRIGGER " + name, "ALWAYS TRIGGER " + name + ";\n");
+    std::string update(embedded_sql("postgres/sql/migrations/always_fire_triggers.sql"));
+    replace_every(update, "@OUTDATED@", find_outdated_triggers);
+    replace_every(update, "@SCHEMA@", triggers);
+    return update;
+}
+
+/// A change within format 2, with which running gateways keep working.
+struct schema_update {
+    bool (*is_missing)(const operator_session& db);
+    std::string (*sql)();
+    const char* advice; // For a gateway that cannot apply it.
+};
+
+constexpr schema_update schema_updates[] = {
+    {lacks_close_after, close_after_update, close_after_advice},
+    {has_outdated_triggers,
+     trigger_update,
+     "a session with session_replication_role = replica can reuse the sequence numbers of a "
+     "deleted stream until the owner of the schema runs `streamld migrate STORE`"},
+};
+
+void run_update(const operator_session& db, const schema_update& update) {
+    db.run(begin_schema_change + update.sql() + "COMMIT");
 }
 
 } // namespace
@@ -159,7 +204,8 @@ schema_state schema_state_of(const std::string& url) {
     if (state.version == 0) throw db.refusal(errc::foreign, "streamld's tables are missing");
     const std::string count = db.value("SELECT value FROM streamld.meta WHERE key = 'additions'");
     std::from_chars(count.data(), count.data() + count.size(), state.additions);
-    state.lacks_update = lacks_update(db);
+    for (const schema_update& update : schema_updates)
+        state.lacks_update |= update.is_missing(db);
     return state;
 }
 
@@ -167,7 +213,8 @@ void migrate_store(const std::string& url, const job_watch& watch) {
     silent_observer nobody;
     const auto db = open_setup_session(dsn::parse(url), postgres_options().start_patience, nobody);
     if (read_format(db) < current_format) run_migration(db, watch, false);
-    if (lacks_update(db)) run_update(db);
+    for (const schema_update& update : schema_updates)
+        if (update.is_missing(db)) run_update(db, update);
     repair_sequences(db);
 }
 
@@ -185,24 +232,22 @@ void migrate_if_unused(const operator_session& db, const open_options& options) 
 }
 
 void update_if_permitted(const operator_session& db, store_observer& observer) {
-    if (!lacks_update(db)) return;
-    try {
-        run_update(db);
-    } catch (const error& failure) {
-        db.run("ROLLBACK");
-        observer.warning(std::string(close_after_advice) + " (" + failure.detail() + ")");
+    for (const schema_update& update : schema_updates) {
+        if (!update.is_missing(db)) continue;
+        try {
+            run_update(db, update);
+        } catch (const error& failure) {
+            db.run("ROLLBACK");
+            observer.warning(std::string(update.advice) + " (" + failure.detail() + ")");
+        }
     }
 }
 
 std::string update_sql() {
-    std::string update(embedded_sql("postgres/sql/migrations/add_close_after.sql"));
-    replace_every(
-        update,
-        "@SCHEMA@",
-        replacement_of("VIEW streamld.retention ", ";\n") +
-            replacement_of("FUNCTION streamld.set_retention(", "$$;")
-    );
-    return update;
+    std::string sql;
+    for (const schema_update& update : schema_updates)
+        sql += update.sql();
+    return sql;
 }
 
 std::string migration_sql() {

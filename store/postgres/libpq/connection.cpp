@@ -18,6 +18,8 @@ constexpr int first_with_client_checks = 140000;
 // For the transaction under way, what the role has. Behind a pooler the session may have another
 // client's, and what we acknowledge would not be durable.
 constexpr const char* own_durability = "SET LOCAL synchronous_commit TO DEFAULT";
+// Only a warning reveals that the wait for a synchronous standby was cancelled.
+constexpr const char* own_warnings = "SET LOCAL client_min_messages TO warning";
 
 /// The same transaction, writing as the role may by default: a pooler's session can have another
 /// client's default_transaction_read_only. Its second answer is nobody's.
@@ -54,18 +56,18 @@ connection::open(asio::any_io_executor loop, const dsn& where, deadline_t deadli
             "the database's encoding is " + encoding + ", not UTF8"
         );
     std::unique_ptr<connection> opened(new connection(std::move(inner)));
-    const bool has_client_checks = opened->server_version() >= first_with_client_checks;
     // Behind a pooler the session is not ours alone, and neither is its process the one that the
     // pooler told us.
-    query ask_whose_it_is(
-        has_client_checks ? "SELECT set_config('client_connection_check_interval', '1s', false) "
-                            "WHERE pg_backend_pid() = $1"
-                          : "SELECT 1 WHERE pg_backend_pid() = $1"
+    query claim_session(
+        "SELECT set_config('client_min_messages', 'warning', false) WHERE pg_backend_pid() = $1"
     );
-    ask_whose_it_is.small(opened->backend_pid());
+    claim_session.small(opened->backend_pid());
     try {
-        const result own = co_await ask(*opened, std::move(ask_whose_it_is), deadline);
+        const result own = co_await ask(*opened, std::move(claim_session), deadline);
         opened->may_share_session_ = own.rows() == 0;
+        query check_client("SET client_connection_check_interval = '1s'");
+        if (own.rows() > 0 && opened->server_version() >= first_with_client_checks)
+            co_await ask(*opened, std::move(check_client), deadline);
     } catch (const postgres_fault&) {
         // A courtesy: a statement that nobody waits for any more ends by itself.
         if (opened->is_broken()) throw;
@@ -84,7 +86,10 @@ connection::exchange(std::vector<query> queries, deadline_t deadline, const char
     const bool is_commit = !queries.empty() && queries.back().sql() == "COMMIT";
     const bool is_begin = !queries.empty() && queries.front().sql().starts_with("BEGIN");
     const bool must_set_durability = is_begin && may_share_session_;
-    if (must_set_durability) queries.emplace(queries.begin() + 1, own_durability);
+    if (must_set_durability) {
+        queries.emplace(queries.begin() + 1, own_durability);
+        queries.emplace(queries.begin() + 2, own_warnings);
+    }
     for (const query& next : queries)
         if (!may_share_session_ && pipeline_->should_prepare(next))
             co_await pipeline_->prepare(next, deadline);
@@ -110,7 +115,8 @@ connection::exchange(std::vector<query> queries, deadline_t deadline, const char
         if (!is_standby) got = std::move(again);
         if (!got.fault) got.results.erase(got.results.begin() + 1);
     }
-    if (must_set_durability && !got.fault) got.results.erase(got.results.begin() + 1);
+    if (must_set_durability && !got.fault)
+        got.results.erase(got.results.begin() + 1, got.results.begin() + 3);
     if (pipeline_->take_unconfirmed() && !got.fault) got.fault.emplace(unconfirmed_commit());
     if (!got.fault) co_return std::move(got.results);
     if (got.fault->ends_connection()) {

@@ -8,6 +8,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <memory>
 #include <new>
 #include <optional>
 #include <string>
@@ -24,6 +25,21 @@ using clock = std::chrono::steady_clock;
 
 // libpq's own fallback prints to stderr.
 void ignore_notice(void*, const PGresult*) {}
+
+/// dsn cannot see the settings of a service file; see dsn::resolve_system_roots().
+void refuse_unresolved_system_roots(PGconn* made) {
+    if (PQlibVersion() >= 160000) return;
+    const std::unique_ptr<PQconninfoOption, decltype(&PQconninfoFree)> options(
+        PQconninfo(made), &PQconninfoFree
+    );
+    for (const auto* each = options.get(); each != nullptr && each->keyword != nullptr; ++each)
+        if (std::string_view(each->keyword) == "sslrootcert" && each->val != nullptr &&
+            std::string_view(each->val) == "system")
+            throw error(
+                errc::foreign,
+                "sslrootcert=system in a service file requires libpq 16; set it in the URL instead"
+            );
+}
 
 raw_connection start(const dsn& where, const dsn::host& to) {
     std::vector<const char*> names;
@@ -42,6 +58,7 @@ raw_connection start(const dsn& where, const dsn::host& to) {
     values.push_back(nullptr);
     raw_connection made(PQconnectStartParams(names.data(), values.data(), 0));
     if (!made) throw std::bad_alloc();
+    refuse_unresolved_system_roots(made.get());
     PQsetNoticeReceiver(made.get(), ignore_notice, nullptr);
     PQsetErrorVerbosity(made.get(), PQERRORS_VERBOSE); // For fault_of_connecting().
     return made;

@@ -1,5 +1,6 @@
 #include "store/postgres/libpq/dsn.hpp"
 
+#include "store/common/system_ca_file.hpp"
 #include "store/errors.hpp"
 
 #include <libpq-fe.h>
@@ -68,6 +69,7 @@ dsn dsn::parse(const std::string& url) {
         if (each->val != nullptr) made.settings_.push_back({each->keyword, each->val});
     made.add_environment();
     made.add_defaults();
+    made.resolve_system_roots();
     made.check_ports();
     return made;
 }
@@ -108,6 +110,16 @@ void dsn::add_defaults() {
     add_default("keepalives_count", "3");
     add_default("tcp_user_timeout", "15000");
     if (hosts().size() > 1) add_default("target_session_attrs", "read-write");
+}
+
+// libpq before version 16 takes "system" for a missing file, and then connects without
+// verification.
+void dsn::resolve_system_roots() {
+    if (value_of("sslrootcert") != "system") return;
+    add_default("sslmode", "verify-full");
+    if (value_of("sslmode") != "verify-full")
+        throw error(errc::foreign, "sslrootcert=system requires sslmode=verify-full");
+    if (PQlibVersion() < 160000) *this = with("sslrootcert", system_ca_file());
 }
 
 void dsn::add_default(const std::string& name, const std::string& value) {

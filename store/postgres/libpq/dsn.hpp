@@ -62,6 +62,7 @@ private:
     void add_environment();
     void add_defaults();
     void add_default(const std::string& name, const std::string& value);
+    void resolve_system_roots();
     void check_ports() const;
 
     std::vector<setting> settings_;

@@ -448,8 +448,13 @@ BEGIN
 END
 $$;
 
+-- This trigger, renew_journal and queue_sweep also fire in a session with session_replication_role = replica, such as a
+-- bulk load. They must not fire in a logical replication worker, which has no query, because it copies their effects.
 CREATE TRIGGER continue_numbers BEFORE INSERT ON streamld.stream_head
-FOR EACH ROW WHEN (new.head = 0) EXECUTE FUNCTION streamld.continue_numbers();
+FOR EACH ROW WHEN (new.head = 0
+    AND (current_query() IS NOT NULL OR current_setting('session_replication_role') <> 'replica'))
+EXECUTE FUNCTION streamld.continue_numbers();
+ALTER TABLE streamld.stream_head ENABLE ALWAYS TRIGGER continue_numbers;
 
 -- The first local write promotes a mirror's copy (store/common/copy_marks.hpp). It gets a new epoch, because upstream may
 -- have used the next numbers for other events. The caller has locked the stream. Returns the stream's epoch.
@@ -1709,7 +1714,10 @@ END
 $$;
 
 CREATE TRIGGER renew_journal AFTER UPDATE OF epoch ON streamld.stream_identity
-FOR EACH ROW WHEN (new.epoch <> old.epoch) EXECUTE FUNCTION streamld.renew_journal();
+FOR EACH ROW WHEN (new.epoch <> old.epoch
+    AND (current_query() IS NOT NULL OR current_setting('session_replication_role') <> 'replica'))
+EXECUTE FUNCTION streamld.renew_journal();
+ALTER TABLE streamld.stream_identity ENABLE ALWAYS TRIGGER renew_journal;
 
 -- Returns the lowest serial in the queue, or NULL. An open snapshot retains the deleted rows at the start of the index,
 -- so the function searches only after the last serial and among the transactions that committed late.
@@ -1976,8 +1984,10 @@ END
 $$;
 
 CREATE TRIGGER queue_sweep AFTER UPDATE OF horizon, floor, purged_through ON streamld.stream_head
-FOR EACH ROW WHEN (new.horizon > old.horizon OR new.floor > old.floor OR new.purged_through > old.purged_through)
+FOR EACH ROW WHEN ((new.horizon > old.horizon OR new.floor > old.floor OR new.purged_through > old.purged_through)
+    AND (current_query() IS NOT NULL OR current_setting('session_replication_role') <> 'replica'))
 EXECUTE FUNCTION streamld.queue_sweep();
+ALTER TABLE streamld.stream_head ENABLE ALWAYS TRIGGER queue_sweep;
 
 -- Deletes the events up to p_through. With p_keep_latest it keeps the newest one of each key. At most one event per key
 -- then remains up to `done`, so each key in a batch supersedes at most one event before the batch.

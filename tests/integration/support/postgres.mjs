@@ -148,6 +148,7 @@ export class PostgresServer {
   #keeper = null;
   #within = [];
   log = "";
+  environment = {}; // Additional variables for the next start.
 
   static async create(t, { fsync = true, settings = {}, small, bin = binaries(), cached = false } = {}) {
     const server = new PostgresServer();
@@ -225,7 +226,8 @@ export class PostgresServer {
   /** Starts it, or starts it again on the same port; resolves when it takes connections. */
   async start() {
     this.log = "";
-    const child = spawn(...this.#command("postgres", "-D", join(this.folder, "data"), "-p", `${this.port}`));
+    const [program, args, options] = this.#command("postgres", "-D", join(this.folder, "data"), "-p", `${this.port}`);
+    const child = spawn(program, args, { ...options, env: { ...env, ...this.environment } });
     this.#child = child;
     running.add(child);
     child.stderr.on("data", (bytes) => (this.log = (this.log + bytes).slice(-256 * 1024)));

@@ -245,7 +245,7 @@ $schema$;
             JOIN streamld.deleted_stream AS d ON d.name = i.name
             WHERE i.id = stream_head.stream_id), 0);
     ALTER TABLE streamld.stream_head
-        ALTER is_closed SET DEFAULT false, ALTER is_closed SET NOT NULL, ENABLE TRIGGER queue_sweep;
+        ALTER is_closed SET DEFAULT false, ALTER is_closed SET NOT NULL, ENABLE ALWAYS TRIGGER queue_sweep;
 
     IF NOT has_journal THEN
         INSERT INTO streamld.journal (position, stream_id, after, through, kind)
