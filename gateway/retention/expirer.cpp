@@ -1,7 +1,5 @@
 #include "retention/expirer.hpp"
 
-#include "base/job_log.hpp"
-#include "base/nothrow.hpp"
 #include "retention/lookout.hpp"
 
 #include <boost/asio/post.hpp>
@@ -16,7 +14,7 @@ namespace {
 constexpr std::chrono::milliseconds expiry_poll_interval{1000};
 constexpr std::chrono::seconds final_expiry_time{3};
 constexpr std::size_t expiry_batch_size = 1000;
-constexpr int unlogged_expiry_failures = 5; // The store reports a short outage itself.
+constexpr int unlogged_expiry_failures = 5;
 
 } // namespace
 
@@ -27,45 +25,42 @@ expirer::expirer(
     rule_registry& rules,
     std::chrono::milliseconds abandon_timeout
 )
-    : engine_(engine), leases_(leases), rules_(rules), timer_(loop), turn_(loop),
-      job_(turn_, log::failed_jobs_of("expiry")) {
+    : engine_(engine), leases_(leases), rules_(rules),
+      rounds_(
+          loop,
+          {"expiry",
+           "cannot renew leases or expire keys, will retry",
+           std::min(expiry_poll_interval, abandon_timeout / 12),
+           unlogged_expiry_failures},
+          [this] { return run_round(); }
+      ) {
     leases.configure(abandon_timeout, [this, &loop] {
         boost::asio::post(loop, [this] { wake(); });
     });
 }
 
-void expirer::start() {
-    job_.spawn("rounds", run());
-}
-
 boost::asio::awaitable<void> expirer::finish() {
-    finish_by_ = clock::now() + final_expiry_time;
-    timer_.cancel();
-    return job_.join();
+    const auto deadline = clock::now() + final_expiry_time;
+    rounds_.stop();
+    co_await rounds_.join();
+    try {
+        while (has_work_ && clock::now() < deadline)
+            co_await run_round();
+    } catch (const store::error&) {
+        // The keys then expire with their leases.
+    }
 }
 
 void expirer::wake() {
     has_work_ = true;
-    timer_.cancel();
+    rounds_.wake();
 }
 
-boost::asio::awaitable<void> expirer::run() {
-    while (!finish_by_ || (has_work_ && clock::now() < *finish_by_)) {
-        if (!has_work_) {
-            timer_.expires_after(std::min(expiry_poll_interval, leases_.renewal_interval() / 4));
-            co_await timer_.async_wait(nothrow);
-            if (finish_by_ && !has_work_) break;
-        }
-        has_work_ = false;
-        try {
-            // If a renewal fails, expiring would delete the keys of connected writers.
-            co_await update_leases();
-            if (rules_.configured()->is_applied) co_await expire();
-            failures_ = 0;
-        } catch (const std::exception& error) {
-            record_failure(error.what());
-        }
-    }
+boost::asio::awaitable<void> expirer::run_round() {
+    has_work_ = false;
+    // If a renewal fails, expiring would delete the keys of connected writers.
+    co_await update_leases();
+    if (rules_.configured()->is_applied) co_await expire();
 }
 
 boost::asio::awaitable<void> expirer::update_leases() {
@@ -95,14 +90,7 @@ boost::asio::awaitable<void> expirer::expire() {
     const auto outcome = co_await engine_.expire_due(expiry_batch_size, call_deadline());
     rules_.expired_keys += outcome.expired_keys;
     rules_.abandoned_streams += outcome.closed_streams;
-    has_work_ |= outcome.processed == expiry_batch_size;
-}
-
-void expirer::record_failure(const char* reason) {
-    if (++failures_ > unlogged_expiry_failures)
-        warning_.happened(
-            "expiry", std::string("cannot renew leases or expire keys, will retry: ") + reason
-        );
+    if (outcome.processed == expiry_batch_size) wake();
 }
 
 } // namespace streamld::retention

@@ -2,16 +2,11 @@
 // Renews this gateway's leases, and expires the keys and streams that are due in the store. Every
 // gateway does so, and the store applies each expiry once. One per process, on the main thread.
 
-#include "base/frequent_warning.hpp"
-#include "base/nursery.hpp"
-#include "base/turn.hpp"
+#include "base/periodic_task.hpp"
 #include "retention/leases.hpp"
 #include "retention/rule_registry.hpp"
 
-#include <boost/asio/steady_timer.hpp>
-
 #include <chrono>
-#include <optional>
 #include <vector>
 
 namespace streamld::retention {
@@ -26,7 +21,8 @@ public:
         std::chrono::milliseconds abandon_timeout
     );
 
-    void start();
+    void start() { rounds_.start(); }
+
     /// Call this after the drain. It expires the keys of the connections that have just ended.
     boost::asio::awaitable<void> finish();
 
@@ -34,11 +30,10 @@ private:
     using clock = std::chrono::steady_clock;
 
     void wake();
-    boost::asio::awaitable<void> run();
+    boost::asio::awaitable<void> run_round();
     boost::asio::awaitable<void> update_leases();
     boost::asio::awaitable<void> save_updates();
     boost::asio::awaitable<void> expire();
-    void record_failure(const char* reason);
 
     store::engine& engine_;
     lease_registry& leases_;
@@ -46,13 +41,8 @@ private:
     clock::time_point renewed_at_ = clock::now();
     clock::time_point lapses_at_ = clock::time_point::max(); // The deadline of the current renewal.
     std::vector<store::lease_request> updates_; // The next round continues after a failure.
-    int failures_ = 0;                          // In a row.
     bool has_work_ = false;
-    std::optional<clock::time_point> finish_by_;
-    log::frequent_warning warning_;
-    boost::asio::steady_timer timer_;
-    turn turn_;
-    nursery job_;
+    periodic_task rounds_;
 };
 
 } // namespace streamld::retention

@@ -3,7 +3,6 @@
 #include "base/job_log.hpp"
 #include "base/log.hpp"
 #include "base/moment.hpp"
-#include "base/nothrow.hpp"
 
 #include <algorithm>
 #include <limits>
@@ -33,39 +32,26 @@ keeper::keeper(
     std::size_t calls_max
 )
     : engine_(engine), readers_(readers), registry_(registry), calls_max_(calls_max),
-      lookout_(engine, registry, due_), round_end_(loop), turn_(loop),
-      rounds_(turn_, log::failed_jobs_of("retention")),
+      lookout_(engine, registry, due_), turn_(loop),
+      rounds_(
+          loop,
+          {"retention", "cannot apply the retention rules, will retry", round_time},
+          [this] { return run_round(); }
+      ),
       workers_(turn_, log::failed_jobs_of("retention")) {}
 
-void keeper::start() {
-    rounds_.spawn("rounds", run());
-}
-
-void keeper::stop() {
-    is_stopped_ = true;
-    round_end_.cancel();
-}
-
-boost::asio::awaitable<void> keeper::join() {
-    return rounds_.join();
-}
-
-boost::asio::awaitable<void> keeper::run() {
-    for (int failed_rounds = 0; !is_stopped_;) {
-        round_end_.expires_after(round_time);
-        try {
-            if (registry_.configured()->is_applied) co_await make_round();
-            failed_rounds = 0;
-        } catch (const store::error& fault) {
-            count_failure(fault, ++failed_rounds);
-        } catch (const std::exception&) {
-            // Without further rounds the disk would fill.
-            ++failures_;
-            log::failed_jobs_of("retention")("round", std::current_exception());
-        }
+boost::asio::awaitable<void> keeper::run_round() {
+    try {
+        if (registry_.configured()->is_applied) co_await make_round();
+        failed_rounds_ = 0;
+    } catch (const store::error& fault) {
+        count_failure(fault, ++failed_rounds_);
+    } catch (const std::exception&) {
+        ++failures_;
         report();
-        if (!is_stopped_) co_await round_end_.async_wait(nothrow);
+        throw;
     }
+    report();
 }
 
 boost::asio::awaitable<void> keeper::make_round() {
@@ -80,12 +66,12 @@ boost::asio::awaitable<void> keeper::make_round() {
     while (has_work()) {
         auto due = co_await lookout_.next_due();
         co_await visit_all(std::move(due));
-        if (is_stopped_) co_return;
+        if (rounds_.is_stopped()) co_return;
         auto scanned = co_await lookout_.next_scanned();
         co_await visit_all(std::move(scanned));
-        if (std::chrono::steady_clock::now() >= round_end_.expiry()) co_return;
+        if (rounds_.is_overdue()) co_return;
     }
-    if (is_stopped_ || !lookout_.has_rules()) co_return;
+    if (rounds_.is_stopped() || !lookout_.has_rules()) co_return;
     auto patrolled = co_await lookout_.next_patrolled();
     // Those with events were told of.
     std::erase_if(patrolled, [](const auto& each) { return each.last_event_at.has_value(); });
@@ -93,7 +79,7 @@ boost::asio::awaitable<void> keeper::make_round() {
 }
 
 bool keeper::has_work() const noexcept {
-    return !is_stopped_ && (due_.next_at() <= now_ || lookout_.is_scanning());
+    return !rounds_.is_stopped() && (due_.next_at() <= now_ || lookout_.is_scanning());
 }
 
 void keeper::count_failure(const store::error& fault, int in_a_row) {

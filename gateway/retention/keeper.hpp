@@ -6,6 +6,7 @@
 
 #include "base/frequent_warning.hpp"
 #include "base/nursery.hpp"
+#include "base/periodic_task.hpp"
 #include "base/turn.hpp"
 #include "retention/agenda.hpp"
 #include "retention/lookout.hpp"
@@ -16,7 +17,6 @@
 
 #include <boost/asio/awaitable.hpp>
 #include <boost/asio/io_context.hpp>
-#include <boost/asio/steady_timer.hpp>
 
 #include <chrono>
 #include <cstddef>
@@ -43,11 +43,13 @@ public:
         std::size_t calls_max
     );
 
-    void start();
+    void start() { rounds_.start(); }
+
     /// Nothing more is begun.
-    void stop();
+    void stop() { rounds_.stop(); }
+
     /// After stop(): returns when the calls that were under way have.
-    boost::asio::awaitable<void> join();
+    boost::asio::awaitable<void> join() { return rounds_.join(); }
 
 private:
     /// Kept between two visits, but only where there is something to keep.
@@ -68,7 +70,7 @@ private:
     using step = boost::asio::awaitable<void> (keeper::*)(visit&);
 
     // keeper.cpp: the rounds.
-    boost::asio::awaitable<void> run();
+    boost::asio::awaitable<void> run_round();
     boost::asio::awaitable<void> make_round();
     [[nodiscard]] bool has_work() const noexcept;
     void count_failure(const store::error& fault, int in_a_row);
@@ -97,10 +99,9 @@ private:
     std::int64_t now_ = 0; // When the round began, in milliseconds since 1970.
     std::uint64_t failures_ = 0;
     log::frequent_warning warning_;
-    bool is_stopped_ = false;
-    boost::asio::steady_timer round_end_;
+    int failed_rounds_ = 0; // In a row.
     turn turn_;
-    nursery rounds_;
+    periodic_task rounds_;
     nursery workers_;
 };
 

@@ -63,11 +63,11 @@ lease::hold_stream(store::engine& engine, std::string stream, store::deadline_t 
     hold(stream, {});
 }
 
-bool lease::attach(store::append_request& request) {
+bool lease::attach(store::append_request& request, std::size_t pending) {
     const std::lock_guard lock(registry_.mutex_);
     const auto& keys = registry_.held_[owner_];
     const std::pair key(request.stream, request.events.at(0).key.value());
-    if (keys.size() >= keys_max && !keys.contains(key)) return false;
+    if (keys.size() + pending >= keys_max && !keys.contains(key)) return false;
     request.ttl = registry_.key_ttl();
     request.lease_owner = owner_;
     return true;

@@ -70,8 +70,8 @@ public:
     hold_stream(store::engine& engine, std::string stream, store::deadline_t deadline);
 
     /// Makes this lease the owner of the key of the request's only event. Call hold() after the
-    /// commit. Returns false if keys_max other keys are held.
-    [[nodiscard]] bool attach(store::append_request& request);
+    /// commit. Returns false if the other keys, with `pending` more, would fill keys_max.
+    [[nodiscard]] bool attach(store::append_request& request, std::size_t pending = 0);
     /// These start and stop the renewal of a key, or of the stream if the key is empty.
     void hold(const std::string& stream, const std::string& key);
     void forget(const std::string& stream, const std::string& key);

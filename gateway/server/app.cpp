@@ -2,6 +2,7 @@
 
 #include "base/log.hpp"
 #include "base/nothrow.hpp"
+#include "base/periodic_task.hpp"
 #include "encoding/frame.hpp"
 #include "server/connection_budget.hpp"
 #include "server/file_reloader.hpp"
@@ -69,15 +70,16 @@ public:
         greet();
         // After the greeting, because scripts take the first URL in the output for the gateway's.
         gateway_.keys().refresh();
-        watch_files();
+        file_task_.start();
+        memory_task_.start();
         tell_ready();
         std::exception_ptr fault;
         boost::asio::co_spawn(loop_, live(), [this, &fault](std::exception_ptr error) {
             fault = std::move(error);
             hangups_.cancel();
-            file_timer_.cancel();
+            file_task_.stop();
             stops_.cancel();
-            memory_watch_.stop();
+            memory_task_.stop();
         });
         loop_.run();
         gateway_.join_threads();
@@ -129,12 +131,15 @@ private:
         });
     }
 
-    void watch_files() {
-        files_.poll(reloader_.in_force(), gateway_.identity(), gateway_.who());
-        file_timer_.expires_after(file_poll_interval);
-        file_timer_.async_wait([this](const boost::system::error_code& ended) {
-            if (!ended && !gateway_.is_draining()) watch_files();
-        });
+    boost::asio::awaitable<void> poll_files() {
+        if (!gateway_.is_draining())
+            files_.poll(reloader_.in_force(), gateway_.identity(), gateway_.who());
+        co_return;
+    }
+
+    boost::asio::awaitable<void> poll_memory() {
+        memory_watch_.poll();
+        co_return;
     }
 
     /// What may change while serving, to all that use it. False: a part kept its old ones.
@@ -179,12 +184,19 @@ private:
     // Heard from here on, so that one that comes during a long start is not lost.
     boost::asio::signal_set hangups_{loop_, SIGHUP};
     boost::asio::signal_set stops_{loop_};
-    boost::asio::steady_timer file_timer_{loop_};
     open_addresses& addresses_;
     file_reloader files_; // Created before the gateway reads the files.
     gateway gateway_;
     reloader reloader_;
-    memory_watch memory_watch_{loop_, gateway_.gate()};
+    memory_watch memory_watch_{gateway_.gate()};
+    periodic_task file_task_{
+        loop_, {"app", "cannot check the files for changes", file_poll_interval}, [this] {
+            return poll_files();
+        }};
+    periodic_task memory_task_{
+        loop_, {"app", "cannot check the memory", std::chrono::seconds(1)}, [this] {
+            return poll_memory();
+        }};
 };
 
 } // namespace

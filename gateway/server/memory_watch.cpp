@@ -5,43 +5,26 @@
 
 namespace streamld::app {
 
-memory_watch::memory_watch(
-    boost::asio::io_context& loop,
-    net::connection_gate& gate,
-    const control_groups& groups,
-    std::chrono::milliseconds interval
-)
-    : timer_(loop), gate_(gate), interval_(interval), has_limit_(memory_limit(groups).has_value()) {
+memory_watch::memory_watch(net::connection_gate& gate, const control_groups& groups)
+    : gate_(gate), has_limit_(memory_limit(groups).has_value()) {
     limit_retained_memory();
-    look_later();
 }
 
-// A look that is due by now is no longer cancelled: it has to see for itself that it came too late.
-void memory_watch::stop() {
-    is_stopped_ = true;
-    timer_.cancel();
-}
-
-void memory_watch::look_later() {
-    timer_.expires_after(interval_);
-    timer_.async_wait([this](const boost::system::error_code& ended) {
-        if (ended || is_stopped_) return;
-        // glibc keeps what is freed in the middle of a thread's heap, so their peaks would add up.
-        constexpr unsigned looks_between_trims = 15;
-        if (++looks_ % looks_between_trims == 0) release_free_memory();
-        const bool is_short = has_limit_ && is_memory_short();
-        if (is_short && !gate_.is_short_of_memory())
-            log::write(
-                log::level::warning,
-                "app",
-                "memory is nearly exhausted, so new clients are refused; raise the container's "
-                "memory limit or lower --max-connections"
-            );
-        if (!is_short && gate_.is_short_of_memory())
-            log::write(log::level::info, "app", "memory is available again; accepting new clients");
-        gate_.set_short_of_memory(is_short);
-        look_later();
-    });
+void memory_watch::poll() {
+    // glibc keeps what is freed in the middle of a thread's heap, so their peaks would add up.
+    constexpr unsigned looks_between_trims = 15;
+    if (++looks_ % looks_between_trims == 0) release_free_memory();
+    const bool is_short = has_limit_ && is_memory_short();
+    if (is_short && !gate_.is_short_of_memory())
+        log::write(
+            log::level::warning,
+            "app",
+            "memory is nearly exhausted, so new clients are refused; raise the container's "
+            "memory limit or lower --max-connections"
+        );
+    if (!is_short && gate_.is_short_of_memory())
+        log::write(log::level::info, "app", "memory is available again; accepting new clients");
+    gate_.set_short_of_memory(is_short);
 }
 
 } // namespace streamld::app

@@ -6,37 +6,20 @@
 #include "config/control_groups.hpp"
 #include "net/connection_gate.hpp"
 
-#include <boost/asio/io_context.hpp>
-#include <boost/asio/steady_timer.hpp>
-
-#include <chrono>
-
 namespace streamld::app {
 
 class memory_watch {
 public:
-    /// Loop and gate outlive it.
-    memory_watch(
-        boost::asio::io_context& loop,
-        net::connection_gate& gate,
-        const control_groups& groups = {},
-        std::chrono::milliseconds interval = std::chrono::seconds{1}
-    );
-    memory_watch(const memory_watch&) = delete;
-    memory_watch& operator=(const memory_watch&) = delete;
+    /// The gate must outlive it.
+    explicit memory_watch(net::connection_gate& gate, const control_groups& groups = {});
 
-    /// Lets the loop run dry.
-    void stop();
+    /// Call this once a second.
+    void poll();
 
 private:
-    void look_later();
-
-    boost::asio::steady_timer timer_;
     net::connection_gate& gate_;
-    std::chrono::milliseconds interval_;
     bool has_limit_;
     unsigned looks_ = 0;
-    bool is_stopped_ = false;
 };
 
 } // namespace streamld::app
