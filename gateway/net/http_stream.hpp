@@ -30,6 +30,13 @@ public:
     virtual boost::asio::awaitable<body_part>
     read_body_part(std::string& into, std::chrono::milliseconds wait) = 0;
 
+    /// Reserves memory for a whole response of up to `bytes`, so that the concurrent requests of
+    /// one connection cannot fill the gateway's memory. If it returns false, await reserve().
+    [[nodiscard]] virtual bool try_reserve(std::size_t /*bytes*/) { return true; }
+
+    /// Waits until other requests have freed enough memory, or the client has left.
+    virtual boost::asio::awaitable<void> reserve(std::size_t /*bytes*/) { co_return; }
+
     /// Queues a complete response. The body is omitted for HEAD, 204 and 304.
     virtual void respond(response answer) = 0;
 

@@ -164,11 +164,33 @@ int choose_protocol(SSL* session, const unsigned char** chosen, unsigned char* c
     );
 }
 
+std::vector<std::string> tls12_cipher_names(SSL_CTX* context) {
+    std::vector<std::string> names;
+    const auto* const ciphers = SSL_CTX_get_ciphers(context);
+    for (int i = 0; i < sk_SSL_CIPHER_num(ciphers); ++i)
+        if (const auto* cipher = sk_SSL_CIPHER_value(ciphers, i);
+            SSL_CIPHER_get_kx_nid(cipher) != NID_kx_any)
+            names.emplace_back(SSL_CIPHER_get_name(cipher));
+    return names;
+}
+
+/// A new context has the versions and ciphers of openssl.cnf. This removes some, but adds none.
+void restrict_system_policy(SSL_CTX* context) {
+    const auto allowed = tls12_cipher_names(context);
+    SSL_CTX_set_cipher_list(context, tls12_ciphers);
+    std::string common;
+    for (const std::string& name : tls12_cipher_names(context))
+        if (std::ranges::count(allowed, name) > 0) common += name + ':';
+    if (!common.empty()) SSL_CTX_set_cipher_list(context, common.c_str());
+    const long minimum = common.empty() ? TLS1_3_VERSION : TLS1_2_VERSION;
+    if (SSL_CTX_get_min_proto_version(context) < minimum)
+        SSL_CTX_set_min_proto_version(context, minimum);
+}
+
 std::shared_ptr<SSL_CTX> make_context() {
     std::shared_ptr<SSL_CTX> made{SSL_CTX_new(TLS_server_method()), &SSL_CTX_free};
     if (!made) throw_refusal();
-    SSL_CTX_set_min_proto_version(made.get(), TLS1_2_VERSION);
-    SSL_CTX_set_cipher_list(made.get(), tls12_ciphers);
+    restrict_system_policy(made.get());
     SSL_CTX_set_options(made.get(), SSL_OP_NO_RENEGOTIATION);
     // An idle connection holds no buffers.
     SSL_CTX_set_mode(made.get(), SSL_MODE_RELEASE_BUFFERS);

@@ -9,6 +9,7 @@
 #include <openssl/bio.h>
 #include <openssl/err.h>
 #include <openssl/ssl.h>
+#include <openssl/x509v3.h>
 #include <utility>
 
 namespace streamld::net {
@@ -89,6 +90,17 @@ bool tls_stream::has_negotiated_http2() const noexcept {
     unsigned size = 0;
     SSL_get0_alpn_selected(session_.get(), &name, &size);
     return std::string_view(reinterpret_cast<const char*>(name), size) == "h2";
+}
+
+std::string_view tls_stream::server_name() const noexcept {
+    const char* const name = SSL_get_servername(session_.get(), TLSEXT_NAMETYPE_host_name);
+    return name == nullptr ? std::string_view() : name;
+}
+
+bool tls_stream::has_certificate_for(std::string_view host) const noexcept {
+    X509* const certificate = SSL_get_certificate(session_.get());
+    return certificate != nullptr && !host.empty() &&
+           X509_check_host(certificate, host.data(), host.size(), 0, nullptr) == 1;
 }
 
 std::string_view tls_stream::error() const noexcept {

@@ -33,6 +33,10 @@ public:
     [[nodiscard]] bool is_ready() const noexcept;
     [[nodiscard]] bool has_negotiated_http2() const noexcept;
 
+    /// The name that the client asked for (SNI), or an empty view.
+    [[nodiscard]] std::string_view server_name() const noexcept;
+    [[nodiscard]] bool has_certificate_for(std::string_view host) const noexcept;
+
     /// Nothing more comes: the client has said so (close_notify), or has broken the protocol.
     [[nodiscard]] bool has_ended() const noexcept { return has_ended_; }
 

@@ -76,6 +76,8 @@ public:
 
     [[nodiscard]] bool is_secure() const noexcept { return tls_ != nullptr; }
 
+    [[nodiscard]] const tls_stream* tls() const noexcept { return tls_.get(); }
+
     [[nodiscard]] bool has_negotiated_http2() const noexcept;
 
     /// Did the client speak HTTP where TLS is spoken? It is heard and answered in the clear.

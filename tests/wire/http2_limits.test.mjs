@@ -288,19 +288,49 @@ describe("HTTP/2 in normal use reaches no limit", () => {
   });
 });
 
-test("buffered_bytes: unread pages are limited, but small responses continue", async (t) => {
+test("buffered_bytes: pages and large bodies wait for memory, but other requests continue", async (t) => {
   const gateway = await startGateway(t, withProxy());
   await publishBatch(gateway, "large", Array(8).fill(`"${"x".repeat(1_000_000)}"`));
   const client = await openHttp2(t, gateway, { connectionWindow: int31Max });
   const requestPage = () => client.get(at("large", "/events"));
-  await expectLimits(gateway, { buffered_bytes: 1 }, async () => {
-    for (let page = 0; page < 17; page += 1) await requestPage().expect(200);
-    await requestPage().expect("ENHANCE_YOUR_CALM");
-    await client.publish("small", "hello").expectResponse(201);
-    client.send(reset(1));
-    await expectStreams(gateway, 16);
-    await requestPage().expect(200);
+  for (let page = 0; page < 17; page += 1) await requestPage().expect(200);
+
+  const cancelled = requestPage();
+  const page = requestPage();
+  const batch = client.request(publishFields("batch", { "content-type": "application/json" }));
+  const upload = client.upload(batch, `"${"x".repeat(200_000)}"`, END_STREAM);
+  await until(async () => (await metric(gateway, "streamld_http2_limits_total")) === 3, "three long waits");
+
+  await client.publish("small", "hello").expectResponse(201);
+  await client.subscribe("small").expect(200);
+  await client.get(at("small", "/events?after=1&wait=0")).expectResponse(200);
+  assert.deepEqual([page.history, batch.history], [[], []]);
+  client.send(reset(cancelled.id), reset(1), reset(3));
+  await page.expect(200);
+  await upload;
+  await batch.expectResponse(201);
+});
+
+test("useless_frames: a client may return its window after every 4 KiB, as Go does", async (t) => {
+  const gateway = await startGateway(t, withProxy());
+  await publishBatch(gateway, "large", Array(12).fill(`"${"x".repeat(1_000_000)}"`));
+  const client = await openHttp2(t, gateway, { streamWindow: 1 << 24, connectionWindow: 1 << 30 });
+  const stream = await client.range("large").expectResponse(200);
+
+  await expectLimits(gateway, {}, async () => {
+    client.send(repeat(Math.floor(stream.text.length / 4096), () => [windowUpdate(0, 4096), windowUpdate(stream.id, 4096)]));
+    await expectHealthy(client);
   });
+});
+
+test("a streaming publish gets a large window once it sends much", async (t) => {
+  const gateway = await startGateway(t, withProxy());
+  const client = await openHttp2(t, gateway);
+  const stream = client.request(requestFields("POST", at("s", "/events?each=line")));
+
+  await client.upload(stream, `"${"x".repeat(60_000)}"\n`);
+
+  await client.until(() => client.sendWindow(stream) > 500_000, "a large window");
 });
 
 // These cases need real time, because the timeouts are their subject.

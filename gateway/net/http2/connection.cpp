@@ -128,6 +128,16 @@ void connection::start_requests() {
     }
 }
 
+/// Resumes the streams that wait in reserve(), oldest first.
+void connection::grant_memory() noexcept {
+    for (auto next = active_.begin(); next != active_.end() && has_memory(); ++next) {
+        if (next->wanted_bytes_ == 0) continue;
+        const std::size_t bytes = std::exchange(next->wanted_bytes_, 0);
+        buffered_bytes_ += bytes - std::exchange(next->buffered_bytes_, bytes);
+        next->wakeup_.notify();
+    }
+}
+
 void connection::remove(stream& finished) noexcept {
     active_.erase(active_.iterator_to(finished));
     context().shard_probes.http2_streams.subtract();

@@ -63,6 +63,11 @@ private:
 
     [[nodiscard]] bool is_idle() const noexcept { return active_.empty() && waiting_.empty(); }
 
+    [[nodiscard]] bool has_memory() const noexcept {
+        return is_trusted_ || buffered_bytes_ < limits().http2_buffered_bytes_max;
+    }
+
+    void grant_memory() noexcept;
     bool advance();
     void watch_socket();
     void receive(std::string_view input);
@@ -95,7 +100,7 @@ private:
     bool is_ping_queued_ = false;
     bool has_reported_stall_ = false; // Since the last DATA frame.
     clock::time_point last_data_sent_;
-    std::size_t buffered_bytes_ = 0;             // See stream::set_buffered_bytes().
+    std::size_t buffered_bytes_ = 0;             // The sum of the streams' buffered_bytes_.
     std::list<std::unique_ptr<stream>> waiting_; // Their handlers have not started.
     boost::intrusive::list<stream> active_;
     const stream* primary_ = nullptr; // The active stream that counts as this connection.

@@ -31,8 +31,9 @@ public:
 
     void data_received() noexcept { frames_ += 1; }
 
-    /// The client may answer with two WINDOW_UPDATE frames and a PING.
-    void data_sent() noexcept { frames_ += 3; }
+    /// The client may answer a frame with two WINDOW_UPDATE frames and a PING. Go also sends two
+    /// updates for every 4 KiB that the program reads, and this allows twice as many.
+    void data_sent(std::size_t bytes) noexcept { frames_ += 3 + static_cast<double>(bytes) / 1024; }
 
     void reset_received() noexcept { --resets_received_; }
 
@@ -43,7 +44,8 @@ public:
 private:
     static constexpr double burst = 1000;
     static constexpr double refill_per_second = 100;
-    static constexpr double earned_max = 200'000; // Enough for a socket buffer of small frames.
+    // Go buffers up to 1 GiB for each connection, and sends updates as the program reads the data.
+    static constexpr double earned_max = 600'000;
 
     void refill(clock::time_point now) noexcept;
 

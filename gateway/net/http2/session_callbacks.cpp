@@ -188,8 +188,7 @@ void session_callbacks::frame_received(connection& self, const nghttp2_frame& fr
         ++self.pings_answered_;
     stream* const found = find(self, frame.hd.stream_id);
     if (found == nullptr) return;
-    if (frame.hd.type == NGHTTP2_RST_STREAM && found->phase_ < stream::phase::headers_sent)
-        self.guard_.reset_received();
+    if (frame.hd.type == NGHTTP2_RST_STREAM && found->is_new()) self.guard_.reset_received();
     if (frame.hd.type == NGHTTP2_HEADERS && frame.headers.cat == NGHTTP2_HCAT_REQUEST)
         found->headers_received();
     if (ends_stream(frame)) found->request_ended();
@@ -217,7 +216,7 @@ int session_callbacks::send_data(
 ) {
     self.send_copy(header);
     find(self, id)->out().move_to(self.link_->out, bytes);
-    self.guard_.data_sent();
+    self.guard_.data_sent(bytes);
     self.last_data_sent_ = self.context().shard_turn.now();
     self.has_reported_stall_ = false;
     return self.link_->out.is_ready() ? 0 : NGHTTP2_ERR_PAUSE;

@@ -49,7 +49,8 @@ stream::~stream() {
     abort();
     nghttp2_session_set_stream_user_data(connection_->session(), id_, nullptr);
     stop_counting();
-    connection_->buffered_bytes_ -= buffered_bytes_;
+    wanted_bytes_ = 0;
+    set_buffered_bytes(0);
     if (is_linked()) connection_->remove(*this);
 }
 
@@ -63,27 +64,39 @@ void stream::start() {
     nghttp2_session_change_extpri_stream_priority(connection_->session(), id_, &incremental, 1);
 }
 
-/// A finished request no longer counts toward --max-connections. Otherwise a client without a token
-/// could fill the gateway with error responses that it does not read.
+/// A finished request with a small response no longer counts toward --max-connections. Otherwise a
+/// client without a token could fill the gateway with error responses that it does not read.
 void stream::stop_counting() noexcept {
     if (std::exchange(is_additional_, false))
         connection_->context().shard_probes.additional_streams.subtract();
 }
 
-/// Records the size of the whole body that this stream holds in memory. If the body is large, and
-/// the connection's other streams already hold too much, resets the stream.
 void stream::set_buffered_bytes(std::size_t bytes) {
-    const std::size_t others = connection_->buffered_bytes_ - std::exchange(buffered_bytes_, bytes);
-    connection_->buffered_bytes_ = others + bytes;
-    if (others < connection_->limits().http2_buffered_bytes_max ||
-        bytes <= NGHTTP2_INITIAL_WINDOW_SIZE || connection_->is_trusted_ || out_.is_closed())
-        return;
-    connection_->report(http2_limit::buffered_bytes);
-    reset(NGHTTP2_ENHANCE_YOUR_CALM, ending::stuck);
+    const bool was_full = !connection_->has_memory();
+    connection_->buffered_bytes_ += bytes - std::exchange(buffered_bytes_, bytes);
+    if (was_full) connection_->grant_memory();
+}
+
+bool stream::try_reserve(std::size_t bytes) {
+    if (!connection_->has_memory()) return false;
+    set_buffered_bytes(bytes);
+    return true;
+}
+
+boost::asio::awaitable<void> stream::reserve(std::size_t bytes) {
+    if (try_reserve(bytes)) co_return;
+    wanted_bytes_ = bytes;
+    const auto report_at = clock::now() + std::chrono::seconds(1);
+    while (wanted_bytes_ > 0 && !out_.is_closed() && clock::now() < report_at)
+        co_await wait_until(report_at);
+    if (wanted_bytes_ > 0 && !out_.is_closed()) connection_->report(http2_limit::buffered_bytes);
+    while (wanted_bytes_ > 0 && !out_.is_closed())
+        co_await wakeup_.wait();
+    wanted_bytes_ = 0;
 }
 
 void stream::respond(response answer) {
-    stop_counting();
+    if (answer.body.size() <= NGHTTP2_INITIAL_WINDOW_SIZE) stop_counting();
     const bool is_head = input_->parsed.method == "HEAD";
     const bool allows_body = may_have_body(answer.status);
     const bool has_body = allows_body && !is_head && !answer.body.empty();
@@ -102,6 +115,7 @@ void stream::respond(response answer) {
 
 void stream::begin_stream(response head, bool /*is_finite*/) {
     input_.reset();
+    set_buffered_bytes(0);
     submit_response(head, true);
 }
 
@@ -211,6 +225,10 @@ bool stream::report_stall() {
 
 bool stream::is_secure() const noexcept {
     return connection_->link_->is_secure();
+}
+
+const tls_stream* stream::tls() const noexcept {
+    return connection_->link_->tls();
 }
 
 /// An idle connection keeps counting for its address. A proxy's connection belongs to no client.

@@ -6,6 +6,7 @@
 #include "net/http2/request_head.hpp"
 #include "net/http2/response_body.hpp"
 #include "net/http_stream.hpp"
+#include "net/tls_stream.hpp"
 
 #include <boost/intrusive/list_hook.hpp>
 
@@ -29,6 +30,9 @@ public:
     read_body_part(std::string& into, std::chrono::milliseconds wait) override;
 
     [[nodiscard]] std::string& body() noexcept override { return input_->body; }
+
+    [[nodiscard]] bool try_reserve(std::size_t bytes) override;
+    boost::asio::awaitable<void> reserve(std::size_t bytes) override;
 
     /// Await closed() afterwards.
     void respond(response answer) override;
@@ -56,6 +60,9 @@ public:
 
     [[nodiscard]] std::string_view head_text() const noexcept { return input_->head.text(); }
 
+    /// Null without TLS.
+    [[nodiscard]] const tls_stream* tls() const noexcept;
+
     /// True if it counts as a connection of its own, because another stream was active at its
     /// start.
     [[nodiscard]] bool is_additional() const noexcept { return is_additional_; }
@@ -73,6 +80,7 @@ private:
         std::optional<refusal> refused;
         std::string body;
         std::size_t acknowledged_bytes = 0; // The part of `body` that no longer fills the window.
+        clock::time_point arrived_at = clock::now();
     };
 
     enum class phase { receiving_headers, handling, responding, headers_sent, response_sent };
@@ -85,6 +93,7 @@ private:
     void data_received(std::string_view bytes);
     void request_ended() noexcept;
     [[nodiscard]] bool can_start() const noexcept;
+    [[nodiscard]] bool is_new() const noexcept;
     [[nodiscard]] bool has_late_headers(clock::time_point now) const noexcept;
     void set_window(std::size_t bytes);
     void request_more_body();
@@ -113,8 +122,9 @@ private:
     bool has_reported_wait_ = false;
     response_body out_;
     std::unique_ptr<input> input_;
-    std::size_t buffered_bytes_ = 0;
-    clock::time_point deadline_; // Of the current wait for the client.
+    std::size_t buffered_bytes_ = 0; // Reserved for a body, or the size of the whole response.
+    std::size_t wanted_bytes_ = 0;   // While reserve() waits.
+    clock::time_point deadline_;     // Of the current wait for the client.
     wakeup wakeup_;
     std::function<void()> on_stall_;
     address_counts::place client_place_;

@@ -10,6 +10,15 @@
 
 namespace streamld::net::http2 {
 
+namespace {
+
+// The initial window allows only 64 KiB per round trip. A body gets the large window once it has
+// turned out to be large, and the connection has the memory for it.
+constexpr std::size_t large_body_bytes = std::size_t{16} << 10U;
+constexpr std::size_t large_window_bytes = std::size_t{1} << 20U;
+
+} // namespace
+
 const request& stream::current() const noexcept {
     static const request none;
     return input_ ? input_->parsed : none;
@@ -36,6 +45,13 @@ bool stream::can_start() const noexcept {
            head.expects_continue || clock::now() >= deadline_;
 }
 
+/// Only the cancellation of a new request counts as a rapid reset. Clients cancel older ones, such
+/// as long-polls, when their timeouts expire, and --max-http2-streams limits that rate.
+bool stream::is_new() const noexcept {
+    return phase_ < phase::headers_sent &&
+           (!input_ || clock::now() - input_->arrived_at < std::chrono::seconds(1));
+}
+
 /// On a full connection, a short wait for the handler of a cancelled request is normal.
 void stream::report_long_wait() {
     if (clock::now() - deadline_ > std::chrono::seconds(1) &&
@@ -46,7 +62,6 @@ void stream::report_long_wait() {
 void stream::data_received(std::string_view bytes) {
     if (phase_ == phase::handling) {
         input_->body += bytes;
-        set_buffered_bytes(input_->body.size());
         wakeup_.notify();
     } else if (phase_ == phase::response_sent) {
         // The window does not reopen, which limits the input that is discarded.
@@ -66,14 +81,24 @@ bool stream::take_arrived_body(std::size_t bytes_max) {
 boost::asio::awaitable<body_state> stream::read_body(std::size_t bytes_max) {
     if (take_arrived_body(bytes_max)) co_return body_state::ready;
     if (input_->parsed.content_length > bytes_max) co_return body_state::too_large;
-    // The initial window would allow only 64 KiB per round trip.
-    set_window(std::clamp<std::size_t>(bytes_max, NGHTTP2_INITIAL_WINDOW_SIZE, 1U << 20U));
     const auto pause_max = connection_->limits().body_timeout;
+    const std::optional<std::uint64_t> length = input_->parsed.content_length;
     auto last_data = clock::now();
-    const auto end = last_data + body_timeouts_max * pause_max;
+    auto end = last_data + body_timeouts_max * pause_max;
     while (input_->body.size() <= bytes_max) {
         if (has_request_ended_) co_return body_state::ready;
         if (out_.is_closed()) co_return body_state::cut;
+        const bool is_large = length ? *length > NGHTTP2_INITIAL_WINDOW_SIZE
+                                     : input_->body.size() >= large_body_bytes;
+        if (is_large && buffered_bytes_ == 0) {
+            co_await reserve(length.value_or(bytes_max));
+            set_window(
+                std::clamp<std::size_t>(bytes_max, NGHTTP2_INITIAL_WINDOW_SIZE, large_window_bytes)
+            );
+            last_data = clock::now();
+            end = last_data + body_timeouts_max * pause_max;
+            continue;
+        }
         if (input_->body.size() > input_->acknowledged_bytes) last_data = clock::now();
         const auto deadline = std::min(last_data + pause_max, end);
         if (clock::now() >= deadline) co_return body_state::timed_out;
@@ -90,10 +115,15 @@ stream::read_body_part(std::string& into, std::chrono::milliseconds wait) {
     while (input_->body.empty() && !has_request_ended_ && !out_.is_closed() &&
            clock::now() < deadline)
         co_await wait_until(deadline);
+    // Such a request can last for hours, so it leaves half of the memory to others.
+    if (buffered_bytes_ == 0 && input_->body.size() >= large_body_bytes && !has_request_ended_ &&
+        connection_->buffered_bytes_ < connection_->limits().http2_buffered_bytes_max / 2) {
+        set_buffered_bytes(large_window_bytes);
+        set_window(large_window_bytes);
+    }
     acknowledge_body();
     into += std::exchange(input_->body, {});
     input_->acknowledged_bytes = 0;
-    set_buffered_bytes(0);
     if (has_request_ended_) co_return body_part::last;
     co_return out_.is_closed() ? body_part::broken : body_part::more;
 }
