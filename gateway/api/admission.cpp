@@ -104,8 +104,7 @@ void check_right(exchange& request, const route& row) {
     if (row.answer == &publish_events) request.webhook = find_webhook(request);
     if (request.shared.authenticator.is_open()) return;
     if (row.needed == auth::right::public_ || row.needed == auth::right::by_handler) return;
-    const bool has_stream = row.pattern.find("{s}") != std::string_view::npos;
-    const auto stream = has_stream ? std::string_view(request.names.front()) : std::string_view{};
+    request.needed = row.needed;
     request.rights = identify(
         request, request.is_event_stream() ? ticket_rule::event_stream : ticket_rule::never
     );
@@ -116,7 +115,7 @@ void check_right(exchange& request, const route& row) {
     if (!has_token && request.webhook == nullptr && has_webhook_signature(request))
         request.ignored_credential = "the webhook signature was ignored, because no line of "
                                      "--webhooks has its scheme and matches the stream";
-    if (!is_signed_only) request.rights.require(row.needed, stream);
+    if (!is_signed_only) request.rights.require(row.needed, request.stream());
 }
 
 /// A CloudEvents broker asks whether it may publish, and the answer depends on its token.

@@ -87,7 +87,7 @@ answer_t send_timed_events(exchange& request) {
         request.shard.watchdog, [&tick](watchdog::clock::time_point) { tick.notify(); }};
     const auto goes_on = [&request, &connection] {
         return !connection.out().is_closed() && !request.shared.is_draining &&
-               !request.rights.over();
+               !request.rights.why_ended();
     };
     for (store::offset_t n = 1; n <= events && goes_on(); ++n) {
         connection.out().push_copy("data: " + std::to_string(n) + "\n\n");

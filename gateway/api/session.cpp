@@ -98,6 +98,24 @@ exchange begin_exchange(
     return request;
 }
 
+/// A browser reuses an HTTP/2 connection for other sites of the same certificate and address (RFC
+/// 9113, 9.1.1). Status 421 makes it repeat such a request on a new connection.
+bool is_misdirected(const net::http2::stream& stream, const std::string& public_url) {
+    const net::tls_stream* const tls = stream.tls();
+    const std::string_view authority = stream.current().find("Host").value_or("");
+    if (tls == nullptr || public_url.empty() || authority == tls->server_name()) return false;
+    const std::string own = auth::host_name(public_url);
+    const std::string host = auth::host_name(authority);
+    return host != own && auth::host_name(tls->server_name()) == own &&
+           tls->has_certificate_for(host);
+}
+
+net::response misdirected_response() {
+    const char* const detail = "this connection serves only the host of --public-url; open a new "
+                               "connection for other hosts";
+    return problem(kind::invalid_request, 421, detail).to_response();
+}
+
 boost::asio::awaitable<void> serve_http2_request(
     std::unique_ptr<net::http2::stream> owned, shard_services& shard, connection_info info
 ) {
@@ -107,6 +125,8 @@ boost::asio::awaitable<void> serve_http2_request(
     bool has_responded = true;
     if (stream.refused())
         stream.respond(refusal_response(*stream.refused(), stream.head_text(), info.from, shard));
+    else if (is_misdirected(stream, shard.settings.public_url))
+        stream.respond(misdirected_response());
     else
         has_responded = co_await answer_request(request);
     if (has_responded) co_await stream.closed();

@@ -46,6 +46,11 @@ claim_values(const boost::json::object& claims, std::string_view name) {
     if (claim == nullptr || claim->is_null()) return values;
     std::span<const boost::json::value> elements(claim, 1);
     if (const auto* const array = claim->if_array()) elements = {array->data(), array->size()};
+    if (const auto* const object = claim->if_object()) {
+        elements = {};
+        for (const auto& [key, value] : *object)
+            if (!value.is_null() && value != false) values.emplace_back(key);
+    }
     for (const boost::json::value& element : elements) {
         if (element.is_int64() || element.is_uint64())
             values.push_back(boost::json::serialize(element));

@@ -20,8 +20,9 @@ find_claim(const boost::json::object& claims, std::string_view name);
 string_claim(const boost::json::object& claims, std::string_view name);
 
 /// Returns a string, an integer or an array of these as a list of strings, without those that are
-/// empty or have control characters. The list is empty for an absent or null claim. `scope` and
-/// `scp` are split at spaces (RFC 8693, 4.2). Returns no list if the claim has another type.
+/// empty or have control characters. An object gives the keys whose values are not false or null.
+/// The list is empty for an absent or null claim. `scope` and `scp` are split at spaces (RFC 8693,
+/// 4.2). Returns no list if the claim has another type.
 [[nodiscard]] std::optional<std::vector<std::string>>
 claim_values(const boost::json::object& claims, std::string_view name);
 

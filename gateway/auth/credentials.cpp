@@ -44,6 +44,10 @@ std::string describe_time(const grant& allowed, grant::clock::time_point now) {
            " (`nbf`); if the clocks differ, set --jwt-leeway";
 }
 
+std::uint64_t identity_of(std::string_view digest) {
+    return std::hash<std::string_view>()(digest);
+}
+
 bool have_same_grants(const settings& one, const settings& other) {
     return one.claims.grants == other.claims.grants &&
            one.claims.grant_claim == other.claims.grant_claim &&
@@ -59,6 +63,7 @@ bool is_signed_by(
     if (!state.keys) {
         rejected.reason = "the gateway has no keys for it yet";
         rejected.detail = "the gateway cannot verify the token at the moment; retry later";
+        rejected.is_temporary = true;
     }
     if (!state.error.empty()) rejected.reason += "; the last fetch failed: " + state.error;
     if (const auto fetch = source->request_refresh()) {
@@ -130,6 +135,7 @@ void credentials::load_tokens(const static_tokens& tokens, const credentials& be
         }
         auto allowed = std::make_shared<grant>();
         allowed->parts.push_back(own);
+        allowed->identity = identity_of(digest);
         tokens_.emplace(digest, add_shared_parts(std::move(allowed)));
     }
 }
@@ -184,7 +190,8 @@ bool credentials::is_authentic(
 grant_ptr credentials::verify(
     std::string_view token, rejection& rejected, std::vector<std::string>* notes
 ) const {
-    const auto known = tokens_.find(sha256(token));
+    const std::string digest = sha256(token);
+    const auto known = tokens_.find(digest);
     if (known != tokens_.end()) return known->second;
     if (!settings_.accepts_jwts()) {
         rejected.reason = "it is not in a --tokens file, and the gateway has no keys for JWTs";
@@ -198,7 +205,9 @@ grant_ptr credentials::verify(
         rejected.reason = "its claims are not a JSON object, or a claim appears more than once";
     if (!claims || !is_authentic(*jwt, *claims, rejected)) return nullptr;
     auto allowed = read_claims(*claims, settings_.claims, &rejected.reason, notes);
-    return allowed ? add_shared_parts(std::move(allowed)) : nullptr;
+    if (!allowed) return nullptr;
+    allowed->identity = identity_of(digest);
+    return add_shared_parts(std::move(allowed));
 }
 
 grant_ptr credentials::identify(
@@ -208,8 +217,8 @@ grant_ptr credentials::identify(
     grant_ptr allowed = verify(token, result, notes);
     const auto now = grant::clock::now();
     if (allowed && allowed->holds_at(now)) return allowed;
-    if (allowed) result.reason = describe_time(*allowed, now);
-    if (allowed || result.detail.empty()) result.detail = token_rejection(allowed.get());
+    if (allowed) result = {.reason = describe_time(*allowed, now)};
+    if (result.detail.empty()) result.detail = token_rejection(allowed.get());
     if (rejected != nullptr) *rejected = std::move(result);
     return nullptr;
 }
@@ -218,6 +227,7 @@ grant_ptr credentials::identify_proxy_user(std::string_view name) const {
     const boost::json::object claims{{"iss", proxy_issuer}, {"sub", name}};
     auto allowed = std::make_shared<grant>();
     allowed->subject = name;
+    allowed->identity = identity_of(sha256(name) + 'u');
     for (const grant_template& rule : settings_.claims.grants)
         if (auto part = rule.apply(claims)) allowed->parts.push_back(std::move(*part));
     return add_shared_parts(std::move(allowed));

@@ -19,9 +19,10 @@ namespace streamld::auth {
 
 /// Why a token was rejected.
 struct rejection {
-    std::string_view detail; // For the client. It reveals nothing about keys or settings.
-    std::string reason;      // For the operator. It never contains the token.
-    pending_fetch fetch;     // The token may be accepted once this has finished.
+    std::string_view detail;   // For the client. It reveals nothing about keys or settings.
+    std::string reason;        // For the operator. It never contains the token.
+    pending_fetch fetch;       // The token may be accepted once this has finished.
+    bool is_temporary = false; // No fetch of its issuer's keys has succeeded yet.
 };
 
 class credentials {

@@ -8,6 +8,7 @@
 
 #include <atomic>
 #include <chrono>
+#include <cstdint>
 #include <memory>
 #include <optional>
 #include <string>
@@ -38,8 +39,9 @@ struct grant {
     // One part for each JSON grant that applies. They are never merged, because `admin` and
     // `consumers` apply only to the streams of their own part.
     std::vector<permissions> parts;
-    std::string subject;       // The `sub` claim or the proxy's user name, for display.
-    bool is_anonymous = false; // The client presented no credential.
+    std::string subject;        // The `sub` claim or the proxy's user name, for display.
+    std::uint64_t identity = 0; // The same for every grant of one token or proxy user.
+    bool is_anonymous = false;  // The client presented no credential.
     clock::time_point from = clock::time_point::min();  // Not before (`nbf`).
     clock::time_point until = clock::time_point::max(); // Not at or after (`exp`).
     // Set when the operator takes a token away, while connections still hold its grant.

@@ -54,6 +54,7 @@ private:
 read_jwt_keys(std::string_view text, std::vector<std::string>* unusable = nullptr);
 
 /// The same for a JWKS from a URL. Anyone can read it, so secrets and private keys are unusable.
+/// The result can be empty, because a provider can revoke its last key.
 [[nodiscard]] std::vector<jwt_key>
 read_published_keys(std::string_view text, std::vector<std::string>* unusable = nullptr);
 

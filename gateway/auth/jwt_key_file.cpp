@@ -196,11 +196,15 @@ std::string name_in_set(const json::value& key, std::size_t place) {
 }
 
 /// Login servers keep old keys in their sets: one that cannot be used does not void the others.
-std::vector<jwt_key>
-read_set(const json::array& set, decltype(&read_jwk) read, std::vector<std::string>* unusable) {
+/// Returns the first such key's fault in `first_fault`.
+std::vector<jwt_key> read_set(
+    const json::array& set,
+    decltype(&read_jwk) read,
+    std::vector<std::string>* unusable,
+    std::string& first_fault
+) {
     std::vector<jwt_key> keys;
     std::vector<std::string> faults;
-    std::string first_fault;
     for (const json::value& one : set) {
         try {
             if (!one.is_object()) throw std::invalid_argument("\"keys\" must be a list of JWKs");
@@ -211,7 +215,6 @@ read_set(const json::array& set, decltype(&read_jwk) read, std::vector<std::stri
             if (first_fault.empty()) first_fault = fault.what();
         }
     }
-    if (keys.empty() && !faults.empty()) throw std::invalid_argument(first_fault);
     if (unusable != nullptr) *unusable = std::move(faults);
     return keys;
 }
@@ -225,7 +228,9 @@ std::vector<jwt_key> read_jwks(std::string_view text, std::vector<std::string>* 
         if (auto key = read_jwk(*file)) keys.push_back(std::move(*key));
     } else {
         if (!set->is_array()) throw std::invalid_argument("\"keys\" must be a list of JWKs");
-        keys = read_set(set->get_array(), &read_jwk, unusable);
+        std::string first_fault;
+        keys = read_set(set->get_array(), &read_jwk, unusable, first_fault);
+        if (keys.empty() && !first_fault.empty()) throw std::invalid_argument(first_fault);
     }
     if (keys.empty())
         throw std::invalid_argument(
@@ -262,10 +267,8 @@ read_published_keys(std::string_view text, std::vector<std::string>* unusable) {
         );
     if (set->get_array().size() > keys_max)
         throw std::invalid_argument("the key set has more than 100 keys");
-    auto keys = read_set(set->get_array(), &read_published_jwk, unusable);
-    if (keys.empty())
-        throw std::invalid_argument("the key set has no key for a supported signature algorithm");
-    return keys;
+    std::string ignored;
+    return read_set(set->get_array(), &read_published_jwk, unusable, ignored);
 }
 
 } // namespace streamld::auth

@@ -177,6 +177,12 @@ bool is_origin_rule(std::string_view text) {
            rule->place.scheme != "ftp";
 }
 
+std::string host_name(std::string_view url_or_authority) {
+    const bool is_url = url_or_authority.find("://") != std::string_view::npos;
+    const auto parsed = is_url ? parse_site(url_or_authority) : parse_authority(url_or_authority);
+    return parsed ? parsed->host : std::string();
+}
+
 bool is_host_allowed(std::optional<std::string_view> host, const access_rules& rules) {
     if (!host || host->empty()) return true;
     if (!rules.is_loopback && rules.public_url.empty()) return true;

@@ -19,6 +19,9 @@ namespace streamld::auth {
 /// `capacitor://localhost`, `null`, or `*` for all but `null`. One slash at the end does no harm.
 [[nodiscard]] bool is_origin_rule(std::string_view text);
 
+/// The host of a URL or of `host[:port]`, in lower case and without a final dot. Empty if invalid.
+[[nodiscard]] std::string host_name(std::string_view url_or_authority);
+
 /// All of it is ASCII.
 struct access_rules {
     const std::string& public_url;                   // --public-url; may be empty.

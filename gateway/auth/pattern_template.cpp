@@ -60,7 +60,8 @@ std::vector<std::string> pattern_template::expand(const boost::json::object& cla
         const auto values = claim_values(claims, next.claim);
         if (!values)
             throw std::invalid_argument(
-                "its `" + next.claim + "` claim is not a string, an integer or an array of these"
+                "its `" + next.claim +
+                "` claim is not a string, an integer, an array of these or an object"
             );
         if (patterns.size() * values->size() > expansions_max)
             throw std::invalid_argument(

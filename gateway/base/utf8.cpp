@@ -40,6 +40,17 @@ std::string_view truncate_utf8(std::string_view text, std::size_t bytes_max) noe
     return text.substr(0, bytes_max);
 }
 
+std::string replace_invalid_utf8(std::string_view bytes) {
+    std::string text;
+    while (!bytes.empty()) {
+        const auto size = utf8_character_size(bytes);
+        const bool is_character = size > 0;
+        text += is_character ? bytes.substr(0, size) : "\xEF\xBF\xBD";
+        bytes.remove_prefix(is_character ? size : 1);
+    }
+    return text;
+}
+
 std::string mask_non_ascii(std::string_view text) {
     std::string masked{text};
     for (char& c : masked)

@@ -23,6 +23,9 @@ constexpr bool is_utf8_continuation(char byte) noexcept {
 /// The longest prefix of at most `bytes_max` bytes that does not split a character.
 [[nodiscard]] std::string_view truncate_utf8(std::string_view text, std::size_t bytes_max) noexcept;
 
+/// Replaces each byte that is not part of a UTF-8 character with U+FFFD.
+[[nodiscard]] std::string replace_invalid_utf8(std::string_view bytes);
+
 /// Replaces each byte that is not ASCII with `?`.
 [[nodiscard]] std::string mask_non_ascii(std::string_view text);
 

@@ -36,18 +36,6 @@ bool is_published_text(const store::event_view& stored) {
                std::string::npos;
 }
 
-/// Replaces each byte that is not part of a UTF-8 character with U+FFFD.
-std::string replace_invalid_utf8(std::string_view bytes) {
-    std::string text;
-    while (!bytes.empty()) {
-        const auto size = utf8_character_size(bytes);
-        const bool is_character = size > 0;
-        text += is_character ? bytes.substr(0, size) : "\xEF\xBF\xBD";
-        bytes.remove_prefix(is_character ? size : 1);
-    }
-    return text;
-}
-
 /// The reader puts the lines together again, with line feeds between them.
 void append_data_lines(std::string& out, std::string_view text) {
     for (;;) {

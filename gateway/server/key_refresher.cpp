@@ -31,9 +31,19 @@ void log_fetch(
         log::write(
             current ? log::level::warning : log::level::error,
             "auth",
-            current ? "cannot fetch the JWT keys; keeping the previous ones"
-                    : "cannot fetch the JWT keys; rejecting their tokens until a retry succeeds",
+            current
+                ? "cannot fetch the JWT keys; keeping the previous ones"
+                : "cannot fetch the JWT keys; their tokens get status 503 until a retry succeeds",
             {source, {"reason", outcome.error}}
+        );
+    if (outcome.has_changed && current->empty())
+        log::write(log::level::warning, "auth", no_usable_key, {source});
+    if (outcome.error.empty() && !outcome.discovery_error.empty())
+        log::write(
+            log::level::warning,
+            "auth",
+            "cannot fetch the OpenID metadata; using the known URL of the keys",
+            {source, {"reason", outcome.discovery_error}}
         );
     for (const std::string& reason : outcome.unusable_keys)
         log::write(log::level::warning, "auth", "ignoring a JWT key", {source, {"reason", reason}});

@@ -63,7 +63,7 @@ describe("--jwt-grant", () => {
       [/it expired \d+ s ago/, sign({ exp: dateIn(-60) })],
       [/not valid for another \d+ s .* --jwt-leeway/, sign({ nbf: dateIn(600) })],
       [/`aud` claim does not match .*account/, sign({ aud: "account" })],
-      [/`org_ids` claim is not a string/, sign({ org_ids: { a: 1 } })],
+      [/`org_ids` claim is not a string/, sign({ org_ids: 1.5 })],
       [/signature is invalid/, jwt("HS256", `${secret}!`, {})],
       [/no key matches its algorithm .*RS256.*new/, jwt("HS256", secret, {}, { alg: "RS256", kid: "new\nline" })],
       [/it is not a JWT/, "an-opaque-token"],

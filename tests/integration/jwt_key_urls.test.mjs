@@ -75,8 +75,6 @@ describe("keys from a URL", { concurrency: 4 }, () => {
       [/not a JWKS/, body("<html>Please log in</html>")],
       [/larger than 1 MiB/, body(" ".repeat(2 << 20))],
       [/more than 100 keys/, set(...Array(101).fill(second.jwk))],
-      [/no key for a supported/, set()],
-      [/must not be a shared secret/, set({ kty: "oct", k: "A".repeat(43) })],
       [/OpenID metadata; use --oidc-issuer/, body('{"jwks_uri":"/keys"}')],
       [/redirect must use HTTPS/, redirect("http://login.invalid/keys")],
       [/more than 3 redirects/, redirect("/keys")],
@@ -94,6 +92,12 @@ describe("keys from a URL", { concurrency: 4 }, () => {
     assert.equal(await metric(gateway, "streamld_jwks_up", { source: provider.jwksUrl }), 0);
     assert.equal(await metric(gateway, "streamld_jwks_keys"), 1);
     assert.ok((await metric(gateway, "streamld_jwks_fetches_total", { result: "failure" })) >= faults.length);
+
+    // A valid key set is no failure, even if none of its keys can be used.
+    provider.respond = set({ kty: "oct", k: "A".repeat(43) });
+    gateway.signal("SIGHUP");
+    await logged(gateway, /must not be a shared secret/);
+    await until(async () => (await statusOf(gateway, first.sign({ streamld, jti: "last" }))) === 401, "the end of the old key");
   });
 
   test("a gateway starts while its provider is down, serves other tokens, and recovers by itself", async (t) => {
@@ -104,8 +108,8 @@ describe("keys from a URL", { concurrency: 4 }, () => {
     const token = first.sign({ iss: provider.issuer, streamld });
 
     await logged(gateway, /error auth cannot fetch the JWT keys/);
-    assertRefusesToken(await list(gateway, token));
-    await logged(gateway, /token rejected: the gateway has no keys for it yet; the last fetch failed/);
+    assert.equal(await statusOf(gateway, token), 503);
+    await logged(gateway, /the gateway has no keys for it yet; the last fetch failed/);
     assert.equal((await call(gateway, "GET", "/streams", { headers: as("backend") })).status, 200);
 
     provider.respond = null;

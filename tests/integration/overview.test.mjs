@@ -73,6 +73,7 @@ describe("the overview", { concurrency: true }, () => {
       streamsTruncated: false,
       consumers: 0,
       consumersTruncated: false,
+      filtered: false,
       busiestStreams: [],
       laggingConsumers: [],
     });

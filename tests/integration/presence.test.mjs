@@ -55,6 +55,14 @@ describe("presence", { concurrency: true }, () => {
     assert.deepEqual(await tombstones(gateway, "room"), ["own", "moved"]);
   });
 
+  test("pipelined messages cannot exceed the limit of 1,000 keys", async (t) => {
+    const client = await connect(t, gateway);
+
+    const answers = await Promise.all(Array.from({ length: 1050 }, (_, n) => join(client, "pipelined", `k${n}`)));
+
+    assert.equal(answers.filter((answer) => answer["@type"] === "Published").length, 1000);
+  });
+
   test("a connection holds 1,000 keys, and a tombstone frees one", async (t) => {
     const client = await connect(t, gateway);
     await publish(gateway, "closed", 1, { query: "?close=true" });

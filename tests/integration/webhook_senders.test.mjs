@@ -19,12 +19,12 @@ const senders = {
   shopify: {
     hasTime: false,
     body: ({ attempt }) => ({ id: 7, attempt }),
-    // One action in a shop causes deliveries for several topics, all with the same event ID.
-    headers: ({ type, attempt }, body) => ({
+    // One action in a shop causes deliveries for several subscriptions, all with the same event ID.
+    headers: ({ id, type }, body) => ({
       "x-shopify-hmac-sha256": hmac(body, "base64"),
       "x-shopify-topic": type,
       "x-shopify-event-id": "e-1",
-      "x-shopify-webhook-id": `w-${type}-${attempt}`,
+      "x-shopify-webhook-id": `w-${id}`,
     }),
   },
   slack: {
@@ -70,6 +70,15 @@ describe("webhook senders", () => {
       assert.deepEqual(keys, ["order.created", "order.paid"]);
     });
   }
+
+  test("Shopify's deliveries of one action to two subscriptions of one topic are both stored", async () => {
+    for (const id of ["1", "2", "1"]) {
+      const body = JSON.stringify({ fields: id });
+      await call(gateway, "POST", at("shopify.twice", "/events"), { headers: senders.shopify.headers({ id, type: "products/update" }, body), body });
+    }
+
+    assert.equal((await read("shopify.twice")).head, 2);
+  });
 
   test("Slack gets its signed challenge back, and nothing is stored", async () => {
     const body = JSON.stringify({ type: "url_verification", challenge: 'say "this"' });

@@ -229,6 +229,7 @@ export const messages = {
       "head",
       "latestThrough",
       "snapshotTrimmed",
+      "access",
       "ref",
     ],
     required: ["@type", "ref"],

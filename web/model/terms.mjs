@@ -61,6 +61,11 @@ export const terms = {
     const: true,
     description: "Present if `from=snapshot` found no snapshot because it was trimmed.",
   },
+  access: {
+    type: "string",
+    description:
+      "Present if the token may read only some streams of the pattern. It changes with the token's permissions, and a table must then be loaded again.",
+  },
   consumer: value("Name"),
   oldestAvailable: value(
     "Sequence",

@@ -23,7 +23,9 @@ void append_text_lines(std::string& out, std::string_view text) {
 
 event_text::event_text(const read_start& start)
     : content_(start.state.type), is_binary_(start.state.type.is_binary()),
-      epoch_(start.state.bounds.epoch), cursor_(start.cursor) {}
+      epoch_(start.state.bounds.epoch), cursor_(start.cursor) {
+    content_.add(start.partial_character);
+}
 
 std::string event_text::data(std::string_view frames) {
     std::string out = "event: data\n";

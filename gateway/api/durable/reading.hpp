@@ -18,7 +18,8 @@ inline constexpr std::size_t part_bytes_max = std::size_t{1} << 20;
 struct read_start {
     stream_state state;
     store::offset_t after = 0;
-    std::string cursor; // For the answers to live reads.
+    std::string cursor;            // For the answers to live reads.
+    std::string partial_character; // SSE: the bytes before `after` that begin the next character.
 
     /// A live read ends after this time, so that the reader's return renews the stream's TTL.
     [[nodiscard]] std::optional<std::chrono::milliseconds> stay_max() const;

@@ -57,7 +57,7 @@ answer_t post_append(exchange& request) {
     if (order.append.events.empty() && !order.append.closes)
         throw problem(kind::invalid_payload, "the body contains nothing to append");
 
-    order.refusal = validate_payloads(request.shard, order.append);
+    order.refusal = check_publish(request.shard, order.append);
     auto response = co_await submit_append(request, std::move(order));
     co_return response;
 }

@@ -85,7 +85,7 @@ net::response confirm(const stream_state& state, const stream_wish& wish) {
 
 boost::asio::awaitable<net::response>
 make_stream(exchange& request, const stream_wish& wish, const store::append_request& first) {
-    if (const auto refusal = validate_payloads(request.shard, first)) throw *refusal;
+    if (const auto refusal = check_publish(request.shard, first)) throw *refusal;
     store::amend_request making;
     making.append = first;
     making.attributes[type_attribute] = wish.type.text;

@@ -8,7 +8,11 @@
 #include "api/exchange/conditions.hpp"
 #include "api/read/replica_wait.hpp"
 #include "base/utc_time.hpp"
+#include "base/utf8.hpp"
+#include "store/attributed.hpp"
 
+#include <algorithm>
+#include <limits>
 #include <utility>
 
 namespace streamld::api::durable {
@@ -93,6 +97,8 @@ read_stored(exchange& request, const read_start& start, bool is_from_oldest) {
     read_part part{start.state.bounds, start.after, {}};
     read_content content(start.state.type);
     if (start.after < part.bounds.head) {
+        if (!request.http->try_reserve(part_bytes_max))
+            co_await reserve_response(request, part_bytes_max);
         store::read_request wanted;
         wanted.stream = request.names[0];
         wanted.after = start.after;
@@ -113,6 +119,24 @@ read_stored(exchange& request, const read_start& start, bool is_from_oldest) {
     }
     part.body = content.take();
     co_return part;
+}
+
+/// An append can end within a character, which an SSE response withholds until it is complete. The
+/// response that resumes at that offset must therefore start with those bytes.
+boost::asio::awaitable<std::string>
+read_partial_character(exchange& request, store::offset_t after) {
+    store::read_request wanted{
+        .stream = request.names[0],
+        .after = std::max<store::offset_t>(after - 3, 0),
+        .through = after};
+    wanted.bytes_max = std::numeric_limits<std::size_t>::max();
+    const auto page = co_await request.shared.engine.read(std::move(wanted), request.deadline());
+    std::string end;
+    for (const auto& event : page.events) {
+        const std::string_view bytes = store::as_published(event).payload;
+        end += bytes.substr(bytes.size() - std::min<std::size_t>(bytes.size(), 3));
+    }
+    co_return end.substr(end.size() - incomplete_utf8_size(end));
 }
 
 /// It names all that the headers tell, so that no 304 hides the end or what has come since.
@@ -166,6 +190,8 @@ answer_t read_stream(exchange& request) {
     if (start.state.renewed_rule() && !is_replica(request.shard)) co_await renew_ttl(request);
 
     if (mode == read_mode::event_stream) {
+        if (start.state.type.essence.starts_with("text/") && start.after > bounds.horizon)
+            start.partial_character = co_await read_partial_character(request, start.after);
         opened_read opened = co_await open_live(request, start);
         begin_event_stream(request, start, std::move(opened));
         co_return std::nullopt;

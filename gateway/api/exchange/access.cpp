@@ -5,8 +5,11 @@
 #include "api/exchange/key_wait.hpp"
 #include "api/http/problem.hpp"
 #include "auth/authenticator.hpp"
+#include "auth/digest.hpp"
 #include "auth/policy.hpp"
+#include "store/common/encoding.hpp"
 
+#include <set>
 #include <utility>
 
 namespace streamld::api {
@@ -25,6 +28,11 @@ problem invalid_token(std::string_view rejection) {
     problem refusal(kind::unauthorized, std::string(rejection));
     refusal.with_bearer_error("invalid_token");
     return refusal;
+}
+
+problem ended_rights(ending why, const auth::grant* allowed) {
+    if (why == ending::replaced) return invalid_token("the ticket is in use by another connection");
+    return invalid_token(auth::token_rejection(allowed));
 }
 
 problem no_ticket() {
@@ -58,8 +66,12 @@ problem token_required(bool is_anonymous, std::string_view stream) {
         .with_anonymous_access();
 }
 
-void wait_if_keys_are_pending(const exchange& request, const auth::rejection& rejected) {
+/// Throws if the token may turn out to be valid once the gateway has fetched its issuer's keys.
+void require_keys(const exchange& request, const auth::rejection& rejected) {
     if (rejected.fetch.source && !request.has_waited_for_keys) throw keys_pending(rejected.fetch);
+    if (rejected.is_temporary)
+        throw problem(kind::store_unavailable, std::string(rejected.detail))
+            .with_log_reason("token not verified: " + rejected.reason);
 }
 
 access by_ticket(const exchange& request, const std::string& ticket, ticket_rule rule) {
@@ -67,7 +79,7 @@ access by_ticket(const exchange& request, const std::string& ticket, ticket_rule
         throw no_ticket().with_log_reason("ticket rejected: it is only for SSE and WebSocket");
     auto shown = request.shared.tickets.show(ticket, is_return(request, rule));
     if (shown.allowed) return access(std::move(shown.allowed), std::move(shown.place));
-    wait_if_keys_are_pending(request, shown.rejected);
+    require_keys(request, shown.rejected);
     throw no_ticket().with_log_reason("ticket rejected: " + shown.rejected.reason);
 }
 
@@ -75,7 +87,7 @@ access by_token(const exchange& request, const credential& shown, ticket_rule ru
     auth::rejection rejected;
     if (auto allowed = request.shared.authenticator.identify(shown.text, &rejected))
         return access(std::move(allowed));
-    wait_if_keys_are_pending(request, rejected);
+    require_keys(request, rejected);
     const bool is_websocket =
         rule == ticket_rule::websocket || rule == ticket_rule::resumed_websocket;
     // An old cookie must not keep out whoever will show a token in the first message.
@@ -107,9 +119,19 @@ bool access::may(auth::right needed, std::string_view stream) const noexcept {
     return is_open_ || auth::decide(allowed_.get(), needed, stream) == auth::decision::allowed;
 }
 
+std::string access::fingerprint_for(std::string_view pattern) const {
+    if (!allowed_ || may(auth::right::subscribe, pattern)) return {};
+    const auto patterns = allowed_->patterns(&auth::permissions::subscribe);
+    std::string text;
+    for (const std::string& each : std::set(patterns.begin(), patterns.end()))
+        text.append(each) += '\0';
+    return store::to_hex(auth::sha256(text).substr(0, 8));
+}
+
 void access::require(auth::right needed, std::string_view stream) const {
     if (is_open_) return;
-    require_current();
+    if (const auto why = why_ended(); why && why != ending::reconfigured)
+        throw ended_rights(*why, allowed_.get());
     switch (auth::decide(allowed_.get(), needed, stream)) {
     case auth::decision::allowed:
         return;
@@ -136,26 +158,15 @@ void access::require_consumer(
     );
 }
 
-void access::require_current() const {
-    const auto why = over();
-    if (why == ending::replaced) throw invalid_token("the ticket is in use by another connection");
-    if (why) throw invalid_token(auth::token_rejection(allowed_.get()));
-}
-
 void access::take_seat() {
     if (!seat_.take()) throw no_ticket();
 }
 
-std::optional<ending> access::over() const noexcept {
+std::optional<ending> access::why_ended() const noexcept {
     if (is_open_ || !allowed_) return std::nullopt;
     if (!allowed_->holds_at(auth::grant::clock::now())) return ending::expired;
     if (!seat_.is_ours()) return ending::replaced;
-    return std::nullopt;
-}
-
-std::optional<ending> access::why_disconnect() const noexcept {
-    if (const auto why = over()) return why;
-    if (allowed_ && allowed_->is_outdated && allowed_->is_outdated->load(std::memory_order_relaxed))
+    if (allowed_->is_outdated && allowed_->is_outdated->load(std::memory_order_relaxed))
         return ending::reconfigured;
     return std::nullopt;
 }
@@ -170,6 +181,15 @@ access identify(exchange& request, ticket_rule tickets) {
     if (shown.stands_in == place::proxy) return access(who.identify_proxy_user(shown.text));
     if (shown.stands_in == place::ticket) return by_ticket(request, shown.text, tickets);
     return by_token(request, shown, tickets);
+}
+
+void reauthorize(exchange& request) {
+    const auto why = request.rights.why_ended();
+    if (!why) return;
+    if (why != ending::reconfigured) throw ended_rights(*why, request.rights.allowed().get());
+    request.has_waited_for_keys = true; // The session must not restart the request.
+    request.rights = identify(request, ticket_rule::never);
+    request.rights.require(request.needed, request.stream());
 }
 
 } // namespace streamld::api

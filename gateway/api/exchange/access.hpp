@@ -8,6 +8,7 @@
 #include "metrics/probes.hpp"
 
 #include <optional>
+#include <string>
 #include <string_view>
 
 namespace streamld::api {
@@ -30,6 +31,10 @@ public:
 
     [[nodiscard]] bool may(auth::right needed, std::string_view stream) const noexcept;
 
+    /// Identifies the streams of a pattern that the client may read, so that it can notice when
+    /// they change. Empty if it may read all of them.
+    [[nodiscard]] std::string fingerprint_for(std::string_view pattern) const;
+
     /// Null if nothing was shown, or on an open gateway.
     [[nodiscard]] const auth::grant_ptr& allowed() const noexcept { return allowed_; }
 
@@ -50,19 +55,13 @@ public:
         auth::right needed = auth::right::subscribe
     ) const;
 
-    /// Throws problem `unauthorized` if what was shown is over by now.
-    void require_current() const;
-
     /// A connection begins with it: throws problem `unauthorized` if its ticket is another's.
     void take_seat();
 
-    /// Why the connection must end: the token's time is over or it was taken away (expired), or its
-    /// ticket is used elsewhere (replaced).
-    [[nodiscard]] std::optional<ending> over() const noexcept;
-
-    /// Like over(), for a connection without an end of its own. It must also reconnect when a
-    /// reload has changed the grants in the settings.
-    [[nodiscard]] std::optional<ending> why_disconnect() const noexcept;
+    /// Why these rights have ended: the token has expired or was revoked (`expired`), its ticket is
+    /// in use elsewhere (`replaced`), or a reload has changed the grants (`reconfigured`). Every
+    /// request or connection that waits must test this.
+    [[nodiscard]] std::optional<ending> why_ended() const noexcept;
 
 private:
     bool is_open_ = true;
@@ -76,5 +75,10 @@ enum class ticket_rule { never, event_stream, websocket, resumed_websocket };
 /// Checks the credential that find_credential() finds. Throws problem for one that is not valid,
 /// or keys_pending, so call it before anything with a lasting effect.
 [[nodiscard]] access identify(exchange& request, ticket_rule tickets);
+
+/// Call this after a wait, and before the response starts. Throws problem if the request's rights
+/// have ended. After a reload, it identifies the client again, and throws only if it lacks the
+/// right.
+void reauthorize(exchange& request);
 
 } // namespace streamld::api

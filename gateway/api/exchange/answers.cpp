@@ -108,7 +108,7 @@ boost::asio::awaitable<void> read_body(exchange& request, std::size_t bytes_max)
     const auto state = co_await request.http->read_body(bytes_max);
     switch (state) {
     case net::body_state::ready:
-        request.rights.require_current(); // It may have taken minutes.
+        reauthorize(request); // It may have taken minutes.
         co_return;
     case net::body_state::too_large:
         throw problem(
@@ -121,6 +121,13 @@ boost::asio::awaitable<void> read_body(exchange& request, std::size_t bytes_max)
     case net::body_state::malformed:
         throw problem(kind::invalid_request, "the body is incomplete or malformed");
     }
+}
+
+boost::asio::awaitable<void> reserve_response(exchange& request, std::size_t bytes_max) {
+    co_await request.http->reserve(bytes_max);
+    if (request.http->out().is_closed())
+        throw problem(kind::invalid_request, "the client has cancelled the request");
+    reauthorize(request);
 }
 
 boost::asio::awaitable<store::stream_info> require_stream(exchange& request, std::string stream) {

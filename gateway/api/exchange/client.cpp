@@ -8,9 +8,8 @@ namespace {
 
 bool is_within_rate(publish_rates& rates, const access& rights, std::uint64_t client) {
     if (!rates.has_limit()) return true;
-    // A token has one grant, as long as it holds.
-    const auth::grant* const token = rights.is_anonymous() ? nullptr : rights.allowed().get();
-    const auto publisher = token != nullptr ? reinterpret_cast<std::uintptr_t>(token) : client;
+    const bool has_identity = rights.allowed() && !rights.is_anonymous();
+    const std::uint64_t publisher = has_identity ? rights.allowed()->identity : client;
     return rates.admit(publisher, publish_rates::clock::now());
 }
 

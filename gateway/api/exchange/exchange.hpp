@@ -38,6 +38,7 @@ struct exchange {
     std::optional<representation> accepted = {};
     parameters query = {}; // Decoded, checked against the row's known names.
     access rights = {};    // What its credential grants; read by admission, if the row asks.
+    auth::right needed = auth::right::by_handler; // What the route requires for stream().
     bool has_waited_for_keys = false;
     std::string_view ignored_credential = {}; // Why one was ignored, for the log. A literal.
     // A signed publish, whose signature is judged with its body: the secrets that there are.
@@ -58,6 +59,11 @@ struct exchange {
     }
 
     [[nodiscard]] const net::request& request() const noexcept { return http->current(); }
+
+    /// The stream that the path names, or an empty view.
+    [[nodiscard]] std::string_view stream() const noexcept {
+        return pattern.find("{s}") == std::string_view::npos ? std::string_view() : names.front();
+    }
 
     /// The target without its query, still encoded.
     [[nodiscard]] std::string_view path() const noexcept {

@@ -173,7 +173,7 @@ net::response problem::to_response() const {
     const auto& page = page_of(which_);
     net::response answer(status_);
     answer.problem = page.slug;
-    if (status_ == 401 || status_ == 403)
+    if (status_ == 401 || status_ == 403 || !log_reason_.empty())
         answer.log_reason = log_reason_.empty() ? detail_ : log_reason_;
     json_object body(answer.body);
     body.text("type", "/problems/" + std::string(page.slug))

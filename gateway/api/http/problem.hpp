@@ -89,7 +89,7 @@ public:
     problem& with_bearer_error(std::string_view literal);
     /// 401: the client has anonymous access, so only this request has failed.
     problem& with_anonymous_access();
-    /// For 401 and 403: what the log says instead of the detail. The client does not see it.
+    /// What the log says instead of the detail. The client does not see it.
     problem& with_log_reason(std::string reason);
     /// What does not fit a schema, as a JSON array.
     problem& with_errors(std::string json);

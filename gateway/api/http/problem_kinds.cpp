@@ -149,7 +149,8 @@ constexpr problem_page pages[] = {
      "store-unavailable",
      503,
      "Store unavailable",
-     "The gateway cannot read or write its store at the moment. If the request was a publish, the "
+     "The gateway cannot read or write its store at the moment, or has not yet fetched the keys "
+     "that verify the token. If the request was a publish, the "
      "event may have been stored anyway, unless `detail` says that nothing was stored.",
      "after the number of seconds in the Retry-After header. Retry a publish with the same "
      "Idempotency-Key, or the event may be stored twice"},

@@ -70,6 +70,10 @@ answer_t answer_event_stream(exchange& request, std::vector<std::string> streams
         no_content.set("Cache-Control", "no-store");
         co_return no_content;
     }
+    if (streams.empty())
+        if (const auto access = request.rights.fingerprint_for(reads.front().request.name());
+            !access.empty())
+            set_exposed(request, head, "StreamLD-Access", access);
     if (request.is_head) co_return head;
 
     request.rights.take_seat();

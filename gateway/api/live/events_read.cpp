@@ -201,6 +201,8 @@ answer_t read_page(exchange& request, wire_format format) {
     facts.format = format;
     facts.stream = asked.stream;
     if (is_replica(request.shard)) co_await await_page(request, asked);
+    if (!request.http->try_reserve(page_bytes_max))
+        co_await reserve_response(request, page_bytes_max);
     read_range range;
     store::event_page page;
     // If a trim overtakes the first page of a table, a retry keeps a small table on one page.

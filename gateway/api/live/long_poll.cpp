@@ -1,5 +1,6 @@
 // A page that waits for its first events (docs/reference/http.md).
 
+#include "api/exchange/answers.hpp"
 #include "api/live/live_responses.hpp"
 #include "api/read/bounded_read.hpp"
 #include "api/read/gap_answer.hpp"
@@ -103,6 +104,12 @@ answer_t answer_long_poll(exchange& request, wire_format format) {
         co_await open_read(request.shard, request.rights, std::move(wanted), format, extent);
     if (opened.has_gap())
         co_return gap_response(opened.gap_json(format.is_jsonld()), format.is_jsonld());
+    // A long-poll that has to wait for its first event must not delay other requests.
+    const bool has_backlog = opened.request.pattern
+                                 ? opened.pattern.from.place < opened.pattern.head
+                                 : opened.stream.after < opened.stream.bounds.head;
+    if (has_backlog && !request.http->try_reserve(page_bytes_max))
+        co_await reserve_response(request, page_bytes_max);
     const auto poll = opened.request.pattern ? poll_pattern : poll_stream;
     auto polling = poll(request, std::move(opened), {format, limit, watchdog::clock::now() + wait});
     co_return co_await std::move(polling);

@@ -44,7 +44,7 @@ boost::asio::awaitable<mirror::answer> wait_for_news(exchange& request, mirror::
     };
     const auto is_over = [&] {
         return watchdog::clock::now() >= until || shard.shared.is_draining ||
-               request.rights.over() ||
+               request.rights.why_ended() ||
                (asked.known_progress && asked.known_progress != progress());
     };
     wakeup news(shard.turn);
@@ -58,6 +58,7 @@ boost::asio::awaitable<mirror::answer> wait_for_news(exchange& request, mirror::
         return request.rights.may(auth::right::subscribe, stream);
     };
     for (;;) {
+        reauthorize(request);
         const mirror::source from{shard.shared.engine, may_read, request.deadline()};
         const mirror::progress before = progress(); // The answer has at least that much.
         mirror::answer given = co_await mirror::find_answer(from, asked);
@@ -83,7 +84,7 @@ answer_t answer_mirror(exchange& request) {
         );
     if (is_replica(request.shard)) co_await await_copied(request, *asked);
     mirror::answer given = co_await wait_for_news(request, std::move(*asked));
-    request.rights.require_current();
+    reauthorize(request);
     if (request.shared.mirroring != nullptr) given.hops = request.shared.mirroring->hops();
 
     net::response answer;

@@ -5,6 +5,7 @@
 #include "base/json_string.hpp"
 #include "base/printable.hpp"
 #include "base/text_file.hpp"
+#include "base/utf8.hpp"
 #include "store/common/json_text.hpp"
 #include "store/event.hpp"
 
@@ -26,26 +27,31 @@ bool is_json_data(std::string_view text) {
            store::check_json(text, store::json_depth_max);
 }
 
-std::string to_json_payload(std::string_view text, split_format format, std::size_t line) {
-    if (line == 1 && text.substr(0, 2).find('\0') != std::string_view::npos)
+} // namespace
+
+std::string event_splitter::to_json_payload(std::string_view text, std::size_t line) {
+    const std::string_view start = line == 1 ? text.substr(0, 2) : "";
+    if (start.find('\0') != std::string_view::npos || start == "\xFF\xFE" || start == "\xFE\xFF")
         throw line_problem(
             kind::invalid_payload,
             line,
             "the text is UTF-16 or binary; convert it to UTF-8 with iconv"
         );
     std::string payload;
-    if (format != split_format::text && is_json_data(text))
+    if (format_ != split_format::text && is_json_data(text)) {
         append_on_one_line(payload, text);
-    else if (store::is_utf8(text))
+    } else if (store::is_utf8(text)) {
         append_json_string(payload, text);
-    else
+    } else if (repairs_text_) {
+        if (first_repaired_line_ == 0) first_repaired_line_ = line;
+        payload = to_json_payload(replace_invalid_utf8(text), line);
+    } else {
         throw line_problem(
             kind::invalid_payload, line, "the text is not valid UTF-8; convert it with iconv"
         );
+    }
     return payload;
 }
-
-} // namespace
 
 void event_splitter::add(std::string_view piece) {
     buffer_.erase(0, std::exchange(start_, 0));
@@ -58,7 +64,7 @@ std::optional<split_event> event_splitter::next() {
         if (format_ == split_format::sse) {
             if (auto message = read_field(*line)) return message;
         } else if (format_ != split_format::json) {
-            return split_event{to_json_payload(*line, format_, lines_), {}, lines_};
+            return split_event{to_json_payload(*line, lines_), {}, lines_};
         } else if (!trimmed(*line, " \t\r").empty()) {
             return split_event{std::string(*line), {}, lines_};
         }
@@ -95,7 +101,7 @@ std::optional<split_event> event_splitter::read_field(std::string_view line) {
         split_event event = std::exchange(message_, {});
         if (event.line == 0) return std::nullopt;
         has_messages_ = true;
-        event.payload = to_json_payload(event.payload, format_, event.line);
+        event.payload = to_json_payload(event.payload, event.line);
         return event;
     }
     const std::string_view name = line.substr(0, line.find(':'));

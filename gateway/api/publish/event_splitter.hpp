@@ -30,6 +30,12 @@ public:
     event_splitter(split_format format, std::size_t payload_bytes_max) noexcept
         : format_(format), payload_bytes_max_(payload_bytes_max) {}
 
+    /// Makes next() replace the invalid bytes of text with U+FFFD, instead of throwing.
+    void repair_text() noexcept { repairs_text_ = true; }
+
+    /// The number of the first line that was repaired, or 0.
+    [[nodiscard]] std::size_t first_repaired_line() const noexcept { return first_repaired_line_; }
+
     void add(std::string_view piece);
 
     /// Marks the regular end of the input, which completes a last line without a line break.
@@ -41,6 +47,7 @@ public:
 private:
     std::optional<std::string_view> next_line();
     std::optional<split_event> read_field(std::string_view line);
+    std::string to_json_payload(std::string_view text, std::size_t line);
     void check_size(std::size_t bytes, std::size_t line) const;
     void check_last_message() const;
 
@@ -51,6 +58,8 @@ private:
     std::size_t start_ = 0;   // The position of the next line in buffer_.
     std::size_t scanned_ = 0; // This many bytes of that line contain no line break.
     std::size_t lines_ = 0;
+    std::size_t first_repaired_line_ = 0;
+    bool repairs_text_ = false;
     bool follows_cr_ = false;
     bool is_finished_ = false;
     split_event message_; // The incomplete SSE message. Its line is 0 until it has data.

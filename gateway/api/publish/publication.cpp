@@ -277,21 +277,6 @@ std::chrono::seconds read_ttl(std::string_view text) {
     return ttl;
 }
 
-void check_ttl(const store::append_request& request) {
-    if (request.ttl.count() == 0) return;
-    if (request.content_type == store::tombstone_content_type)
-        throw problem(kind::invalid_parameter, "a tombstone cannot expire; omit `ttl`");
-    if (request.closes)
-        throw problem(kind::invalid_parameter, "a key cannot expire in a closed stream");
-    const auto lacks_key = [](const store::new_event& event) { return !event.key; };
-    if (request.events.empty() ||
-        std::any_of(request.events.begin(), request.events.end(), lacks_key))
-        throw problem(
-            kind::invalid_parameter,
-            "`ttl` requires a key for every event; set a key, or publish without a ttl"
-        );
-}
-
 void check_payload(std::string_view json, const publication& wanted) {
     const auto check = store::check_json(json, store::json_depth_max);
     if (check) return;

@@ -74,9 +74,6 @@ read_lines(std::string_view body, publication& wanted, const settings& limits);
 /// Parses the value of `ttl`, which is a whole number of seconds from one second to one year.
 [[nodiscard]] std::chrono::seconds read_ttl(std::string_view text);
 
-/// Rejects a request with a `ttl` unless it has events, all of which set a key.
-void check_ttl(const store::append_request& request);
-
 /// Of a body whose content type says that it is JSON, or nothing.
 void check_payload(std::string_view json, const publication& wanted);
 

@@ -7,6 +7,7 @@
 #include "api/publish/event_splitter.hpp"
 #include "api/publish/publication.hpp"
 #include "api/publish/streaming_writer.hpp"
+#include "api/publish/validate_and_publish.hpp"
 #include "base/ascii.hpp"
 #include "base/json_string.hpp"
 
@@ -110,18 +111,10 @@ private:
         std::string part;
         const auto state = co_await request_.http->read_body_part(part, silent_writer_interval);
         refuse_while_draining(request_, "events");
-        request_.rights.require_current();
-        if (request_.rights.why_disconnect()) authorize_again();
+        reauthorize(request_);
         splitter_.add(part);
         if (state == net::body_part::last) splitter_.finish();
         co_return state;
-    }
-
-    /// A reload has changed the grants. Unlike a subscriber, a pipe cannot simply reconnect.
-    void authorize_again() {
-        request_.has_waited_for_keys = true; // The session must not restart the request.
-        request_.rights = identify(request_, ticket_rule::never);
-        request_.rights.require(auth::right::publish, wanted_.request.stream);
     }
 
     /// The events before an invalid line are stored before its error is thrown.
@@ -170,6 +163,7 @@ bool is_streaming_publish(const exchange& request) {
 answer_t publish_streaming(exchange& request) {
     auto wanted = read_publication(request.request(), request.query, request.names[0]);
     const split_format format = choose_split_format(request, wanted);
+    if (const auto rejection = check_publish(request.shard, wanted.request)) throw *rejection;
     meter_publish(request);
     wanted.request.expected_head = wanted.condition.head;
     if (!wanted.condition.is_settled())

@@ -134,7 +134,7 @@ boost::asio::awaitable<void> streaming_writer::store_valid_events() {
     std::size_t count = std::min(events_.size(), request_.shard.settings.batch_events_max);
     auto batch = make_batch(count);
     const auto rejection =
-        validate_payloads(request_.shard, batch, std::span(lines_).first(count), &count);
+        check_publish(request_.shard, batch, std::span(lines_).first(count), &count);
     batch.events.resize(count);
     if (count > 0) {
         const bool is_stored = co_await store_batch(std::move(batch));
@@ -151,7 +151,7 @@ boost::asio::awaitable<bool> streaming_writer::store_batch(store::append_request
     // The writer of a pipe cannot repeat its input, so a full queue only delays it.
     const auto deadline = request_.deadline();
     for (;;) {
-        request_.rights.require_current();
+        reauthorize(request_);
         try {
             auto publishing = request_.shard.publisher.publish(batch);
             const auto outcome = co_await std::move(publishing);

@@ -1,14 +1,29 @@
 #include "api/publish/validate_and_publish.hpp"
 
+#include "api/exchange/answers.hpp"
 #include "base/json_string.hpp"
 #include "schemas/schema_registry.hpp"
 
+#include <algorithm>
 #include <string>
 #include <utility>
 
 namespace streamld::api {
 
 namespace {
+
+void check_ttl(const store::append_request& request) {
+    if (request.ttl.count() == 0) return;
+    if (request.content_type == store::tombstone_content_type)
+        throw problem(kind::invalid_parameter, "a tombstone cannot expire; omit `ttl`");
+    if (request.closes)
+        throw problem(kind::invalid_parameter, "a key cannot expire in a closed stream");
+    if (std::ranges::any_of(request.events, [](const auto& event) { return !event.key; }))
+        throw problem(
+            kind::invalid_parameter,
+            "`ttl` requires a key for every event; set a key, or publish without a ttl"
+        );
+}
 
 problem violation_of(
     const schemas::validation_result& found,
@@ -54,12 +69,15 @@ replay_or_reject(shard_services& shard, store::append_request publish, problem r
 
 } // namespace
 
-std::unique_ptr<problem> validate_payloads(
+std::unique_ptr<problem> check_publish(
     shard_services& shard,
     const store::append_request& publish,
     std::span<const std::size_t> last_lines,
     std::size_t* first_invalid
 ) {
+    refuse_on_replica(shard);
+    refuse_mirrored(shard, publish.stream);
+    check_ttl(publish);
     if (!shard.shared.schema_rules.may_have_any()) return nullptr;
     const auto schema = shard.shared.schema_rules.schema_for(publish.stream);
     if (!schema) return nullptr;
@@ -81,7 +99,7 @@ std::unique_ptr<problem> validate_payloads(
 boost::asio::awaitable<store::append_outcome> validate_and_publish(
     shard_services& shard, store::append_request&& publish, std::span<const std::size_t> last_lines
 ) {
-    if (const auto rejection = validate_payloads(shard, publish, last_lines))
+    if (const auto rejection = check_publish(shard, publish, last_lines))
         return replay_or_reject(shard, std::move(publish), *rejection);
     publish.may_commit_inline = shard.settings.may_commit_inline && !shard.turn.has_deferred_work();
     return shard.publisher.publish(std::move(publish));

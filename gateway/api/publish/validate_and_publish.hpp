@@ -1,10 +1,11 @@
 #pragma once
 // Validates a publish and passes it to hub/publisher. Runs on the session's shard.
 //
-// A publish is validated in three steps. Its protocol checks syntax and sizes while parsing it:
-// publication.hpp for HTTP, api/websocket/websocket_message.hpp or api/durable/content.hpp. This
-// file applies the stream's JSON Schema. The store then checks the idempotency key, the expected
-// head and that the stream is open, in the transaction that writes the events.
+// A publish is validated in three steps. Its protocol checks the permission and the rate limit, and
+// checks syntax and sizes while parsing it: publication.hpp for HTTP, websocket_message.hpp or
+// api/durable/content.hpp. check_publish() then applies the rules that all protocols share. The
+// store checks the idempotency key, the expected head and that the stream is open, in the
+// transaction that writes the events.
 
 #include "api/http/problem.hpp"
 #include "api/services/services.hpp"
@@ -26,10 +27,11 @@ boost::asio::awaitable<store::append_outcome> validate_and_publish(
     std::span<const std::size_t> last_lines = {}
 );
 
-/// Returns the schema's rejection, or null if the events may be stored. Durable Streams calls this
-/// directly, because it detects retries itself. Throws store::error. With a rejection,
-/// `first_invalid` receives the index of the first invalid event.
-[[nodiscard]] std::unique_ptr<problem> validate_payloads(
+/// Checks a publish of any protocol. Throws problem if this gateway cannot write to the stream or
+/// if the options conflict, and can throw store::error. A violation of the stream's JSON Schema is
+/// returned instead, because the retry of a stored publish must still succeed. `first_invalid` then
+/// receives the index of the first invalid event.
+[[nodiscard]] std::unique_ptr<problem> check_publish(
     shard_services& shard,
     const store::append_request& publish,
     std::span<const std::size_t> last_lines = {},

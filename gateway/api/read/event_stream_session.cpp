@@ -85,7 +85,7 @@ void event_stream_session::subscribe(opened_read opened, std::unique_ptr<sink> o
 }
 
 void event_stream_session::tick(watchdog::clock::time_point now) {
-    if (const auto why = rights_.why_disconnect()) end(*why);
+    if (const auto why = rights_.why_ended()) end(*why);
     if (floor<std::chrono::milliseconds>(now - client_.since) >= duration_max_)
         end(ending::finished);
     if (ended_ || !out().is_ready() || now - out().last_push() < silence_max_) return;

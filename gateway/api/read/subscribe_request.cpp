@@ -91,6 +91,16 @@ bool is_where_pointer(std::string_view text) {
     return text.empty() || text.starts_with('/');
 }
 
+/// True for the operators of other query languages, such as `!=`, `>=`, `==`, `=>` and ` = `.
+bool is_other_operator(std::string_view pointer, std::string_view value) {
+    if (!pointer.empty() && std::string_view("!<> ").find(pointer.back()) != std::string_view::npos)
+        return true;
+    if (store::check_json(value, store::json_depth_max)) return false;
+    const bool compares_number = (value.starts_with('<') || value.starts_with('>')) &&
+                                 store::check_json(value.substr(1), store::json_depth_max);
+    return compares_number || value.starts_with('=') || value.starts_with(' ');
+}
+
 void parse_where(const std::string& text, subscribe_request& into) {
     constexpr std::size_t bytes_max = 1024;
     if (text.size() > bytes_max || !store::is_utf8(text))
@@ -103,6 +113,12 @@ void parse_where(const std::string& text, subscribe_request& into) {
             "`where` must be a JSON Pointer, `=` and a value, such as /status=paid"
         );
     const auto value = std::string_view(text).substr(equals + 1);
+    if (is_other_operator(condition.pointer, value))
+        throw problem(
+            kind::invalid_parameter,
+            "`where` supports only `=`, without spaces around it, as in /status=paid; to match a "
+            "value that begins with an operator or a space, write it as a JSON string"
+        );
     if (store::check_json(value, store::json_depth_max))
         condition.value = trimmed(value, " \t\r\n");
     else

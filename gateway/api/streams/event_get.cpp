@@ -106,6 +106,8 @@ answer_t get_event(exchange& request) {
         const expected_stream expected{request.names[0], number};
         co_await await_stream(request.shard, expected);
     }
+    const std::size_t bytes_max = request.shard.settings.payload_bytes_max;
+    if (!request.http->try_reserve(bytes_max)) co_await reserve_response(request, bytes_max);
     store::read_request wanted;
     wanted.stream = request.names[0];
     wanted.after = number > 0 ? number - 1 : 0;

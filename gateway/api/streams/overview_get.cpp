@@ -4,6 +4,7 @@
 #include "api/exchange/answers.hpp"
 #include "api/exchange/handlers.hpp"
 #include "api/services/store_sampler.hpp"
+#include "auth/policy.hpp"
 #include "base/json_string.hpp"
 
 #include <boost/asio/post.hpp>
@@ -118,6 +119,7 @@ answer_t get_overview(exchange& request) {
         .boolean("streamsTruncated", !sample->has_all_streams)
         .number("consumers", visible.consumers)
         .boolean("consumersTruncated", !sample->has_all_consumers)
+        .boolean("filtered", !request.rights.may(auth::right::subscribe, auth::any_name_with("")))
         .raw("busiestStreams", busiest_json(visible))
         .raw("laggingConsumers", lagging_json(visible))
         .close();

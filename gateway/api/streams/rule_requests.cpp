@@ -53,8 +53,11 @@ store::retention_scope granted_scope(const exchange& request) {
 store::retention_scope settable_scope(const exchange& request) {
     auto scope = granted_scope(request);
     // Such a rule would silently miss the streams that it was meant for.
-    if (scope.is_prefix && scope.name.ends_with('*'))
-        throw problem(kind::invalid_parameter, "`prefix` is not a pattern; remove the `*`");
+    if (scope.is_prefix && scope.name.find('*') != std::string::npos)
+        throw problem(
+            kind::invalid_parameter,
+            "`prefix` is the literal beginning of stream names, and cannot contain `*`"
+        );
     return scope;
 }
 

@@ -36,11 +36,15 @@ std::string unsubscribed_answer(std::string_view stream, std::string_view ref_js
 }
 
 std::string pattern_subscribed_answer(
-    std::string_view pattern, const journal_position& from, std::string_view ref_json
+    std::string_view pattern,
+    const journal_position& from,
+    std::string_view access,
+    std::string_view ref_json
 ) {
     std::string text;
     json_object answer{text};
     answer.text("@type", "Subscribed").text("match", pattern);
+    if (!access.empty()) answer.text("access", access);
     answer.text("position", position_text(from)).raw("ref", ref_json).close();
     return text;
 }

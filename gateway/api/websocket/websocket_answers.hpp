@@ -21,7 +21,10 @@ subscribed_answer(std::string_view stream, const opening& found, std::string_vie
 
 /// The same two for a pattern.
 [[nodiscard]] std::string pattern_subscribed_answer(
-    std::string_view pattern, const journal_position& from, std::string_view ref_json
+    std::string_view pattern,
+    const journal_position& from,
+    std::string_view access,
+    std::string_view ref_json
 );
 [[nodiscard]] std::string
 pattern_unsubscribed_answer(std::string_view pattern, std::string_view ref_json);

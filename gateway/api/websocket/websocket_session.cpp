@@ -222,7 +222,8 @@ boost::asio::awaitable<void> websocket_session::authenticate(const websocket_mes
         }
         if (!allowed) {
             shard_.client_log.refused_message(who_.address, "token rejected: " + rejected.reason);
-            connection_->start_close(token_wanted, rejected.detail);
+            const auto code = rejected.is_temporary ? try_again_later : token_wanted;
+            connection_->start_close(code, rejected.detail);
             co_return;
         }
         who_.token = allowed;
@@ -280,7 +281,10 @@ void websocket_session::follow(opened_read opened, const std::string& ref_json) 
     const std::string& name = opened.request.name();
     std::unique_ptr<sink> output;
     if (opened.request.pattern) {
-        if (!ref_json.empty()) send(pattern_subscribed_answer(name, opened.pattern.from, ref_json));
+        if (!ref_json.empty())
+            send(pattern_subscribed_answer(
+                name, opened.pattern.from, rights_.fingerprint_for(name), ref_json
+            ));
         output = std::make_unique<pattern_websocket_sink>(
             *connection_, opened.pattern.feed->key, ref_json
         );
@@ -328,14 +332,12 @@ boost::asio::awaitable<void> websocket_session::save_offset(const websocket_mess
 boost::asio::awaitable<void> websocket_session::begin_publish(const websocket_message& message) {
     store::append_request request =
         message.to_append_request(*names_, shard_.settings.payload_bytes_max);
-    check_ttl(request);
     rights_.require(auth::right::publish, request.stream);
-    refuse_on_replica(shard_);
-    refuse_mirrored(shard_, request.stream);
     meter_publish(shard_, rights_, client_);
-    if (message.is_until_disconnect()) tie_to_connection(request);
+    const bool is_leased = message.is_until_disconnect();
     std::string ref_json{message.ref_json()};
-    while (publishes_under_way_ >= shard_.settings.publishes_per_connection_max) {
+    while (publishes_under_way_ >= shard_.settings.publishes_per_connection_max ||
+           (is_leased && !tie_to_connection(request))) {
         publish_done_ = std::make_unique<wakeup>(shard_.turn);
         co_await publish_done_->wait();
     }
@@ -343,17 +345,19 @@ boost::asio::awaitable<void> websocket_session::begin_publish(const websocket_me
     jobs_.spawn("websocket publish", publish(std::move(request), std::move(ref_json)));
 }
 
-void websocket_session::tie_to_connection(store::append_request& request) {
+/// Returns false if the unfinished publishes decide whether there is room for another key.
+bool websocket_session::tie_to_connection(store::append_request& request) {
     if (!lease_) {
         lease_ = std::make_unique<retention::lease>(shard_.shared.leases);
         connection_->detect_silence_within(shard_.shared.leases.key_ttl());
     }
-    if (!lease_->attach(request))
-        throw problem(
-            kind::invalid_parameter,
-            "a connection can hold at most " + std::to_string(retention::lease::keys_max) +
-                " keys with `untilDisconnect`; publish a tombstone for one of them, or use `ttl`"
-        );
+    if (lease_->attach(request, publishes_under_way_)) return true;
+    if (publishes_under_way_ > 0) return false;
+    throw problem(
+        kind::invalid_parameter,
+        "a connection can hold at most " + std::to_string(retention::lease::keys_max) +
+            " keys with `untilDisconnect`; publish a tombstone for one of them, or use `ttl`"
+    );
 }
 
 boost::asio::awaitable<void>
@@ -386,7 +390,7 @@ void websocket_session::look_at_rights(watchdog::clock::time_point now) {
             connection_->start_close(token_wanted, "a token is required");
         return;
     }
-    const std::optional<ending> why = rights_.why_disconnect();
+    const std::optional<ending> why = rights_.why_ended();
     if (!why) return;
     subscriptions_.stop_all(*why);
     if (why == ending::reconfigured)

@@ -59,7 +59,7 @@ BOOST_AUTO_TEST_CASE(a_claim_of_the_wrong_type_or_size_is_an_error) {
         many += ',' + std::to_string(i);
     many += "]}";
 
-    for (const auto* claims : {R"({"o":{}})", R"({"o":true})", R"({"o":1.5})", R"({"o":[[1]]})"})
+    for (const auto* claims : {R"({"o":true})", R"({"o":1.5})", R"({"o":[[1]]})"})
         BOOST_CHECK_THROW(expanded("{o}", claims), std::invalid_argument);
     BOOST_CHECK_THROW(expanded("{o}.{o}", many), std::invalid_argument);
 }
@@ -96,7 +96,8 @@ BOOST_AUTO_TEST_CASE(every_required_claim_must_have_one_of_its_values) {
     BOOST_TEST(applies(conditions, R"({"roles":["x","b"],"scope":"write read","ok":true})"));
     BOOST_TEST(!applies(conditions, R"({"roles":["x"],"scope":"read","ok":true})"));
     BOOST_TEST(!applies(conditions, R"({"roles":"x a","scope":"read","ok":true})"));
-    BOOST_TEST(!applies(conditions, R"({"roles":{"a":1},"scope":"read","ok":true})"));
+    BOOST_TEST(applies(conditions, R"({"roles":{"a":1},"scope":"read","ok":true})"));
+    BOOST_TEST(!applies(conditions, R"({"roles":{"a":false,"b":null},"scope":"read","ok":true})"));
     BOOST_TEST(!applies(conditions, R"({"roles":"a","scope":"reader","ok":true})"));
     BOOST_TEST(!applies(conditions, R"({"roles":"a","scope":"read","ok":"true"})"));
     BOOST_TEST(!applies(conditions, R"({"roles":"a","scope":"read"})"));

@@ -27,6 +27,7 @@ struct publish_form {
     bool closes;
     bool has_events;
     bool omits_body;
+    bool is_abandoned = false; // The request came too late to close the stream as complete.
 };
 
 net::response accepted_without_body(bool is_replay) {
@@ -55,6 +56,7 @@ published(const std::string& stream, publish_form form, const store::append_outc
         answer.set("Location", place);
     }
     if (form.closes) body.boolean("closed", true);
+    if (form.is_abandoned) body.text("reason", "abandoned");
     body.close();
     if (outcome.replayed) answer.set("Idempotency-Replayed", "true");
     return answer;
@@ -67,7 +69,6 @@ void add_body(exchange& request, const auth::webhook_secret* signer, publication
         add_cloud_events(wanted, request.request(), std::move(body), request.shard.settings);
     else
         add_events(wanted, std::move(body), request.shard.settings);
-    check_ttl(wanted.request);
     mark_multiline_text(wanted);
     // A request that also has a token has the rights of that token.
     if (signer != nullptr && !request.rights.allowed())
@@ -91,7 +92,7 @@ answer_t publish_whole_body(exchange& request) {
         may_retry_differ = has_id && signer->scheme->may_retry_differ;
     }
     add_body(request, signer, wanted);
-    const publish_form form(wanted.request, request.request());
+    publish_form form(wanted.request, request.request());
     wanted.request.expected_head = wanted.condition.head;
     if (!wanted.condition.is_settled())
         wanted.request.expected_head =
@@ -100,6 +101,11 @@ answer_t publish_whole_body(exchange& request) {
         const auto outcome = co_await validate_and_publish(
             request.shard, std::move(wanted.request), wanted.last_lines
         );
+        if (!form.has_events) {
+            const auto info =
+                co_await request.shared.engine.info(request.names[0], request.deadline());
+            form.is_abandoned = info && info->bounds.is_abandoned;
+        }
         co_return published(request.names[0], form, outcome);
     } catch (const store::error& fault) {
         // The delivery is stored already, and an error would only make the sender retry for days.
