@@ -106,9 +106,13 @@ int run_check(const invocation& call) {
     std::cout << describe(settings.value) << std::flush;
     // Only a warning, because a gateway also starts while its login provider is down.
     const auth::credentials credentials(settings.value.credentials);
-    for (const auto& keys : credentials.key_sources())
+    for (const auto& keys : credentials.key_sources()) {
         if (const std::string error = key_fetcher(keys).fetch().error; !error.empty())
             std::cerr << "streamld: cannot fetch the JWT keys from " << error << "\n";
+        else if (keys->current().keys->empty())
+            std::cerr << "streamld: " << display_url(keys->location().url) << ": " << no_usable_key
+                      << "\n";
+    }
     try {
         store::require_openable(settings.value.store_url);
         if (!store::needs_migration(settings.value.store_url)) return exit_done;

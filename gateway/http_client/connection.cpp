@@ -262,6 +262,7 @@ response connection::perform(const request& what, const take_bytes* take) {
         curl_easy_setopt(curl, CURLOPT_HTTP_VERSION, long{CURL_HTTP_VERSION_2_PRIOR_KNOWLEDGE});
     if (what.method == "HEAD") curl_easy_setopt(curl, CURLOPT_NOBODY, 1L);
     curl_easy_setopt(curl, CURLOPT_CUSTOMREQUEST, what.method.c_str());
+    target_.renew_token();
     const header_list headers = headers_of(what, target_.token);
     curl_easy_setopt(curl, CURLOPT_HTTPHEADER, headers.get());
 

@@ -34,6 +34,17 @@ void check_token(std::string_view token) {
             throw std::invalid_argument("the token must contain only visible ASCII characters");
 }
 
+void target::renew_token() {
+    if (token_file.empty()) return;
+    try {
+        std::string renewed = token_in(token_file, "--token-file");
+        check_token(renewed);
+        token = std::move(renewed);
+    } catch (const std::invalid_argument&) {
+        // If the old token has expired, the gateway says so.
+    }
+}
+
 std::string target::name() const {
     return socket.empty() ? url : std::string{unix_mark} + socket;
 }

@@ -12,7 +12,11 @@ struct target {
     std::string ca_file; // Certificates to trust in place of this machine's; may be empty.
     bool is_anyone_trusted = false; // Whatever its certificate says: a process on this machine.
     std::string token;              // Shown to the gateway, and to nobody else. Empty: none.
+    std::string token_file;         // If set, each request reads the token from it again.
     bool bypasses_proxy = false;    // Ignore the proxy that the environment specifies.
+
+    /// Keeps the token if token_file is unusable, because another program may be replacing it.
+    void renew_token();
 
     /// For messages: the URL, or the socket's path.
     [[nodiscard]] std::string name() const;

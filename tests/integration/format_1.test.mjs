@@ -125,7 +125,7 @@ test("no other command migrates, and each names streamld migrate", async (t) => 
   for (const [expected, ...args] of [
     [0, "check", "--store", store],
     [1, "check", "--store", store, "--migrate", "off"],
-    [1, "streams", "--store", store],
+    ...(usesPostgres ? [[1, "streams", "--store", store]] : []), // It reads a copy of a SQLite file.
     [1, "publish", "a", "1", "--store", store],
     [1, "import", store],
     [1, ...serve, store, "--migrate", "off"],

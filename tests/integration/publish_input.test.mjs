@@ -55,11 +55,10 @@ describe("publish", () => {
     assert.deepEqual(await payloads("messages"), [{ a: 1 }, "[DONE]"]);
   });
 
-  test("--lines and --sse report input that is incomplete or in another format", async () => {
+  test("--sse reports input that is incomplete or in another format", async () => {
     for (const [option, input, message] of [
       ["--sse", "data: 1\n\ndata: 2\n", /ends within a message.*stored through line 1/s],
       ["--sse", '{"error":"quota"}\n', /no server-sent events/],
-      ["--lines", Buffer.from("caf\xe9\n", "latin1"), /line 1.*UTF-8/],
     ]) {
       const { code, stderr } = await publish("cut-messages", input, option, "--close");
       assert.equal(code, 1);

@@ -28,7 +28,9 @@ constexpr std::string_view connection_help =
 std::unique_ptr<private_gateway> serve_store(invocation& call) {
     if (!call.has("store")) return nullptr;
     if (call.has("url")) throw usage_error("use either --store or --url, not both");
-    auto started = std::make_unique<private_gateway>(call.text("store"));
+    const bool only_reads =
+        call.definition.only_reads != nullptr && call.definition.only_reads(call);
+    auto started = std::make_unique<private_gateway>(call.text("store"), only_reads);
     call.values["url"] = {started->url()};
     call.values["token-file"] = {started->token_file()};
     return started;

@@ -146,6 +146,8 @@ command consumers_command() {
         .operands_min = 1,
         .operands_max = 2,
         .missing_operand_error = missing_stream_error,
+        .only_reads = [](const invocation& call
+                      ) { return !call.has("reset") && !call.has("delete"); },
         .run = &run_consumers,
     });
 }

@@ -39,9 +39,14 @@ command with_grant_options(command definition) {
     return definition;
 }
 
+bool has_grant_options(const invocation& call) {
+    return call.has("publish") || call.has("subscribe") || call.has("consumers") ||
+           call.has("admin");
+}
+
 std::string read_grant_words(const invocation& call) {
     boost::json::object grant;
-    for (const std::string& member : call.definition.lists) {
+    for (const std::string member : {"publish", "subscribe", "consumers"}) {
         if (!call.has(member)) continue;
         boost::json::array list;
         for (const std::string& pattern : call.values.at(member))

@@ -14,6 +14,8 @@ namespace streamld::app {
 /// Adds the options that describe a grant, and their help.
 [[nodiscard]] command with_grant_options(command definition);
 
+[[nodiscard]] bool has_grant_options(const invocation& call);
+
 /// Returns the grant as JSON. Throws usage_error if it would allow nothing.
 [[nodiscard]] std::string read_grant_words(const invocation& call);
 

@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
+#include <iostream>
 #include <poll.h>
 #include <stdexcept>
 #include <string_view>
@@ -49,7 +50,10 @@ bool is_readable_before(input_lines::clock::time_point deadline) {
 } // namespace
 
 input_lines::input_lines(api::split_format format)
-    : format_(format), splitter_(format, event_bytes_max) {}
+    : format_(format), splitter_(format, event_bytes_max) {
+    // A file can be converted and published again. The writer of a pipe would die of SIGPIPE.
+    if (::lseek(STDIN_FILENO, 0, SEEK_CUR) < 0) splitter_.repair_text();
+}
 
 void input_lines::check_end() const {
     if (!error_.empty()) throw std::runtime_error(error_);
@@ -84,6 +88,9 @@ void input_lines::read_more() {
 }
 
 void input_lines::add(api::split_event event) {
+    if (event.line == splitter_.first_repaired_line())
+        std::cerr << "streamld: warning: line " << event.line
+                  << " is not valid UTF-8; invalid bytes are replaced with U+FFFD\n";
     if (format_ != api::split_format::sse)
         return queue_.push_back({std::move(event.payload), event.line});
     queue_.push_back({{}, event.line});

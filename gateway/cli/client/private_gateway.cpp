@@ -1,6 +1,7 @@
 #include "cli/client/private_gateway.hpp"
 
 #include "store/common/secret.hpp"
+#include "store/maintenance.hpp"
 #include "store/open_store.hpp"
 
 #include <array>
@@ -80,13 +81,25 @@ void require_store(const std::string& store) {
         );
 }
 
+std::string migrated_copy(const std::string& store, const std::string& folder) {
+    const std::string copy = folder + "/copy.db";
+    store::back_up(store, copy);
+    std::filesystem::permissions(
+        copy, std::filesystem::perms::owner_write, std::filesystem::perm_options::add
+    );
+    store::migrate("sqlite:" + copy);
+    return "sqlite:" + copy;
+}
+
 } // namespace
 
-private_gateway::private_gateway(const std::string& store) {
+private_gateway::private_gateway(const std::string& store, bool only_reads) {
     require_store(store);
     folder_ = new_private_folder();
     try {
-        start(store);
+        const bool needs_copy =
+            only_reads && !store::is_postgres_url(store) && store::needs_migration(store);
+        start(needs_copy ? migrated_copy(store, folder_) : store);
     } catch (...) {
         end();
         throw;

@@ -11,8 +11,9 @@ namespace streamld::app {
 class private_gateway {
 public:
     /// Returns when it serves. Throws std::runtime_error; why a store cannot be used, the gateway
-    /// says itself on standard error.
-    explicit private_gateway(const std::string& store);
+    /// says itself on standard error. With `only_reads`, it serves a SQLite file in an older format
+    /// from a migrated temporary copy.
+    private_gateway(const std::string& store, bool only_reads);
     private_gateway(const private_gateway&) = delete;
     private_gateway& operator=(const private_gateway&) = delete;
     ~private_gateway();
@@ -26,7 +27,7 @@ private:
     void start(const std::string& store);
     void end() noexcept;
 
-    std::string folder_; // For the token alone.
+    std::string folder_; // For the token and the copy.
     std::string url_;
     pid_t process_ = -1;
     int output_ = -1; // What it prints, for which there must be a reader.

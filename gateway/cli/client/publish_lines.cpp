@@ -103,6 +103,12 @@ private:
         if (!wish_.closes) return;
         const published_range end = to_.close("close");
         if (is_json_) numbers_.add(end);
+        is_stream_closed_ = true;
+        if (end.is_abandoned)
+            throw std::runtime_error(
+                "the gateway had already closed the stream as abandoned, so its readers take it "
+                "to be incomplete; publish to a new stream"
+            );
     }
 
     /// JSON input is exempt, because an interrupted import can be resumed at any later time.

@@ -34,6 +34,7 @@ published_range range_in(const boost::json::object& answer) {
     published_range stored;
     stored.first = number("sequence") + number("first");
     stored.last = number("sequence") + number("last") + number("head");
+    stored.is_abandoned = answer.contains("reason");
     stored.json = boost::json::serialize(answer);
     return stored;
 }

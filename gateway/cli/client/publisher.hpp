@@ -27,7 +27,8 @@ struct publish_wish {
 struct published_range {
     std::int64_t first = 0;
     std::int64_t last = 0;
-    std::string json; // As the gateway answered.
+    bool is_abandoned = false; // The gateway had already closed the stream as incomplete.
+    std::string json;          // As the gateway answered.
 };
 
 class publisher {

@@ -219,6 +219,7 @@ command read_command() {
         .summary = "print the events of a stream",
         .help = std::string(read_help),
         .flags = {"match"},
+        .only_reads = [](const invocation&) { return true; },
         .run = &run_read,
     });
 }

@@ -137,6 +137,10 @@ command retention_command() {
         .help = std::string(retention_help),
         .flags = {"keep-all", "remove", "dry-run", "json"},
         .operands_max = 1,
+        .only_reads =
+            [](const invocation& call) {
+                return call.has("dry-run") || (!call.has("remove") && !read_new_rule(call));
+            },
         .run = &run_retention,
     };
     for (const auto& limit : retention::rule_limits)

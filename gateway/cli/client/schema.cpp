@@ -91,6 +91,8 @@ command schema_command() {
         .options = {"mode"},
         .flags = {"remove", "json"},
         .operands_max = 2,
+        .only_reads = [](const invocation& call
+                      ) { return !call.has("remove") && call.operands.size() < 2; },
         .run = &run_schema,
     });
 }

@@ -86,6 +86,7 @@ command streams_command() {
         .help = std::string(streams_help),
         .flags = {"json"},
         .operands_max = 1,
+        .only_reads = [](const invocation&) { return true; },
         .run = &run_streams,
     });
 }

@@ -59,13 +59,17 @@ constexpr std::string_view sign_help =
     "  (umask 077; openssl rand -hex 32 > jwt.key)\n"
     "  streamld token sign --key-file jwt.key --subscribe 'orders.*'\n"
     "  streamld token sign --key-file jwt.key --publish orders --expires 8h\n"
+    "  streamld token sign --key-file jwt.key --subject ann --claim 'roles=[\"editor\"]'\n"
     "\n"
     "options:\n"
     "  --key-file FILE      the signing key\n"
     "  --expires DURATION   how long the token is valid, such as 15m or 30d (default: 1h)\n"
     "  --audience URL       the aud claim; must match the gateway's --jwt-audience or\n"
     "                       --public-url\n"
-    "  --issuer NAME        the iss claim; must match the gateway's --jwt-issuer, if set\n";
+    "  --issuer NAME        the iss claim; must match the gateway's --jwt-issuer, if set\n"
+    "  --subject NAME       the sub claim, which identifies the user\n"
+    "  --claim NAME=VALUE   another claim, as JSON or text; can be repeated. With this option or\n"
+    "                       --subject, the permissions can come from --jwt-grant alone\n";
 
 /// For programs: the token, what it grants, and until when.
 std::string token_json(
@@ -102,14 +106,30 @@ std::int64_t expiry_of(const std::string& text) {
            std::chrono::duration_cast<seconds>(*time).count();
 }
 
+void add_claim(boost::json::object& claims, std::string_view assignment) {
+    const auto equals = assignment.find('=');
+    if (equals == 0 || equals == std::string_view::npos)
+        throw usage_error("--claim must have the form NAME=VALUE, as in --claim team=red");
+    const std::string_view text = assignment.substr(equals + 1);
+    boost::json::error_code invalid;
+    const boost::json::value value = boost::json::parse(text, invalid);
+    claims[assignment.substr(0, equals)] = invalid ? boost::json::value(text) : value;
+}
+
 int run_sign(const invocation& call) {
     check_client_arguments(call);
     const std::string file = call.text("key-file");
     if (file.empty()) throw usage_error("the signing key is missing; add --key-file FILE");
     const std::string expires = call.text("expires");
     const std::int64_t until = expiry_of(expires.empty() ? "1h" : expires);
-    const std::string grant = read_grant_words(call);
-    boost::json::object claims{{"exp", until}, {"streamld", boost::json::parse(grant)}};
+    const bool has_grant = has_grant_options(call) || !(call.has("subject") || call.has("claim"));
+    const std::string grant = has_grant ? read_grant_words(call) : "null";
+    boost::json::object claims{{"exp", until}};
+    if (has_grant) claims["streamld"] = boost::json::parse(grant);
+    if (call.has("claim"))
+        for (const std::string& assignment : call.values.at("claim"))
+            add_claim(claims, assignment);
+    if (call.has("subject")) claims["sub"] = call.text("subject");
     if (!call.text("audience").empty()) claims["aud"] = call.text("audience");
     if (!call.text("issuer").empty()) claims["iss"] = call.text("issuer");
     try {
@@ -132,7 +152,8 @@ command token_sign_command() {
     return with_grant_options({
         .name = "token sign",
         .help = std::string(sign_help),
-        .options = {"key-file", "expires", "audience", "issuer"},
+        .options = {"key-file", "expires", "audience", "issuer", "subject"},
+        .lists = {"claim"},
         .run = &run_sign,
     });
 }

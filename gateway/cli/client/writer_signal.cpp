@@ -38,7 +38,8 @@ void writer_signal::run(const std::string& stream) {
     do {
         try {
             const int status = gateway_.send(request).status;
-            if (status >= 400 && status != 408 && !is_temporary(status)) break;
+            const bool may_renew = status == 401 && !gateway_.where().token_file.empty();
+            if (status >= 400 && status != 408 && !is_temporary(status) && !may_renew) break;
         } catch (const std::exception&) {
             // The requests that carry the events report a gateway that cannot be reached.
         }

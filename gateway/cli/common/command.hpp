@@ -46,6 +46,9 @@ struct command {
     std::string_view missing_operand_error = {};
     // `run` passes the arguments on, to the settings or a subcommand, and handles --help itself.
     bool forwards_arguments = false;
+    // True if this invocation changes nothing and does not wait for changes, so a copy can serve
+    // it.
+    bool (*only_reads)(const invocation&) = nullptr;
     std::function<int(const invocation&)> run = {}; // Returns the exit status, or throws.
 };
 

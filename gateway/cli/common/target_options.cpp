@@ -4,6 +4,7 @@
 #include "server/greeting.hpp"
 
 #include <cstdlib>
+#include <filesystem>
 
 namespace streamld::app {
 
@@ -35,6 +36,9 @@ http_client::target read_target(const invocation& call) {
         if (!target.ca_file.empty()) target.is_anyone_trusted = false;
         target.token = file.empty() ? variable_or_empty("STREAMLD_TOKEN")
                                     : http_client::token_in(file, "--token-file");
+        // A pipe, such as <(command), can be read only once.
+        std::error_code ignored;
+        if (std::filesystem::is_regular_file(file, ignored)) target.token_file = file;
         http_client::check_token(target.token);
         return target;
     } catch (const std::invalid_argument& error) {

@@ -67,6 +67,7 @@ std::string_view self_link(const http_client::response& response) {
 bool reaches_a_gateway(http_client::target to, const normalized_url& link) {
     to.url = link.origin;
     to.token.clear();
+    to.token_file.clear();
     return echoed_text(send_probe(to, link.path)).has_value();
 }
 

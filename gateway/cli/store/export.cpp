@@ -1,3 +1,4 @@
+#include "base/printable.hpp"
 #include "cli/common/progress_line.hpp"
 #include "cli/common/standard_streams.hpp"
 #include "cli/store/command.hpp"
@@ -29,7 +30,8 @@ constexpr std::string_view export_help =
     "  streamld export streamld.db --stream orders. > orders.ndjson\n"
     "\n"
     "options:\n"
-    "  --stream PREFIX  export only streams whose names start with PREFIX\n";
+    "  --stream PREFIX  export only streams whose names start with PREFIX, which can end\n"
+    "                   with *\n";
 
 int run_export(const invocation& call) {
     if (::isatty(STDOUT_FILENO) == 1) {
@@ -42,8 +44,12 @@ int run_export(const invocation& call) {
     progress_line line("exporting", progress_unit::events);
     store::export_options options;
     options.prefix = call.text("stream");
+    if (options.prefix.ends_with('*')) options.prefix.pop_back();
     options.watch = line.watch();
-    store::export_store(call.text("store"), std::cout, options);
+    const auto report = store::export_store(call.text("store"), std::cout, options);
+    if (report.streams == 0 && !options.prefix.empty())
+        std::cerr << "streamld: warning: the export has no streams, because no name starts with '"
+                  << printable(options.prefix) << "'\n";
     // Some file systems report a full disk only here. Pipes and devices cannot be synchronized.
     if (::fsync(STDOUT_FILENO) != 0 && errno != EINVAL && errno != EROFS)
         throw std::system_error(errno, std::generic_category(), "the output cannot be written");
