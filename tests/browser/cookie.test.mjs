@@ -34,6 +34,22 @@ const tryAll = (page, base) =>
 describe("a token in a cookie", () => {
   const open = sharedBrowser();
 
+  test("of an ordinary user does not keep an operator from signing in to the dashboard", async (t) => {
+    const gateway = await startClosedGateway(t, { user: { subscribe: ["user.1"] } }, ["--token-cookie", "session"]);
+    for (const stream of ["user.1", "user.2"]) await fill(gateway, stream, 1);
+    const page = await open(t, `${gateway.base}/healthz`);
+    await page.context().addCookies([{ name: "session", value: tokenOf("user"), url: gateway.base }]);
+    await page.goto(gateway.base);
+    const streams = page.locator(".overview__figure", { hasText: /^Streams/ });
+    await streams.filter({ hasText: "1Visible to your token" }).waitFor();
+
+    await page.getByRole("button", { name: "Sign in" }).click();
+    await page.getByLabel("Token").fill(tokenOf("tester"));
+    await page.keyboard.press("Enter");
+
+    await streams.filter({ hasText: "2In the store" }).waitFor();
+  });
+
   test("serves pages of the gateway, and no other page on the same machine", async (t) => {
     const gateway = await startClosedGateway(t, { user: everything }, ["--token-cookie", "session"]);
     const foreign = await startGateway(t);

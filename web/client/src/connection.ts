@@ -50,6 +50,8 @@ export class Connection {
   #way: Way = "sse";
   #failures = 0;
   #hasWorked = false;
+  /** The gateway has served a request on this link. */
+  #wasAdmitted = false;
   #heardAt = 0;
 
   constructor(settings: Settings, onStatus: () => void, onLive: (reader: Reader) => void) {
@@ -108,6 +110,7 @@ export class Connection {
     this.#shut();
     const attempt = this.#attempt;
     this.#heardAt = 0;
+    this.#wasAdmitted = false;
     this.#way = way;
     this.#after("watch", openingMax, () =>
       this.#lose({ reason: "the connection attempt timed out" }),
@@ -201,8 +204,13 @@ export class Connection {
 
   #take(message: ServerMessage, size: number): void {
     const { "@type": type } = message;
-    if (proofs.includes(type)) this.#failures = 0;
+    if (proofs.includes(type)) {
+      this.#failures = 0;
+      this.#wasAdmitted = true;
+    }
     if (type === "Status") this.#tell(message.status);
+    else if (type === "TokenWanted" && this.#settings.credentials.isOnly(message.refused))
+      this.#lose({ reason: "the gateway refused the token", isRefused: true });
     else if (type === "TokenWanted") void this.#renewToken();
     else if (type === "Error" && this.#isRefusal(message))
       this.#lose({ reason: message.detail, isRefused: true });
@@ -216,19 +224,28 @@ export class Connection {
   }
 
   #lose(end: LinkEnd): void {
-    const { ways, credentials, ticket } = this.#settings;
+    const { ways } = this.#settings;
     const isDeaf = this.#link && this.#heardAt === 0;
     const isGivenUp = isDeaf && !(this.#hasWorked && this.#failures < faithful);
     const next = isGivenUp && ways[ways.indexOf(this.#way) + 1];
     this.#shut();
     if (this.status.state === "closed") return; // By who was told that a subscription is interrupted.
     if (end.isTooLarge) this.traffic.refuseLargest();
-    if (end.isRefused) credentials.forget();
-    if (end.isRefused && !credentials.canRenew && !ticket)
+    if (end.isRefused && !this.#dropCredential())
       this.close(new StreamldError("unauthorized", end.reason));
     else if (this.traffic.isIdle) this.#tell({ state: "idle" });
     else if (next) void this.#open(next);
     else this.#wait(end);
+  }
+
+  /** Forgets the credential that the gateway has refused. Returns false if the next attempt would have the same one. */
+  #dropCredential(): boolean {
+    const { credentials, ticket } = this.#settings;
+    credentials.forget();
+    credentials.onRefused?.();
+    // A browser sends its cookie only when it connects, and may have a newer one by now.
+    const mayHaveNewCookie = !credentials.exist && this.#wasAdmitted;
+    return credentials.canRenew || ticket !== undefined || mayHaveNewCookie;
   }
 
   /** A browser may be wrong about the network, and a gateway on the same machine needs none: it is tried all the same. */

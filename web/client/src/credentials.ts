@@ -6,11 +6,13 @@ const delayMax = 2 ** 31 - 1;
 
 /** The token in use, and where the next one comes from. */
 export class Credentials {
+  readonly onRefused: (() => void) | undefined;
   readonly #source: ClientOptions["token"];
   #token: Promise<string | null | undefined> | undefined;
 
-  constructor(source: ClientOptions["token"]) {
+  constructor(source: ClientOptions["token"], onRefused?: () => void) {
     this.#source = source;
+    this.onRefused = onRefused;
   }
 
   get exist(): boolean {
@@ -20,6 +22,11 @@ export class Credentials {
   /** False where another try could only show the same token again. */
   get canRenew(): boolean {
     return typeof this.#source === "function";
+  }
+
+  /** True if the client has this token, and cannot get another. */
+  isOnly(token: string | undefined): boolean {
+    return token !== undefined && token === this.#source;
   }
 
   async current(): Promise<string | undefined> {

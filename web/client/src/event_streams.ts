@@ -33,6 +33,7 @@ interface Feed {
   readonly names: readonly string[];
   readonly streams: Map<string, Followed>;
   readonly stop: AbortController;
+  access?: string;
   retryAfter?: number | undefined;
 }
 
@@ -122,6 +123,7 @@ export class EventStreams {
 
   async #read(feed: Feed, response: Response): Promise<void> {
     const parse = eventStreamParser();
+    feed.access = response.headers.get("StreamLD-Access") ?? "";
     const reader = response.body?.pipeThrough(new TextDecoderStream()).getReader();
     for (;;) {
       const { done, value } = (await reader?.read()) ?? { done: true };
@@ -155,7 +157,7 @@ export class EventStreams {
       tell({ ref });
       return;
     }
-    if (!followed.isAccepted) tell({ "@type": "Subscribed", ref });
+    if (!followed.isAccepted) tell({ "@type": "Subscribed", ref, access: feed.access });
     followed.isAccepted = true;
     tell(told.caughtUp && { "@type": "CaughtUp" });
   }

@@ -12,6 +12,8 @@ import { type GapSignal, type PatternNews, toEnd, toGap, toStreamEvent } from ".
 export class PatternReader extends Reader<string> implements PatternSubscription {
   readonly match: string;
   readonly lacksEpoch = false;
+  /** The gateway's fingerprint of the permissions with which the rows so far were read. */
+  access: string | undefined;
   readonly #options: PatternOptions;
 
   constructor(match: string, options: PatternOptions, carrier: Carrier) {
@@ -29,11 +31,9 @@ export class PatternReader extends Reader<string> implements PatternSubscription
     const { "@type": type, position } = news;
     const isOurs = type === "Subscribed" ? this.isAnswered(news.ref) : this.progress.isAccepted;
     if (!isOurs) return true;
-    if (
-      type === "GapSignal" &&
-      (this.#policy === "stop" || (this.#policy === "latest" && !news.deleted))
-    ) {
-      this.meetGap(news);
+    const gap = this.#findGap(news);
+    if (gap) {
+      this.meetGap(gap);
       return true;
     }
     this.progress = standAt(this.progress, position);
@@ -56,6 +56,22 @@ export class PatternReader extends Reader<string> implements PatternSubscription
     if (this.#policy !== "latest") return standAt(this.progress, 0);
     this.position = undefined;
     return { ...begin({ from: "latest" }), state: this.state };
+  }
+
+  /** The gap that ends the gateway's subscription, if the message is one or implies one. */
+  #findGap(news: PatternNews): GapSignal | undefined {
+    if (news["@type"] === "GapSignal")
+      return this.#policy === "stop" || (this.#policy === "latest" && !news.deleted)
+        ? news
+        : undefined;
+    if (news["@type"] !== "Subscribed") return undefined;
+    const { access = "" } = news;
+    const hasChanged = (this.access ?? access) !== access;
+    this.access = access;
+    // A table would keep rows that it may no longer read, and lack those that it now may.
+    return hasChanged && this.view.removals
+      ? { "@type": "GapSignal", match: this.match, reason: "epoch" }
+      : undefined;
   }
 
   #tell(news: PatternNews): void {

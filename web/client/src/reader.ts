@@ -85,6 +85,10 @@ export abstract class Reader<Position = unknown> {
     return this.progress.state;
   }
 
+  get isAccepted(): boolean {
+    return this.progress.isAccepted;
+  }
+
   /** As `closed`, for those who do not care for errors. */
   get over(): Promise<void> {
     return this.#over.promise;

@@ -149,6 +149,7 @@ export interface Subscribed {
   readonly head?: number;
   readonly latestThrough?: number;
   readonly snapshotTrimmed?: boolean;
+  readonly access?: string;
   readonly ref: string | number;
 }
 

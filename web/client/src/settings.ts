@@ -6,7 +6,10 @@ import { Credentials } from "./credentials.js";
 import type { ClientOptions } from "./types.js";
 import type { SocketClass } from "./websocket_link.js";
 
-export function settingsOf(options: ClientOptions): Settings {
+/** The shared worker must learn that the gateway has refused a token, because the tabs supply the next one. */
+export type InternalOptions = ClientOptions & { readonly onRefused?: () => void };
+
+export function settingsOf(options: InternalOptions): Settings {
   const base = baseOf(options.url);
   const { retry = {}, ticket } = options;
   const { minimum = 500, maximum = 30_000 } = retry;
@@ -15,11 +18,11 @@ export function settingsOf(options: ClientOptions): Settings {
     addresses: new Addresses(base),
     ways: waysOf(options, base),
     // `version` grows with the messages: an older tab's worker would not pass new ones on.
-    workerName: JSON.stringify({ transport, retry, hasToken: token !== undefined, version: 4 }),
+    workerName: JSON.stringify({ transport, retry, hasToken: token !== undefined, version: 5 }),
     Socket: socketOf(options),
     fetch: options.fetch ?? globalThis.fetch?.bind(globalThis),
     // One credential a request: the gateway takes no more.
-    credentials: new Credentials(ticket ? undefined : token),
+    credentials: new Credentials(ticket ? undefined : token, options.onRefused),
     ticket,
     retry: { minimum, maximum },
   };

@@ -209,6 +209,12 @@ export class Traffic {
       case "Error":
         this.#refuse(message);
         break;
+      case "Authenticated":
+        // The response tells a table over a pattern whether the new token may read other streams.
+        for (const group of this.#groups.values())
+          if ([...group].some((one) => one.subject.match && one.view.removals && one.isAccepted))
+            this.#subscribe(group);
+        break;
       case "Published":
       case "OffsetSaved":
         this.#requests.get(message.ref)?.resolve(message);

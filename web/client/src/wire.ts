@@ -95,7 +95,7 @@ export type StreamNews =
 /** A gap or an end without a `ref` is about one stream, and the subscription goes on. */
 export type PatternNews = { readonly match: string; readonly position: string } & (
   | Frame
-  | { readonly "@type": "Subscribed"; readonly ref: number }
+  | { readonly "@type": "Subscribed"; readonly ref: number; readonly access?: string | undefined }
   | { readonly "@type": "CaughtUp" | "Position" }
   | GapSignal
   | StreamEnded
@@ -112,7 +112,7 @@ export type ServerMessage =
   | Answer
   /** What the worker of several tabs tells besides: the state of its connection, and that it needs another token. */
   | { readonly "@type": "Status"; readonly status: ConnectionStatus }
-  | { readonly "@type": "TokenWanted" };
+  | { readonly "@type": "TokenWanted"; readonly refused?: string | undefined };
 
 export function toStreamEvent({ "@type": _, streamId: stream, ...rest }: Envelope): StreamEvent {
   return { stream, createdAtMs: rest.createdAt * 1000, ...rest };

@@ -4,6 +4,8 @@
 
 import { createClient } from "./client.js";
 import type { StreamldError } from "./errors.js";
+import type { PatternReader } from "./pattern_reader.js";
+import type { InternalOptions } from "./settings.js";
 import type {
   Client,
   PatternOptions,
@@ -167,7 +169,13 @@ class Tab {
       },
       onState: (state) => {
         if (state === "connecting") this.tell({ "@type": "Interrupted", match });
-        if (state === "catching-up") this.tell({ "@type": "Subscribed", ref, ...here() });
+        if (state === "catching-up")
+          this.tell({
+            "@type": "Subscribed",
+            ref,
+            access: (subscription as PatternReader).access,
+            ...here(),
+          });
         if (state === "live") this.tell({ "@type": "CaughtUp", ...here() });
       },
     });
@@ -187,31 +195,47 @@ class Tab {
 }
 
 const tabs = new Set<Tab>();
-let onToken: TabEvents["onToken"] = () => {};
+const tellAll = (message: ServerMessage) => {
+  for (const tab of tabs) tab.tell(message);
+};
+let token: string | undefined;
+let refused: string | undefined;
+/** Set while the worker waits for a tab to supply a token. */
+let supplyToken: TabEvents["onToken"] | undefined;
 
-function askForToken(): Promise<string | undefined> {
-  return new Promise((resolve) => {
-    onToken = resolve;
-    for (const tab of tabs) tab.tell({ "@type": "TokenWanted" });
+async function askForToken(): Promise<string | undefined> {
+  token = await new Promise((resolve) => {
+    supplyToken = resolve;
+    tellAll({ "@type": "TokenWanted", refused });
   });
+  supplyToken = refused = undefined;
+  return token;
 }
 
 // The name says what the tabs have in common.
-const { hasToken, ...options } = JSON.parse(self.name);
-const client = createClient({
-  ...options,
+const { hasToken, ...shared } = JSON.parse(self.name);
+const options: InternalOptions = {
+  ...shared,
   url: new URL("..", location.href),
   ...(hasToken && { token: askForToken }),
-});
+  onRefused: () => {
+    refused = token;
+  },
+};
+const client = createClient(options);
 client.onStatus((status) => {
-  for (const tab of tabs) tab.tell({ "@type": "Status", status });
+  if (status.state !== "closed") return tellAll({ "@type": "Status", status });
+  // Only a refused cookie closes this client. A tab that connects after the next login needs a new worker.
+  tellAll({ "@type": "Error", type: "unauthorized", detail: status.reason ?? "" });
+  close();
 });
 addEventListener("connect", (event) => {
   for (const port of (event as MessageEvent).ports) {
     const tab = new Tab(port, client, {
-      onToken: (token) => onToken(token),
+      onToken: (supplied) => supplyToken?.(supplied),
       onGone: () => tabs.delete(tab),
     });
     tabs.add(tab);
+    if (supplyToken) tab.tell({ "@type": "TokenWanted", refused });
   }
 });

@@ -10,7 +10,14 @@ import { showPatternConsumers } from "./consumers/pattern_consumers_view.js";
 import { button, element, setAttribute, setText } from "./dom/element.js";
 import { Observable } from "./dom/observable.js";
 import { repeat } from "./dom/schedule.js";
-import { access, currentToken, forgetToken, shareToken } from "./gateway/access.js";
+import {
+  access,
+  currentToken,
+  forgetToken,
+  isRestricted,
+  shareToken,
+  signIn,
+} from "./gateway/access.js";
 import { isPolling, LiveSocket } from "./gateway/live_socket.js";
 import { reach, readText } from "./gateway/rest.js";
 import { showOverview } from "./overview/overview_view.js";
@@ -128,13 +135,18 @@ function header(): HTMLElement {
     setText(detail, said.tone === "bad" ? said.detail : "");
   };
   const forget = button("button button--quiet top__forget", "Sign out", forgetToken);
-  access.watch(({ token }) => {
+  const enter = button("button button--quiet top__forget", "Sign in", signIn);
+  const showButtons = () => {
+    const { token, isWanted } = access.value;
     forget.hidden = token === undefined;
+    enter.hidden = token !== undefined || isWanted || !isRestricted.value;
     tell();
-  }, page);
+  };
+  access.watch(showButtons, page);
+  isRestricted.watch(showButtons, page);
   reach.watch(tell, page);
   app.client.onStatus(tell);
-  return element("header", "top", {}, name, nav, connection, forget);
+  return element("header", "top", {}, name, nav, connection, enter, forget);
 }
 
 function watchMetrics(): void {

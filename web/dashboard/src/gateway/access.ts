@@ -14,6 +14,9 @@ export const access = new Observable<Access>({
   token: inStorage((storage, key) => storage.getItem(key)) ?? undefined,
 });
 
+/** True once the gateway has limited what this page may do, as it does for the cookie of an ordinary user. */
+export const isRestricted = new Observable(false);
+
 let refused: string | undefined; // Another tab may still have it.
 
 /** The token to show, if any. While one is wanted, this waits for it. */
@@ -41,6 +44,13 @@ export function refuseToken(shown: string | undefined): void {
 export function keepToken(token: string): void {
   inStorage((storage, key) => storage.setItem(key, token));
   access.set({ isWanted: false, token });
+}
+
+/** Asks for a token to use instead of the cookie. The page then reloads, because its connections have the cookie's rights. */
+export async function signIn(): Promise<void> {
+  access.set({ isWanted: true, reason: "" });
+  await currentToken();
+  location.reload();
 }
 
 /** What was read with it goes, too. */

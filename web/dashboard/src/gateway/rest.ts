@@ -1,7 +1,7 @@
 // What the gateway answers to plain requests. Addresses are relative to the page, which may lie behind a proxy's prefix.
 
 import { Observable } from "../dom/observable.js";
-import { currentToken, keepToken, refuseToken } from "./access.js";
+import { currentToken, isRestricted, keepToken, refuseToken } from "./access.js";
 
 const patience = 10_000; // Milliseconds until an answer is given up.
 
@@ -69,6 +69,7 @@ export async function ask(
   for (;;) {
     const token = await currentToken();
     const answer = await send(path, token, signal, request);
+    if (answer.status === 403) isRestricted.set(true);
     if (!asksForToken(answer)) return answer;
     refuseToken(token);
   }

@@ -22,6 +22,7 @@ export interface Overview {
   readonly streamsTruncated: boolean;
   readonly consumers: number;
   readonly consumersTruncated: boolean;
+  readonly filtered: boolean;
   readonly busiestStreams: readonly BusyStream[];
   readonly laggingConsumers: readonly LaggingConsumer[];
 }

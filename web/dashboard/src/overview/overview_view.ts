@@ -8,7 +8,7 @@ import { element, setText } from "../dom/element.js";
 import { bytes, count, named, rate, span, time } from "../dom/format.js";
 import { repeat } from "../dom/schedule.js";
 import { noStreams } from "../events/first_steps.js";
-import { access } from "../gateway/access.js";
+import { access, isRestricted } from "../gateway/access.js";
 import { complaintOf, GatewayError, readJson } from "../gateway/rest.js";
 import { formatRoute, linkToStream } from "../route.js";
 import { addRate, type Overview, perSecond, type RatePoint } from "./overview.js";
@@ -94,6 +94,7 @@ class OverviewView {
 
   #show(overview: Overview): void {
     const { streams, streamsTruncated, consumers, consumersTruncated, windowMs } = overview;
+    if (overview.filtered) isRestricted.set(true);
     const isEmpty = streams === 0 && !streamsTruncated;
     this.#empty.hidden = !isEmpty;
     this.#content.hidden = isEmpty;
@@ -109,7 +110,7 @@ class OverviewView {
     this.#chart.show(rates);
     setText(this.#streams.value, count(streams) + (streamsTruncated ? "+" : ""));
     setText(this.#consumers.value, count(consumers) + (consumersTruncated ? "+" : ""));
-    const scope = access.value.token === undefined ? "In the store" : "Visible to your token";
+    const scope = overview.filtered ? "Visible to your token" : "In the store";
     for (const { note } of [this.#streams, this.#consumers]) setText(note, scope);
     this.#busiest.show(
       busiestRows(overview),
@@ -134,8 +135,7 @@ class OverviewView {
     setText(this.#status, shownAt ? `Not updated since ${shownAt}.` : "");
     const reason = complaintOf(error); // Empty if the gateway is unreachable: the header says so.
     const failure = reason && `The overview could not be loaded: ${reason}`;
-    const refusal =
-      "The overview requires a token with the subscribe permission. Sign out to use another token.";
+    const refusal = `The overview requires a token with the subscribe permission. Sign ${access.value.token === undefined ? "in" : "out"} to use another token.`;
     this.#notify("bad", isForbidden ? refusal : failure);
   }
 
