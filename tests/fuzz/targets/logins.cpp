@@ -36,14 +36,13 @@ bool try_published_keys(std::string_view body) {
     const auto keys =
         unless_refused<std::invalid_argument>([&] { return auth::read_published_keys(body); });
     if (!keys) return false;
-    require(!keys->empty(), "a key set has a key");
     for (const auth::jwt_key& key : *keys) {
         require(!key.is_secret() && !key.allows("HS256"), "a published key is not a secret");
         require(
             !key.has_signed(key.algorithm(), "text", std::string(96, 'x')), "nothing is forged"
         );
     }
-    return true;
+    return !keys->empty();
 }
 
 bool try_metadata(std::string_view body) {

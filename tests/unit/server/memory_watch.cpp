@@ -1,6 +1,7 @@
 #include "server/memory_watch.hpp"
 
 #include "metrics/exposition.hpp"
+#include "support/temp_dir.hpp"
 
 #include <boost/test/unit_test.hpp>
 
@@ -11,6 +12,18 @@
 using streamld::app::memory_watch;
 
 BOOST_AUTO_TEST_SUITE(server_memory_watch)
+
+BOOST_AUTO_TEST_CASE(without_a_memory_limit_new_clients_are_accepted) {
+    const streamld::tests::temp_dir folder;
+    const streamld::app::control_groups no_groups{folder.file("cgroup"), folder.file("fs")};
+    streamld::net::connection_gate gate;
+    gate.set_short_of_memory(true);
+    memory_watch watch{gate, no_groups};
+
+    watch.poll();
+
+    BOOST_TEST(!gate.is_short_of_memory());
+}
 
 // Sanitizers have allocators of their own.
 #if !defined(__SANITIZE_ADDRESS__) && !defined(__SANITIZE_THREAD__)
