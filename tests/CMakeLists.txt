@@ -82,8 +82,7 @@ include(support/groups.cmake)
 if(is_grouped)
   add_library(streamld_test_shared OBJECT ${support_sources})
   set(support_sources "")
-  # UBSan's checks of each pointer would take a third of the compiler's time. The product keeps them.
-  target_compile_options(streamld_test_shared PUBLIC -O0 -fno-sanitize=null,alignment,vptr,pointer-overflow)
+  target_compile_options(streamld_test_shared PUBLIC -O0)
   target_compile_definitions(streamld_test_shared PUBLIC BOOST_TEST_DYN_LINK)
   target_link_libraries(streamld_test_shared PRIVATE streamld_test_support streamld_options)
   target_precompile_headers(
