@@ -7,6 +7,7 @@ import { request } from "node:https";
 import { describe, test } from "node:test";
 import { startGateway } from "../integration/support/gateway.mjs";
 import { at, publish, streamInfo } from "../integration/support/http.mjs";
+import { run } from "../integration/support/process.mjs";
 import { exportOf } from "../integration/support/transfer.mjs";
 import { pipeInto, reachesHead } from "../integration/support/upload.mjs";
 import { until, within } from "../integration/support/wait.mjs";
@@ -70,6 +71,8 @@ describe("a writer", { concurrency: 3 }, () => {
   for (const [name, start] of Object.entries(sites)) {
     test(name, async (t) => {
       const site = await start(t);
+      // Caddy listens before it has made its certificate, and a proxy may not have seen its gateway yet.
+      await until(async () => (await run("curl", ["-fsk", new URL("healthz", site.base).href])).code === 0, "the proxy is ready");
       await rejectWriter(t, site);
       await killWriters(t, site);
     });
