@@ -93,7 +93,7 @@ describe("keys from a URL", { concurrency: 4 }, () => {
     assert.equal(await metric(gateway, "streamld_jwks_keys"), 1);
     assert.ok((await metric(gateway, "streamld_jwks_fetches_total", { result: "failure" })) >= faults.length);
 
-    // A valid key set is no failure, even if none of its keys can be used.
+    // A valid key set replaces the old keys, even if none of its own keys can be used.
     provider.respond = set({ kty: "oct", k: "A".repeat(43) });
     gateway.signal("SIGHUP");
     await logged(gateway, /must not be a shared secret/);

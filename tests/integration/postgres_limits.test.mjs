@@ -27,7 +27,7 @@ describe("a synchronous standby that is away", () => {
     await until(async () => (await call(gateway, "POST", at("s", "/events"), { body: "1" })).status === 201, "publishing");
   });
 
-  test("a wait for it that is cancelled is no success, even if the server is set to send no warnings", async (t) => {
+  test("a cancelled wait for it is reported as a failure, even if the server suppresses warnings", async (t) => {
     const server = await PostgresServer.create(t, { settings: { client_min_messages: "error" } });
     const gateway = await startGateway(t, { store: server.url() });
     await publish(gateway, "s", 0);
