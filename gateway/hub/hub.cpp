@@ -183,8 +183,8 @@ void hub::account(stream_tail& tail, std::size_t memory_before, bool had_blocks)
     probes_.tail_holds(tail_bytes_);
 }
 
-boost::asio::awaitable<page_ptr>
-hub::catch_up(stream_tail& tail, cursor reader, std::string key, offset_t round_end) {
+page_request
+hub::next_page(const stream_tail& tail, const cursor& reader, std::string key, offset_t round_end) {
     page_request wanted;
     wanted.stream = tail.stream();
     wanted.format = tail.format();
@@ -199,6 +199,12 @@ hub::catch_up(stream_tail& tail, cursor reader, std::string key, offset_t round_
         wanted.through = std::max({round_end, reader.complete_at(), reader.position()});
     }
     wanted.key = std::move(key);
+    return wanted;
+}
+
+boost::asio::awaitable<page_ptr>
+hub::catch_up(stream_tail& tail, cursor reader, std::string key, offset_t round_end) {
+    page_request wanted = next_page(tail, reader, std::move(key), round_end);
     const bool is_whole =
         wanted.key.empty() && wanted.mode == read_mode::all && !wanted.format.view;
     // What the tail holds need not be read again; the page then fits right in front of it.

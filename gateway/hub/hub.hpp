@@ -64,6 +64,22 @@ private:
     std::shared_ptr<stream_tail> tail_;
 };
 
+/// What a reader asks of hub::open().
+struct open_request {
+    std::string stream;
+    store::start_point start;
+    std::string epoch; // Empty if any epoch will do.
+    std::string key;
+    tail_format format;
+    // Set for a table reader; see cursor. offset_max stands for from=latest.
+    std::optional<offset_t> latest_through;
+    // Set for a range, which ends here or at the head. Unlike a subscription, a range always asks
+    // the store, does not wait for a mirror, and skips the events that were trimmed before it
+    // starts.
+    std::optional<offset_t> through;
+    std::optional<read_size> page; // Set for a range that fills one page of this size.
+};
+
 /// Where a subscription begins, or the gap that keeps it from there.
 struct opening {
     tail_lease tail;
@@ -71,7 +87,9 @@ struct opening {
     std::optional<offset_t> latest_through; // Set for a table reader; see cursor.
     bool is_snapshot_trimmed = false;       // from=snapshot found no snapshot, and one was trimmed.
     store::stream_bounds bounds;
-    std::optional<gap_signal> gap; // To be told; it is counted already.
+    std::optional<gap_signal> gap;        // To be told; it is counted already.
+    offset_t through = store::offset_max; // The end of a range.
+    page_ptr first_page; // For open_request::page. It is of the same snapshot as `bounds`.
 };
 
 class hub {
@@ -86,30 +104,7 @@ public:
 
     /// Finds the position and judges it. A subscription that begins with the result misses no event
     /// that is published after the call. Throws store::error.
-    boost::asio::awaitable<opening> open(
-        std::string stream,
-        store::start_point start,
-        std::string epoch,
-        std::string key,
-        tail_format format
-    );
-
-    /// The same for a new table reader (from=latest).
-    boost::asio::awaitable<opening>
-    open_table(std::string stream, std::string epoch, std::string key, tail_format format);
-
-    /// The same for a table reader that resumes. `through` is the end of its first phase.
-    boost::asio::awaitable<opening> resume_table(
-        std::string stream, offset_t after, offset_t through, std::string epoch, tail_format format
-    );
-
-    /// The same for a reader that has just read `bounds`, and knows where it begins.
-    [[nodiscard]] opening open_at(
-        const std::string& stream,
-        offset_t after,
-        store::stream_bounds bounds,
-        const tail_format& format
-    );
+    boost::asio::awaitable<opening> open(open_request request);
 
     /// What the store holds now. Whoever asks at the same time shares the reading. Throws
     /// store::error.
@@ -134,11 +129,6 @@ public:
     /// lease. `round_end` is for a conflated reader. Throws store::error.
     boost::asio::awaitable<page_ptr>
     catch_up(stream_tail& tail, cursor reader, std::string key, offset_t round_end = 0);
-
-    /// See latest_reads::read.
-    boost::asio::awaitable<store::event_page> read_latest(store::read_request request) {
-        return reads_.events(std::move(request), read_mode::table);
-    }
 
     /// `follower` must live until close() has returned.
     void set_journal_follower(journal_follower& follower) noexcept { journal_ = &follower; }
@@ -202,7 +192,11 @@ private:
     [[nodiscard]] boost::iterator_range<tail_map::const_iterator> tails_of(const std::string& stream
     ) const;
     void refuse_diverged(const std::string& stream) const;
-    void judge(opening& found, const std::string& epoch);
+    boost::asio::awaitable<void> locate(opening& found, const open_request& request);
+    boost::asio::awaitable<void> read_first_page(opening& found, const open_request& request);
+    void judge(opening& found, const open_request& request);
+    [[nodiscard]] static page_request
+    next_page(const stream_tail& tail, const cursor& reader, std::string key, offset_t round_end);
     void detach(stream_tail& tail) noexcept;
     [[nodiscard]] bool is_same_log(const stream_tail& tail, const std::string& epoch);
     void abandon(const std::string& stream);

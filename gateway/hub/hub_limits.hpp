@@ -8,6 +8,10 @@
 
 namespace streamld {
 
+/// A filter may match nothing, so a page or a search for the last matches examines only about this
+/// many events.
+inline constexpr std::size_t scanned_events_max = 100'000;
+
 struct replica_limits {
     bool is_enabled = false;               // --read-only
     std::chrono::milliseconds wait{5'000}; // --replica-wait

@@ -27,77 +27,103 @@ bool lacks_one_page(const stream_tail& tail, const opening& found, const hub_lim
            missing <= static_cast<offset_t>(limits.page_events_max);
 }
 
+cursor cursor_at(const opening& found) {
+    return {found.after, found.through, found.latest_through, found.tail->format().keeps_table()};
+}
+
+/// A range has a gap only if its reader could not notice the loss from the response.
+store::verdict judge_range(const opening& found, const open_request& request) {
+    using store::verdict;
+    if (!found.bounds.exists) return verdict::resolvable; // The caller reports a missing stream.
+    if (!request.epoch.empty() && request.epoch != found.bounds.epoch) return verdict::foreign;
+    const cursor reader = cursor_at(found);
+    // A batch of CloudEvents has no `oldestAvailable`.
+    const bool hides_trim = request.page && request.format.is_cloud_event() &&
+                            !reader.is_among_latest() && found.after > 0 &&
+                            reader.judge({}, found.bounds) == verdict::trimmed;
+    return hides_trim || reader.has_compaction_gap(found.bounds) ? verdict::trimmed
+                                                                 : verdict::resolvable;
+}
+
 } // namespace
 
-boost::asio::awaitable<opening> hub::open(
-    std::string stream,
-    store::start_point start,
-    std::string epoch,
-    std::string key,
-    tail_format format
-) {
-    refuse_diverged(stream);
+boost::asio::awaitable<opening> hub::open(open_request request) {
+    const bool is_range = request.through.has_value();
+    if (!is_range) refuse_diverged(request.stream);
     opening found;
-    found.tail = attach(stream, format);
+    found.tail = attach(request.stream, request.format);
+    found.after = request.start.value;
+    found.latest_through = request.latest_through;
+    found.through = request.through.value_or(store::offset_max);
     stream_tail& tail = *found.tail;
-    using store::start_kind;
-    if (start.kind == start_kind::after) {
-        found.after = start.value;
+    // A table reader cannot use bounds from memory: it may have skipped rows under a newer horizon.
+    if (request.start.kind == store::start_kind::after && !is_range && !request.latest_through) {
         found.bounds = known_bounds(tail);
         // Readers who return together share this page, and then none has to ask for the bounds.
-        if (key.empty() && !format.view && lacks_one_page(tail, found, limits_)) {
+        if (request.key.empty() && !request.format.view && lacks_one_page(tail, found, limits_)) {
             const cursor reader{found.after, store::offset_max};
-            co_await catch_up(tail, reader, key);
+            co_await catch_up(tail, reader, request.key);
             found.bounds = known_bounds(tail);
         }
-        if (is_at_hand(tail, found, epoch)) co_return found;
+        if (is_at_hand(tail, found, request.epoch)) co_return found;
     }
-    if (start.kind == start_kind::after || start.kind == start_kind::live) {
-        found.bounds = co_await reads_.bounds(std::move(stream));
-        if (start.kind == start_kind::live) found.after = found.bounds.head;
+    auto locating = request.page ? read_first_page(found, request) : locate(found, request);
+    co_await std::move(locating);
+    const offset_t known = std::max(found.after, found.latest_through.value_or(0));
+    if (known > found.bounds.head && !is_range)
+        found.bounds = co_await wait_for_copy(request.stream, found.bounds, known, request.epoch);
+    judge(found, request);
+    co_return found;
+}
+
+/// A range ends at the head of the snapshot in which its start was found. Its last event is then
+/// the newest one, whatever is published before it is read.
+boost::asio::awaitable<void> hub::locate(opening& found, const open_request& request) {
+    using store::start_kind;
+    const start_kind kind = request.start.kind;
+    if (request.latest_through == store::offset_max) {
+        table_start start = co_await reads_.start_of_table(request.stream, request.key);
+        found.bounds = std::move(start.bounds);
+        found.after = start.after;
+        found.latest_through = start.latest_through;
+    } else if (kind == start_kind::after || kind == start_kind::live) {
+        found.bounds = co_await reads_.bounds(request.stream);
+        if (kind == start_kind::live) found.after = found.bounds.head;
     } else {
-        const bool wants_snapshot = start.kind == start_kind::snapshot;
-        store::position place =
-            co_await reads_.locate(std::move(stream), std::move(start), std::move(key));
+        store::position place = co_await reads_.locate(request.stream, request.start, request.key);
         found.bounds = std::move(place.info.bounds);
         found.after = place.after;
-        found.is_snapshot_trimmed =
-            wants_snapshot && !place.is_before_snapshot && found.bounds.has_trimmed_snapshot;
+        found.is_snapshot_trimmed = kind == start_kind::snapshot && !place.is_before_snapshot &&
+                                    found.bounds.has_trimmed_snapshot;
     }
-    if (found.after > found.bounds.head)
-        found.bounds = co_await wait_for_copy(tail.stream(), found.bounds, found.after, epoch);
-    judge(found, epoch);
-    co_return found;
+    if (!request.through) co_return;
+    found.through = std::min(*request.through, found.bounds.head);
+    if (found.latest_through > found.through) found.latest_through = found.through;
 }
 
-boost::asio::awaitable<opening>
-hub::open_table(std::string stream, std::string epoch, std::string key, tail_format format) {
-    refuse_diverged(stream);
-    opening found;
-    found.tail = attach(stream, format);
-    table_start start = co_await reads_.start_of_table(std::move(stream), std::move(key));
-    found.bounds = std::move(start.bounds);
-    found.after = start.after;
-    found.latest_through = start.latest_through;
-    judge(found, epoch);
-    co_return found;
-}
-
-boost::asio::awaitable<opening> hub::resume_table(
-    std::string stream, offset_t after, offset_t through, std::string epoch, tail_format format
-) {
-    refuse_diverged(stream);
-    opening found;
-    found.tail = attach(stream, format);
-    found.after = after;
-    found.latest_through = through;
-    // Bounds from memory will not do: the reader may have skipped rows under a newer horizon.
-    found.bounds = co_await reads_.bounds(std::move(stream));
-    const offset_t known = std::max(after, through);
-    if (known > found.bounds.head)
-        found.bounds = co_await wait_for_copy(found.tail->stream(), found.bounds, known, epoch);
-    judge(found, epoch);
-    co_return found;
+/// The first read also returns the bounds, so most pages cost one call to the store.
+boost::asio::awaitable<void> hub::read_first_page(opening& found, const open_request& request) {
+    using store::start_kind;
+    constexpr int table_attempts_max = 3;
+    const bool is_new_table = request.latest_through == store::offset_max;
+    const bool starts_at_horizon =
+        request.start.kind == start_kind::oldest && !cursor_at(found).reads_table();
+    read_size size = *request.page;
+    if (request.format.view) size = {limits_.page_events_max, limits_.page_bytes_max};
+    // If a trim overtakes the first page of a table, another attempt keeps a small table on one
+    // page.
+    for (int attempt = 0; attempt < table_attempts_max; ++attempt) {
+        if (request.start.kind != start_kind::after && !starts_at_horizon)
+            co_await locate(found, request);
+        page_request wanted = next_page(*found.tail, cursor_at(found), request.key, found.through);
+        found.first_page = co_await reads_.fresh_page(std::move(wanted), size);
+        found.bounds = found.first_page->bounds;
+        if (!is_new_table || found.bounds.horizon <= found.through) break;
+    }
+    found.through = std::min(found.through, found.bounds.head);
+    if (starts_at_horizon) found.after = found.bounds.horizon;
+    if (request.start.kind == start_kind::snapshot && found.after < found.bounds.horizon)
+        found.is_snapshot_trimmed = found.bounds.has_trimmed_snapshot;
 }
 
 boost::asio::awaitable<store::stream_bounds> hub::wait_for_copy(
@@ -144,11 +170,11 @@ hub::continued_epoch(std::string stream, std::string epoch, offset_t position) {
 }
 
 /// Its bounds were just read.
-void hub::judge(opening& found, const std::string& epoch) {
+void hub::judge(opening& found, const open_request& request) {
     learn(*found.tail, found.bounds);
-    const cursor reader{
-        found.after, store::offset_max, found.latest_through, found.tail->format().keeps_table()};
-    const store::verdict verdict = reader.judge(epoch, found.bounds);
+    const store::verdict verdict = request.through
+                                       ? judge_range(found, request)
+                                       : cursor_at(found).judge(request.epoch, found.bounds);
     if (verdict == store::verdict::resolvable) return;
     found.gap.emplace(found.tail->stream(), verdict, found.bounds);
     probes_.gap_told(reason_of(*found.gap));
@@ -156,20 +182,6 @@ void hub::judge(opening& found, const std::string& epoch) {
 
 boost::asio::awaitable<store::stream_bounds> hub::look(std::string stream) {
     return reads_.bounds(std::move(stream));
-}
-
-opening hub::open_at(
-    const std::string& stream,
-    offset_t after,
-    store::stream_bounds bounds,
-    const tail_format& format
-) {
-    opening found;
-    found.tail = attach(stream, format);
-    found.after = after;
-    found.bounds = std::move(bounds);
-    learn(*found.tail, found.bounds);
-    return found;
 }
 
 } // namespace streamld

@@ -105,8 +105,14 @@ shared_reads::serve_page(page_request wanted, std::shared_ptr<page_reading> begu
 }
 
 boost::asio::awaitable<page_ptr> shared_reads::fresh_page(page_request wanted) {
+    return fresh_page(std::move(wanted), {limits_.page_events_max, limits_.page_bytes_max});
+}
+
+boost::asio::awaitable<page_ptr> shared_reads::fresh_page(page_request wanted, read_size size) {
     const slot mine = co_await take_slot();
     store::read_request request = request_for(wanted);
+    request.events_max = size.events_max;
+    request.bytes_max = size.bytes_max;
     const store::event_page read =
         co_await start_read(std::move(request), wanted.mode, wanted.format.view.get());
     co_return encode(wanted, read);
@@ -174,6 +180,7 @@ page_ptr shared_reads::encode(const page_request& wanted, const store::event_pag
     auto page = std::make_shared<frame_page>();
     page->bounds = read.bounds;
     page->scanned = read.scanned;
+    page->events_read = read.events.size();
     if (!read.events.empty()) {
         block_builder builder{wanted.stream, read.bounds.epoch, wanted.format};
         const bool is_table = wanted.mode == read_mode::table;

@@ -39,11 +39,17 @@ struct page_request {
     friend auto operator<=>(const page_request&, const page_request&) = default;
 };
 
+struct read_size {
+    std::size_t events_max = 0;
+    std::size_t bytes_max = 0;
+};
+
 /// A page of the log as frames.
 struct frame_page {
     store::stream_bounds bounds;
     offset_t scanned = 0;
-    block_ptr block; // Null where the page holds no event.
+    block_ptr block;             // Null where the page holds no event.
+    std::size_t events_read = 0; // Includes those that a view has omitted.
 };
 
 using page_ptr = std::shared_ptr<const frame_page>;
@@ -80,6 +86,9 @@ public:
 
     /// A page whose reading begins after the call.
     boost::asio::awaitable<page_ptr> fresh_page(page_request wanted);
+
+    /// The same with another size than that of hub_limits.
+    boost::asio::awaitable<page_ptr> fresh_page(page_request wanted, read_size size);
 
     /// As fresh_page(), for a page in read_mode::all that is probably short. While the store is
     /// busy, the pages of many streams are fetched with one read.

@@ -14,9 +14,13 @@ stream_subscription::stream_subscription(
       began_at_(found.after) {
     cursor_.expect_rows_through(found.bounds.head);
     if (options_.epoch.empty()) options_.epoch = std::move(found.bounds.epoch);
-    if (tail_->timer) round_ = std::make_unique<conflation_round>(found.bounds.head);
+    if (tail_->timer)
+        round_ = std::make_unique<conflation_round>(std::min(found.bounds.head, through()));
     tail_->subscribers.add(wakeup_, sink_);
     sink_.opened(*this);
+    if (!found.first_page) return;
+    events_read_ = 0;
+    give_page(*found.first_page);
 }
 
 stream_subscription::~stream_subscription() {
@@ -78,6 +82,16 @@ step stream_subscription::next_conflated_step() {
     return cursor_.next(seen);
 }
 
+/// A page reads only the store, because the tail can still have trimmed events. Without a view, its
+/// first read has filled it. It does not mix a table's rows with later changes.
+step stream_subscription::next_page_step() const noexcept {
+    const bool has_loaded_table =
+        began_at_ < cursor_.latest_through() && !cursor_.is_among_latest();
+    const bool is_complete = !tail_->format().view || has_loaded_table || position() >= through() ||
+                             events_read_ >= scanned_events_max;
+    return is_complete ? step::finish : step::read_page;
+}
+
 boost::asio::awaitable<std::optional<ending>> stream_subscription::deliver() {
     for (;;) {
         const step next = send_cached();
@@ -97,6 +111,7 @@ step stream_subscription::send_cached() {
             if (stopped_ == ending::finished) skip_unmatched(); // A long-poll has timed out.
             return *blocked;
         }
+        if (events_read_) return next_page_step();
         const step next = round_ ? next_conflated_step() : next_step();
         if (next == step::send_frames) {
             send_from_tail();
@@ -125,7 +140,7 @@ ending stream_subscription::why_over() const noexcept {
     if (stopped_) return *stopped_;
     if (sink_.is_gone()) return sink_.why_gone();
     const bool is_complete = !sink_.wants_more() || cursor_.position() >= cursor_.through() ||
-                             (options_.is_page && is_whole_page());
+                             events_read_ || (options_.is_page && is_whole_page());
     return is_complete ? ending::finished : ending::shutdown;
 }
 
@@ -234,6 +249,7 @@ void stream_subscription::give_page(const frame_page& page) {
     const bool was_sparse = cursor_.position() < sparse_through;
     if (was_sparse && sparse_through > cursor_.latest_through()) sink_.overtaken(sparse_through);
     cursor_.extend_to_horizon(page.bounds);
+    if (events_read_) *events_read_ += std::max<std::size_t>(page.events_read, 1);
     if (page.block) give(page.block, 0);
     cursor_.advance(page.scanned);
     sink_.moved(cursor_.position());

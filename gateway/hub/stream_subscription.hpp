@@ -39,6 +39,9 @@ public:
 
     [[nodiscard]] offset_t position() const noexcept { return cursor_.position(); }
 
+    /// The end of a range. Compaction can move it; see cursor::extend_to_horizon().
+    [[nodiscard]] offset_t through() const noexcept { return cursor_.through(); }
+
     /// What this stream's log was known to hold at the last look.
     [[nodiscard]] store::stream_bounds bounds() const;
 
@@ -53,6 +56,7 @@ private:
     void move_to(tail_lease successor);
     [[nodiscard]] step next_step() const noexcept;
     [[nodiscard]] step next_conflated_step();
+    [[nodiscard]] step next_page_step() const noexcept;
     [[nodiscard]] offset_t unmatched_through() const noexcept;
     void skip_unmatched();
     void send_from_tail();
@@ -66,7 +70,8 @@ private:
     subscription_options options_;
     cursor cursor_;
     offset_t began_at_;
-    std::unique_ptr<conflation_round> round_; // Only for a conflated view.
+    std::unique_ptr<conflation_round> round_;  // Only for a conflated view.
+    std::optional<std::uint32_t> events_read_; // Only for open_request::page.
 
     outage outage_;
 };

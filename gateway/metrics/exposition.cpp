@@ -112,7 +112,11 @@ void write_readers(metric_writer& out, shard_list shards) {
     const auto opened = [shards](std::size_t by) {
         return sum(shards, [by](const probes& shard) { return shard.readers_opened[by].value(); });
     };
-    out.family("readers", "gauge", "Active readers: subscriptions, long-polls and NDJSON reads.");
+    out.family(
+        "readers",
+        "gauge",
+        "Active readers: subscriptions, NDJSON reads, and pages, which all count as long-polls."
+    );
     for (std::size_t by = 0; by < transport_count; ++by) {
         // The endings first: a reader that ends in between must not make this negative.
         std::uint64_t ended = 0;

@@ -25,6 +25,19 @@ describe("long-poll", () => {
     assert.match(answer.headers["cache-control"], /no-cache|no-store/);
   });
 
+  test("a page omits trimmed events that are still cached for waiting long-polls", async () => {
+    await fill(gateway, "cached", 1);
+    const waiting = [1, 2].map(() => poll("cached", "after=1&key=last&wait=60"));
+    await until(async () => (await subscriptionCount(gateway, "cached")) === 2, "two long-polls");
+    await fill(gateway, "cached", 4, 3);
+
+    const { json } = await poll("cached", "after=1");
+
+    assert.deepEqual([json.events.map((event) => event.sequence), json.oldestAvailable], [[4, 5], 4]);
+    await publish(gateway, "cached", "0", { query: "?key=last" });
+    await Promise.all(waiting);
+  });
+
   test("it answers as soon as an event comes", async () => {
     await fill(gateway, "poll-later", 3);
     const waiting = poll("poll-later", "after=3&wait=60");

@@ -1,6 +1,5 @@
 #pragma once
-// The responses that events_read.cpp chooses from by the Accept header. Each serves both streams
-// and patterns.
+// The responses that events_read.cpp chooses from by the Accept header.
 
 #include "api/exchange/exchange.hpp"
 #include "api/read/subscribe_request.hpp"
@@ -13,6 +12,9 @@ requested_read(const exchange& request, store::start_kind when_absent);
 
 /// `streams` is empty for a pattern.
 answer_t answer_event_stream(exchange& request, std::vector<std::string> streams);
+
+/// A page of one stream without `wait`.
+answer_t answer_page(exchange& request, wire_format format);
 
 /// Also serves the pages of a pattern that have no `wait`.
 answer_t answer_long_poll(exchange& request, wire_format format);

@@ -5,9 +5,7 @@
 #include "api/live/live_responses.hpp"
 #include "api/read/bounded_read.hpp"
 #include "api/read/gap_answer.hpp"
-#include "api/read/located_start.hpp"
 #include "api/read/page.hpp"
-#include "api/read/replica_wait.hpp"
 #include "delivery/gzip_writer.hpp"
 #include "delivery/ndjson_sink.hpp"
 #include "delivery/pattern_sinks.hpp"
@@ -35,43 +33,14 @@ wire_format line_format(const parameters& query) {
     return {framing::line};
 }
 
-/// Unlike a subscription, a range needs an existing stream, and skips events that were trimmed
-/// before it starts. It asks the store for the head, because the hub may not know other publishers'
-/// commits.
-boost::asio::awaitable<opened_read>
-open_range(exchange& request, subscribe_request wanted, wire_format format) {
-    if (is_replica(request.shard)) co_await await_start(request.shard, wanted, true);
-    const located_start start = co_await locate_start(request, wanted);
-    if (!start.bounds.exists)
-        throw problem(
-            kind::unknown_stream,
-            "the stream does not exist; it was never created, or it was deleted"
-        );
-    const cursor first{
-        start.after, start.bounds.head, start.latest_through, wanted.view.keeps_table()};
-    opening found;
-    found.gap = find_gap(request, wanted, start.bounds, first.has_compaction_gap(start.bounds));
-    if (!found.gap && !request.is_head)
-        found = request.shard.hub.open_at(
-            wanted.stream, start.after, start.bounds, {format, wanted.view}
-        );
-    found.latest_through = start.latest_through;
-    opened_read opened{std::move(wanted), std::move(found)};
-    opened.extent = read_extent::to_head;
-    co_return opened;
-}
-
 } // namespace
 
 answer_t answer_ndjson(exchange& request) {
     const subscribe_request wanted = requested_read(request, store::start_kind::oldest);
     const std::uint64_t limit = line_limit(request.query);
     const wire_format format = line_format(request.query);
-    auto opens =
-        wanted.pattern
-            ? open_read(request.shard, request.rights, wanted, format, read_extent::to_head)
-            : open_range(request, wanted, format);
-    opened_read opened = co_await std::move(opens);
+    opened_read opened =
+        co_await open_read(request.shard, request.rights, wanted, format, read_extent::to_head);
     if (opened.has_gap()) co_return gap_response(opened.gap_json(false), false);
 
     net::response head{200};

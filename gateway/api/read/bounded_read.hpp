@@ -1,5 +1,5 @@
 #pragma once
-// Runs a read that ends before its handler returns: a long-poll or an NDJSON range. It stops the
+// Runs a read that ends before its handler returns: a page or an NDJSON range. It stops the
 // read when the client's rights end, and logs its end. Single thread.
 
 #include "api/exchange/exchange.hpp"

@@ -11,17 +11,4 @@ net::response gap_response(std::string signal_json, bool is_jsonld) {
     return response;
 }
 
-std::optional<gap_signal> find_gap(
-    const exchange& request,
-    const subscribe_request& wanted,
-    const store::stream_bounds& bounds,
-    bool is_trimmed
-) {
-    const bool is_foreign = !wanted.epoch.empty() && wanted.epoch != bounds.epoch;
-    if (!is_foreign && !is_trimmed) return std::nullopt;
-    const auto reason = is_foreign ? store::verdict::foreign : store::verdict::trimmed;
-    request.shard.counters.gap_told(reason_of(reason));
-    return gap_signal{wanted.stream, reason, bounds};
-}
-
 } // namespace streamld::api

@@ -1,5 +1,6 @@
 #include "api/read/live_read.hpp"
 
+#include "api/http/problem.hpp"
 #include "api/read/filtered_reads.hpp"
 #include "api/read/replica_wait.hpp"
 #include "auth/policy.hpp"
@@ -11,31 +12,39 @@ namespace streamld::api {
 
 namespace {
 
-boost::asio::awaitable<opening>
-open_at_last_matches(shard_services& shard, const subscribe_request& request, tail_format format) {
-    const store::read_request last{
-        .stream = request.stream, .events_max = static_cast<std::size_t>(request.start.value)};
-    const auto found = co_await locate_last_matches(
-        shard.shared.engine, last, request.view, read_deadline(shard.hub.limits())
-    );
-    const store::start_point start{store::start_kind::after, found.after};
-    const std::string key = request.view.only_key();
-    co_return co_await shard.hub.open(request.stream, start, request.epoch, key, format);
-}
-
-boost::asio::awaitable<opening>
-open_stream(shard_services& shard, const subscribe_request& request, wire_format wire) {
-    const tail_format format(wire, request.view);
-    const std::string key = request.view.only_key();
-    if (request.start.kind == store::start_kind::last && !request.view.is_simple())
-        return open_at_last_matches(shard, request, format);
-    if (!request.latest_through)
-        return shard.hub.open(request.stream, request.start, request.epoch, key, format);
-    if (request.is_from_latest())
-        return shard.hub.open_table(request.stream, request.epoch, key, format);
-    return shard.hub.resume_table(
-        request.stream, request.start.value, *request.latest_through, request.epoch, format
-    );
+boost::asio::awaitable<opening> open_stream(
+    shard_services& shard, const subscribe_request& request, wire_format format, bool is_range
+) {
+    open_request wanted{
+        .stream = request.stream,
+        .start = request.start,
+        .epoch = request.epoch,
+        .key = request.view.only_key(),
+        .format = {format, request.view},
+        .latest_through = request.latest_through,
+        .page = request.page};
+    offset_t through = request.through.value_or(store::offset_max);
+    // The store can only count back from the head, and only all events or those of one key.
+    const bool needs_search = request.through || !request.view.is_simple();
+    if (request.start.kind == store::start_kind::last && needs_search) {
+        const store::read_request last{
+            .stream = request.stream,
+            .through = through,
+            .events_max = static_cast<std::size_t>(request.start.value)};
+        const auto matches = co_await locate_last_matches(
+            shard.shared.engine, last, request.view, read_deadline(shard.hub.limits())
+        );
+        wanted.start = {store::start_kind::after, matches.after};
+        through = std::min(through, matches.info.bounds.head);
+    }
+    if (is_range) wanted.through = through;
+    opening found = co_await shard.hub.open(std::move(wanted));
+    if (is_range && !found.bounds.exists)
+        throw problem(
+            kind::unknown_stream,
+            "the stream does not exist; check the name, or subscribe to wait for its first event"
+        );
+    co_return found;
 }
 
 boost::asio::awaitable<pattern_opening> open_pattern(
@@ -78,10 +87,9 @@ make_subscription(hub& shard_hub, const live_client& client, opened_read& opened
             shard_hub, std::move(opened.pattern), dynamic_cast<pattern_sink&>(output), options
         );
     }
-    const bool is_range = opened.extent == read_extent::to_head;
     const subscription_options options{
-        .through = is_range ? opened.stream.bounds.head : store::offset_max,
-        .is_read = is_range,
+        .through = opened.stream.through,
+        .is_read = opened.extent == read_extent::to_head,
         .is_page = opened.extent == read_extent::first_events,
         .by = client.by,
         .key = opened.request.view.only_key(),
@@ -106,9 +114,10 @@ boost::asio::awaitable<opened_read> open_read(
     wire_format format,
     read_extent extent
 ) {
-    if (is_replica(shard)) {
-        co_await await_start(shard, request, false);
-        if (request.pattern && extent == read_extent::to_head)
+    const bool is_range = extent == read_extent::to_head;
+    if (is_replica(shard) && !request.page) { // A page has waited before it reserved its memory.
+        co_await await_start(shard, request, is_range);
+        if (request.pattern && is_range)
             co_await await_loss_signals(shard, request.pattern->names.prefix);
     }
     opened_read opened{std::move(request)};
@@ -116,7 +125,7 @@ boost::asio::awaitable<opened_read> open_read(
     if (opened.request.pattern)
         opened.pattern = co_await open_pattern(shard, rights, opened.request, format);
     else
-        opened.stream = co_await open_stream(shard, opened.request, format);
+        opened.stream = co_await open_stream(shard, opened.request, format, is_range);
     co_return opened;
 }
 

@@ -22,7 +22,8 @@ struct opened_read {
     [[nodiscard]] std::string gap_json(bool is_jsonld, std::string_view ref_json = {}) const;
 };
 
-/// The read will miss no event that is published after this call. Throws store::error.
+/// The read will miss no event that is published after this call. Throws store::error, or problem
+/// if `extent` is to_head and the stream does not exist.
 boost::asio::awaitable<opened_read> open_read(
     shard_services& shard,
     const access& rights,

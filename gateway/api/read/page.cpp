@@ -123,13 +123,9 @@ net::response page_response(exchange& request, const page_facts& facts, std::str
         body.text("@context", jsonld_context_url()).text("@type", "EventPage");
     body.text("stream", facts.stream);
     if (facts.bounds.exists) body.text("epoch", facts.bounds.epoch);
-    std::string events;
-    events.reserve(items.size() + 2);
-    events.append("[").append(items).append("]");
-    body.raw("events", events)
-        .number("after", facts.after)
-        .number("next", next)
-        .number("head", facts.bounds.head);
+    body.raw("events", "[");
+    answer.body.append(items).append("]");
+    body.number("after", facts.after).number("next", next).number("head", facts.bounds.head);
     if (facts.latest_through && next < std::max(*facts.latest_through, facts.bounds.horizon))
         body.number("latestThrough", *facts.latest_through);
     if (facts.is_snapshot_trimmed) body.boolean("snapshotTrimmed", true);

@@ -105,6 +105,8 @@ await_start(shard_services& shard, const subscribe_request& request, bool must_e
     expected_stream expected{request.stream, 0, request.epoch, must_exist, request.received_at};
     if (request.start.kind == store::start_kind::after && !request.is_from_latest())
         expected.head = std::max(request.start.value, request.latest_through.value_or(0));
+    // A backward page would leave a hole if the standby lacked the events just before its end.
+    if (request.through) expected.head = *request.through;
     return await_stream(shard, std::move(expected));
 }
 

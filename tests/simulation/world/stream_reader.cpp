@@ -46,32 +46,21 @@ boost::asio::awaitable<opening> stream_reader::open(shard& at, form asked, wire_
     using store::start_kind;
     // A key is read through a view or from the plain tail, depending on the format.
     const tail_format format = wire.how == framing::sse ? wire : format_for_key(wire, key_);
-    hub& by = at.shard_hub;
-    if (asked == form::range || asked == form::latest_range)
-        return open_range(at, asked == form::latest_range);
-    if (asked == form::latest) return by.open_table(stream_, {}, key_, format);
-    if (asked == form::live) return by.open(stream_, {start_kind::live}, {}, key_, format);
-    if (asked == form::oldest) return by.open(stream_, {start_kind::oldest}, {}, key_, format);
-    const auto& [after, epoch, latest_through] = account_.place();
-    if (latest_through) return by.resume_table(stream_, after, *latest_through, epoch, format);
-    return by.open(stream_, {start_kind::after, after}, epoch, key_, format);
-}
-
-boost::asio::awaitable<opening> stream_reader::open_range(shard& at, bool is_table) {
-    const store::start_point oldest{store::start_kind::oldest};
-    const tail_format lines = format_for_key({framing::line}, key_);
-    if (is_table) {
-        const table_start start =
-            co_await locate_table(at.engine, stream_, key_, store::deadline_t::max());
-        if (!start.bounds.exists) throw store::error(store::errc::unknown_stream);
-        opening found = at.shard_hub.open_at(stream_, start.after, start.bounds, lines);
-        found.latest_through = start.latest_through;
-        co_return found;
+    open_request request{stream_, {start_kind::oldest}, {}, key_, format};
+    if (asked == form::latest || asked == form::latest_range)
+        request.latest_through = store::offset_max;
+    if (asked == form::live) request.start = {start_kind::live};
+    if (asked == form::range || asked == form::latest_range) {
+        request.format = format_for_key({framing::line}, key_);
+        request.through = store::offset_max;
+    } else if (asked == form::resumed || asked == form::page) {
+        request.start = {start_kind::after, account_.place().after};
+        request.epoch = account_.place().epoch;
+        request.latest_through = account_.place().latest_through;
     }
-    const store::position place =
-        co_await at.engine.locate(stream_, oldest, key_, store::deadline_t::max());
-    if (!place.info.bounds.exists) throw store::error(store::errc::unknown_stream);
-    co_return at.shard_hub.open_at(stream_, place.after, place.info.bounds, lines);
+    opening found = co_await at.shard_hub.open(request);
+    if (request.through && !found.bounds.exists) throw store::error(store::errc::unknown_stream);
+    co_return found;
 }
 
 subscription_options stream_reader::begin(const opening& found, form asked) {

@@ -23,7 +23,6 @@ private:
 
     boost::asio::awaitable<ending> subscribe(shard& at, choices how) override;
     boost::asio::awaitable<opening> open(shard& at, form asked, wire_format wire);
-    boost::asio::awaitable<opening> open_range(shard& at, bool is_table);
     subscription_options begin(const opening& found, form asked);
     void stop(ending why) override;
     void check_is_complete() const override;

@@ -48,11 +48,14 @@ boost::asio::awaitable<ending> stream_view_reader::subscribe(shard& at, choices 
     if (how.is_one_in(8)) epoch_.clear();
     if (epoch_.empty()) tables_.clear();
     const tail_format format({}, view_);
-    auto opens =
-        epoch_.empty()
-            ? at.shard_hub.open_table(names_.text, {}, view_.only_key(), format)
-            : at.shard_hub.resume_table(names_.text, after_, latest_through_, epoch_, format);
-    opening found = co_await std::move(opens);
+    const open_request request{
+        .stream = names_.text,
+        .start = {store::start_kind::after, after_},
+        .epoch = epoch_,
+        .key = view_.only_key(),
+        .format = format,
+        .latest_through = epoch_.empty() ? store::offset_max : latest_through_};
+    opening found = co_await at.shard_hub.open(request);
     if (found.gap) {
         gap(*found.gap);
         co_return ending::gap;

@@ -139,11 +139,9 @@ struct subscription_fixture {
 
     boost::asio::awaitable<void>
     serve(reading& one, store::start_point at, subscription_options options) {
-        const std::string epoch = options.epoch;
-        const std::string key = options.key;
+        const open_request request{"s", std::move(at), options.epoch, options.key};
         try {
-            const wire_format format;
-            one.found = co_await hub.open("s", std::move(at), epoch, key, format);
+            one.found = co_await hub.open(request);
         } catch (const store::error& error) {
             one.fault = error.code().message();
         }

@@ -21,9 +21,8 @@ struct advanced_fixture : subscription_fixture {
         start_point at;
         at.kind = streamld::store::start_kind::after;
         at.value = after;
-        const std::string any;
-        const wire_format format;
-        one.found = co_await hub.open("s", std::move(at), any, any, format);
+        const streamld::open_request request{"s", std::move(at)};
+        one.found = co_await hub.open(request);
         subscription_options options;
         one.from.emplace(hub, std::move(*one.found), one.to, std::move(options));
     }
@@ -400,10 +399,8 @@ BOOST_AUTO_TEST_CASE(tails_stay_within_the_total_of_bytes) {
     {
         opening found;
         const auto open = [&]() -> boost::asio::awaitable<void> {
-            const start_point live;
-            const wire_format format;
-            const std::string none;
-            found = co_await tight.open("s", live, none, none, format);
+            const streamld::open_request live{"s"};
+            found = co_await tight.open(live);
         };
         shard.run(open());
         for (offset_t offset = 1; offset <= 200; ++offset) {

@@ -1,5 +1,5 @@
 #pragma once
-// Gathers the page of a long-poll, at most `limit` events and about `bytes_max`. Single thread.
+// Collects a page of at most `limit` events and about `bytes_max`. Single thread.
 
 #include "hub/sink.hpp"
 
@@ -10,10 +10,9 @@
 
 namespace streamld {
 
-class longpoll_sink final : public stream_sink {
+class page_sink final : public stream_sink {
 public:
-    longpoll_sink(std::size_t limit, std::size_t bytes_max)
-        : limit_(limit), bytes_max_(bytes_max) {}
+    page_sink(std::size_t limit, std::size_t bytes_max) : limit_(limit), bytes_max_(bytes_max) {}
 
     [[nodiscard]] bool wants_more() const noexcept override {
         return !is_full() && items_.size() < bytes_max_;
@@ -22,6 +21,8 @@ public:
     void frames(const frame_slice& slice) override;
 
     void moved(offset_t scanned) override { scanned_ = std::max(scanned_, scanned); }
+
+    void overtaken(offset_t horizon) override { overtaken_at_ = horizon; }
 
     void caught_up(offset_t) override { was_caught_up_ = true; }
 
@@ -40,6 +41,8 @@ public:
 
     [[nodiscard]] offset_t scanned() const noexcept { return scanned_; }
 
+    [[nodiscard]] offset_t overtaken_at() const noexcept { return overtaken_at_; }
+
     [[nodiscard]] const std::optional<gap_signal>& told_gap() const noexcept { return gap_; }
 
 private:
@@ -50,6 +53,7 @@ private:
     bool was_caught_up_ = false;
     offset_t last_ = 0;
     offset_t scanned_ = 0;
+    offset_t overtaken_at_ = 0;
     std::optional<gap_signal> gap_;
 };
 

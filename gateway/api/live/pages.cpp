@@ -1,11 +1,13 @@
-// A page that waits for its first events (docs/reference/http.md).
+// Pages of events. A long-poll is a page that waits for its first events (docs/reference/http.md).
 
 #include "api/exchange/answers.hpp"
+#include "api/http/problem.hpp"
 #include "api/live/live_responses.hpp"
 #include "api/read/bounded_read.hpp"
 #include "api/read/gap_answer.hpp"
 #include "api/read/page.hpp"
-#include "delivery/longpoll_sink.hpp"
+#include "api/read/replica_wait.hpp"
+#include "delivery/page_sink.hpp"
 #include "hub/stream_subscription.hpp"
 
 namespace streamld::api {
@@ -37,20 +39,58 @@ boost::asio::awaitable<void> refresh_bounds(hub& shard_hub, page_facts& facts) {
     }
 }
 
+page_facts facts_at_start(const opened_read& opened, wire_format format, std::size_t limit) {
+    return {
+        .stream = opened.request.stream,
+        .bounds = opened.stream.bounds,
+        .after = opened.stream.after,
+        .limit = limit,
+        .latest_through = opened.stream.latest_through,
+        .is_snapshot_trimmed = opened.stream.is_snapshot_trimmed,
+        .format = format,
+    };
+}
+
+void count_events(page_facts& facts, const page_sink& page) {
+    facts.last = page.last();
+    facts.count = page.count();
+    facts.scanned = page.scanned();
+}
+
+/// `before` asks for the last events up to that number.
+subscribe_request requested_page(const exchange& request) {
+    auto wanted = requested_read(request, store::start_kind::oldest);
+    const std::size_t limit = page_limit(request.query);
+    wanted.page = {limit, page_bytes_max};
+    if (const std::string* const text = request.query.find("before")) {
+        const auto before = parse_offset(*text);
+        if (!before) throw problem(kind::invalid_cursor, "`before` must be a sequence number");
+        wanted.through = std::max<offset_t>(*before - 1, 0);
+        wanted.start = {store::start_kind::last, static_cast<offset_t>(limit)};
+    }
+    return wanted;
+}
+
+/// Returns the end of the range. A gap ends the page early, and the next request reports it.
+boost::asio::awaitable<offset_t>
+fill_page(exchange& request, opened_read opened, page_sink& page, page_facts& facts) {
+    bounded_read read(request, transport::longpoll, std::move(opened), page);
+    co_await read.poll(nullptr);
+    count_events(facts, page);
+    const auto& source = read.source<stream_subscription>();
+    // If compaction has overtaken a table reader, its table is complete only at the new horizon.
+    if (page.overtaken_at() > facts.bounds.horizon && source.bounds().epoch == facts.bounds.epoch)
+        facts.bounds = source.bounds();
+    co_return source.through();
+}
+
 answer_t poll_stream(exchange& request, opened_read opened, page_options options) {
     const store::stream_bounds at_start = opened.stream.bounds;
     const bool reads_last =
         opened.request.start.kind == store::start_kind::last ||
         (opened.request.is_from_latest() && !opened.request.view.only_key().empty());
-    page_facts facts{
-        .stream = opened.request.stream,
-        .after = opened.stream.after,
-        .limit = options.limit,
-        .latest_through = opened.stream.latest_through,
-        .is_snapshot_trimmed = opened.stream.is_snapshot_trimmed,
-        .format = options.format,
-    };
-    longpoll_sink page(options.limit, page_bytes_max);
+    page_facts facts = facts_at_start(opened, options.format, options.limit);
+    page_sink page(options.limit, page_bytes_max);
     bounded_read read(request, transport::longpoll, std::move(opened), page);
     const auto has_timed_out = [&](watchdog::clock::time_point now) {
         return now >= (page.is_waiting() ? options.deadline : options.deadline + page_reading_max);
@@ -61,9 +101,7 @@ answer_t poll_stream(exchange& request, opened_read opened, page_options options
     if (page.told_gap())
         co_return gap_response(gap_json(*page.told_gap(), {}, is_jsonld), is_jsonld);
     facts.bounds = read.source<stream_subscription>().bounds();
-    facts.last = page.last();
-    facts.count = page.count();
-    facts.scanned = page.scanned();
+    count_events(facts, page);
     co_await refresh_bounds(request.shard.hub, facts);
     // The "last" events are those at the start of the read, whatever was published since.
     if (reads_last && page.is_full()) facts.set_head(std::max(at_start.head, page.last()));
@@ -91,6 +129,37 @@ answer_t poll_pattern(exchange& request, opened_read opened, page_options option
 }
 
 } // namespace
+
+answer_t answer_page(exchange& request, wire_format format) {
+    subscribe_request wanted = requested_page(request);
+    // A page that waits for the standby must not hold memory that other requests need.
+    if (is_replica(request.shard)) co_await await_start(request.shard, wanted, true);
+    if (!request.http->try_reserve(page_bytes_max))
+        co_await reserve_response(request, page_bytes_max);
+    for (;;) {
+        opened_read opened =
+            co_await open_read(request.shard, request.rights, wanted, format, read_extent::to_head);
+        if (opened.has_gap())
+            co_return gap_response(opened.gap_json(format.is_jsonld()), format.is_jsonld());
+        page_facts facts = facts_at_start(opened, format, wanted.page->events_max);
+        page_sink page(facts.limit, page_bytes_max);
+        const offset_t end = co_await fill_page(request, std::move(opened), page, facts);
+        // A backward page that is too large must lose its oldest events, not its newest.
+        if (wanted.through && facts.count > 0 && !page.is_full() && facts.scanned < end) {
+            const offset_t fitting = end - static_cast<offset_t>(facts.count);
+            wanted.start = {
+                store::start_kind::after, wanted.view.is_filtered() ? facts.scanned : fitting};
+            wanted.through = end;
+            continue;
+        }
+        if (!wanted.through) facts.set_head(end);
+        auto answer = page_response(request, facts, page.items());
+        // A Link header in a 304 would replace the cached links, including the one to the next
+        // page.
+        if (answer.status == 200) add_addresses(request, answer);
+        co_return answer;
+    }
+}
 
 answer_t answer_long_poll(exchange& request, wire_format format) {
     const bool waits = request.query.find("wait") != nullptr;
