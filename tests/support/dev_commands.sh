@@ -244,7 +244,8 @@ report_omissions() {
     say "not run"
     cat <<'END'
 The quick suite leaves out clang-tidy, the sanitizers, all tests that need Postgres, a browser or a proxy, the manual's
-examples, the packages, and the simulation, crash, failover, fuzz and soak tests. Its load tests use smaller counts.
+examples, the packages, the simulation, crash, failover, fuzz and soak tests, and a few slow integration tests (not_quick
+in tests/support/labels.cmake). Its load tests use smaller counts.
 ./dev test --all runs everything.
 END
 }
@@ -264,7 +265,7 @@ test_quick() {
     lint_text & # A rebuild after a small change leaves a processor free.
     linter=$!
     stage "release: build" build_targets release &&
-        STREAMLD_TEST_STORE=sqlite STREAMLD_SLOW=1 stage "release: tests" run_tests release "${quick[@]}"
+        STREAMLD_TEST_STORE=sqlite STREAMLD_SLOW=1 stage "release: tests" run_tests release "${quick[@]}" --parallel 31
     wait $linter || failures+=("the lints; ./dev format fixes faults in formatting, and ./dev lint shows the others")
     report_results || exit 1
     if [[ -n $before && $(fingerprint) == "$before" ]]; then

@@ -36,6 +36,12 @@ set(targets_unit unit_tests)
 # These tests start the program hundreds of times, which is slow under sanitizers.
 set(release_only integration.daily_commands integration.format_1 integration.maintenance integration.transfer)
 
+# The quick suite omits these slow tests, which few changes affect.
+set(not_quick
+    client.compatible_types client.readme integration.descriptions integration.durable_conformance integration.format_1
+    integration.limits integration.shapes
+)
+
 # streamld_tools_of(<variable> <test> <source>)
 function(streamld_tools_of variable test source)
   set(tools npm)
@@ -89,7 +95,7 @@ function(streamld_label test)
   endif()
   get_test_property(${test} POSTGRES_ONLY is_postgres_only)
   if(kind MATCHES "^(client|contract|integration|unit|wire)$" AND NOT is_postgres_only AND NOT "chromium" IN_LIST tools
-     AND NOT test STREQUAL "client.readme"
+     AND NOT test IN_LIST not_quick
   )
     list(APPEND labels quick)
   endif()
