@@ -166,9 +166,9 @@ capture_plan plan_capture(capture_database& db, const capture_request& request) 
 }
 
 std::vector<capture_problem> problems_of_capture(capture_database& db, const std::string& stream) {
-    auto problems = db.problems();
-    std::erase_if(problems, [&](const capture_problem& each) { return each.stream != stream; });
-    return problems;
+    const capture_list captures = db.status();
+    const capture_status* capture = captures.find(stream);
+    return capture == nullptr ? std::vector<capture_problem>() : capture->problems;
 }
 
 } // namespace

@@ -310,6 +310,8 @@ private:
     virtual boost::asio::awaitable<event_page> read_page_tx(read_request request);
 };
 
+struct capture_list;
+
 /// What the store has to say unasked. Called from the engine's threads, in commit order for one
 /// stream; must be quick, must not throw and must not call the store. The views are valid during
 /// the call only.
@@ -361,6 +363,9 @@ public:
 
     /// A hint from a read-only engine, where changes reach the journal later than their streams.
     virtual void journal_advanced() noexcept {}
+
+    /// For the gateway: the status of all captured tables, at each poll interval.
+    virtual void captures_inspected(const capture_list& /*captures*/) noexcept {}
 };
 
 enum class replica_state { streaming, lagging, disconnected, primary };

@@ -46,6 +46,7 @@ struct config {
     retention::settings retention;
     net::connection_limits connections;
     store::open_options store;
+    bool repairs_captures = true; // --capture-repair
     // --max-connections, all shards together; 0: what the descriptor limit allows.
     std::size_t connections_max = 0;
     std::size_t connections_per_address_max = 0; // --max-connections-per-address; 0: no limit.

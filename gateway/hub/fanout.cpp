@@ -254,6 +254,10 @@ void fanout::trouble(boost::system::error_code code, std::string_view what) noex
     on_trouble_(code, what);
 }
 
+void fanout::captures_inspected(const store::capture_list& captures) noexcept {
+    captures_.update(captures);
+}
+
 void fanout::warning(std::string_view what) noexcept {
     log::write(log::level::warning, "store", std::string{what});
 }

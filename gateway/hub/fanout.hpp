@@ -6,6 +6,7 @@
 
 #include "base/pattern_index.hpp"
 #include "encoding/frame.hpp"
+#include "hub/capture_registry.hpp"
 #include "store/engine.hpp"
 
 #include <boost/container/small_vector.hpp>
@@ -54,6 +55,9 @@ public:
     void restored() noexcept override;
     void trouble(boost::system::error_code code, std::string_view what) noexcept override;
     void warning(std::string_view what) noexcept override;
+    void captures_inspected(const store::capture_list& captures) noexcept override;
+
+    [[nodiscard]] capture_registry& captures() noexcept { return captures_; }
 
 private:
     struct followed {
@@ -72,6 +76,7 @@ private:
     template <class Change>
     void wake_feeds(std::span<const Change> changes);
 
+    capture_registry captures_;
     std::mutex mutex_; // Guards what follows; held for a look-up only.
     std::unordered_map<std::string, followed_formats, name_hash, std::equal_to<>> followed_;
     pattern_index<hub*> patterns_;

@@ -46,6 +46,10 @@ public:
 
     void journal_advanced() noexcept override { readers_.journal_advanced(); }
 
+    void captures_inspected(const store::capture_list& captures) noexcept override {
+        readers_.captures_inspected(captures);
+    }
+
 private:
     store::store_observer& readers_;
     rule_registry& registry_;

@@ -3,7 +3,7 @@
 // implements it in admin/capture.cpp. All calls block, and throw store::error with a detail for the
 // operator. Only install() and remove() write.
 
-#include "store/common/capture_problem.hpp"
+#include "store/capture_status.hpp"
 
 #include <cstdint>
 #include <optional>
@@ -50,7 +50,7 @@ public:
     virtual std::optional<source_table> find_table(const std::string& name) = 0;
     virtual target_stream inspect_stream(const std::string& stream) = 0;
     virtual std::vector<installed_capture> captures() = 0;
-    virtual std::vector<capture_problem> problems() = 0;
+    virtual capture_list status() = 0;
 
     /// The scripts contain no transaction control, so that a migration tool can run them.
     virtual std::string install_sql(const capture_plan& plan) = 0;

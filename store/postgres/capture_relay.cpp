@@ -21,6 +21,17 @@ constexpr milliseconds relay_pause_max{1000};
 constexpr std::chrono::seconds relay_inspection_timeout{5};
 constexpr std::chrono::seconds relay_timeout{30};
 
+capture_list parse_capture_status(const result& rows) {
+    capture_list captures;
+    std::vector<std::string> fields(static_cast<std::size_t>(rows.columns()));
+    for (int row = 0; row < rows.rows(); ++row) {
+        for (int column = 0; std::string & field : fields)
+            field = rows.text(row, column++);
+        captures.add_row(fields);
+    }
+    return captures;
+}
+
 } // namespace
 
 capture_relay::capture_relay(
@@ -31,9 +42,9 @@ capture_relay::capture_relay(
     const open_options& options
 )
     : loop_(loop), background_(background), watcher_(changes), observer_(observer),
-      notifies_(options.postgres.notify),
+      notifies_(options.postgres.notify), is_read_only_(options.postgres.is_read_only),
       inspection_interval_(std::clamp(options.poll_interval, relay_pause_idle, relay_pause_max)),
-      log_(observer), wakeup_(loop.executor()) {}
+      wakeup_(loop.executor()) {}
 
 void capture_relay::start() {
     loop_.spawn(run());
@@ -51,7 +62,7 @@ boost::asio::awaitable<void> capture_relay::run() {
         if (is_closing_) break;
         pause = relay_pause_idle;
         // After a restore, the epochs must be renewed before any sequence number is assigned.
-        if (!watcher_.restores().is_verified()) continue;
+        if (!is_read_only_ && !watcher_.restores().is_verified()) continue;
         pause = relay_pause_max;
         try {
             pause = co_await take_step();
@@ -91,27 +102,22 @@ boost::asio::awaitable<milliseconds> capture_relay::take_step() {
 boost::asio::awaitable<void> capture_relay::inspect(connection& db, deadline_t until) {
     next_inspection_ = clock::now() + inspection_interval_;
     query find_objects(R"(
-        SELECT to_regclass('streamld.capture_problems') IS NOT NULL
-            AND current_setting('transaction_read_only') = 'off')");
+        SELECT to_regclass('streamld.capture_problems') IS NOT NULL,
+            current_setting('transaction_read_only') = 'off')");
     const result objects = co_await ask(db, std::move(find_objects), until);
-    has_captures_ = objects.boolean(0, 0);
-    if (!has_captures_) co_return;
-
-    std::vector<query> pipeline;
-    pipeline.emplace_back("SELECT EXISTS (SELECT 1 FROM streamld.capture)");
-    pipeline.emplace_back(
-        "SELECT stream, problem, changes, coalesce(last_key, '') FROM streamld.capture_problems"
-    );
-    const std::vector<result> results = co_await db.exchange(std::move(pipeline), until);
-    has_captures_ = results.at(0).boolean(0, 0);
-    const result& rows = results.at(1);
-    std::vector<capture_problem> problems;
-    problems.reserve(static_cast<std::size_t>(rows.rows()));
-    for (int row = 0; row < rows.rows(); ++row)
-        problems.push_back(
-            {rows.text(row, 0), rows.text(row, 1), rows.integer(row, 2), rows.text(row, 3)}
-        );
-    log_.update(problems);
+    has_captures_ = objects.boolean(0, 0) && objects.boolean(0, 1) && !is_read_only_;
+    capture_list captures;
+    if (objects.boolean(0, 0)) {
+        query read_status(R"(
+            SELECT stream, table_name, '', '1', '', problem, changes::text, last_key
+            FROM streamld.capture
+            LEFT JOIN streamld.capture_problems USING (stream)
+            ORDER BY stream, problem)");
+        const result rows = co_await ask(db, std::move(read_status), until);
+        captures = parse_capture_status(rows);
+    }
+    has_captures_ = has_captures_ && !captures.empty();
+    observer_.captures_inspected(captures);
 }
 
 /// Returns true if the stream has more queued changes.

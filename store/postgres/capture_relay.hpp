@@ -1,10 +1,10 @@
 #pragma once
-// Moves captured changes from their queue to their streams (sql/capture/queue.sql), and logs the
-// problems of captures. It polls, because NOTIFY in a trigger would serialize the application's
+// Moves captured changes from their queue to their streams (sql/capture/queue.sql), and reports
+// the status of captures. It polls, because NOTIFY in a trigger would serialize the application's
 // commits. All state is in the database, so any number of gateways can do this work at once. The
 // watcher owns it. Runs on the engine's loop.
 
-#include "store/common/capture_problem.hpp"
+#include "store/capture_status.hpp"
 #include "store/options.hpp"
 #include "store/postgres/engine_loop.hpp"
 #include "store/postgres/libpq/pool.hpp"
@@ -41,11 +41,11 @@ private:
     watcher& watcher_;
     store_observer& observer_;
     const bool notifies_;
+    const bool is_read_only_;
     const std::chrono::milliseconds inspection_interval_;
-    capture_log log_;
     deadline_t next_inspection_{};
     deadline_t next_fault_log_{};
-    bool has_captures_ = false;
+    bool has_captures_ = false; // And the server accepts writes.
     bool is_closing_ = false;
     signal wakeup_;
 };

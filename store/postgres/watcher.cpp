@@ -49,8 +49,8 @@ watcher::watcher(
 
 void watcher::start() {
     loop_.spawn(poll());
-    if (options_.postgres.is_read_only) return;
     captures_.start();
+    if (options_.postgres.is_read_only) return;
     if (options_.postgres.notify) loop_.spawn(listen());
 }
 

@@ -41,6 +41,7 @@ watcher::watcher(
     open();
     board_.raise_reported(newest_change(*db_));
     board_.restores().remember(find_newest_publish(*db_));
+    check_captures();
 }
 
 watcher::~watcher() {
@@ -128,7 +129,7 @@ void watcher::check_captures() {
     if (clock::now() < next_capture_check_) return;
     next_capture_check_ = clock::now() + poll_interval_;
     try {
-        capture_log_.update(read_capture_problems(*db_));
+        observer_.captures_inspected(read_capture_status(*db_));
     } catch (const storage_fault&) {
         // A missing view must not interrupt delivery, and look() reports the faults of the file.
     }

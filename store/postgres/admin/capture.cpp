@@ -93,11 +93,12 @@ public:
         return found;
     }
 
-    std::vector<capture_problem> problems() override {
-        std::vector<capture_problem> found;
-        for (const auto& row :
-             read_view("stream, problem, changes, last_key", "streamld.capture_problems"))
-            found.push_back({row[0], row[1], std::stoll(row[2]), row[3]});
+    capture_list status() override {
+        capture_list found;
+        for (const auto& row : read_view(
+                 "stream, '', '', 1, '', problem, changes, last_key", "streamld.capture_problems"
+             ))
+            found.add_row(row);
         return found;
     }
 

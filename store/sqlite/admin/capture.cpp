@@ -60,7 +60,7 @@ public:
         return found;
     }
 
-    std::vector<capture_problem> problems() override { return read_capture_problems(db_); }
+    capture_list status() override { return read_capture_status(db_); }
 
     std::string install_sql(const capture_plan& plan) override {
         return capture_install_script(db_, plan);
@@ -120,15 +120,20 @@ std::unique_ptr<capture_database> open_capture_database(const std::string& path)
     return std::make_unique<sqlite_capture_database>(path);
 }
 
-std::vector<capture_problem> read_capture_problems(connection& db) {
-    std::vector<capture_problem> found;
+capture_list read_capture_status(connection& db) {
+    capture_list found;
     if (!db.has_table("streamld_capture")) return found;
-    const auto row = db.query(
-        "SELECT stream, problem, changes, coalesce(last_key, '') FROM streamld_capture_problems"
-    );
-    const auto text = [&row](int column) { return std::string(row->bytes(column)); };
-    while (row->step())
-        found.push_back({text(0), text(1), row->integer(2), text(3)});
+    constexpr const char* sql = R"(
+        SELECT stream, table_name, '', 1, '', problem, changes, last_key
+        FROM streamld_capture_state
+        LEFT JOIN streamld_capture_problems USING (stream)
+        ORDER BY stream, problem)";
+    for (const auto row = db.query(sql); row->step();) {
+        std::vector<std::string> fields(static_cast<std::size_t>(sqlite3_column_count(row->raw())));
+        for (int column = 0; std::string & field : fields)
+            field = row->bytes(column++);
+        found.add_row(fields);
+    }
     return found;
 }
 

@@ -15,6 +15,6 @@ namespace streamld::store::sqlite {
 [[nodiscard]] std::unique_ptr<capture_database> open_capture_database(const std::string& path);
 
 /// Runs no statement if the database has never had a capture.
-[[nodiscard]] std::vector<capture_problem> read_capture_problems(connection& db);
+[[nodiscard]] capture_list read_capture_status(connection& db);
 
 } // namespace streamld::store::sqlite

@@ -1,0 +1,112 @@
+#include "store/capture_status.hpp"
+
+#include <boost/json/parse.hpp>
+#include <boost/json/serialize.hpp>
+
+#include <algorithm>
+
+namespace streamld::store {
+
+namespace {
+
+struct capture_problem_kind {
+    std::string_view code;
+    bool makes_stale = true;
+    std::string_view cause;
+    std::string_view remedy = "run `streamld capture` again";
+};
+
+constexpr std::string_view row_remedy = "correct the rows, and run `streamld capture` again";
+
+constexpr capture_problem_kind capture_problem_kinds[] = {
+    {"row-too-large", false, "a row is larger than 16 MiB as JSON", row_remedy},
+    {"invalid-value", false, "a row has a value that cannot be encoded as JSON", row_remedy},
+    {"invalid-key",
+     false,
+     "a primary key is not 1 to 512 bytes of UTF-8 without control characters",
+     row_remedy},
+    {"table-altered", false, "the table's definition has changed"},
+    {"loading", true, "the table's rows are being loaded", "wait until the load ends"},
+    {"triggers-missing", true, "the table's triggers were dropped or disabled"},
+    {"changes-missed", true, "rows may have changed without firing the triggers"},
+    {"columns-changed",
+     true,
+     "a published column was renamed, dropped or replaced",
+     "run `streamld capture` again with --columns"},
+    {"rows-trimmed", true, "a trim without keepLatest has removed rows from the stream"},
+    {"queue-inaccessible", true, "the table's triggers lost access to the queue"},
+    {"stream-closed",
+     true,
+     "the stream is closed",
+     "delete the stream, and run `streamld capture` again"},
+    {"stream-deleted", true, "the stream was deleted after the table was loaded"},
+};
+
+capture_problem_kind capture_problem_kind_of(std::string_view code) noexcept {
+    const auto* found = std::ranges::find(capture_problem_kinds, code, &capture_problem_kind::code);
+    return found == std::end(capture_problem_kinds) ? capture_problem_kind{code, true, code}
+                                                    : *found;
+}
+
+} // namespace
+
+bool capture_problem::makes_stale() const noexcept {
+    return capture_problem_kind_of(code).makes_stale;
+}
+
+std::string capture_problem::description() const {
+    std::string cause(capture_problem_kind_of(code).cause);
+    if (changes == 0) return cause;
+    return std::to_string(changes) + (changes == 1 ? " change was" : " changes were") +
+           " not published because " + cause + " (last key: '" + last_key + "')";
+}
+
+std::string_view capture_problem::remedy() const noexcept {
+    return capture_problem_kind_of(code).remedy;
+}
+
+bool capture_status::is_stale() const noexcept {
+    return std::ranges::any_of(problems, &capture_problem::makes_stale);
+}
+
+bool capture_status::has_problem(std::string_view code) const noexcept {
+    return std::ranges::count(problems, code, &capture_problem::code) > 0;
+}
+
+const capture_status* capture_list::find(std::string_view stream) const noexcept {
+    const auto found = std::partition_point(begin(), end(), [stream](const capture_status& each) {
+        return each.stream < stream;
+    });
+    return found != end() && found->stream == stream ? &*found : nullptr;
+}
+
+void capture_list::add_row(const std::vector<std::string>& row) {
+    enum { stream, table, columns, is_outdated, version, problem, changes, last_key };
+
+    if (empty() || back().stream != row.at(stream))
+        push_back({
+            .stream = row.at(stream),
+            .table = row.at(table),
+            .columns = parse_column_names(row.at(columns)),
+            .is_outdated = row.at(is_outdated) == "1",
+            .version = row.at(version),
+        });
+    if (!row.at(problem).empty())
+        back().problems.push_back({row[problem], std::stoll(row.at(changes)), row.at(last_key)});
+}
+
+std::vector<std::string> parse_column_names(std::string_view json) {
+    boost::system::error_code ignored;
+    const boost::json::value list = boost::json::parse(json, ignored);
+    std::vector<std::string> names;
+    if (!list.is_array()) return names;
+    for (const boost::json::value& name : list.get_array())
+        if (name.is_string()) names.emplace_back(name.get_string());
+    return names;
+}
+
+std::string column_names_json(const std::vector<std::string>& names) {
+    return boost::json::serialize(boost::json::array(names.begin(), names.end()));
+}
+
+} // namespace streamld::store
