@@ -34,6 +34,20 @@ async function giveTicket(gateway) {
 
 for (const transport of transports) {
   describe(`over ${transport}, a client`, () => {
+    it("calls a stalled token function again, and ignores a token's final line break", async (t) => {
+      const gateway = await startClosedGateway(t, { user: everything });
+      const clock = new Clock(t);
+      let calls = 0;
+      const token = () => (calls++ === 0 ? new Promise(() => {}) : `${tokenOf("user")}\n`);
+      const reader = record(connect(t, gateway, { transport, token }), "s");
+      await until(() => calls === 1, "the first call");
+
+      clock.advance(30_000);
+
+      await reader.isIn("live");
+      assert.equal(calls, 2);
+    });
+
     it("shows its token, and not in a URL", async (t) => {
       const gateway = await startClosedGateway(t, { user: everything });
       await fill(gateway, "s", 2);

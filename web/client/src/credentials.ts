@@ -1,8 +1,19 @@
 import type { ClientOptions } from "./types.js";
 
 const renewalMargin = 30_000;
+const tokenTimeout = 30_000;
 /** What setTimeout() can wait for. */
 const delayMax = 2 ** 31 - 1;
+
+/** Without a limit, one stalled request for a token would stall the client for good. */
+function withTimeout<T>(token: T | Promise<T>): Promise<T> {
+  return new Promise((resolve, reject) => {
+    const timer = setTimeout(() => reject(new Error("the token function timed out")), tokenTimeout);
+    Promise.resolve(token)
+      .finally(() => clearTimeout(timer))
+      .then(resolve, reject);
+  });
+}
 
 /** The token in use, and where the next one comes from. */
 export class Credentials {
@@ -26,15 +37,16 @@ export class Credentials {
 
   /** True if the client has this token, and cannot get another. */
   isOnly(token: string | undefined): boolean {
-    return token !== undefined && token === this.#source;
+    return typeof this.#source === "string" && token === this.#source.trim();
   }
 
   async current(): Promise<string | undefined> {
     const source = this.#source;
-    if (typeof source !== "function") return source;
-    this.#token ??= Promise.resolve(source());
+    // HTTP ignores the line break of a token that was read from a file, but a WebSocket message does not.
+    if (typeof source !== "function") return source?.trim();
+    this.#token ??= withTimeout(source());
     try {
-      return (await this.#token) ?? undefined; // Some SDKs return null after a logout.
+      return (await this.#token)?.trim(); // Some SDKs return null after a logout.
     } catch (error) {
       this.#token = undefined;
       throw error;
