@@ -85,7 +85,9 @@ private:
     /// Until the connection ends, which a gateway that shuts down does in order.
     void follow_on() {
         gap_.reset();
-        http_client::event_stream parts([this](const http_client::stream_message& one) {
+        bool has_started = false;
+        http_client::event_stream parts([&](const http_client::stream_message& one) {
+            has_started = true;
             take(one);
         });
         const auto take_bytes = [this, &parts](std::string_view bytes) {
@@ -100,16 +102,19 @@ private:
             if (gap_)
                 pass_gap(*gap_);
             else if (!has_ended_ && answer.is_whole)
-                throw ended_early();
+                throw ended_early(has_started);
         } catch (const std::exception& fault) {
             if (!tries_.waits_after(fault) && !is_tail_over()) throw;
         }
     }
 
-    [[nodiscard]] http_client::no_answer ended_early() const {
+    /// Over SSE, the gateway reports a temporary failure with a response that has no message.
+    [[nodiscard]] http_client::no_answer ended_early(bool has_started) const {
         return {
             http_client::trouble::cut,
-            "the gateway at " + gateway_.where().name() + " closed the connection"};
+            "the gateway at " + gateway_.where().name() +
+                (has_started ? " closed the connection"
+                             : " cannot start the subscription at the moment; see its log")};
     }
 
     [[nodiscard]] http_client::request next_request() const {
