@@ -1,5 +1,6 @@
 #include "store/capture.hpp"
 
+#include "store/common/capture_columns.hpp"
 #include "store/common/validation.hpp"
 #include "store/open_store.hpp"
 #include "store/postgres/admin/capture.hpp"
@@ -9,21 +10,17 @@
 #include <algorithm>
 #include <cctype>
 #include <sstream>
-#include <strings.h>
 
 namespace streamld::store {
 
 namespace {
 
-[[noreturn]] void refuse_capture(const std::string& reason) {
-    throw error(errc::precondition, reason);
-}
-
-std::unique_ptr<capture_database> open_capture_database(const std::string& url) {
+std::unique_ptr<capture_database>
+open_capture_database(const std::string& url, const capture_options& options = {}) {
     const std::string fault = fault_of_store_url(url);
     if (!fault.empty()) throw error(errc::foreign, fault);
-    if (is_postgres_url(url)) return postgres::open_capture_database(url);
-    return sqlite::open_capture_database(sqlite_path(url));
+    if (is_postgres_url(url)) return postgres::open_capture_database(url, options);
+    return sqlite::open_capture_database(sqlite_path(url), options);
 }
 
 /// The name depends only on the stream, so that printed SQL works in any database. It is short
@@ -80,62 +77,62 @@ source_table require_source_table(capture_database& db, const std::string& name)
     return *table;
 }
 
-/// Returns the capture that writes to `stream`, or the table's only capture if `stream` is empty.
-std::optional<installed_capture>
+/// Returns the capture that writes to `stream`, or the table's only capture if `stream` is empty. A
+/// removed capture counts only if the table has no other.
+std::optional<capture_record>
 find_capture(capture_database& db, const std::string& table, const std::string& stream) {
-    std::optional<installed_capture> found;
-    for (const installed_capture& each : db.captures()) {
-        if (!stream.empty() && each.stream != stream) continue;
-        if (each.table != table) {
-            if (stream.empty()) continue;
-            refuse_capture(
-                "the stream '" + stream + "' already captures the table " + each.table +
-                "; choose another stream with --stream, or first run `streamld capture STORE " +
-                table_argument(each.table) + " --remove`"
-            );
-        }
-        if (found)
-            refuse_capture(
-                table + " is captured by the streams '" + found->stream + "' and '" + each.stream +
-                "'; choose one with --stream"
-            );
-        found = each;
-    }
-    return found;
+    std::vector<capture_record> found = db.records();
+    std::erase_if(found, [&](const capture_record& each) {
+        return stream.empty() ? each.table != table : each.stream != stream;
+    });
+    if (std::ranges::any_of(found, &capture_record::is_active))
+        std::erase_if(found, [](const capture_record& each) { return !each.is_active; });
+    if (found.empty()) return std::nullopt;
+    capture_record& record = found.front();
+    if (found.size() > 1)
+        refuse_capture(
+            table + " has the streams '" + record.stream + "' and '" + found[1].stream +
+            "'; choose one with --stream"
+        );
+    if (record.table == table) return record;
+    if (record.is_active && db.find_table(record.table))
+        refuse_capture(
+            "the stream '" + stream + "' already captures the table " + record.table +
+            "; choose another stream with --stream, or first run `streamld capture STORE " +
+            table_argument(record.table) + " --remove`"
+        );
+    record.identity = column_identity::unknown;
+    return record;
 }
 
 /// Also resolves the name of a captured table that has been dropped.
 std::string captured_table_name(capture_database& db, const std::string& name) {
     if (const auto table = db.find_table(name)) return table->name;
-    for (const installed_capture& each : db.captures())
+    for (const capture_record& each : db.records())
         if (each.table.ends_with("." + name) || each.table.ends_with(".\"" + name + '"'))
             return each.table;
     return name;
 }
 
-std::string require_column(const source_table& table, const std::string& name) {
-    if (std::ranges::count(table.columns, name) > 0) return name;
-    std::string names;
-    for (const std::string& column : table.columns) {
-        if (::strcasecmp(column.c_str(), name.c_str()) == 0) return column;
-        names.append(names.empty() ? "" : ", ").append(column);
-    }
-    refuse_capture(
-        table.name + " has no column named '" + name + "'; set --columns to some of: " + names
-    );
+/// Once a column is known to have changed, only certainty clears the suspicion.
+capture_record with_recorded_problems(capture_record record, const capture_status* status) {
+    const bool has_changed = status != nullptr && status->has_problem("columns-changed");
+    if (has_changed && record.identity == column_identity::unknown)
+        record.identity = column_identity::changed;
+    return record;
 }
 
-std::vector<std::string> select_columns(const source_table& table, const std::string& selection) {
-    if (selection == "*") return table.columns;
-    std::vector<std::string> columns;
-    std::istringstream list(selection);
-    for (std::string name; std::getline(list, name, ',');) {
-        name.erase(0, name.find_first_not_of(' '));
-        name.erase(name.find_last_not_of(' ') + 1);
-        const auto column = require_column(table, name);
-        if (std::ranges::count(columns, column) == 0) columns.push_back(column);
-    }
-    return columns;
+void choose_default_columns(
+    capture_database& db, const std::optional<capture_record>& existing, capture_plan& plan
+) {
+    plan.selection = existing ? existing->selection : "*";
+    plan.columns = plan.table.columns;
+    if (!existing) require_nothing_hidden(db, plan);
+    if (!existing || !existing->is_restricted()) return;
+    const auto record = with_recorded_problems(*existing, db.status().find(plan.stream));
+    plan.columns = remembered_columns(db, record, plan.table);
+    if (const auto reason = find_swapped_column(db, record, plan); !reason.empty())
+        refuse_capture(reason);
 }
 
 capture_plan plan_capture(capture_database& db, const capture_request& request) {
@@ -146,8 +143,7 @@ capture_plan plan_capture(capture_database& db, const capture_request& request) 
     if (existing) plan.stream = existing->stream;
     require_stream_name(plan.stream);
     plan.name = capture_name(plan.stream);
-    plan.selection = existing ? existing->selection : "*";
-    if (!request.selection.empty()) plan.selection = request.selection;
+    plan.selection = request.selection;
     plan.columns = select_columns(plan.table, plan.selection);
 
     const auto target = db.inspect_stream(plan.stream);
@@ -155,13 +151,54 @@ capture_plan plan_capture(capture_database& db, const capture_request& request) 
         refuse_capture(
             "the stream '" + plan.stream + "' is closed; delete it, or choose another with --stream"
         );
-    // An unrelated stream can have the table's name, and the new rule would delete its history.
-    if (target.has_events && !target.keeps_latest && !existing && request.stream.empty())
+    // An unrelated stream can have the table's name, and the load would delete its rows.
+    if (target.has_events && !existing && request.stream.empty())
         refuse_capture(
             "the stream '" + plan.stream +
             "' already has events, which the capture would replace; use --stream to confirm this "
             "stream or to choose another"
         );
+    if (plan.selection.empty()) choose_default_columns(db, existing, plan);
+    return plan;
+}
+
+/// A gateway does not undo what somebody has done on purpose.
+void require_repairable(
+    capture_database& db, const capture_status& status, const capture_record& record
+) {
+    if (record.has_disabled_triggers) refuse_capture("the triggers are disabled");
+    for (const capture_problem& problem : status.problems)
+        if (problem.code == "stream-closed" || problem.code == "stream-deleted" ||
+            problem.code == "queue-inaccessible")
+            refuse_capture(problem.description());
+    if (status.has_problem("rows-trimmed") && !db.inspect_stream(status.stream).keeps_latest)
+        refuse_capture("the stream has no retention rule with keepLatest");
+    // If a migration drops the renamed table later, the capture moves to its replacement.
+    if (!status.is_stale() && record.table != record.remembered_table &&
+        db.find_table(record.remembered_table))
+        refuse_capture("another table has taken the name " + record.remembered_table);
+}
+
+capture_plan plan_repair(capture_database& db, const capture_status& status) {
+    const auto found = find_capture(db, status.table, status.stream);
+    if (!found) throw error(errc::busy, "the capture has changed");
+    const auto record = with_recorded_problems(*found, &status);
+    if (status.is_outdated) require_repairable(db, status, record);
+    capture_plan plan{
+        .table = require_source_table(db, record.table),
+        .stream = record.stream,
+        .name = capture_name(record.stream),
+        .selection = record.selection,
+        .is_refresh = !status.is_stale(),
+        .expected_version = status.version,
+    };
+    plan.columns = remembered_columns(db, record, plan.table);
+    if (status.is_stale() && db.is_empty(plan.table) && !db.newest_row(plan.stream).empty())
+        refuse_capture(plan.table.name + " is empty, so a migration may not have filled it yet");
+    if (const auto reason = find_swapped_column(db, record, plan); !reason.empty()) {
+        db.record_problem(status, "columns-changed");
+        refuse_capture(reason);
+    }
     return plan;
 }
 
@@ -182,17 +219,20 @@ capture_report install_capture(const std::string& url, const capture_request& re
         .sql = db->install_sql(plan),
         .key = plan.table.key,
         .columns = plan.columns,
+        .hidden_columns = plan.table.virtual_columns,
+        .warnings = plan.table.warnings,
         .had_rule = db->inspect_stream(plan.stream).has_rule,
     };
     for (const std::string& column : plan.table.columns)
         if (std::ranges::count(plan.columns, column) + std::ranges::count(report.key, column) == 0)
             report.hidden_columns.push_back(column);
-    if (plan.table.has_row_security)
-        report.warnings.emplace_back("row-level security does not apply to the stream's readers");
     if (request.is_dry_run) return report;
 
     const auto before = problems_of_capture(*db, plan.stream);
-    report.rows = db->install(plan);
+    db->prepare();
+    db->install(plan);
+    db->load(plan);
+    report.rows = db->count_rows(plan.stream);
     const auto after = problems_of_capture(*db, plan.stream);
     for (const capture_problem& problem : before)
         if (std::ranges::count(after, problem.code, &capture_problem::code) == 0)
@@ -209,7 +249,8 @@ capture_report install_capture(const std::string& url, const capture_request& re
 capture_report remove_capture(const std::string& url, const capture_request& request) try {
     const auto db = open_capture_database(url);
     capture_report report{.table = captured_table_name(*db, request.table)};
-    if (const auto existing = find_capture(*db, report.table, request.stream))
+    const auto existing = find_capture(*db, report.table, request.stream);
+    if (existing && (existing->is_active || request.is_dry_run))
         report.stream = existing->stream;
     else if (!request.is_dry_run)
         refuse_capture("the table " + report.table + " has no such capture");
@@ -219,12 +260,36 @@ capture_report remove_capture(const std::string& url, const capture_request& req
         report.stream = request.stream;
     const capture_plan plan{.stream = report.stream, .name = capture_name(report.stream)};
     report.sql = db->remove_sql(plan);
-    if (!request.is_dry_run) db->remove(plan);
+    if (request.is_dry_run) return report;
+    db->prepare();
+    db->remove(plan);
     return report;
 
 } catch (const sqlite::storage_fault& fault) {
 
     throw sqlite::fault_at(sqlite_path(url), fault);
+}
+
+bool repair_capture(
+    const std::string& url, const std::string& stream, bool may_repair, const std::stop_token& stop
+) {
+    const auto db = open_capture_database(url, {.is_gateway = true, .stop = stop});
+    capture_list captures = db->status();
+    if (const auto* legacy = captures.find(stream); legacy != nullptr && legacy->version.empty()) {
+        if (!may_repair) return false;
+        db->prepare();
+        captures = db->status();
+    }
+    const capture_status* status = captures.find(stream);
+    if (status == nullptr || !(status->is_outdated || status->is_stale())) return false;
+    for (const capture_problem& problem : status->problems)
+        if (problem.makes_stale() && status->is_outdated) db->record_problem(*status, problem.code);
+    if (!may_repair) return false;
+    const capture_plan plan = plan_repair(*db, *status);
+    if (status->columns.empty()) db->prepare(); // A legacy script has replaced some shared objects.
+    if (status->is_outdated) db->install(plan);
+    if (status->is_stale()) db->load(plan);
+    return status->is_stale();
 }
 
 } // namespace streamld::store

@@ -4,6 +4,7 @@
 // operator. This header is not installed.
 
 #include <cstdint>
+#include <stop_token>
 #include <string>
 #include <vector>
 
@@ -36,5 +37,13 @@ capture_report install_capture(const std::string& url, const capture_request& re
 
 /// Drops the triggers. The stream and its retention rule remain.
 capture_report remove_capture(const std::string& url, const capture_request& request);
+
+/// A gateway's work on a capture that is stale or outdated: it updates the triggers, and reloads a
+/// stale stream. Throws errc::precondition if an operator must act, and errc::busy if it should be
+/// called again. Without `may_repair`, it only keeps the problems listed. Returns true if it has
+/// reloaded the stream.
+bool repair_capture(
+    const std::string& url, const std::string& stream, bool may_repair, const std::stop_token& stop
+);
 
 } // namespace streamld::store

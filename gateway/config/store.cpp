@@ -82,6 +82,14 @@ setting_group store_settings() {
                 "exits instead. See docs/operations/upgrade.md.",
                 [](auto& all) -> auto& { return all.store.may_migrate; }
             ),
+            on_off_setting(
+                "capture-repair",
+                "Whether the gateway reinstalls the triggers of a captured table after a "
+                "migration, "
+                "and repairs its stream. With `off`, a stale capture stays stale until you run "
+                "`streamld capture` again.",
+                [](auto& all) -> auto& { return all.repairs_captures; }
+            ),
             duration_setting(
                 "poll-interval",
                 "How often the gateway polls the store for events that other processes have "

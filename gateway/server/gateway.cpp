@@ -48,7 +48,7 @@ gateway::gateway(
 )
     : descriptors_(descriptors), reloads_(std::move(reloads)),
       identity_(read_identity(settings.tls)), who_(settings.credentials), fanout_(&log_trouble),
-      engine_(open_store(settings, listener_)),
+      engine_(open_store(settings, listener_)), repairer_(settings, fanout_.captures()),
       keeper_(main_loop, *engine_, fanout_, rules_, calls_for_retention(settings)),
       mirror_(make_mirror(settings, *engine_, fanout_)),
       watched_(*engine_, settings.metrics_streams), schema_watch_(main_loop, *engine_, schemas_),
@@ -88,6 +88,7 @@ void gateway::start() {
     if (engine_->figures().replica) return;
     keeper_.start();
     expirer_.start();
+    repairer_.start();
     if (mirror_) mirror_->start();
 }
 
@@ -136,6 +137,7 @@ gateway::end(open_addresses& addresses, std::chrono::milliseconds limit) {
     co_await schema_watch_.join();
     co_await keeper_.join();
     if (mirror_) co_await mirror_->join();
+    repairer_.stop();
     fanout_.close();
     co_await engine_->close();
 }

@@ -11,6 +11,7 @@
 #include "retention/keeper.hpp"
 #include "retention/rule_registry.hpp"
 #include "schemas/schema_watch.hpp"
+#include "server/capture_repairer.hpp"
 #include "server/drain.hpp"
 #include "server/key_refresher.hpp"
 #include "server/open_addresses.hpp"
@@ -85,6 +86,7 @@ private:
     fanout fanout_;
     retention::change_listener listener_{fanout_, rules_};
     const std::unique_ptr<store::engine> engine_;
+    capture_repairer repairer_;
     retention::keeper keeper_;
     const std::unique_ptr<mirror_thread> mirror_; // Null: it is none.
     api::watched_streams watched_;

@@ -1,34 +1,82 @@
 #pragma once
 // The interface through which store/capture.cpp inspects and changes a database. Each engine
 // implements it in admin/capture.cpp. All calls block, and throw store::error with a detail for the
-// operator. Only install() and remove() write.
+// operator. docs/development/storage.md describes the steps of an installation.
 
 #include "store/capture_status.hpp"
+#include "store/errors.hpp"
 
+#include <chrono>
 #include <cstdint>
 #include <optional>
+#include <stop_token>
 #include <string>
 #include <vector>
 
 namespace streamld::store {
 
+struct capture_options {
+    // A gateway leaves the retention rule alone, and waits only briefly for a lock.
+    bool is_gateway = false;
+    std::stop_token stop; // Makes the current call throw.
+
+    /// On Postgres, the application's writers queue behind a waiting lock request.
+    [[nodiscard]] std::chrono::milliseconds lock_timeout() const noexcept {
+        return std::chrono::milliseconds(is_gateway ? 100 : 10'000);
+    }
+};
+
 struct source_table {
     std::string name; // On Postgres, it is qualified and quoted.
     std::string plain_name;
     std::vector<std::string> columns;
+    std::vector<std::string>
+        virtual_columns; // Triggers cannot read these, so `columns` omits them.
     std::vector<std::string> key;
-    bool is_ordinary = true; // False for views, virtual tables and streamld's own tables.
+    std::vector<std::string> trigger_sql; // One text for each set of capture triggers.
+    bool is_ordinary = true;              // False for views, virtual tables and our own tables.
     bool has_deferrable_key = false;
-    bool has_row_security = false;
+    std::vector<std::string> warnings;
 };
 
-struct installed_capture {
+/// Whether the published names still denote the columns that were selected.
+enum class column_identity { same, unknown, changed };
+
+/// What the store remembers of a capture, also after its removal. The lists are empty for a legacy
+/// capture.
+struct capture_record {
     std::string stream;
-    std::string table;
+    std::string table; // The table that has the triggers, or else the remembered one.
+    std::string remembered_table;
     std::string selection;
+    std::vector<std::string> key;
+    std::vector<std::string> columns;
+    std::vector<std::string> hidden_columns;
+    bool is_active = true;
+    column_identity identity = column_identity::unknown;
+    bool has_disabled_triggers = false;
+
+    /// `row` has the members up to `identity`, as text.
+    static capture_record from_row(const std::vector<std::string>& row) {
+        const auto identity =
+            row.at(8) == "same" ? column_identity::same : column_identity::changed;
+        return {
+            row[0],
+            row[1],
+            row[2],
+            row[3],
+            parse_column_names(row[4]),
+            parse_column_names(row[5]),
+            parse_column_names(row[6]),
+            row[7] == "1",
+            row[8].empty() ? column_identity::unknown : identity};
+    }
+
+    [[nodiscard]] bool is_restricted() const noexcept { return selection != "*"; }
 };
 
 struct target_stream {
+    bool exists = false;
     bool has_events = false;
     bool is_closed = false;
     bool has_rule = false;
@@ -41,6 +89,14 @@ struct capture_plan {
     std::string name; // The prefix of the names of the capture's objects. It needs no quotes.
     std::string selection;
     std::vector<std::string> columns;
+    bool is_refresh = false;      // No load follows, so the problems with single rows remain.
+    std::string expected_version; // If set, install() fails unless capture_status has this one.
+};
+
+/// A row as JSON, in the table and in the stream. `published` is empty if the stream lacks it.
+struct row_pair {
+    std::string stored;
+    std::string published;
 };
 
 class capture_database {
@@ -49,16 +105,43 @@ public:
 
     virtual std::optional<source_table> find_table(const std::string& name) = 0;
     virtual target_stream inspect_stream(const std::string& stream) = 0;
-    virtual std::vector<installed_capture> captures() = 0;
+    virtual std::vector<capture_record> records() = 0;
     virtual capture_list status() = 0;
+    virtual bool is_empty(const source_table& table) = 0;
+    /// Returns the payload of the stream's newest row, or an empty string.
+    virtual std::string newest_row(const std::string& stream) = 0;
+    virtual std::int64_t count_rows(const std::string& stream) = 0;
+    /// Returns up to 1,000 random rows of the table.
+    virtual std::vector<row_pair> sample_rows(const capture_plan& plan) = 0;
 
     /// The scripts contain no transaction control, so that a migration tool can run them.
     virtual std::string install_sql(const capture_plan& plan) = 0;
     virtual std::string remove_sql(const capture_plan& plan) = 0;
 
-    /// Creates the store if necessary. Returns the number of rows in the stream after the load.
-    virtual std::int64_t install(const capture_plan& plan) = 0;
+    // Only the following functions write.
+
+    /// Creates the store and the objects that all captures share. The other writes need them.
+    virtual void prepare() = 0;
+    /// Keeps a problem listed until the next load, unless the capture has changed meanwhile.
+    virtual void record_problem(const capture_status& capture, const std::string& code) = 0;
+    /// Installs the triggers, in one short transaction.
+    virtual void install(const capture_plan& plan) = 0;
+    /// Publishes the differences between table and stream in batches, and ends the stale state.
+    virtual void load(const capture_plan& plan) = 0;
     virtual void remove(const capture_plan& plan) = 0;
+
+protected:
+    [[nodiscard]] bool has_version(const std::string& stream, const std::string& version) {
+        const capture_list captures = status();
+        const capture_status* capture = captures.find(stream);
+        return capture != nullptr && capture->version == version;
+    }
+
+    /// The caller must hold a lock that keeps the table's definition from changing.
+    void require_expected_version(const capture_plan& plan) {
+        if (!plan.expected_version.empty() && !has_version(plan.stream, plan.expected_version))
+            throw error(errc::busy, "the table or its capture has changed again");
+    }
 };
 
 } // namespace streamld::store

@@ -1,5 +1,6 @@
 #include "store/postgres/capture_relay.hpp"
 
+#include "store/postgres/admin/capture.hpp"
 #include "store/postgres/queries.hpp"
 #include "store/postgres/watcher.hpp"
 #include "store/postgres/writes.hpp"
@@ -43,7 +44,10 @@ capture_relay::capture_relay(
 )
     : loop_(loop), background_(background), watcher_(changes), observer_(observer),
       notifies_(options.postgres.notify), is_read_only_(options.postgres.is_read_only),
-      inspection_interval_(std::clamp(options.poll_interval, relay_pause_idle, relay_pause_max)),
+      inspection_interval_(
+          is_read_only_ ? relay_pause_max
+                        : std::clamp(options.poll_interval, relay_pause_idle, relay_pause_max)
+      ),
       wakeup_(loop.executor()) {}
 
 void capture_relay::start() {
@@ -103,21 +107,27 @@ boost::asio::awaitable<void> capture_relay::inspect(connection& db, deadline_t u
     next_inspection_ = clock::now() + inspection_interval_;
     query find_objects(R"(
         SELECT to_regclass('streamld.capture_problems') IS NOT NULL,
-            current_setting('transaction_read_only') = 'off')");
+            current_setting('transaction_read_only') = 'off',
+            to_regclass('streamld.capture_status') IS NULL)");
     const result objects = co_await ask(db, std::move(find_objects), until);
     has_captures_ = objects.boolean(0, 0) && objects.boolean(0, 1) && !is_read_only_;
-    capture_list captures;
-    if (objects.boolean(0, 0)) {
-        query read_status(R"(
-            SELECT stream, table_name, '', '1', '', problem, changes::text, last_key
-            FROM streamld.capture
-            LEFT JOIN streamld.capture_problems USING (stream)
-            ORDER BY stream, problem)");
-        const result rows = co_await ask(db, std::move(read_status), until);
-        captures = parse_capture_status(rows);
+    if (!objects.boolean(0, 0)) {
+        observer_.captures_inspected(capture_list());
+        co_return;
     }
-    has_captures_ = has_captures_ && !captures.empty();
-    observer_.captures_inspected(captures);
+    query read_status(capture_status_sql(objects.boolean(0, 2)));
+    const result rows = co_await ask(db, std::move(read_status), until);
+    observer_.captures_inspected(parse_capture_status(rows));
+    has_captures_ = has_captures_ && rows.rows() > 0;
+    bool needs_inspection = false;
+    for (int row = 0; row < rows.rows(); ++row)
+        needs_inspection |= rows.text(row, rows.columns() - 1) == "true";
+    if (!has_captures_ || !needs_inspection) co_return;
+
+    std::vector<query> pipeline = begin_patiently(until);
+    pipeline.emplace_back("SELECT streamld.capture_inspect()");
+    pipeline.emplace_back(queries::commit);
+    co_await db.exchange(std::move(pipeline), until);
 }
 
 /// Returns true if the stream has more queued changes.

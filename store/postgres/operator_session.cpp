@@ -12,6 +12,7 @@
 #include <algorithm>
 #include <functional>
 #include <poll.h>
+#include <sys/socket.h>
 #include <thread>
 #include <utility>
 
@@ -158,6 +159,10 @@ void operator_session::run_watched(
         if (next == nullptr) return tick(*notice_);
         checked(next);
     }
+}
+
+void operator_session::interrupt() const noexcept {
+    ::shutdown(PQsocket(raw_.get()), SHUT_RDWR);
 }
 
 bool operator_session::is_pooled() const {

@@ -32,6 +32,9 @@ public:
     void
     run_watched(const std::string& sql, const std::function<void(const std::string&)>& tick) const;
 
+    /// Makes the current call and all later ones fail. Any thread.
+    void interrupt() const noexcept;
+
     /// True if a connection pooler stands between this session and the server.
     [[nodiscard]] bool is_pooled() const;
 

@@ -173,6 +173,24 @@ int read_format(const operator_session& db) {
     return version;
 }
 
+bool is_schema_only(const operator_session& db) {
+    // A full dump loads its rows before it creates this trigger, which only format 2 has.
+    constexpr const char* find_trigger = R"(
+        SELECT 1 FROM pg_trigger WHERE tgrelid = to_regclass('streamld.meta') AND tgname = 'reject_format_1')";
+    constexpr const char* find_row =
+        "SELECT 1 FROM streamld.meta UNION ALL SELECT 1 FROM streamld.stream_identity LIMIT 1";
+    return !db.value(find_trigger).empty() && db.value(find_row).empty();
+}
+
+void complete_schema_only(const operator_session& db) {
+    const std::string_view schema = embedded_sql("postgres/sql/schema.sql");
+    const auto first = schema.rfind("INSERT INTO streamld.journal_head");
+    db.run(begin_schema_change);
+    if (is_schema_only(db))
+        db.run(std::string(schema.substr(first, schema.rfind("REVOKE") - first)));
+    db.run(queries::commit);
+}
+
 std::string
 prepare_database(const dsn& where, const open_options& options, store_observer& observer) {
     const auto until = std::chrono::steady_clock::now() + options.postgres.start_patience;

@@ -22,6 +22,11 @@ open_setup_session(const dsn& where, std::chrono::milliseconds timeout, store_ob
 /// Returns 0 if there is no schema. Throws if the format is unknown.
 [[nodiscard]] int read_format(const operator_session& db);
 
+/// True if the schema comes from `pg_dump --schema-only`, and so lacks the rows of a new store. A
+/// gateway does not add them, because the data may be about to be loaded or replicated.
+[[nodiscard]] bool is_schema_only(const operator_session& db);
+void complete_schema_only(const operator_session& db);
+
 /// Waits for the server, creates a missing schema, and migrates an older one if `options` allow it.
 /// Returns the store's secret, or nothing if there is none and it cannot be saved. Throws
 /// store::error with a detail for the operator.

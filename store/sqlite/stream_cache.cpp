@@ -120,7 +120,7 @@ void stream_cache::flush() {
 
 // A staged event is written twice. That pays off only if it is small, and if more events of its
 // stream are likely to follow before the merge.
-bool stream_cache::should_stage(const cached_stream& stream) const {
+bool stream_cache::should_stage(cached_stream& stream) const {
     const stream_row& row = stream.row;
     const bool is_active = row.info.last_event_at > now_ms_ / 1000 - staged_seconds_max;
     if (row.staged_count == 0 && (dirty_.size() < staged_group_streams_min || !is_active))
@@ -133,7 +133,12 @@ bool stream_cache::should_stage(const cached_stream& stream) const {
     for (const checked_append* publish : stream.pending)
         for (const new_event& event : publish->request.events)
             if (event.payload.size() > staged_payload_bytes_max) return false;
-    return true;
+    // The triggers of a captured table cannot merge staged events.
+    if (!stream.is_captured)
+        stream.is_captured =
+            db_.has_table("streamld_capture") &&
+            db_.integer("SELECT 1 FROM streamld_capture WHERE stream = ?1", row.info.stream);
+    return !*stream.is_captured;
 }
 
 void stream_cache::write_events(cached_stream& stream) {

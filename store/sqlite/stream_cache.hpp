@@ -16,7 +16,8 @@ struct cached_stream {
     std::vector<const checked_append*> pending;
     offset_t pending_events = 0;
     bool has_pending_close = false;
-    bool may_be_copy = true; // Until the first write has checked for a mirror's mark.
+    bool may_be_copy = true;         // Until the first write has checked for a mirror's mark.
+    std::optional<bool> is_captured; // Looked up before the first event is staged.
     // The hashes of the pending and staged idempotency keys. They are loaded on first use.
     std::optional<std::vector<std::size_t>> recent_keys;
     std::unique_ptr<key_filter> all_keys; // Null unless the stream is short and often uses keys.
@@ -75,7 +76,7 @@ private:
     void take_change();
     std::vector<std::size_t>& recent_keys(cached_stream& stream);
     void load_key_filter(cached_stream& stream);
-    [[nodiscard]] bool should_stage(const cached_stream& stream) const;
+    [[nodiscard]] bool should_stage(cached_stream& stream) const;
     void write_events(cached_stream& stream);
 
     connection& db_;

@@ -2,6 +2,7 @@
 
 #include "base/printable.hpp"
 #include "cli/store/command.hpp"
+#include "store/open_store.hpp"
 
 #include <algorithm>
 #include <iostream>
@@ -17,7 +18,7 @@ publish each insert, update and delete, and loads the existing rows. An event's 
 primary key, and its payload is the row as a JSON object. A delete publishes a tombstone. The
 stream keeps the latest event of each key, and one day of changes.
 
-Writes to the table wait while the rows are loaded. Run the command again after ALTER TABLE.
+A gateway repairs the capture after most migrations. After the others, run the command again.
 It keeps the earlier --stream and --columns, and publishes only the rows that differ.
 See docs/guides/capture.md.
 
@@ -93,6 +94,10 @@ int run_capture(const invocation& call) {
     } else {
         print_installed_capture(report);
     }
+    if (!removes && !store::is_postgres_url(call.text("store")))
+        (request.is_dry_run ? std::cerr : std::cout)
+            << "Application:     needs a busy timeout and BEGIN IMMEDIATE, because gateways also "
+               "write to this file\n";
     for (const std::string& warning : report.warnings)
         std::cerr << "streamld: warning: " << printable(warning) << "\n";
     return exit_done;

@@ -4,6 +4,8 @@
 #include "store/common/silent_observer.hpp"
 #include "store/postgres/schema.hpp"
 
+#include <thread>
+
 namespace streamld::store::postgres {
 
 namespace {
@@ -13,13 +15,13 @@ constexpr const char* find_source_table = R"(
 SELECT c.oid, format('%I.%I', n.nspname, c.relname), c.relname,
     c.relkind IN ('r', 'p') AND n.nspname NOT IN ('streamld', 'pg_catalog'),
     (SELECT condeferrable FROM pg_constraint WHERE conrelid = c.oid AND contype = 'p'),
-    c.relrowsecurity
+    c.relrowsecurity, c.relpersistence = 'u'
 FROM pg_class AS c
 JOIN pg_namespace AS n ON n.oid = c.relnamespace
 WHERE c.oid = (SELECT coalesce(to_regclass(quote_ident($1)), to_regclass($1))))";
 
 constexpr const char* list_source_columns = R"(
-SELECT attname
+SELECT attname, attgenerated = 'v'
 FROM pg_attribute
 WHERE attrelid = $1 AND attnum > 0 AND NOT attisdropped
 ORDER BY attnum)";
@@ -32,10 +34,34 @@ WHERE c.conrelid = $1 AND c.contype = 'p'
 ORDER BY array_position(c.conkey, a.attnum))";
 
 constexpr const char* inspect_target_stream = R"(
-SELECT h.head > h.floor, h.is_closed, r.name IS NOT NULL, r.keep_latest
+SELECT h.head IS NOT NULL, h.head > h.floor, h.is_closed, r.name IS NOT NULL, r.keep_latest
 FROM (SELECT) AS always
 LEFT JOIN streamld.stream_head AS h ON h.stream_id = (SELECT id FROM streamld.stream_identity WHERE name = $1)
 LEFT JOIN streamld.retention_rule AS r ON NOT r.is_prefix AND r.name = $1)";
+
+constexpr const char* list_trigger_functions = R"(
+SELECT prosrc
+FROM pg_proc
+WHERE oid IN (SELECT tgfoid FROM pg_trigger WHERE tgrelid = $1 AND starts_with(tgname, 'streamld_capture_')))";
+
+// to_json() hides that the view has fewer columns in a store that has only legacy captures.
+constexpr const char* list_capture_records = R"(
+SELECT stream, table_name, j ->> 'remembered_name', selection, j ->> 'key_columns', j ->> 'columns', j ->> 'hidden_columns',
+    (j ->> 'is_active' IS DISTINCT FROM 'false')::int,
+    CASE j ->> 'has_same_columns' WHEN 'true' THEN 'same' WHEN 'false' THEN 'changed' END,
+    j #>> '{present,enabled}' = '-1'
+FROM streamld.capture_state AS s, to_json(s) AS j
+ORDER BY stream)";
+
+constexpr const char* sample_table_rows = R"(
+SELECT t.payload, s.payload_text
+FROM streamld.capture_rows($1, ARRAY(SELECT json_array_elements_text($2)), 1000) AS t
+LEFT JOIN streamld.latest($3) AS s USING (key))";
+
+// A comparison can take long, so it does not take the lock of begin_schema_change.
+constexpr const char* begin_capture_work = R"(
+BEGIN ISOLATION LEVEL READ COMMITTED;
+SELECT set_config(name, '0', true) FROM pg_settings WHERE name IN ('statement_timeout', 'transaction_timeout'))";
 
 // This query needs no privileges on the table's schema.
 constexpr const char* find_other_owner = R"(
@@ -52,13 +78,39 @@ std::string text_literal(const std::string& text) {
     return literal + "'";
 }
 
+std::string shared_capture_sql() {
+    std::string sql;
+    for (const std::string file : {"queue", "encode", "state", "trigger", "load", "install"})
+        sql.append(embedded_sql("postgres/sql/capture/" + file + ".sql")).append("\n");
+    return sql;
+}
+
+std::string attach_sql(const capture_plan& plan, bool sets_rule) {
+    const std::string stream = text_literal(plan.stream);
+    std::string sql = "SELECT streamld.capture_attach(\n    " + text_literal(plan.table.name) +
+                      ", " + stream + ", '" + plan.name + "', " + text_literal(plan.selection) +
+                      ",\n    ARRAY[";
+    for (const std::string& column : plan.columns)
+        sql.append(text_literal(column)).append(&column == &plan.columns.back() ? "]);\n" : ", ");
+    if (!plan.is_refresh)
+        sql += "DELETE FROM streamld.capture_failure WHERE stream = " + stream + ";\n";
+    if (!sets_rule) return sql;
+    return sql +
+           "INSERT INTO streamld.retention_rule (is_prefix, name, age, guard_consumers, "
+           "keep_latest)\n"
+           "VALUES (false, " +
+           stream +
+           ", 86400, false, true)\n"
+           "ON CONFLICT (is_prefix, name) DO UPDATE SET keep_latest = true;\n";
+}
+
 class postgres_capture_database final : public capture_database {
 public:
-    explicit postgres_capture_database(const std::string& url)
-        : where_(dsn::parse(url)),
-          db_(open_setup_session(where_, postgres_options().start_patience, nobody_)) {
+    postgres_capture_database(const std::string& url, const capture_options& options)
+        : where_(dsn::parse(url)), options_(options),
+          db_(open_setup_session(where_, options.lock_timeout(), nobody_)) {
         require_ownership("streamld.stream_head");
-        if (read_format(db_) == 1)
+        if (!is_schema_only(db_) && read_format(db_) == 1)
             throw db_.refusal(errc::foreign, "the store has an older format; run streamld migrate");
     }
 
@@ -71,47 +123,79 @@ public:
             .plain_name = row[2],
             .is_ordinary = row[3] == "t",
             .has_deferrable_key = row[4] == "t",
-            .has_row_security = row[5] == "t",
         };
+        if (row[5] == "t")
+            table.warnings.emplace_back("row-level security does not apply to the stream's readers"
+            );
+        if (row[6] == "t")
+            table.warnings.emplace_back(
+                "the table is unlogged, so a crash empties it and makes the stream stale"
+            );
+        for (const auto& function : db_.rows(list_trigger_functions, {row[0]}))
+            table.trigger_sql.push_back(function[0]);
         for (const auto& column : db_.rows(list_source_columns, {row[0]}))
-            table.columns.push_back(column[0]);
+            (column[1] == "t" ? table.virtual_columns : table.columns).push_back(column[0]);
         for (const auto& column : db_.rows(list_source_key, {row[0]}))
             table.key.push_back(column[0]);
         return table;
     }
 
     target_stream inspect_stream(const std::string& stream) override {
-        if (read_format(db_) == 0) return {};
+        if (!exists("streamld.stream_head")) return {};
         const auto row = db_.rows(inspect_target_stream, {stream}).at(0);
-        return {row[0] == "t", row[1] == "t", row[2] == "t", row[3] == "t"};
+        return {row[0] == "t", row[1] == "t", row[2] == "t", row[3] == "t", row[4] == "t"};
     }
 
-    std::vector<installed_capture> captures() override {
-        std::vector<installed_capture> found;
-        for (const auto& row : read_view("stream, table_name, selection", "streamld.capture_state"))
-            found.push_back({row[0], row[1], row[2]});
+    std::vector<capture_record> records() override {
+        std::vector<capture_record> found;
+        if (!exists("streamld.capture_state")) return found;
+        for (const auto& row : db_.rows(list_capture_records))
+            found.emplace_back(capture_record::from_row(row)).has_disabled_triggers =
+                row.back() == "t";
         return found;
     }
 
     capture_list status() override {
         capture_list found;
-        for (const auto& row : read_view(
-                 "stream, '', '', 1, '', problem, changes, last_key", "streamld.capture_problems"
-             ))
+        if (!exists("streamld.capture_problems")) return found;
+        for (const auto& row : db_.rows(capture_status_sql(!exists("streamld.capture_status"))))
             found.add_row(row);
         return found;
     }
 
+    bool is_empty(const source_table& table) override {
+        require_ownership(table.name);
+        return value_in_transaction("SELECT 1 FROM " + table.name + " LIMIT 1").empty();
+    }
+
+    std::string newest_row(const std::string& stream) override {
+        constexpr const char* sql = R"(
+            SELECT payload_text FROM streamld.latest($1) WHERE NOT deleted ORDER BY sequence DESC LIMIT 1)";
+        return value_in_transaction(sql, {stream});
+    }
+
+    std::int64_t count_rows(const std::string& stream) override {
+        constexpr const char* sql = "SELECT count(*) FROM streamld.latest($1) WHERE NOT deleted";
+        return std::stoll(value_in_transaction(sql, {stream}));
+    }
+
+    std::vector<row_pair> sample_rows(const capture_plan& plan) override {
+        require_ownership(plan.table.name);
+        std::vector<row_pair> rows;
+        const auto columns = column_names_json(plan.columns);
+        in_transaction(begin_capture_work, [&] {
+            db_.run("SAVEPOINT sample");
+            if (!exists("streamld.capture_status")) db_.run(shared_capture_sql());
+            for (auto& row : db_.rows(sample_table_rows, {plan.table.name, columns, plan.stream}))
+                rows.push_back({std::move(row[0]), std::move(row[1])});
+            db_.run("ROLLBACK TO sample");
+        });
+        return rows;
+    }
+
     std::string install_sql(const capture_plan& plan) override {
-        std::string sql;
-        for (const std::string file : {"queue", "trigger", "install"})
-            sql.append(embedded_sql("postgres/sql/capture/" + file + ".sql")).append("\n");
-        std::string columns;
-        for (const std::string& column : plan.columns)
-            columns.append(columns.empty() ? "" : ", ").append(text_literal(column));
-        return sql + "SELECT streamld.capture_install(\n    " + text_literal(plan.table.name) +
-               ", " + text_literal(plan.stream) + ", '" + plan.name + "', " +
-               text_literal(plan.selection) + ",\n    ARRAY[" + columns + "]);\n";
+        return shared_capture_sql() + attach_sql(plan, true) + "SELECT streamld.capture_load(" +
+               text_literal(plan.stream) + ");\n";
     }
 
     std::string remove_sql(const capture_plan& plan) override {
@@ -119,27 +203,53 @@ public:
                "');\n";
     }
 
-    std::int64_t install(const capture_plan& plan) override {
-        require_ownership(plan.table.name);
+    void prepare() override {
+        if (is_schema_only(db_)) complete_schema_only(db_);
         if (read_format(db_) == 0) prepare_database(where_, {}, nobody_);
-        run_transaction(install_sql(plan));
+        in_transaction(begin_schema_change, [&] { db_.run(shared_capture_sql()); });
+    }
+
+    void record_problem(const capture_status& capture, const std::string& code) override {
+        constexpr const char* sql = R"(
+            INSERT INTO streamld.capture_stale (stream, problem)
+            SELECT $1::text, $2::text
+            EXCEPT SELECT stream, problem FROM streamld.capture_stale WHERE NOT is_repairing)";
+        in_transaction(begin_schema_change, [&] {
+            if (has_version(capture.stream, capture.version))
+                static_cast<void>(db_.value(sql, {capture.stream, code}));
+        });
+    }
+
+    void install(const capture_plan& plan) override {
+        require_ownership(plan.table.name);
+        in_transaction(begin_schema_change, [&] {
+            db_.run("SELECT streamld.lock_stream(" + text_literal(plan.stream) + ")");
+            // This lock excludes changes of columns and triggers, but delays no writer.
+            db_.run("LOCK TABLE " + plan.table.name + " IN ROW EXCLUSIVE MODE");
+            require_expected_version(plan);
+            db_.run(attach_sql(plan, !options_.is_gateway));
+        });
+    }
+
+    void load(const capture_plan& plan) override {
         drain(plan.stream);
-        return std::stoll(
-            db_.value("SELECT count(*) FROM streamld.latest($1) WHERE NOT deleted", {plan.stream})
-        );
+        const auto generation =
+            value_in_transaction("SELECT streamld.capture_compare($1)", {plan.stream});
+        drain(plan.stream);
+        value_in_transaction("SELECT streamld.capture_finish($1, $2)", {plan.stream, generation});
     }
 
     void remove(const capture_plan& plan) override {
         drain(plan.stream); // This leaves little to publish while the table is locked.
-        run_transaction(remove_sql(plan));
+        in_transaction(begin_schema_change, [&] { db_.run(remove_sql(plan)); });
     }
 
 private:
     void require_ownership(const std::string& table) const {
         const auto found = db_.rows(find_other_owner, {table});
         if (found.empty()) return;
-        throw db_.refusal(
-            errc::foreign,
+        throw error(
+            errc::precondition,
             "the role " + found[0][1] +
                 " must own both the table and the schema streamld, or be a member of the roles "
                 "that do; it lacks the privileges of the role " +
@@ -147,18 +257,15 @@ private:
         );
     }
 
-    /// The views do not exist before the first capture.
-    std::vector<std::vector<std::string>>
-    read_view(const std::string& columns, const std::string& view) const {
-        if (db_.value("SELECT to_regclass($1)", {view}).empty()) return {};
-        return db_.rows("SELECT " + columns + " FROM " + view + " ORDER BY 1, 2");
+    bool exists(const std::string& relation) const {
+        return !db_.value("SELECT to_regclass($1)", {relation}).empty();
     }
 
-    /// The application's writers queue behind a waiting lock request, so the wait is limited.
-    void run_transaction(const std::string& sql) const {
-        db_.run(begin_schema_change);
+    void in_transaction(const char* begin, const std::function<void()>& work) const {
+        db_.run(begin);
         try {
-            db_.run("SET LOCAL lock_timeout = '10s';\n" + sql);
+            db_.run("SET LOCAL lock_timeout = " + std::to_string(options_.lock_timeout().count()));
+            work();
         } catch (const error& fault) {
             if (fault.which() != errc::busy) throw;
             throw db_.refusal(
@@ -168,23 +275,51 @@ private:
         db_.run("COMMIT");
     }
 
-    /// Publishes the changes that are queued now, whether or not a gateway is running.
+    std::string value_in_transaction(
+        const std::string& sql, const std::vector<std::string>& parameters = {}
+    ) const {
+        std::string value;
+        in_transaction(begin_capture_work, [&] { value = db_.value(sql, parameters); });
+        return value;
+    }
+
+    /// Returns once the changes that are queued now are published. A gateway waits for its relay.
     void drain(const std::string& stream) const {
         const std::string queued = " FROM streamld.capture_queue WHERE stream = $1";
         const auto last = db_.value("SELECT coalesce(max(serial), 0)" + queued, {stream});
-        while (db_.value("SELECT min(serial) <= $2" + queued, {stream, last}) == "t")
-            run_transaction("SELECT streamld.capture_drain(" + text_literal(stream) + ", true)");
+        while (db_.value("SELECT min(serial) <= $2" + queued, {stream, last}) == "t") {
+            if (options_.is_gateway)
+                std::this_thread::sleep_for(std::chrono::milliseconds(50));
+            else
+                value_in_transaction("SELECT streamld.capture_drain($1, true)", {stream});
+        }
     }
 
     silent_observer nobody_;
     dsn where_;
+    capture_options options_;
     operator_session db_;
+    std::stop_callback<std::function<void()>> on_stop_{options_.stop, [this] { db_.interrupt(); }};
 };
 
 } // namespace
 
-std::unique_ptr<capture_database> open_capture_database(const std::string& url) {
-    return std::make_unique<postgres_capture_database>(url);
+std::unique_ptr<capture_database>
+open_capture_database(const std::string& url, const capture_options& options) {
+    return std::make_unique<postgres_capture_database>(url, options);
+}
+
+const char* capture_status_sql(bool is_legacy) noexcept {
+    constexpr const char* legacy = R"(
+        SELECT stream, table_name, '', '1', '', replace(problem, 'table-altered', 'changes-missed'), changes::text, last_key, ''
+        FROM streamld.capture
+        LEFT JOIN streamld.capture_problems USING (stream)
+        ORDER BY stream, problem)";
+    constexpr const char* current = R"(
+        SELECT stream, table_name, columns::text, is_outdated::text, version, problem, changes::text, last_key, needs_inspection::text
+        FROM streamld.capture_status
+        ORDER BY stream, problem)";
+    return is_legacy ? legacy : current;
 }
 
 } // namespace streamld::store::postgres

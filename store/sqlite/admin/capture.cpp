@@ -1,7 +1,8 @@
 #include "store/sqlite/admin/capture.hpp"
 
+#include "store/sqlite/admin/capture_load.hpp"
 #include "store/sqlite/admin/capture_row.hpp"
-#include "store/sqlite/admin/capture_script.hpp"
+#include "store/sqlite/admin/capture_state.hpp"
 #include "store/sqlite/file/database_file.hpp"
 #include "store/sqlite/schema.hpp"
 
@@ -13,13 +14,23 @@ namespace streamld::store::sqlite {
 
 namespace {
 
+constexpr const char* drop_legacy_objects = R"(
+    DROP VIEW IF EXISTS streamld_capture_change;
+    DROP VIEW IF EXISTS streamld_capture_check;
+    DROP VIEW IF EXISTS streamld_capture_publish;
+    DROP VIEW IF EXISTS streamld_capture_state)";
+
 class sqlite_capture_database final : public capture_database {
 public:
-    explicit sqlite_capture_database(const std::string& path)
-        : path_(path), db_(path, patience{}, false) {
+    sqlite_capture_database(const std::string& path, const capture_options& options)
+        : path_(path), options_(options),
+          db_(path, {std::max(options.lock_timeout(), std::chrono::milliseconds(1000))}, false) {
         if (supported_format(db_, path) == 1)
             throw error(errc::foreign, path + " has an older format; run streamld migrate");
         db_.execute("PRAGMA synchronous = FULL; PRAGMA cache_size = -16000");
+        // A gateway has its own checkpointer, and may have no writable temporary directory.
+        if (options.is_gateway)
+            db_.execute("PRAGMA wal_autocheckpoint = 0; PRAGMA temp_store = MEMORY");
     }
 
     std::optional<source_table> find_table(const std::string& name) override {
@@ -33,61 +44,99 @@ public:
         if (!table.is_ordinary) return table;
         table.columns = names("SELECT name FROM pragma_table_xinfo(?1)", name);
         table.key = names("SELECT name FROM pragma_table_xinfo(?1) WHERE pk ORDER BY pk", name);
+        constexpr const char* list_triggers = R"(
+            SELECT sql
+            FROM sqlite_schema
+            WHERE tbl_name = ?1 AND name GLOB 'streamld_capture_*_insert' AND name NOT GLOB '*_before_insert')";
+        table.trigger_sql = names(list_triggers, table.name);
         return table;
     }
 
     target_stream inspect_stream(const std::string& stream) override {
         if (!db_.has_table("streamld_stream")) return {};
         constexpr const char* sql = R"(
-            SELECT s.head > coalesce(s.kept_after, s.horizon), s.is_closed, r.name IS NOT NULL, r.keep_latest
+            SELECT s.id, s.head > coalesce(s.kept_after, s.horizon), s.is_closed, r.name IS NOT NULL, r.keep_latest
             FROM (SELECT 1)
             LEFT JOIN streamld_stream AS s ON s.name = ?1
             LEFT JOIN streamld_rule AS r ON r.is_prefix = 0 AND r.name = ?1)";
         const auto row = db_.query(sql, stream);
         row->step();
         const auto flag = [&row](int column) { return row->integer(column) != 0; };
-        return {flag(0), flag(1), flag(2), flag(3)};
+        return {flag(0), flag(1), flag(2), flag(3), flag(4)};
     }
 
-    std::vector<installed_capture> captures() override {
-        std::vector<installed_capture> found;
-        if (!db_.has_table("streamld_capture")) return found;
-        const auto row =
-            db_.query("SELECT stream, table_name, selection FROM streamld_capture_state");
-        const auto text = [&row](int column) { return std::string(row->bytes(column)); };
-        while (row->step())
-            found.push_back({text(0), text(1), text(2)});
-        return found;
-    }
+    std::vector<capture_record> records() override { return read_capture_records(db_); }
 
     capture_list status() override { return read_capture_status(db_); }
 
+    bool is_empty(const source_table& table) override {
+        return db_.integer_of("SELECT 1 FROM " + sql_identifier(table.name)) == 0;
+    }
+
+    std::string newest_row(const std::string& stream) override {
+        constexpr const char* sql =
+            "SELECT payload, max(sequence) FROM streamld_latest WHERE stream = ?1 AND NOT deleted";
+        return db_.text(sql, stream).value_or("");
+    }
+
+    std::int64_t count_rows(const std::string& stream) override {
+        constexpr const char* sql =
+            "SELECT count(*) FROM streamld_latest WHERE stream = ?1 AND NOT deleted";
+        return db_.integer(sql, stream).value_or(0);
+    }
+
+    std::vector<row_pair> sample_rows(const capture_plan& plan) override {
+        require_readable(plan);
+        return sample_capture(db_, plan);
+    }
+
     std::string install_sql(const capture_plan& plan) override {
-        return capture_install_script(db_, plan);
+        const capture_script script(db_, plan);
+        return capture_shared_script() + script.install(true) + script.load();
     }
 
     std::string remove_sql(const capture_plan& plan) override {
         return capture_remove_script(plan);
     }
 
-    std::int64_t install(const capture_plan& plan) override {
-        static_cast<void>(prepare_database(path_, {.may_migrate = false}));
+    void prepare() override {
+        if (!options_.is_gateway)
+            static_cast<void>(prepare_database(path_, {.may_migrate = false}));
+        db_.execute(("BEGIN IMMEDIATE;" + capture_shared_script() + "COMMIT").c_str());
+    }
+
+    void record_problem(const capture_status& capture, const std::string& code) override {
+        constexpr const char* is_recorded = R"(
+            SELECT 1 FROM streamld_capture_stale WHERE stream = ?1 AND problem = ?2 AND NOT is_repairing)";
+        if (db_.integer(is_recorded, capture.stream, code)) return;
         db_.execute("BEGIN IMMEDIATE");
+        if (has_version(capture.stream, capture.version))
+            db_.run("REPLACE INTO streamld_capture_stale VALUES (?1, ?2, 0)", capture.stream, code);
+        db_.execute("COMMIT");
+    }
+
+    void install(const capture_plan& plan) override {
+        require_readable(plan);
+        db_.execute("BEGIN IMMEDIATE");
+        require_expected_version(plan);
         // SQLite resolves the names in a trigger only when it compiles a write. This check is not
         // possible if the table needs a function or collation that only the application has.
         const bool can_check = can_compile_writes(plan.table);
-        const auto sql = install_sql(plan);
-        if (sqlite3_exec(db_.raw(), sql.c_str(), nullptr, nullptr, nullptr) != SQLITE_OK ||
+        if (!can_run(capture_script(db_, plan).install(!options_.is_gateway)) ||
             (can_check && !can_compile_writes(plan.table)))
             throw error(
                 errc::statement,
                 "cannot capture " + plan.table.name + ": " + sqlite3_errmsg(db_.raw())
             );
+        constexpr const char* find_legacy_users = R"(
+            SELECT 1 FROM streamld_capture WHERE definition <> ''
+            UNION ALL
+            SELECT 1 FROM sqlite_schema WHERE tbl_name NOT GLOB 'streamld_*' AND instr(sql, 'streamld_capture_change'))";
+        if (!db_.integer(find_legacy_users)) db_.execute(drop_legacy_objects);
         db_.execute("COMMIT");
-        constexpr const char* count_rows =
-            "SELECT count(*) FROM streamld_latest WHERE stream = ?1 AND NOT deleted";
-        return db_.integer(count_rows, plan.stream).value_or(0);
     }
+
+    void load(const capture_plan& plan) override { load_capture(db_, plan, options_.stop); }
 
     void remove(const capture_plan& plan) override {
         db_.execute(("BEGIN IMMEDIATE;" + remove_sql(plan) + "COMMIT").c_str());
@@ -101,40 +150,43 @@ private:
         return found;
     }
 
+    bool can_run(const std::string& sql) {
+        return sqlite3_exec(db_.raw(), sql.c_str(), nullptr, nullptr, nullptr) == SQLITE_OK;
+    }
+
+    /// A key or a generated column can need a collation or function that only the application has.
+    void require_readable(const capture_plan& plan) {
+        constexpr const char* sql =
+            "EXPLAIN SELECT {key}, {payload} FROM {table} AS c, {table} AS t WHERE {is_noted}";
+        if (can_run(capture_script(db_, plan).fill(sql))) return;
+        throw error(
+            errc::precondition,
+            "cannot read " + plan.table.name + ": " + sqlite3_errmsg(db_.raw()) +
+                "; add --print and --columns, and run the script in the application"
+        );
+    }
+
     bool can_compile_writes(const source_table& table) {
         const auto name = sql_identifier(table.name);
         const auto sql = "EXPLAIN INSERT INTO " + name + " DEFAULT VALUES; EXPLAIN UPDATE " + name +
                          " SET " + sql_identifier(table.key.front()) +
                          " = NULL; EXPLAIN DELETE FROM " + name;
-        return sqlite3_exec(db_.raw(), sql.c_str(), nullptr, nullptr, nullptr) == SQLITE_OK;
+        return can_run(sql);
     }
 
     std::string path_;
+    capture_options options_;
     connection db_;
+    std::stop_callback<std::function<void()>> on_stop_{
+        options_.stop, [this] { sqlite3_interrupt(db_.raw()); }};
 };
 
 } // namespace
 
-std::unique_ptr<capture_database> open_capture_database(const std::string& path) {
+std::unique_ptr<capture_database>
+open_capture_database(const std::string& path, const capture_options& options) {
     if (!std::filesystem::exists(path)) throw error(errc::foreign, path + " does not exist");
-    return std::make_unique<sqlite_capture_database>(path);
-}
-
-capture_list read_capture_status(connection& db) {
-    capture_list found;
-    if (!db.has_table("streamld_capture")) return found;
-    constexpr const char* sql = R"(
-        SELECT stream, table_name, '', 1, '', problem, changes, last_key
-        FROM streamld_capture_state
-        LEFT JOIN streamld_capture_problems USING (stream)
-        ORDER BY stream, problem)";
-    for (const auto row = db.query(sql); row->step();) {
-        std::vector<std::string> fields(static_cast<std::size_t>(sqlite3_column_count(row->raw())));
-        for (int column = 0; std::string & field : fields)
-            field = row->bytes(column++);
-        found.add_row(fields);
-    }
-    return found;
+    return std::make_unique<sqlite_capture_database>(path, options);
 }
 
 } // namespace streamld::store::sqlite

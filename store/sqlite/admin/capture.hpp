@@ -3,18 +3,14 @@
 // application's transaction. Blocking; a connection belongs to one thread.
 
 #include "store/common/capture_database.hpp"
-#include "store/sqlite/file/connection.hpp"
 
 #include <memory>
 #include <string>
-#include <vector>
 
 namespace streamld::store::sqlite {
 
 /// The file must exist, but need not contain a store yet.
-[[nodiscard]] std::unique_ptr<capture_database> open_capture_database(const std::string& path);
-
-/// Runs no statement if the database has never had a capture.
-[[nodiscard]] capture_list read_capture_status(connection& db);
+[[nodiscard]] std::unique_ptr<capture_database>
+open_capture_database(const std::string& path, const capture_options& options);
 
 } // namespace streamld::store::sqlite

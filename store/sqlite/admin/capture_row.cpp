@@ -4,15 +4,14 @@ namespace streamld::store::sqlite {
 
 namespace {
 
-// In these templates, $ stands for the column. quote() prints enough digits to preserve a REAL.
-constexpr std::string_view json_value_template = R"(CASE typeof($)
-            WHEN 'text' THEN '"' || replace(replace($, '\', '\\'), '"', '\"') || '"'
-            WHEN 'integer' THEN iif($ BETWEEN -9007199254740991 AND 9007199254740991, $, '"' || $ || '"')
-            WHEN 'real' THEN CASE $ WHEN 9e999 THEN '"Infinity"' WHEN -9e999 THEN '"-Infinity"' ELSE quote($) END
-            WHEN 'blob' THEN '"' || lower(hex($)) || '"' END)";
+// In these templates, $ stands for the value. quote() prints enough digits to preserve a REAL.
+constexpr std::string_view json_value_template = R"sql(
+            iif(typeof($) = 'text', '"' || replace(replace($, '\', '\\'), '"', '\"') || '"',
+            iif(typeof($) = 'blob', '"' || lower(hex($)) || '"',
+            iif(typeof($) = 'real', iif($ = 9e999, '"Infinity"', iif($ = -9e999, '"-Infinity"', quote($))),
+            iif($ / 9007199254740992, '"' || $ || '"', $)))))sql";
 constexpr std::string_view key_text_template =
-    "CASE typeof($) WHEN 'blob' THEN lower(hex($)) WHEN 'real' THEN quote($) ELSE $ || '' END";
-constexpr std::string_view byte_count_template = "coalesce(length(CAST($ AS BLOB)), 0)";
+    "iif(typeof($) = 'blob', lower(hex($)), iif(typeof($) = 'real', quote($), $ || ''))";
 
 std::string replace_character(std::string_view text, char wanted, std::string_view replacement) {
     std::string result;
@@ -23,19 +22,6 @@ std::string replace_character(std::string_view text, char wanted, std::string_vi
 
 std::string for_column(std::string_view sql, const std::string& row, const std::string& column) {
     return replace_character(sql, '$', row + "." + sql_identifier(column));
-}
-
-/// Joins operands in groups, because SQLite limits the depth of an expression.
-std::string chain_operands(const std::vector<std::string>& operands, std::string_view operation) {
-    std::string sql = "(";
-    for (std::size_t at = 0; at < operands.size(); ++at) {
-        if (at % 32 != 0)
-            sql += operation;
-        else if (at > 0)
-            sql.append(")").append(operation).append("(");
-        sql += operands[at];
-    }
-    return sql + ")";
 }
 
 } // namespace
@@ -63,20 +49,26 @@ std::string row_key_sql(const std::string& row, const std::vector<std::string>& 
     return "'[' || " + sql_list(values, " || ',' || ") + " || ']'";
 }
 
-std::string row_payload_sql(const std::string& row, const std::vector<std::string>& columns) {
-    std::vector<std::string> sizes;
-    std::vector<std::string> members;
+std::string row_values_sql(const std::vector<std::string>& columns) {
+    std::vector<std::string> rows;
     for (const std::string& column : columns) {
         const auto name = replace_character(replace_character(column, '\\', "\\\\"), '"', "\\\"");
-        sizes.push_back(for_column(byte_count_template, row, column));
-        members.push_back(
-            sql_literal((members.empty() ? "{\"" : ",\"") + name + "\":") + " || coalesce(" +
-            for_column(json_value_template, row, column) + ", 'null')"
+        // The list would otherwise apply the affinity and the collation of its first column to all.
+        rows.push_back(
+            "(" + sql_literal('"' + name + "\":") + for_column(", +$", "t", column) +
+            (rows.empty() ? " COLLATE BINARY)" : ")")
         );
     }
-    // Encoding a very large value could exceed SQLite's limits and fail the application's write.
-    return "iif(" + chain_operands(sizes, "\n        + ") + " > 16777216, '',\n        " +
-           chain_operands(members, "\n        || ") + " || '}')";
+    return sql_list(rows, ", ");
+}
+
+std::string row_payload_sql(const std::vector<std::string>& columns) {
+    // Encoding a very large value could exceed SQLite's limits and fail the application's write, so
+    // it is replaced by one that is merely too large for an event.
+    return "(\n        SELECT '{' || group_concat(column1 || iif(length(column2) > 16777216, "
+           "hex(zeroblob(8388608)), coalesce(" +
+           replace_character(json_value_template, '$', "column2") +
+           ", 'null'))) || '}'\n        FROM (VALUES " + row_values_sql(columns) + "))";
 }
 
 } // namespace streamld::store::sqlite

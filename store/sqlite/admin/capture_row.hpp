@@ -17,8 +17,11 @@ sql_list(const std::vector<std::string>& parts, std::string_view separator);
 /// The value is NULL if any column of the key is NULL.
 [[nodiscard]] std::string row_key_sql(const std::string& row, const std::vector<std::string>& key);
 
-/// The payload in the form that streamld_capture_change expects; see sql/capture.sql.
-[[nodiscard]] std::string
-row_payload_sql(const std::string& row, const std::vector<std::string>& columns);
+/// The payload of the row `t`, as streamld_capture_row expects it; see sql/capture/publish.sql. It
+/// contains the encoding only once, because each new connection parses all triggers.
+[[nodiscard]] std::string row_payload_sql(const std::vector<std::string>& columns);
+
+/// The part of row_payload_sql() that names the columns.
+[[nodiscard]] std::string row_values_sql(const std::vector<std::string>& columns);
 
 } // namespace streamld::store::sqlite

@@ -4,74 +4,99 @@
 #include "store/sqlite/admin/capture_conflicts.hpp"
 #include "store/sqlite/admin/capture_row.hpp"
 
-#include <map>
+#include <algorithm>
 
 namespace streamld::store::sqlite {
 
 namespace {
 
+// Only a legacy capture has the table {name}_conflict.
 constexpr std::string_view capture_removal_template = R"(DROP TRIGGER IF EXISTS {name}_insert;
 DROP TRIGGER IF EXISTS {name}_update;
+DROP TRIGGER IF EXISTS {name}_update_key;
 DROP TRIGGER IF EXISTS {name}_delete;
 DROP TRIGGER IF EXISTS {name}_before_insert;
 DROP TRIGGER IF EXISTS {name}_before_update;
+DROP TABLE IF EXISTS {name}_replaced;
 DROP TABLE IF EXISTS {name}_conflict;
 DELETE FROM streamld_capture WHERE stream = {stream};
-DELETE FROM streamld_capture_failure WHERE stream = {stream};
 )";
+
+constexpr std::string_view capture_clearing_template =
+    "DELETE FROM streamld_capture_failure WHERE stream = {stream};\n";
 
 // A noted row survives if the statement ignores or updates it, so only the newest notes are kept.
 // A write cannot simply clear them, because it may be nested in a REPLACE that is still under way.
 constexpr std::string_view capture_conflict_template = R"(
 -- The keys of the rows that REPLACE may be about to delete.
-CREATE TABLE {name}_conflict ({key_columns});
+CREATE TABLE {name}_replaced ({key_columns});
 
 CREATE TRIGGER {name}_before_insert BEFORE INSERT ON {table}
 BEGIN{note_for_insert}
-    DELETE FROM {name}_conflict WHERE _rowid_ <= (SELECT max(_rowid_) FROM {name}_conflict) - {notes_max};
+    DELETE FROM {name}_replaced WHERE _rowid_ <= (SELECT max(_rowid_) FROM {name}_replaced) - {notes_max};
 END;
 
-CREATE TRIGGER {name}_before_update BEFORE UPDATE ON {table}
+CREATE TRIGGER {name}_before_update BEFORE UPDATE{of_unique} ON {table}
 BEGIN{note_for_update}
-    DELETE FROM {name}_conflict WHERE _rowid_ <= (SELECT max(_rowid_) FROM {name}_conflict) - {notes_max};
+    DELETE FROM {name}_replaced WHERE _rowid_ <= (SELECT max(_rowid_) FROM {name}_replaced) - {notes_max};
 END;
 )";
 
 constexpr std::string_view capture_note_template = R"(
-    INSERT INTO {name}_conflict
+    INSERT INTO {name}_replaced
     SELECT {key_columns} FROM {table} AS t
     WHERE {conflict})";
 
 constexpr std::string_view capture_replaced_template = R"(
-    INSERT INTO streamld_capture_change
+    INSERT INTO {procedure}
     SELECT {stream}, {noted_key}, NULL
-    FROM {name}_conflict AS c
+    FROM {name}_replaced AS c
     WHERE NOT EXISTS (SELECT 1 FROM {table} AS t WHERE {is_noted});
-    DELETE FROM {name}_conflict WHERE _rowid_ IN (
-        SELECT _rowid_ FROM {name}_conflict AS c WHERE NOT EXISTS (SELECT 1 FROM {table} AS t WHERE {is_noted}));)";
+    DELETE FROM {name}_replaced WHERE _rowid_ IN (
+        SELECT _rowid_ FROM {name}_replaced AS c WHERE NOT EXISTS (SELECT 1 FROM {table} AS t WHERE {is_noted}));)";
 
 // These read the table instead of trusting OLD and NEW, because another trigger may have run first
 // and changed the row again.
 constexpr std::string_view capture_old_template = R"(
-    INSERT INTO streamld_capture_change
+    INSERT INTO {procedure}
     VALUES (
         iif(EXISTS (SELECT 1 FROM {table} AS t WHERE {is_old}), NULL, {stream}),
         {old_key}, NULL);)";
 
 constexpr std::string_view capture_new_template = R"(
-    INSERT INTO streamld_capture_change
+    INSERT INTO {procedure}
     VALUES ({stream}, {new_key}, (
         SELECT {payload}
         FROM {table} AS t
         WHERE {is_new}));)";
 
-constexpr std::string_view capture_install_template = R"({conflict_objects}
+// An update compiles only the triggers whose columns it sets. The newer trigger fires first. Its
+// condition matters after the removal script of a legacy capture, which does not drop it.
+constexpr std::string_view capture_install_template = R"(
+DELETE FROM streamld_capture_stale WHERE stream NOT IN (SELECT stream FROM streamld_capture);
+
+REPLACE INTO streamld_capture_stale
+SELECT stream, problem, 1 FROM streamld_capture_status WHERE stream = {stream} AND is_outdated AND problem <> 'table-altered'
+UNION ALL
+SELECT {stream}, 'loading', 1
+WHERE NOT EXISTS (
+    SELECT 1
+    FROM streamld_capture
+    JOIN streamld_capture_record USING (stream, selection)
+    WHERE stream = {stream} AND selection = {selection} AND (columns <> {columns}) IS NOT 1);
+
+{removal}{conflict_objects}
 CREATE TRIGGER {name}_insert AFTER INSERT ON {table}
 BEGIN{publish_replaced}{publish_new}
 END;
 
-CREATE TRIGGER {name}_update AFTER UPDATE ON {table}
-BEGIN{publish_replaced}{publish_old}{publish_new}
+CREATE TRIGGER {name}_update AFTER UPDATE{of_published} ON {table}
+BEGIN{publish_new}
+END;
+
+CREATE TRIGGER {name}_update_key AFTER UPDATE{of_unique} ON {table}
+WHEN {stream} IN (SELECT stream FROM streamld_capture)
+BEGIN{publish_replaced}{publish_old}
 END;
 
 CREATE TRIGGER {name}_delete AFTER DELETE ON {table}
@@ -79,29 +104,39 @@ BEGIN{publish_old}
 END;
 
 INSERT INTO streamld_create VALUES ({stream});
+INSERT INTO streamld_merge VALUES ({stream});
+INSERT INTO streamld_promote SELECT id FROM streamld_stream WHERE name = {stream};
 
+INSERT INTO streamld_capture
+VALUES ({stream}, '{name}', {table_name}, {selection}, '', (SELECT position FROM streamld_deleted WHERE name = {stream}));
+
+REPLACE INTO streamld_capture_record
+SELECT stream, table_name, {selection}, {key_names}, {columns}, {hidden_columns},
+    {row_sql},
+    triggers, definition, root_page, floor, random()
+FROM streamld_capture_source
+WHERE stream = {stream};
+)";
+
+constexpr std::string_view capture_rule_template = R"(
 INSERT INTO streamld_rule (is_prefix, name, age, guard_consumers, keep_latest)
 VALUES (0, {stream}, 86400, 0, 1)
 ON CONFLICT (is_prefix, name) DO UPDATE SET keep_latest = 1;
+)";
 
-INSERT INTO streamld_capture (stream, name, table_name, selection)
-VALUES ({stream}, '{name}', {table_name}, {selection});
-
-UPDATE streamld_capture
-SET (definition, deletion) = (SELECT definition, deletion FROM streamld_capture_state WHERE stream = {stream})
-WHERE stream = {stream};
-
+constexpr std::string_view capture_load_template = R"(
 -- Publishes the differences between the stream and the table.
-INSERT INTO streamld_capture_change
+INSERT INTO {procedure}
 SELECT {stream}, key, NULL
 FROM (
     SELECT key FROM streamld_latest WHERE stream = {stream} AND NOT deleted
     EXCEPT SELECT {key} FROM {table} AS t);
 
-INSERT INTO streamld_capture_change
-SELECT {stream}, {key},
-        {payload}
+INSERT INTO {procedure}
+SELECT {stream}, {key}, {payload}
 FROM {table} AS t;
+
+DELETE FROM streamld_capture_stale WHERE stream = {stream};
 )";
 
 using script_values = std::map<std::string_view, std::string>;
@@ -140,16 +175,25 @@ std::string same_key_sql(connection& db, const source_table& table, const std::s
     return sql_list(conditions, " AND ");
 }
 
+/// Returns the OF clause for the key and for the columns that `sql` reads from `row`. The inputs of
+/// a generated column are not known, so a table that has one gets no clause.
+std::string update_columns_sql(
+    connection& db, const source_table& table, const std::string& sql, const std::string& row
+) {
+    if (db.integer("SELECT 1 FROM pragma_table_xinfo(?1) WHERE hidden > 1", table.name)) return "";
+    std::string clause = " OF rowid, oid, _rowid_";
+    for (const std::string& column : table.columns)
+        if (std::ranges::count(table.key, column) > 0 ||
+            sql.find(row + "." + sql_identifier(column)) != std::string::npos)
+            clause.append(", ").append(sql_identifier(column));
+    return clause;
+}
+
 void add_replace_handling(connection& db, const source_table& table, script_values& values) {
     values["conflict_objects"] = values["publish_replaced"] = "";
     const auto conditions = conflict_conditions(db, table.name);
+    values["of_unique"] = update_columns_sql(db, table, sql_list(conditions, " "), "NEW");
     if (conditions.empty()) return;
-    std::vector<std::string> key_columns = table.key;
-    for (std::string& column : key_columns)
-        column = sql_identifier(column);
-    values["key_columns"] = sql_list(key_columns, ", ");
-    values["noted_key"] = row_key_sql("c", table.key);
-    values["is_noted"] = same_key_sql(db, table, "c");
     values["notes_max"] = std::to_string(conditions.size() + 8);
     for (const std::string& condition : conditions) {
         values["conflict"] = condition;
@@ -164,31 +208,72 @@ void add_replace_handling(connection& db, const source_table& table, script_valu
 
 } // namespace
 
-std::string capture_install_script(connection& db, const capture_plan& plan) {
-    script_values values{
+capture_script::capture_script(connection& db, const capture_plan& plan) {
+    const source_table& table = plan.table;
+    const bool is_rowid =
+        !db.integer("SELECT 1 FROM pragma_index_list(?1) WHERE origin = 'pk'", table.name);
+    const auto key_of = [&](const std::string& row) {
+        return is_rowid ? row + "." + sql_identifier(table.key.front()) + " || ''"
+                        : row_key_sql(row, table.key);
+    };
+    std::vector<std::string> hidden = table.columns;
+    std::erase_if(hidden, [&](const std::string& column) {
+        return std::ranges::count(plan.columns, column) > 0;
+    });
+    std::vector<std::string> key_columns = table.key;
+    std::ranges::transform(key_columns, key_columns.begin(), sql_identifier);
+    values_ = {
         {"name", plan.name},
         {"stream", sql_literal(plan.stream)},
-        {"table", sql_identifier(plan.table.name)},
-        {"table_name", sql_literal(plan.table.name)},
+        {"table", sql_identifier(table.name)},
+        {"table_name", sql_literal(table.name)},
         {"selection", sql_literal(plan.selection)},
-        {"payload", row_payload_sql("t", plan.columns)},
-        {"key", row_key_sql("t", plan.table.key)},
-        {"old_key", row_key_sql("OLD", plan.table.key)},
-        {"new_key", row_key_sql("NEW", plan.table.key)},
-        {"is_old", same_key_sql(db, plan.table, "OLD")},
-        {"is_new", same_key_sql(db, plan.table, "NEW")},
+        {"key_names", sql_literal(column_names_json(table.key))},
+        {"columns", sql_literal(column_names_json(plan.columns))},
+        {"hidden_columns", sql_literal(column_names_json(hidden))},
+        {"row_sql", sql_literal(row_values_sql(plan.columns))},
+        {"procedure",
+         is_rowid ? "streamld_capture_row (stream, key, payload)" : "streamld_capture_keyed_row"},
+        {"payload", row_payload_sql(plan.columns)},
+        {"key_columns", sql_list(key_columns, ", ")},
+        {"key", key_of("t")},
+        {"old_key", key_of("OLD")},
+        {"new_key", key_of("NEW")},
+        {"noted_key", key_of("c")},
+        {"is_old", same_key_sql(db, table, "OLD")},
+        {"is_new", same_key_sql(db, table, "NEW")},
+        {"is_noted", same_key_sql(db, table, "c")},
+        {"of_published", update_columns_sql(db, table, row_values_sql(plan.columns), "t")},
     };
-    values["publish_old"] = fill_template(capture_old_template, values);
-    values["publish_new"] = fill_template(capture_new_template, values);
-    add_replace_handling(db, plan.table, values);
-    return std::string(embedded_sql("sqlite/sql/capture.sql")) + "\n" +
-           capture_remove_script(plan) + fill_template(capture_install_template, values);
+    values_["removal"] =
+        plan.is_refresh ? fill(capture_removal_template) : capture_remove_script(plan);
+    values_["publish_old"] = fill(capture_old_template);
+    values_["publish_new"] = fill(capture_new_template);
+    add_replace_handling(db, table, values_);
+}
+
+std::string capture_script::install(bool sets_rule) const {
+    return fill(capture_install_template) + (sets_rule ? fill(capture_rule_template) : "");
+}
+
+std::string capture_script::load() const {
+    return fill(capture_load_template);
+}
+
+std::string capture_script::fill(std::string_view text) const {
+    return fill_template(text, values_);
+}
+
+std::string capture_shared_script() {
+    return std::string(embedded_sql("sqlite/sql/capture/state.sql"))
+        .append("\n")
+        .append(embedded_sql("sqlite/sql/capture/publish.sql"));
 }
 
 std::string capture_remove_script(const capture_plan& plan) {
-    return fill_template(
-        capture_removal_template, {{"name", plan.name}, {"stream", sql_literal(plan.stream)}}
-    );
+    const script_values values{{"name", plan.name}, {"stream", sql_literal(plan.stream)}};
+    return fill_template(capture_removal_template, values) +
+           fill_template(capture_clearing_template, values);
 }
 
 } // namespace streamld::store::sqlite

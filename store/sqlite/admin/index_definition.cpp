@@ -103,6 +103,8 @@ index_definition parse_index_definition(std::string_view sql) {
     while (!sql.empty() && !is_same_word(take_sql_token(sql), "WHERE")) {
     }
     index.condition = without_qualifiers(sql);
+    while (!sql.empty())
+        index.words.push_back(unquote_token(take_sql_token(sql)));
     return index;
 }
 

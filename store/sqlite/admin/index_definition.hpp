@@ -12,7 +12,7 @@ namespace streamld::store::sqlite {
 struct index_definition {
     std::vector<std::string> terms;
     std::string condition;          // Empty unless the index is partial.
-    std::vector<std::string> words; // The unquoted tokens of the terms.
+    std::vector<std::string> words; // The unquoted tokens of the terms and the condition.
 
     /// Can also return true for a function or a string that has the column's name.
     [[nodiscard]] bool mentions(const std::string& column) const;

@@ -1,70 +1,8 @@
--- Installing, inspecting and removing a capture.
+-- Installing and removing a capture.
 
--- Describes the parts of a table that a capture depends on: its name, owner, columns, primary key and partitions.
-CREATE OR REPLACE FUNCTION streamld.capture_definition(p_table regclass)
-RETURNS text
-LANGUAGE plpgsql STABLE SET search_path = pg_catalog, pg_temp SET jit = off
-AS $$
-BEGIN
-    RETURN concat_ws('; ',
-        p_table,
-        (SELECT relowner::regrole FROM pg_class WHERE oid = p_table),
-        (SELECT string_agg(attname || ' ' || format_type(atttypid, atttypmod), ', ' ORDER BY attnum)
-         FROM pg_attribute
-         WHERE attrelid = p_table AND attnum > 0 AND NOT attisdropped),
-        streamld.capture_key_sql(p_table, 't'),
-        -- pg_partition_tree() would wait for a lock on the table.
-        (WITH RECURSIVE tree (id) AS (
-             SELECT p_table::oid UNION ALL SELECT inhrelid FROM pg_inherits JOIN tree ON inhparent = id)
-         SELECT string_agg(id::regclass::text, ', ' ORDER BY id::regclass::text) FROM tree WHERE id <> p_table));
-END
-$$;
-
-DO $$
-BEGIN
-    IF to_regclass('streamld.capture_state') IS NOT NULL THEN
-        RETURN;
-    END IF;
-
-    -- The table is found through the trigger, because it may have been renamed.
-    CREATE VIEW streamld.capture_state (stream, selection, table_id, table_name, has_triggers, can_queue) AS
-    SELECT c.stream, c.selection, t.tgrelid,
-        coalesce((pg_identify_object('pg_class'::regclass, t.tgrelid, 0)).identity, c.table_name),
-        (SELECT count(*) = 2
-         FROM pg_trigger
-         WHERE tgrelid = t.tgrelid AND tgfoid = t.tgfoid AND tgenabled IN ('O', 'A')),
-        (SELECT o.relispopulated
-            AND has_schema_privilege(f.proowner, o.relnamespace, 'USAGE')
-            AND has_table_privilege(f.proowner, o.oid, 'SELECT')
-            AND has_table_privilege(f.proowner, 'streamld.capture_queue'::regclass, 'INSERT')
-            AND has_function_privilege(f.proowner, 'streamld.capture_serial()', 'EXECUTE')
-         FROM pg_proc AS f, pg_class AS o
-         WHERE f.oid = t.tgfoid AND o.oid = to_regclass('streamld.capture_origin'))
-    FROM streamld.capture AS c
-    LEFT JOIN pg_trigger AS t ON t.tgname = c.name AND t.tgparentid = 0;
-
-    CREATE VIEW streamld.capture_problems (stream, problem, changes, last_key) AS
-    SELECT stream, problem, changes, last_key
-    FROM streamld.capture_failure
-    UNION
-    SELECT stream, problem, 0, NULL
-    FROM (
-        SELECT stream, CASE
-            WHEN NOT s.has_triggers THEN 'triggers-missing'
-            WHEN NOT s.can_queue THEN 'queue-inaccessible'
-            WHEN (SELECT id FROM streamld.stream_identity WHERE id = c.stream_id) IS NULL THEN 'stream-deleted'
-            WHEN streamld.capture_definition(s.table_id) <> c.definition THEN 'table-altered'
-        END AS problem
-        FROM streamld.capture AS c
-        JOIN streamld.capture_state AS s USING (stream)
-    ) AS found
-    WHERE problem IS NOT NULL;
-END
-$$;
-
--- Creates or replaces the trigger function, which takes its output settings from capture_install(). It runs as the
+-- Creates or replaces the trigger function, which takes its output settings from capture_attach(). It runs as the
 -- table's owner, because that role can make to_json() call its own code by defining a cast.
-CREATE OR REPLACE FUNCTION streamld.capture_create_function(p_table regclass, p_name text, p_body text)
+CREATE OR REPLACE FUNCTION streamld.capture_set_function(p_table regclass, p_name text, p_body text)
 RETURNS void
 LANGUAGE plpgsql
 AS $$
@@ -79,8 +17,8 @@ BEGIN
         AS %2$L;
         REVOKE ALL ON FUNCTION streamld.%1$I FROM PUBLIC;
         GRANT USAGE ON SCHEMA streamld TO %3$s;
-        GRANT SELECT ON streamld.capture_origin TO %3$s;
-        GRANT INSERT ON streamld.capture_queue TO %3$s', p_name, p_body, table_owner);
+        GRANT SELECT ON streamld.capture_origin, streamld.capture_record TO %3$s;
+        GRANT INSERT ON streamld.capture_queue, streamld.capture_stale TO %3$s', p_name, p_body, table_owner);
     -- A role can become the owner of a function only while it may create objects in the function's schema.
     IF NOT may_create THEN
         EXECUTE format('GRANT CREATE ON SCHEMA streamld TO %s', table_owner);
@@ -92,88 +30,107 @@ BEGIN
 END
 $$;
 
--- Creates or enables the triggers. It drops none, because that would block the table's readers during the load.
-CREATE OR REPLACE FUNCTION streamld.capture_create_triggers(p_table regclass, p_name text)
+-- Creates or enables the triggers. It drops them only to change their level, because that blocks the table's readers.
+CREATE OR REPLACE FUNCTION streamld.capture_set_triggers(p_table regclass, p_name text, p_is_per_row boolean, p_is_always boolean)
 RETURNS void
 LANGUAGE plpgsql
 AS $$
 DECLARE
-    wanted record;
+    item record;
 BEGIN
-    FOR wanted IN
-        SELECT w.*, t.tgenabled
+    FOR item IN
+        SELECT tgname
+        FROM pg_trigger
+        WHERE tgrelid = p_table AND tgname IN (p_name, p_name || '_update', p_name || '_delete') AND (tgtype & 1 = 1) <> p_is_per_row
+    LOOP
+        EXECUTE format('DROP TRIGGER %I ON %s', item.tgname, p_table);
+    END LOOP;
+
+    FOR item IN
+        SELECT *
         FROM (
             VALUES
-                (p_table, p_name, 'AFTER INSERT OR UPDATE OR DELETE', 'ROW', ''),
-                (p_table, p_name || '_truncate', 'BEFORE TRUNCATE', 'STATEMENT', '')
+                (p_is_per_row, p_table, '', 'AFTER INSERT OR UPDATE OR DELETE', 'FOR EACH ROW', ''),
+                (NOT p_is_per_row, p_table, '', 'AFTER INSERT', 'REFERENCING NEW TABLE new_rows', ''),
+                (NOT p_is_per_row, p_table, '_update', 'AFTER UPDATE', 'REFERENCING OLD TABLE old_rows NEW TABLE new_rows', ''),
+                (NOT p_is_per_row, p_table, '_delete', 'AFTER DELETE', 'REFERENCING OLD TABLE old_rows', ''),
+                (true, p_table, '_truncate', 'BEFORE TRUNCATE', '', '')
             UNION ALL
-            SELECT relid, p_name || '_truncate', 'BEFORE TRUNCATE', 'STATEMENT', 'partition'
-            FROM pg_partition_tree(p_table)
-            WHERE isleaf AND level > 0
-        ) AS w (relation, name, events, level, argument)
-        LEFT JOIN pg_trigger AS t ON t.tgrelid = w.relation AND t.tgname = w.name
+            SELECT isleaf AND level > 0, relid, '_truncate', 'BEFORE TRUNCATE', '', 'partition' FROM pg_partition_tree(p_table)
+        ) AS w (is_wanted, relation, suffix, events, options, argument)
+        WHERE is_wanted AND NOT EXISTS (SELECT 1 FROM pg_trigger WHERE tgrelid = relation AND tgname = p_name || suffix)
     LOOP
-        IF wanted.tgenabled IS NULL THEN
-            EXECUTE format('CREATE TRIGGER %I %s ON %s FOR EACH %s EXECUTE FUNCTION streamld.%I(%s)',
-                wanted.name, wanted.events, wanted.relation, wanted.level, p_name, wanted.argument);
-        ELSIF wanted.tgenabled NOT IN ('O', 'A') THEN
-            EXECUTE format('ALTER TABLE %s ENABLE TRIGGER %I', wanted.relation, wanted.name);
-        END IF;
+        EXECUTE format('CREATE TRIGGER %I %s ON %s %s EXECUTE FUNCTION streamld.%I(%s)',
+            p_name || item.suffix, item.events, item.relation, item.options, p_name, item.argument);
+    END LOOP;
+
+    FOR item IN
+        SELECT tgrelid::regclass, tgname
+        FROM pg_trigger
+        WHERE tgrelid IN (SELECT p_table UNION SELECT relid FROM pg_partition_tree(p_table)) AND starts_with(tgname, p_name)
+            AND tgenabled <> 'A' AND (tgenabled <> 'O' OR p_is_always)
+    LOOP
+        EXECUTE format('ALTER TABLE %s ENABLE %s TRIGGER %I', item.tgrelid, CASE WHEN p_is_always THEN 'ALWAYS' END, item.tgname);
     END LOOP;
 END
 $$;
 
--- Installs or updates a capture, and queues the table's rows and a tombstone for every other key of the stream. The
--- table's lock excludes writers, so no change falls between the load and the triggers.
-CREATE OR REPLACE FUNCTION streamld.capture_install(
-    p_table regclass, p_stream text, p_name text, p_selection text, p_columns text[]
-)
+-- Installs or updates a capture's triggers. If the stream may differ from the table, the capture stays stale until
+-- capture_finish(). The stream is locked first, so that the table's writers do not wait for it.
+CREATE OR REPLACE FUNCTION streamld.capture_attach(p_table regclass, p_stream text, p_name text, p_selection text, p_columns text[])
 RETURNS void
-LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp SET row_security = off SET jit = off
+LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp SET jit = off
 SET timezone = 'UTC' SET datestyle = 'ISO, MDY' SET intervalstyle = iso_8601 SET bytea_output = hex
 SET extra_float_digits = 1
 AS $$
+DECLARE
+    locked_id constant bigint := (streamld.lock_or_create(p_stream)).id;
+    previous record;
+    saved streamld.capture_record := ROW(p_stream, p_table, p_selection, NULL, p_columns, NULL, NULL, NULL, gen_random_uuid());
+    is_always boolean;
+    is_per_row boolean;
 BEGIN
+    EXECUTE format('LOCK TABLE %s IN SHARE ROW EXCLUSIVE MODE', p_table);
+    SELECT * INTO previous FROM streamld.capture_state WHERE stream = p_stream AND is_active;
+    saved.key_columns := streamld.capture_primary_key(p_table);
     IF current_setting('transaction_isolation') <> 'read committed' THEN
         RAISE EXCEPTION 'streamld: installing a capture requires the isolation level READ COMMITTED';
-    ELSIF EXISTS (SELECT 1 FROM streamld.capture_state WHERE stream = p_stream AND table_id <> p_table) THEN
+    ELSIF previous.table_id <> p_table THEN
         RAISE EXCEPTION 'streamld: the stream already captures another table';
+    ELSIF saved.key_columns = '{}' THEN
+        RAISE EXCEPTION 'streamld: the table has no primary key';
     END IF;
-    EXECUTE format('LOCK TABLE %s IN SHARE ROW EXCLUSIVE MODE', p_table);
+    PERFORM streamld.capture_rows(p_table, p_columns, 0); -- Fails if a column is missing, or if policies hide rows.
     IF NOT (SELECT relispopulated FROM pg_class WHERE oid = 'streamld.capture_origin'::regclass) THEN
         REFRESH MATERIALIZED VIEW streamld.capture_origin;
     END IF;
-    PERFORM streamld.capture_create_function(p_table, p_name, streamld.capture_trigger_sql(p_table, p_stream, p_name, p_columns));
-    PERFORM streamld.capture_create_triggers(p_table, p_name);
 
+    -- Statement triggers miss writes through another table of a hierarchy and those of logical replication, and they
+    -- must be able to read the table.
+    is_always := EXISTS (SELECT 1 FROM pg_trigger WHERE tgrelid = p_table AND tgname = p_name AND tgenabled = 'A');
+    is_per_row := is_always
+        OR EXISTS (SELECT 1 FROM pg_inherits WHERE p_table IN (inhrelid, inhparent))
+        OR (SELECT relkind = 'p' OR relforcerowsecurity FROM pg_class WHERE oid = p_table);
+    PERFORM streamld.capture_set_function(p_table, p_name, streamld.capture_trigger_body(p_table, p_name, saved, is_per_row));
+    PERFORM streamld.capture_set_triggers(p_table, p_name, is_per_row, is_always);
+
+    saved.hidden_columns := ARRAY(
+        SELECT attname
+        FROM pg_attribute
+        WHERE attrelid = p_table AND attnum > 0 AND NOT attisdropped AND attgenerated <> 'v' AND attname <> ALL (p_columns));
+    saved.fingerprint := streamld.capture_fingerprint(p_table, p_name, saved.key_columns || p_columns);
+    saved.floor := (SELECT floor FROM streamld.stream_head WHERE stream_id = locked_id ORDER BY generation DESC LIMIT 1);
+    DELETE FROM streamld.capture_record WHERE stream = p_stream;
+    INSERT INTO streamld.capture_record SELECT saved.*;
     DELETE FROM streamld.capture WHERE stream = p_stream;
     INSERT INTO streamld.capture (stream, name, table_name, selection, definition, stream_id)
-    VALUES (p_stream, p_name, p_table, p_selection, streamld.capture_definition(p_table), (streamld.lock_or_create(p_stream)).id);
-    DELETE FROM streamld.capture_failure WHERE stream = p_stream;
+    VALUES (p_stream, p_name, p_table, p_selection, '', locked_id);
 
-    INSERT INTO streamld.retention_rule (is_prefix, name, age, guard_consumers, keep_latest)
-    VALUES (false, p_stream, 86400, false, true)
-    ON CONFLICT (is_prefix, name) DO UPDATE
-    SET keep_latest = true;
-
-    EXECUTE format($load$
-        INSERT INTO streamld.capture_queue (stream, key)
-        SELECT $1, key
-        FROM (
-            SELECT key FROM streamld.latest($1) WHERE NOT deleted
-            UNION SELECT key FROM streamld.capture_queue WHERE stream = $1 AND payload IS NOT NULL
-            EXCEPT SELECT %2$s FROM %1$s AS t
-        ) AS removed;
-
-        INSERT INTO streamld.capture_queue (stream, key, payload, problem)
-        SELECT $1, key,
-            CASE WHEN octet_length(payload) <= 16777216 THEN payload::json END,
-            CASE WHEN octet_length(payload) > 16777216 THEN 'row-too-large' END
-        FROM (SELECT %2$s, %3$s FROM %1$s AS t OFFSET 0) AS present (key, payload)
-        $load$,
-        (SELECT CASE relkind WHEN 'p' THEN '' ELSE 'ONLY ' END || p_table::text FROM pg_class WHERE oid = p_table),
-        streamld.capture_key_sql(p_table, 't'), streamld.capture_payload_sql(p_table, 't', p_columns))
-    USING p_stream;
+    DELETE FROM streamld.capture_stale WHERE stream = p_stream AND previous.stream IS NULL;
+    INSERT INTO streamld.capture_stale (stream, problem)
+    SELECT p_stream, unnest(previous.faults)
+    UNION ALL SELECT p_stream, 'loading' WHERE previous.stream IS NULL OR previous.columns <> p_columns OR previous.selection <> p_selection;
+    UPDATE streamld.capture_stale SET is_repairing = true WHERE stream = p_stream;
 END
 $$;
 
@@ -191,11 +148,6 @@ BEGIN
     DELETE FROM streamld.capture_failure WHERE stream = p_stream;
 END
 $$;
-
--- The repair of one capture can restore the access of others, whose streams still lack the skipped changes.
-INSERT INTO streamld.capture_failure (stream, problem, changes)
-SELECT stream, 'queue-inaccessible', 0 FROM streamld.capture_state WHERE NOT can_queue
-ON CONFLICT DO NOTHING;
 
 -- The shared objects belong to the owner of the store, and the roles that can run a gateway can drain the queue. All
 -- other functions have only their caller's privileges, so any role may call them.
@@ -220,8 +172,8 @@ BEGIN
         WHERE pronamespace = 'streamld'::regnamespace AND proname LIKE 'capture%'
         UNION ALL
         SELECT format('
-            GRANT EXECUTE ON FUNCTION streamld.capture_pending, streamld.capture_drain TO %1$s;
-            GRANT SELECT ON streamld.capture, streamld.capture_problems TO %1$s',
+            GRANT EXECUTE ON FUNCTION streamld.capture_pending, streamld.capture_drain, streamld.capture_inspect TO %1$s;
+            GRANT SELECT ON streamld.capture, streamld.capture_problems, streamld.capture_status TO %1$s',
             coalesce(nullif(a.grantee, 0)::regrole::text, 'PUBLIC'))
         FROM aclexplode((SELECT relacl FROM pg_class WHERE oid = 'streamld.event'::regclass)) AS a
         WHERE a.privilege_type = 'INSERT'

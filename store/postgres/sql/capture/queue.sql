@@ -3,6 +3,16 @@
 
 SELECT pg_advisory_xact_lock(1400130628, -1);
 
+DO $$
+BEGIN
+    IF to_regclass('streamld.meta') IS NULL THEN
+        RAISE EXCEPTION 'streamld: the database has no store' USING HINT = 'Start a gateway first, or apply "streamld sql".';
+    ELSIF (SELECT value FROM streamld.meta WHERE key = 'schema_version') IS DISTINCT FROM '2' THEN
+        RAISE EXCEPTION 'streamld: this script requires a store in format 2' USING HINT = 'Run "streamld capture" instead.';
+    END IF;
+END
+$$;
+
 -- Returns the position of a new entry in the queue. A sequence would change the application's lastval(), and reading
 -- the queue would make SERIALIZABLE writers conflict. The integer part follows the WAL position, which each insert
 -- advances, and the fraction distinguishes concurrent writers. With wal_level = minimal, the transaction that created
@@ -32,10 +42,10 @@ BEGIN
 
     CREATE TABLE streamld.capture (
         stream text COLLATE "C" PRIMARY KEY,
-        name text NOT NULL UNIQUE, -- The name of the row trigger and of its function.
+        name text NOT NULL UNIQUE, -- The name of the trigger function, and the prefix of the triggers.
         table_name text NOT NULL,
         selection text NOT NULL,   -- The value of --columns.
-        definition text NOT NULL,  -- The result of capture_definition() at the time of the load.
+        definition text NOT NULL,  -- Empty except for a legacy capture; see docs/development/storage.md.
         stream_id bigint NOT NULL
     );
 
@@ -53,7 +63,7 @@ BEGIN
     WITH (autovacuum_vacuum_threshold = 1000, autovacuum_vacuum_cost_delay = 0, vacuum_truncate = false);
 
     -- Restoring a dump refreshes this view after it loads the queue, so new entries follow the restored ones whatever
-    -- the new cluster's WAL position is. capture_install() populates it with REFRESH, whose result, unlike that of
+    -- the new cluster's WAL position is. capture_attach() populates it with REFRESH, whose result, unlike that of
     -- CREATE, is visible to writers that have an older snapshot.
     CREATE MATERIALIZED VIEW streamld.capture_origin (shift) AS
     SELECT coalesce(floor(max(serial)), 0) + 1 - (pg_current_wal_insert_lsn() - '0/0'::pg_lsn)

@@ -1,66 +1,5 @@
--- The code that runs in the application's transactions: it encodes a changed row, and adds it to the queue.
-
--- Quotes the numbers beyond 2^53 - 1, which JavaScript would round, in a JSON number or an array of numbers.
-CREATE OR REPLACE FUNCTION streamld.capture_quote_numbers(p_json text)
-RETURNS text
-LANGUAGE plpgsql IMMUTABLE STRICT
-AS $$
-BEGIN
-    RETURN (
-        SELECT string_agg(
-            CASE WHEN abs(part[1]::numeric) > 9007199254740991 THEN '"' || part[1] || '"' ELSE coalesce(part[1], part[2]) END,
-            '' ORDER BY place)
-        FROM regexp_matches(p_json, '(-?[0-9.]+)|(.)', 'g') WITH ORDINALITY AS m (part, place));
-END
-$$;
-
--- Encodes a value as JSON. The planner inlines this function. coalesce() reduces a domain to its base type.
-CREATE OR REPLACE FUNCTION streamld.capture_json(p_value anyelement)
-RETURNS text
-LANGUAGE sql STABLE
-AS $$
-    SELECT CASE
-        WHEN pg_typeof(coalesce(p_value, NULL)) = ANY ('{bytea,bytea[]}'::regtype[]::oid[])
-            THEN replace(to_json(p_value)::text, E'\\\\x', '')
-        WHEN pg_typeof(coalesce(p_value, NULL)) = ANY ('{int8,int8[],numeric,numeric[]}'::regtype[]::oid[])
-            AND octet_length(p_value::text) > 15
-            THEN streamld.capture_quote_numbers(to_json(p_value)::text)
-        ELSE to_json(p_value)::text
-    END
-$$;
-
--- Returns the SQL expression for the key of the row p_row.
-CREATE OR REPLACE FUNCTION streamld.capture_key_sql(p_table regclass, p_row text)
-RETURNS text
-LANGUAGE plpgsql STABLE
-AS $$
-BEGIN
-    RETURN (
-        SELECT format(
-            CASE count(*) WHEN 0 THEN 'NULL::text' WHEN 1 THEN '((%s)::json #>> ''{}'')' ELSE '(''['' || %s || '']'')' END,
-            string_agg(format('streamld.capture_json(%s.%I) COLLATE "C"', p_row, a.attname), ' || '','' || ' ORDER BY k.place))
-        FROM pg_constraint AS c
-        CROSS JOIN unnest(c.conkey) WITH ORDINALITY AS k (attnum, place)
-        JOIN pg_attribute AS a ON a.attrelid = p_table AND a.attnum = k.attnum
-        WHERE c.conrelid = p_table AND c.contype = 'p');
-END
-$$;
-
--- Returns the SQL expression for the payload of the row p_row. It omits the columns that no longer exist.
-CREATE OR REPLACE FUNCTION streamld.capture_payload_sql(p_table regclass, p_row text, p_columns text[])
-RETURNS text
-LANGUAGE plpgsql STABLE
-AS $$
-BEGIN
-    RETURN (
-        SELECT format('(''{'' || array_to_string(ARRAY[%s]::text[], '','') || ''}'')', string_agg(
-            format('%L || coalesce(streamld.capture_json(%s.%I) COLLATE "C", ''null'')',
-                to_json(c.name)::text || ':', p_row, c.name),
-            ', ' ORDER BY c.place))
-        FROM unnest(p_columns) WITH ORDINALITY AS c (name, place)
-        JOIN pg_attribute AS a ON a.attrelid = p_table AND a.attname = c.name::name);
-END
-$$;
+-- The code that runs in the application's transactions: it adds changed rows to the queue. Its exception blocks write
+-- nothing, so they use no transaction IDs.
 
 -- The trigger can lose access to its table, for example when the table gets a new owner.
 CREATE OR REPLACE FUNCTION streamld.capture_can_read(p_table regclass)
@@ -88,50 +27,238 @@ BEGIN
 END
 $$;
 
--- Has this transaction written another row with the key of the removed row p_old? The operator of the primary key's
--- index finds the row. The texts must be equal too, because 1.0 and 1.00 are different keys of a stream.
-CREATE OR REPLACE FUNCTION streamld.capture_is_key_reused(p_table regclass, p_old anyelement)
-RETURNS boolean
-LANGUAGE plpgsql SET plan_cache_mode = force_generic_plan SET jit = off
+-- Returns the clauses that select the row `t` that this transaction has written with the key of p_row, or NULL if p_key is
+-- not the primary key. The index's operator finds the row. The texts must be equal too, because 1.0 and 1.00 are
+-- different keys of a stream.
+CREATE OR REPLACE FUNCTION streamld.capture_lookup_sql(p_table regclass, p_key text[], p_row text)
+RETURNS text
+LANGUAGE plpgsql STABLE SET plan_cache_mode = force_generic_plan SET jit = off
 AS $$
-DECLARE
-    is_reused boolean;
 BEGIN
-    IF NOT streamld.capture_can_read(p_table) THEN
-        RETURN false;
-    END IF;
-    EXECUTE format('SELECT true FROM ONLY %s AS t WHERE age(t.xmin) <= 0 AND %s', p_table, (
-        SELECT coalesce(string_agg(format(
-            't.%1$I OPERATOR(%2$s.=) ($1).%1$I AND t.%1$I::text = ($1).%1$I::text COLLATE "C"',
-            (SELECT attname FROM pg_attribute WHERE attrelid = p_table AND attnum = i.indkey[n]),
-            (SELECT opcnamespace::regnamespace FROM pg_opclass WHERE oid = i.indclass[n])), ' AND '), 'false')
+    RETURN format('FROM ONLY %s AS t WHERE age(t.xmin) <= 0 AND %s = %s AND ',
+        p_table, streamld.capture_row_key_sql('t', p_key), streamld.capture_row_key_sql(p_row, p_key)) || (
+        SELECT string_agg(format('t.%1$I%2$s OPERATOR(%3$s.=) %4$s.%1$I%2$s',
+            a.attname,
+            '::' || format_type(nullif(streamld.capture_base_type(a.atttypid), a.atttypid), -1),
+            (SELECT o.oprnamespace::regnamespace
+             FROM pg_opclass AS c
+             JOIN pg_amop AS m ON m.amopfamily = c.opcfamily AND m.amoplefttype = c.opcintype
+             JOIN pg_operator AS o ON o.oid = m.amopopr
+             WHERE c.oid = i.indclass[n]
+             LIMIT 1),
+            p_row), ' AND ')
         FROM pg_index AS i
         CROSS JOIN generate_series(0, i.indnkeyatts - 1) AS n
-        WHERE i.indrelid = p_table AND i.indisprimary))
-    INTO is_reused
-    USING p_old;
-    RETURN is_reused IS TRUE;
+        JOIN pg_attribute AS a ON a.attrelid = p_table AND a.attnum = i.indkey[n]
+        WHERE i.indrelid = p_table AND i.indisprimary
+        HAVING bool_and(a.attname = ANY (p_key)));
 END
 $$;
 
--- Returns the body of a capture's trigger function. Its exception blocks write nothing, so they use no transaction IDs.
-CREATE OR REPLACE FUNCTION streamld.capture_trigger_sql(p_table regclass, p_stream text, p_name text, p_columns text[])
+-- Returns the row that this transaction has written with the key of p_row, if there is one.
+CREATE OR REPLACE FUNCTION streamld.capture_reread(p_table regclass, p_key text[], p_row anyelement)
+RETURNS SETOF anyelement
+LANGUAGE plpgsql
+AS $$
+DECLARE
+    lookup constant text := streamld.capture_lookup_sql(p_table, p_key, '($1)');
+BEGIN
+    IF lookup IS NOT NULL AND streamld.capture_can_read(p_table) THEN
+        RETURN QUERY EXECUTE 'SELECT t.* ' || lookup USING p_row;
+    END IF;
+END
+$$;
+
+-- Returns {schema, table, column}. Unlike a query of the catalog, the result is current whatever the snapshot is.
+CREATE OR REPLACE FUNCTION streamld.capture_column_path(p_table oid, p_number int)
+RETURNS text[]
+LANGUAGE sql STABLE
+AS $$
+    SELECT (pg_identify_object_as_address('pg_class'::regclass, p_table, p_number)).object_names
+$$;
+
+-- Returns what a trigger may publish after its table was altered, restored or copied. A column counts only if it has
+-- kept both its number and its name, because a hidden column may have taken the name. The key follows a rename. It is
+-- NULL if the trigger must publish nothing.
+CREATE OR REPLACE FUNCTION streamld.capture_usable_columns(
+    p_stream text, p_name text, p_relation oid, OUT key_columns text[], OUT columns text[], OUT table_name text
+)
+LANGUAGE plpgsql
+AS $$
+DECLARE
+    saved constant streamld.capture_record := (SELECT r FROM streamld.capture_record AS r WHERE stream = p_stream);
+    known constant oid := streamld.capture_known_table(saved.fingerprint);
+    source constant oid := streamld.capture_table(p_name, saved.table_name, known);
+    names jsonb;
+BEGIN
+    IF source = p_relation OR source IN (SELECT pg_partition_ancestors(p_relation)) THEN
+        SELECT jsonb_object_agg(c.key, (streamld.capture_column_path(source, a.attnum))[3])
+        INTO names
+        FROM jsonb_each(saved.fingerprint -> 'numbers') AS c
+        JOIN pg_attribute AS a ON a.attrelid = source AND CASE WHEN known IS NULL THEN a.attname = c.key ELSE a.attnum = c.value::int END
+        WHERE has_column_privilege(source, a.attnum, 'SELECT') IS NOT NULL; -- It is NULL for a dropped column.
+    END IF;
+    IF names ?& saved.key_columns THEN
+        key_columns := ARRAY(SELECT names ->> name FROM unnest(saved.key_columns) AS name);
+        columns := ARRAY(SELECT name FROM unnest(saved.columns) AS name WHERE names ->> name = name);
+        table_name := source::regclass;
+    END IF;
+END
+$$;
+
+-- Returns the query for the changes in a statement's transition tables. With p_rereads, it takes only the keys from
+-- them. Old and new rows are paired by position, because foreign keys can update a row twice in one statement.
+CREATE OR REPLACE FUNCTION streamld.capture_changes_sql(
+    p_table regclass, p_key text[], p_columns text[], p_operation text, p_rereads boolean
+)
+RETURNS text
+LANGUAGE plpgsql STABLE
+AS $$
+DECLARE
+    used constant text[] := ARRAY(SELECT DISTINCT unnest(p_key || p_columns));
+    current_row constant text := CASE WHEN p_rereads THEN '(SELECT ' || streamld.capture_row_payload_sql('t', p_columns) || ' ' END;
+BEGIN
+    RETURN format(
+        CASE p_operation
+            WHEN 'INSERT' THEN 'SELECT row_number() OVER (), %3$s, %4$s FROM new_rows AS n'
+            WHEN 'DELETE' THEN 'SELECT row_number() OVER (), %1$s, %2$s FROM old_rows AS o'
+            ELSE '
+                SELECT c.*
+                FROM (SELECT row_number() OVER () AS streamld_place, %5$s FROM old_rows AS o) AS o
+                FULL JOIN (SELECT row_number() OVER () AS streamld_place, %6$s FROM new_rows AS n) AS n USING (streamld_place)
+                CROSS JOIN LATERAL (
+                    SELECT 2 * streamld_place, %1$s, %2$s WHERE %1$s <> %3$s
+                    UNION ALL
+                    SELECT 2 * streamld_place + 1, %3$s, %4$s) AS c
+                WHERE NOT record_image_eq(ROW(%5$s), ROW(%6$s))'
+        END,
+        streamld.capture_row_key_sql('o', p_key),
+        coalesce(current_row || streamld.capture_lookup_sql(p_table, p_key, 'o') || ')', 'NULL::text'),
+        streamld.capture_row_key_sql('n', p_key),
+        coalesce(current_row || streamld.capture_lookup_sql(p_table, p_key, 'n') || ')', streamld.capture_row_payload_sql('n', p_columns)),
+        streamld.capture_list_sql('o.%I', used),
+        streamld.capture_list_sql('n.%I', used));
+END
+$$;
+
+-- Returns the part of the trigger function that handles a whole statement.
+CREATE OR REPLACE FUNCTION streamld.capture_statement_body(p_table regclass, p_name text, p_capture streamld.capture_record)
+RETURNS text
+LANGUAGE sql STABLE
+AS $$
+SELECT format($body$
+    DECLARE
+        rereads boolean := false;
+    BEGIN
+        -- Another trigger or a function may have changed these rows again, and have queued that change already.
+        IF current_setting(%1$L, true) = this_statement THEN
+            rereads := streamld.capture_can_read(TG_RELID) AND streamld.capture_primary_key(TG_RELID) = key_columns;
+            BEGIN
+                IF rereads AND is_current THEN
+                    PERFORM (SELECT 1 %3$s) FROM ONLY %2$s AS n WHERE false;
+                END IF;
+            EXCEPTION WHEN OTHERS THEN
+                is_current := false; -- The key has a new type with another operator.
+            END;
+        END IF;
+        IF NOT is_current THEN
+            EXECUTE streamld.capture_enqueue_sql(target, '$1', streamld.capture_changes_sql(TG_RELID, key_columns, columns, TG_OP, rereads))
+            USING next_serial;%4$s
+        END IF;
+        IF FOUND OR NOT is_current THEN
+            this_statement := set_config(%1$L, this_statement, true);
+        END IF;
+    END;$body$,
+    'streamld.' || p_name, p_table, streamld.capture_lookup_sql(p_table, p_capture.key_columns, 'n'),
+    string_agg(format(E'\n        ELSIF TG_OP = %L AND rereads = %L THEN%s;', operation, rereads, streamld.capture_enqueue_sql(
+        p_capture.stream, 'next_serial',
+        streamld.capture_changes_sql(p_table, p_capture.key_columns, p_capture.columns, operation, rereads))), ''))
+FROM unnest('{UPDATE,INSERT,DELETE}'::text[]) AS operation, unnest('{f,t}'::boolean[]) AS rereads
+$$;
+
+-- Returns the part of the trigger function that handles one row.
+CREATE OR REPLACE FUNCTION streamld.capture_row_body(p_capture streamld.capture_record)
+RETURNS text
+LANGUAGE sql STABLE
+AS $$
+SELECT format($body$
+    DECLARE
+        old_key text;
+        new_key text;
+        new_row text;
+        failure text;
+        has_old boolean := TG_OP <> 'INSERT';
+        has_new boolean := TG_OP <> 'DELETE';
+        is_reread boolean := false;
+    BEGIN
+        -- Another trigger or a function may have changed the row again, and have queued that change already. Two
+        -- settings record whether this statement has added or removed rows, so that most changes need no check.
+        IF has_new AND current_setting('streamld.capture_removed', true) = this_statement THEN
+            is_reread := streamld.capture_is_superseded(TG_RELID, NEW.ctid);
+        END IF;
+        IF is_reread THEN
+            has_new := EXISTS (SELECT FROM streamld.capture_reread(TG_RELID, key_columns, NEW));
+            NEW := coalesce((SELECT streamld.capture_reread(TG_RELID, key_columns, NEW)), NEW);
+        END IF;
+        BEGIN
+            IF is_current THEN
+                IF TG_OP = 'UPDATE' AND NOT is_reread AND record_image_eq(ROW(%s), ROW(%s)) THEN
+                    RETURN NULL;
+                END IF;
+                old_key := CASE WHEN has_old THEN %s END;
+                new_key := CASE WHEN has_new THEN %s END;
+                new_row := CASE WHEN has_new THEN %s END;
+            END IF;
+        EXCEPTION WHEN OTHERS THEN
+            is_current := false; -- A column has a new type.
+        END;
+        IF NOT is_current THEN
+            EXECUTE format('SELECT %%s, CASE WHEN $3 THEN %%s END, %%s', streamld.capture_row_key_sql('($1)', key_columns),
+                streamld.capture_row_key_sql('($2)', key_columns), streamld.capture_row_payload_sql('($2)', columns))
+            INTO old_key, new_key, new_row
+            USING OLD, NEW, has_new;
+        END IF;
+        has_old := has_old AND old_key IS DISTINCT FROM new_key;
+        IF has_old AND current_setting('streamld.capture_added', true) = this_statement THEN
+            has_old := NOT EXISTS (SELECT FROM streamld.capture_reread(TG_RELID, key_columns, OLD));
+        END IF;
+
+        IF TG_OP <> 'INSERT' THEN
+            this_statement := set_config('streamld.capture_removed', this_statement, true);
+        END IF;
+        IF has_old THEN
+            INSERT INTO streamld.capture_queue (serial, stream, key) VALUES (next_serial, target, old_key);
+        END IF;
+        IF has_new THEN
+            this_statement := set_config('streamld.capture_added', this_statement, true);
+            failure := streamld.capture_payload_problem(new_row);
+            INSERT INTO streamld.capture_queue (serial, stream, key, payload, problem)
+            VALUES (next_serial + 1e-20, target, new_key, (CASE WHEN failure IS NULL THEN new_row END)::json, failure);
+        END IF;
+    END;$body$,
+    streamld.capture_list_sql('OLD.%I', p_capture.key_columns || p_capture.columns),
+    streamld.capture_list_sql('NEW.%I', p_capture.key_columns || p_capture.columns),
+    streamld.capture_row_key_sql('OLD', p_capture.key_columns), streamld.capture_row_key_sql('NEW', p_capture.key_columns),
+    streamld.capture_row_payload_sql('NEW', p_capture.columns))
+$$;
+
+-- Returns the body of a capture's trigger function. `is_current` says whether the SQL that was generated into it still
+-- fits the table. If not, the function generates its SQL at each call.
+CREATE OR REPLACE FUNCTION streamld.capture_trigger_body(
+    p_table regclass, p_name text, p_capture streamld.capture_record, p_is_per_row boolean
+)
 RETURNS text
 LANGUAGE sql STABLE
 AS $$
 SELECT format($body$
 DECLARE
     target constant text := %1$L;
+    key_columns text[] := %3$L;
+    columns text[] := %4$L;
+    table_name text;
     next_serial numeric;
-    old_key text;
-    new_key text;
-    new_row json;
-    failure text;
-    has_old boolean := TG_OP <> 'INSERT';
-    has_new boolean := TG_OP <> 'DELETE';
+    is_current boolean;
     this_statement text := statement_timestamp();
-    has_added boolean := current_setting('streamld.capture_added', true) = this_statement;
-    has_removed boolean := current_setting('streamld.capture_removed', true) = this_statement;
 BEGIN
     -- The application's write must succeed even if a restore or REVOKE has made the queue inaccessible.
     BEGIN
@@ -139,6 +266,12 @@ BEGIN
             RAISE insufficient_privilege USING MESSAGE = 'permission denied for table capture_queue';
         END IF;
         next_serial := streamld.capture_serial();
+        is_current := (TG_RELID = %6$s OR pg_partition_root(TG_RELID) = %6$s) IS TRUE
+            AND 'streamld.capture_serial'::regproc = %7$s AND %8$s;
+        IF is_current IS NOT TRUE THEN
+            SELECT * INTO key_columns, columns, table_name FROM streamld.capture_usable_columns(target, %2$L, TG_RELID);
+            is_current := key_columns = %3$L AND columns = %4$L AND table_name = %5$L;
+        END IF;
     EXCEPTION WHEN insufficient_privilege OR object_not_in_prerequisite_state THEN
         IF current_setting('streamld.capture_warned', true) IS DISTINCT FROM this_statement THEN
             PERFORM set_config('streamld.capture_warned', this_statement, true);
@@ -148,70 +281,32 @@ BEGIN
         RETURN NULL;
     END;
 
-    IF TG_OP = 'TRUNCATE' THEN
+    IF key_columns IS NULL THEN
+        RETURN NULL;
+    ELSIF TG_OP = 'TRUNCATE' THEN
         IF TG_NARGS = 0 THEN
             INSERT INTO streamld.capture_queue (stream, key, is_truncate) VALUES (target, '', true);
-        -- One partition is being truncated. It has lost the row trigger if it was detached.
-        ELSIF EXISTS (SELECT 1 FROM pg_trigger WHERE tgrelid = TG_RELID AND tgname = %2$L)
-            AND streamld.capture_can_read(TG_RELID) THEN
-            EXECUTE format('INSERT INTO streamld.capture_queue (stream, key) SELECT $1, %%s FROM %%s AS t',
-                streamld.capture_key_sql(TG_RELID, 't'), TG_RELID::regclass)
-            USING target;
+            RETURN NULL;
+        END IF;
+        -- One partition is being truncated. That also removes the rows that an older snapshot does not show.
+        IF streamld.capture_can_read(TG_RELID) THEN
+            EXECUTE streamld.capture_enqueue_sql(target, '$1', format('SELECT row_number() OVER (), %%s, NULL::text FROM %%s AS t',
+                streamld.capture_row_key_sql('t', key_columns), TG_RELID::regclass))
+            USING next_serial;
+        END IF;
+        IF NOT streamld.capture_can_read(TG_RELID) OR current_setting('transaction_isolation') <> 'read committed' THEN
+            INSERT INTO streamld.capture_stale (stream, problem) VALUES (target, 'changes-missed');
         END IF;
         RETURN NULL;
     END IF;
-
-    BEGIN
-        IF has_old THEN
-            old_key := %4$s;
-        END IF;
-        IF has_new THEN
-            new_key := %5$s;
-            new_row := %6$s;
-        END IF;
-    EXCEPTION WHEN OTHERS THEN
-        -- ALTER TABLE may have invalidated the expressions above, so derive them again from the catalog.
-        BEGIN
-            EXECUTE format('SELECT %%s, %%s', streamld.capture_key_sql(TG_RELID, '($1)'), streamld.capture_key_sql(TG_RELID, '($2)'))
-            INTO old_key, new_key
-            USING OLD, NEW;
-            EXECUTE 'SELECT ' || streamld.capture_payload_sql(TG_RELID, '($1)', %3$L) INTO new_row USING NEW;
-        EXCEPTION WHEN OTHERS THEN
-            failure := 'invalid-value';
-        END;
-    END;
-    IF octet_length(new_row::text) > 16777216 THEN
-        new_row := NULL;
-        failure := 'row-too-large';
-    END IF;
-    has_old := has_old AND old_key IS DISTINCT FROM new_key;
-
-    -- Another trigger or a function may have changed the row again, and that newer change may be queued already.
-    -- Two settings record whether this statement has added or removed rows, so that most changes need no check.
-    IF has_old AND has_added THEN
-        has_old := NOT streamld.capture_is_key_reused(TG_RELID, OLD);
-    END IF;
-    IF has_new AND has_removed THEN
-        has_new := NOT streamld.capture_is_superseded(TG_RELID, NEW.ctid);
-    END IF;
-    IF TG_OP <> 'DELETE' AND has_added IS NOT TRUE THEN
-        this_statement := set_config('streamld.capture_added', this_statement, true);
-    END IF;
-    IF TG_OP <> 'INSERT' AND has_removed IS NOT TRUE THEN
-        this_statement := set_config('streamld.capture_removed', this_statement, true);
-    END IF;
-
-    IF has_old THEN
-        INSERT INTO streamld.capture_queue (serial, stream, key) VALUES (next_serial, target, old_key);
-        next_serial := CASE WHEN has_new THEN streamld.capture_serial() END;
-    END IF;
-    IF has_new THEN
-        INSERT INTO streamld.capture_queue (serial, stream, key, payload, problem)
-        VALUES (next_serial, target, new_key, new_row, failure);
-    END IF;
+%9$s
     RETURN NULL;
 END
 $body$,
-    p_stream, p_name, p_columns, streamld.capture_key_sql(p_table, 'OLD'), streamld.capture_key_sql(p_table, 'NEW'),
-    streamld.capture_payload_sql(p_table, 'NEW', p_columns))
+    p_capture.stream, p_name, p_capture.key_columns, p_capture.columns, p_table, p_table::oid,
+    'streamld.capture_serial'::regproc::oid,
+    string_agg(format('streamld.capture_column_path(%s, %s) = %L', p_table::oid, attnum, streamld.capture_column_path(p_table, attnum)), ' AND '),
+    CASE WHEN p_is_per_row THEN streamld.capture_row_body(p_capture) ELSE streamld.capture_statement_body(p_table, p_name, p_capture) END)
+FROM pg_attribute
+WHERE attrelid = p_table AND attname = ANY (p_capture.key_columns || p_capture.columns)
 $$;

@@ -1,0 +1,88 @@
+#include "server/capture_repairer.hpp"
+
+#include "base/log.hpp"
+#include "store/capture.hpp"
+#include "store/errors.hpp"
+
+#include <algorithm>
+#include <condition_variable>
+
+namespace streamld::app {
+
+namespace {
+
+// A migration has many steps, so a repair waits until the schema has been unchanged for this long.
+constexpr std::chrono::seconds schema_quiet_time{3};
+constexpr std::chrono::milliseconds repair_interval{500};
+constexpr std::chrono::seconds repair_retry_step{1};
+constexpr std::chrono::seconds repair_retry_max{30};
+
+} // namespace
+
+capture_repairer::capture_repairer(const config& settings, capture_registry& captures)
+    : store_url_(settings.store_url), may_repair_(settings.repairs_captures), captures_(captures) {}
+
+void capture_repairer::start() {
+    thread_ = std::jthread([this](const std::stop_token& stop) { run(stop); });
+}
+
+void capture_repairer::run(const std::stop_token& stop) {
+    std::mutex mutex;
+    std::condition_variable_any stopped;
+    std::unique_lock lock(mutex);
+    while (!stopped.wait_for(lock, stop, repair_interval, [&] { return stop.stop_requested(); })) {
+        const auto listed = captures_.all();
+        std::erase_if(schedules_, [&](const auto& each) {
+            return listed->find(each.first) == nullptr;
+        });
+        for (const store::capture_status& each : *listed) {
+            const auto current = captures_.all(); // The previous repair may have taken long.
+            const store::capture_status* capture = current->find(each.stream);
+            if (capture != nullptr && !stop.stop_requested()) visit(*capture, stop);
+        }
+    }
+}
+
+void capture_repairer::visit(const store::capture_status& capture, const std::stop_token& stop) {
+    schedule& planned = schedules_[capture.stream];
+    const bool is_stale = capture.is_stale();
+    if (auto state = capture.version + (is_stale ? " stale" : " live"); state != planned.state)
+        planned = {std::move(state), clock::now() + schema_quiet_time};
+    const bool has_work = is_stale || (capture.is_outdated && may_repair_);
+    if (!has_work || clock::now() < planned.next_attempt) return;
+
+    const std::string obstacle = attempt(capture.stream, stop);
+    if (is_stale) captures_.set_repair_obstacle(capture.stream, obstacle);
+    // Outdated triggers still work, so an obstacle to their update is not worth another attempt.
+    const bool is_final = !obstacle.empty() && (!is_stale || !may_repair_);
+    planned.retry_delay =
+        std::min<clock::duration>(planned.retry_delay + repair_retry_step, repair_retry_max);
+    planned.next_attempt = is_final ? clock::time_point::max() : clock::now() + planned.retry_delay;
+}
+
+/// Returns the reason why the capture cannot be repaired, or an empty string if none is known.
+std::string
+capture_repairer::attempt(const std::string& stream, const std::stop_token& stop) const {
+    std::string failure;
+    try {
+        if (store::repair_capture(store_url_, stream, may_repair_, stop))
+            log::write(log::level::info, "store", "repaired a capture", {{"stream", stream}});
+        return may_repair_ ? "" : "--capture-repair is off";
+    } catch (const store::error& fault) {
+        if (fault.which() == store::errc::precondition) return fault.detail();
+        if (fault.which() == store::errc::busy || stop.stop_requested()) return {};
+        failure = fault.detail();
+    } catch (const std::exception& fault) {
+        failure = fault.what();
+    }
+    // Clients can read the obstacle, so it must not contain the database's message.
+    log::write(
+        log::level::warning,
+        "store",
+        "cannot repair a capture",
+        {{"stream", stream}, {"reason", failure}}
+    );
+    return "the repair has failed; see the gateway's log";
+}
+
+} // namespace streamld::app

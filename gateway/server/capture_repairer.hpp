@@ -1,0 +1,45 @@
+#pragma once
+// Repairs stale captures, and updates outdated triggers (docs/guides/capture.md). It has its own
+// thread, and connects to the store only while there is work. All progress is in the store, so any
+// gateway can continue the repair of another. Main thread.
+
+#include "config/config.hpp"
+#include "hub/capture_registry.hpp"
+
+#include <chrono>
+#include <map>
+#include <string>
+#include <thread>
+
+namespace streamld::app {
+
+class capture_repairer {
+public:
+    capture_repairer(const config& settings, capture_registry& captures);
+
+    void start();
+
+    /// Interrupts the current repair, and waits for the thread.
+    void stop() { thread_ = {}; }
+
+private:
+    using clock = std::chrono::steady_clock;
+
+    struct schedule {
+        std::string state; // Of the capture. When it changes, the wait begins again.
+        clock::time_point next_attempt;
+        clock::duration retry_delay{};
+    };
+
+    void run(const std::stop_token& stop);
+    void visit(const store::capture_status& capture, const std::stop_token& stop);
+    [[nodiscard]] std::string attempt(const std::string& stream, const std::stop_token& stop) const;
+
+    const std::string store_url_;
+    const bool may_repair_;
+    capture_registry& captures_;
+    std::map<std::string, schedule> schedules_; // By stream.
+    std::jthread thread_;
+};
+
+} // namespace streamld::app

@@ -1,0 +1,28 @@
+#pragma once
+// Decides which columns a capture publishes, so that a hidden column stays hidden
+// (docs/guides/capture.md). The functions only read the database, and throw errc::precondition with
+// a reason for the operator.
+
+#include "store/common/capture_database.hpp"
+
+namespace streamld::store {
+
+[[noreturn]] void refuse_capture(const std::string& reason);
+
+/// `selection` is a value of --columns.
+[[nodiscard]] std::vector<std::string>
+select_columns(const source_table& table, const std::string& selection);
+
+/// Returns the columns that the capture has published, unless their names may now denote others.
+[[nodiscard]] std::vector<std::string>
+remembered_columns(capture_database& db, const capture_record& record, const source_table& table);
+
+/// Returns why the table's values suggest that a hidden column has taken a published name, or an
+/// empty string.
+[[nodiscard]] std::string
+find_swapped_column(capture_database& db, const capture_record& record, const capture_plan& plan);
+
+/// Refuses a new capture of all columns if an earlier capture seems to have hidden some of them.
+void require_nothing_hidden(capture_database& db, const capture_plan& plan);
+
+} // namespace streamld::store

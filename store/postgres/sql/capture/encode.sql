@@ -1,0 +1,141 @@
+-- Encoding a row as JSON. No value can make these functions fail, so a trigger needs no exception block around them.
+
+-- Quotes the numbers beyond 2^53 - 1, which JavaScript would round, in a JSON number or an array of numbers.
+CREATE OR REPLACE FUNCTION streamld.capture_quote_numbers(p_json text)
+RETURNS text
+LANGUAGE plpgsql IMMUTABLE STRICT
+AS $$
+BEGIN
+    RETURN (
+        SELECT string_agg(
+            CASE WHEN abs(part[1]::numeric) > 9007199254740991 THEN '"' || part[1] || '"' ELSE coalesce(part[1], part[2]) END,
+            '' ORDER BY place)
+        FROM regexp_matches(p_json, '(-?[0-9.]+)|(.)', 'g') WITH ORDINALITY AS m (part, place));
+END
+$$;
+
+-- Classifies the type of its argument. Callers pass `CASE WHEN false THEN value END`, which is a constant of the value's
+-- base type. The planner therefore chooses the encoding, and chooses it again if the column's type changes.
+CREATE OR REPLACE FUNCTION streamld.capture_kind(p_null anyelement)
+RETURNS text
+LANGUAGE plpgsql IMMUTABLE
+AS $$
+BEGIN
+    RETURN CASE
+        WHEN pg_typeof(p_null) = ANY ('{int2,int4,bool}'::regtype[]) THEN 'literal'
+        WHEN pg_typeof(p_null) = 'int8'::regtype THEN 'bigint'
+        WHEN pg_typeof(p_null) = ANY ('{int8[],numeric,numeric[]}'::regtype[]) THEN 'numeric'
+        WHEN pg_typeof(p_null) = ANY ('{text,varchar,uuid}'::regtype[]) THEN 'string'
+        WHEN pg_typeof(p_null) = ANY ('{bytea,bytea[]}'::regtype[]) THEN 'bytes'
+        WHEN pg_typeof(p_null)::oid < 16384 THEN 'built-in'
+        ELSE 'user-defined'
+    END;
+END
+$$;
+
+-- Encodes any value, as JSON or as a key. If that fails, the result is U+0001, which neither of them can contain.
+CREATE OR REPLACE FUNCTION streamld.capture_encode_any(p_value anyelement, p_is_key boolean)
+RETURNS text
+LANGUAGE plpgsql STABLE STRICT
+AS $$
+DECLARE
+    kind constant text := streamld.capture_kind(CASE WHEN false THEN p_value END);
+    encoded text COLLATE "C";
+BEGIN
+    encoded := to_json(p_value);
+    IF octet_length(encoded) > 16777216 THEN
+        RETURN repeat(' ', 16777216); -- Too large for an event, but small enough to concatenate.
+    ELSIF kind = 'bytes' THEN
+        encoded := replace(encoded, E'\\\\x', '');
+    ELSIF kind IN ('bigint', 'numeric') THEN
+        encoded := streamld.capture_quote_numbers(encoded);
+    END IF;
+    RETURN CASE WHEN p_is_key THEN encoded::json #>> '{}' ELSE encoded END;
+EXCEPTION WHEN OTHERS THEN
+    RETURN chr(1);
+END
+$$;
+
+-- The planner inlines the next two functions, and keeps only the branches for the value's type.
+CREATE OR REPLACE FUNCTION streamld.capture_encode(p_value anyelement)
+RETURNS text
+LANGUAGE sql STABLE
+AS $$
+    SELECT coalesce(
+        CASE streamld.capture_kind(CASE WHEN false THEN p_value END)
+            WHEN 'literal' THEN p_value::text
+            WHEN 'bigint' THEN CASE WHEN abs(p_value::text::numeric) > 9007199254740991 THEN '"' || p_value::text || '"' ELSE p_value::text END
+            WHEN 'numeric' THEN CASE WHEN pg_column_size(p_value) < 64 AND length(p_value::text) < 16 THEN to_json(p_value)::text END
+            WHEN 'bytes' THEN NULL
+            WHEN 'user-defined' THEN NULL
+            ELSE CASE WHEN pg_column_size(p_value) < 65536 THEN to_json(p_value)::text END
+        END,
+        streamld.capture_encode_any(p_value, false),
+        'null')
+$$;
+
+CREATE OR REPLACE FUNCTION streamld.capture_encode_key(p_value anyelement)
+RETURNS text
+LANGUAGE sql STABLE
+AS $$
+    SELECT CASE
+        WHEN streamld.capture_kind(CASE WHEN false THEN p_value END) IN ('literal', 'bigint', 'string') THEN p_value::text
+        ELSE streamld.capture_encode_any(p_value, true)
+    END
+$$;
+
+-- Returns why a payload cannot be published, or NULL.
+CREATE OR REPLACE FUNCTION streamld.capture_payload_problem(p_payload text)
+RETURNS text
+LANGUAGE sql IMMUTABLE
+AS $$
+    SELECT CASE
+        WHEN octet_length(p_payload) > 16777216 THEN 'row-too-large'
+        WHEN strpos(p_payload, chr(1)) > 0 THEN 'invalid-value'
+    END
+$$;
+
+-- Applies a format to each column's name, and joins the results. The format's second argument is the name as JSON.
+CREATE OR REPLACE FUNCTION streamld.capture_list_sql(p_format text, p_columns text[], p_separator text DEFAULT ', ')
+RETURNS text
+LANGUAGE plpgsql STABLE
+AS $$
+BEGIN
+    RETURN (
+        SELECT string_agg(format(p_format, name, to_json(name)::text || ':'), p_separator ORDER BY place)
+        FROM unnest(p_columns) WITH ORDINALITY AS c (name, place));
+END
+$$;
+
+-- The next two functions return the SQL expressions for the key and the payload of the row p_row.
+CREATE OR REPLACE FUNCTION streamld.capture_row_key_sql(p_row text, p_key text[])
+RETURNS text
+LANGUAGE sql STABLE
+AS $$
+    SELECT CASE cardinality(p_key)
+        WHEN 1 THEN format('streamld.capture_encode_key(%s.%I) COLLATE "C"', p_row, p_key[1])
+        ELSE format('(''['' || %s || '']'')',
+            streamld.capture_list_sql('streamld.capture_encode(' || p_row || '.%I) COLLATE "C"', p_key, ' || '','' || '))
+    END
+$$;
+
+CREATE OR REPLACE FUNCTION streamld.capture_row_payload_sql(p_row text, p_columns text[])
+RETURNS text
+LANGUAGE sql STABLE
+AS $$
+    SELECT format('(''{'' || array_to_string(ARRAY[%s]::text[], '','') || ''}'')',
+        streamld.capture_list_sql('%2$L || streamld.capture_encode(' || p_row || '.%1$I) COLLATE "C"', p_columns))
+$$;
+
+-- Returns a statement that queues the rows (place, key, payload) of the query p_changes, in the order of `place`.
+CREATE OR REPLACE FUNCTION streamld.capture_enqueue_sql(p_stream text, p_serial text, p_changes text)
+RETURNS text
+LANGUAGE sql STABLE
+AS $$
+    SELECT format('
+        INSERT INTO streamld.capture_queue (serial, stream, key, payload, problem)
+        SELECT %s + place * 1e-20, %L, key,
+            CASE WHEN streamld.capture_payload_problem(payload) IS NULL THEN payload::json END,
+            streamld.capture_payload_problem(payload)
+        FROM (%s OFFSET 0) AS change (place, key, payload)', p_serial, p_stream, p_changes)
+$$;

@@ -1,0 +1,120 @@
+#include "store/sqlite/admin/capture_load.hpp"
+
+#include <thread>
+
+namespace streamld::store::sqlite {
+
+namespace {
+
+// For its first 100 ms, SQLite's default busy handler retries at least every 25 ms.
+constexpr std::chrono::milliseconds load_batch_time{40};
+constexpr std::chrono::milliseconds load_pause{30};
+
+/// Returns a subquery for a column of the newest readable event of `key`.
+std::string newest_event_sql(const std::string& column, const std::string& key) {
+    constexpr const char* source = R"(
+        FROM streamld_event AS e
+        WHERE e.id >> 40 = +s.id AND +e.id > (s.id << 40) + coalesce(s.kept_after, s.horizon) AND e.key = )";
+    return "(SELECT (SELECT " + column + source + key +
+           " ORDER BY e.id DESC LIMIT 1) FROM streamld_stream AS s WHERE s.name = {stream})";
+}
+
+class capture_loader {
+public:
+    capture_loader(connection& db, const capture_plan& plan, const std::stop_token& stop)
+        : db_(db), script_(db, plan), stop_(stop), generation_(healthy_generation()) {}
+
+    /// Saves the rows of `find` in streamld_difference, and runs `publish` with the rowid of each.
+    void publish_each(const std::string& find, const std::string& publish) {
+        db_.execute(script_.fill("CREATE TEMP TABLE streamld_difference AS " + find).c_str());
+        const auto count = db_.integer_of("SELECT count(*) FROM streamld_difference");
+        statement publish_one(db_, script_.fill(publish));
+        for (std::int64_t done = 0; done < count;) {
+            if (done > 0) std::this_thread::sleep_for(load_pause);
+            begin();
+            const auto end = std::chrono::steady_clock::now() + load_batch_time;
+            while (done < count && std::chrono::steady_clock::now() < end)
+                publish_one.bind(1, ++done).run();
+            db_.execute("COMMIT");
+        }
+        db_.execute("DROP TABLE temp.streamld_difference");
+    }
+
+    void finish() {
+        constexpr const char* sql =
+            "DELETE FROM streamld_capture_stale WHERE stream = {stream} AND is_repairing; COMMIT";
+        begin();
+        db_.execute(script_.fill(sql).c_str());
+    }
+
+private:
+    /// Returns 0 if the capture was removed or replaced, or if a migration has broken it again.
+    std::int64_t healthy_generation() {
+        return db_.integer_of(script_.fill(R"(
+            SELECT generation
+            FROM streamld_capture
+            JOIN streamld_capture_record AS r USING (stream)
+            WHERE stream = {stream} AND r.row_sql = {row_sql}
+                AND NOT EXISTS (SELECT 1 FROM streamld_capture_fault WHERE stream = {stream}))"));
+    }
+
+    void begin() {
+        if (stop_.stop_requested()) throw error(errc::closed);
+        db_.execute("BEGIN IMMEDIATE");
+        if (generation_ == 0 || healthy_generation() != generation_)
+            throw error(errc::busy, "the table or its capture changed during the load; try again");
+    }
+
+    connection& db_;
+    capture_script script_;
+    const std::stop_token& stop_;
+    std::int64_t generation_;
+};
+
+constexpr const char* find_removed_keys = R"(
+    SELECT key, sequence
+    FROM streamld_latest
+    WHERE stream = {stream} AND NOT deleted AND key NOT IN (SELECT coalesce({key}, '') FROM {table} AS t))";
+
+constexpr const char* publish_removed_key = R"(
+    INSERT INTO {procedure}
+    SELECT {stream}, c.key, NULL
+    FROM streamld_difference AS c
+    WHERE c._rowid_ = ?1 AND c.sequence = )";
+
+constexpr const char* publish_current_row = R"(
+    INSERT INTO {procedure}
+    VALUES (
+        {stream},
+        (SELECT {noted_key} FROM streamld_difference AS c WHERE c._rowid_ = ?1),
+        (SELECT {payload} FROM streamld_difference AS c CROSS JOIN {table} AS t WHERE c._rowid_ = ?1 AND {is_noted})))";
+
+} // namespace
+
+void load_capture(connection& db, const capture_plan& plan, const std::stop_token& stop) {
+    capture_loader loader(db, plan, stop);
+    // A key's text cannot be looked up in the table, so a newer event shows that its row is back. A
+    // row that comes back unchanged has no such event, and the second step restores it.
+    loader.publish_each(
+        find_removed_keys, publish_removed_key + newest_event_sql("e.id & 1099511627775", "c.key")
+    );
+    loader.publish_each(
+        "SELECT {key_columns} FROM {table} AS t WHERE {payload} IS NOT " +
+            newest_event_sql("e.payload", "{key}"),
+        publish_current_row
+    );
+    loader.finish();
+}
+
+std::vector<row_pair> sample_capture(connection& db, const capture_plan& plan) {
+    const std::string sql = "SELECT {payload}, " + newest_event_sql("e.payload", "{key}") + R"(
+        FROM (SELECT {key_columns} FROM {table} ORDER BY random() LIMIT 1000) AS c
+        CROSS JOIN {table} AS t
+        WHERE {is_noted})";
+    std::vector<row_pair> rows;
+    for (statement row(db, capture_script(db, plan).fill(sql)); row.step();)
+        rows.push_back({std::string(row.bytes(0)), std::string(row.bytes(1))});
+    return rows;
+}
+
+} // namespace streamld::store::sqlite

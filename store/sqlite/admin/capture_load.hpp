@@ -1,0 +1,16 @@
+#pragma once
+// Compares a captured table with its stream. The comparison only reads, and the differences are
+// published in short transactions, so that other writers barely wait. Blocking, on the connection's
+// thread.
+
+#include "store/sqlite/admin/capture_script.hpp"
+
+namespace streamld::store::sqlite {
+
+/// The triggers must be installed. This also ends the stale state. After an interruption, another
+/// call publishes only what is left.
+void load_capture(connection& db, const capture_plan& plan, const std::stop_token& stop);
+
+[[nodiscard]] std::vector<row_pair> sample_capture(connection& db, const capture_plan& plan);
+
+} // namespace streamld::store::sqlite

@@ -1,0 +1,92 @@
+#include "store/sqlite/admin/capture_state.hpp"
+
+#include <sqlite3.h>
+
+namespace streamld::store::sqlite {
+
+namespace {
+
+// The version also follows the application's other tables, so that a repair waits for the end of a
+// series of migrations.
+constexpr const char* list_capture_status = R"(
+    SELECT s.stream, s.table_name, r.columns,
+        r.stream IS NULL OR max(p.is_outdated) OVER (PARTITION BY s.stream),
+        printf('%d %d %d %d %d %d %d %s %s', r.generation, s.triggers, s.root_page, s.floor, s.is_closed, s.is_deleted,
+            (SELECT sum(length(sql) + rootpage) FROM sqlite_master WHERE name NOT GLOB 'streamld_*'),
+            s.definition, s.trigger_sql),
+        p.problem, p.changes, p.last_key
+    FROM streamld_capture_source AS s
+    LEFT JOIN streamld_capture_record AS r ON r.stream = s.stream AND s.legacy_definition IS NULL
+    LEFT JOIN streamld_capture_status AS p ON p.stream = s.stream
+    ORDER BY s.stream, p.problem)";
+
+constexpr const char* list_legacy_status = R"(
+    SELECT stream, table_name, '', 1, '', replace(problem, 'table-altered', 'changes-missed'), changes, last_key
+    FROM streamld_capture_state
+    LEFT JOIN streamld_capture_problems USING (stream)
+    ORDER BY stream, problem)";
+
+// The triggers follow a renamed column, so their text identifies the columns until a rebuild.
+constexpr const char* list_capture_records = R"(
+    SELECT stream, coalesce(s.table_name, r.table_name), r.table_name, selection, key_columns, columns, hidden_columns,
+        s.stream IS NOT NULL,
+        CASE
+            WHEN instr(s.trigger_sql, r.row_sql) = 0 THEN 'changed'
+            WHEN s.trigger_sql IS NOT NULL AND (s.root_page = r.root_page OR s.definition = r.definition) THEN 'same'
+        END
+    FROM streamld_capture_record AS r
+    LEFT JOIN streamld_capture_source AS s USING (stream)
+    WHERE s.legacy_definition IS NULL)";
+
+// A legacy trigger names each member just before its column.
+constexpr const char* list_legacy_records = R"sql(
+    SELECT stream, s.table_name, c.table_name, c.selection, '', '', '', 1,
+        CASE
+            WHEN s.has_triggers AND s.definition = c.definition THEN 'same'
+            WHEN EXISTS (
+                SELECT 1
+                FROM sqlite_master AS g, pragma_table_xinfo(g.tbl_name) AS x
+                WHERE g.name = c.name || '_insert' AND instr(g.sql, printf('"%s":''', x.name))
+                    AND NOT instr(g.sql, printf('"%s":'' || coalesce(CASE typeof(t."%w")', x.name, x.name)))
+                THEN 'changed'
+        END
+    FROM streamld_capture AS c
+    JOIN streamld_capture_state AS s USING (stream)
+    WHERE c.definition <> '')sql";
+
+/// Returns no rows without the view. Tools that copy a schema often copy only the tables.
+std::vector<std::vector<std::string>>
+read_capture_view(connection& db, std::string_view view, const char* sql) {
+    std::vector<std::vector<std::string>> rows;
+    if (!db.has_table("streamld_capture") ||
+        !db.integer("SELECT 1 FROM sqlite_schema WHERE name = ?1", view))
+        return rows;
+    for (const auto row = db.query(sql); row->step();) {
+        std::vector<std::string>& fields = rows.emplace_back();
+        for (int column = 0; column < sqlite3_column_count(row->raw()); ++column)
+            fields.emplace_back(row->bytes(column));
+    }
+    return rows;
+}
+
+} // namespace
+
+capture_list read_capture_status(connection& db) {
+    auto rows = read_capture_view(db, "streamld_capture_status", list_capture_status);
+    if (rows.empty()) rows = read_capture_view(db, "streamld_capture_state", list_legacy_status);
+    capture_list captures;
+    for (const auto& row : rows)
+        captures.add_row(row);
+    return captures;
+}
+
+std::vector<capture_record> read_capture_records(connection& db) {
+    std::vector<capture_record> records;
+    for (const auto& row : read_capture_view(db, "streamld_capture_source", list_capture_records))
+        records.push_back(capture_record::from_row(row));
+    for (const auto& row : read_capture_view(db, "streamld_capture_state", list_legacy_records))
+        records.push_back(capture_record::from_row(row));
+    return records;
+}
+
+} // namespace streamld::store::sqlite
