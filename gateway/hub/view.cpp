@@ -8,6 +8,25 @@
 
 namespace streamld {
 
+namespace {
+
+/// Whether `found` is a string that contains the number `wanted`, and that number exceeds 2^53 - 1
+/// in magnitude. Captures and many other publishers quote such numbers, which JavaScript would
+/// round.
+bool is_quoted_large_number(std::string_view found, std::string_view wanted) {
+    constexpr std::string_view exact_max = "9007199254740991";
+    if (!found.starts_with('"') || wanted.starts_with('"')) return false;
+    const auto number = found.substr(1, found.size() - 2);
+    const auto magnitude = number.substr(number.starts_with('-') ? 1 : 0);
+    const auto digits = std::min(magnitude.find_first_not_of("0123456789"), magnitude.size());
+    const bool is_large =
+        digits > exact_max.size() || (digits == exact_max.size() && magnitude > exact_max);
+    return is_large && store::check_json(number, store::json_depth_max) &&
+           are_equal_scalars(number, wanted);
+}
+
+} // namespace
+
 payload_matcher::payload_matcher(const store::event_view& event)
     : is_tombstone_(event.content_type == store::tombstone_content_type) {
     const auto content = store::as_published(event);
@@ -18,7 +37,9 @@ payload_matcher::payload_matcher(const store::event_view& event)
 
 bool payload_matcher::meets(const std::vector<payload_condition>& conditions) {
     return is_tombstone_ || std::ranges::all_of(conditions, [this](const payload_condition& one) {
-               return are_equal_scalars(value_at(one.pointer), one.value);
+               const auto found = value_at(one.pointer);
+               return are_equal_scalars(found, one.value) ||
+                      is_quoted_large_number(found, one.value);
            });
 }
 

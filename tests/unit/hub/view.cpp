@@ -26,6 +26,15 @@ BOOST_AUTO_TEST_CASE(numbers_are_compared_exactly_by_value) {
     BOOST_TEST(!meets("9007199254740993", "", "9007199254740992"));
 }
 
+BOOST_AUTO_TEST_CASE(number_that_javascript_would_round_also_matches_its_string) {
+    BOOST_TEST(meets(R"("9007199254740992")", "", "9007199254740992"));
+    BOOST_TEST(meets(R"("-100000000000000000000.00")", "", "-1e20"));
+    BOOST_TEST(!meets(R"("9007199254740991")", "", "9007199254740991"));
+    BOOST_TEST(!meets(R"("9007199254740993")", "", "9007199254740992"));
+    BOOST_TEST(!meets(R"("00000000000000000007")", "", "7"));
+    BOOST_TEST(!meets(R"("90071992547409920e")", "", "1.5"));
+}
+
 BOOST_AUTO_TEST_CASE(pointers_follow_escaped_names_and_array_indexes) {
     BOOST_TEST(meets(R"( { "a\/~" : [ {}, { "" : "x\/" } ] } )", "/a~1~0/1/", R"("x/")"));
     BOOST_TEST(!meets("[0,1]", "/01", "1"));
