@@ -9,16 +9,22 @@ namespace {
 // Limits are below 2^53, so that they fit as milliseconds, too.
 constexpr std::int64_t second_ms = 1000;
 constexpr std::int64_t purge_interval_ms_max = 3600 * second_ms;
+// Allows for a late round of the gateway that records the occupancy.
+constexpr std::int64_t occupancy_margin_ms = 2 * second_ms;
 
 /// The store tells the second alone, so its end counts: nothing may go early.
 std::int64_t silent_since(const store::stream_info& stream) noexcept {
     return (std::max(stream.created_at, stream.last_event_at.value_or(0)) + 1) * second_ms;
 }
 
-std::int64_t
-expiry_of(const store::retention_rule& rule, const store::stream_info& stream) noexcept {
+std::int64_t expiry_of(
+    const store::retention_rule& rule, const store::stream_info& stream, const findings& found
+) noexcept {
+    auto unused_since = silent_since(stream);
+    if (found.occupied_at > 0)
+        unused_since = std::max(unused_since, found.occupied_at + occupancy_margin_ms);
     const auto by_silence =
-        rule.expire_after ? silent_since(stream) + *rule.expire_after * second_ms : never;
+        rule.expire_after ? unused_since + *rule.expire_after * second_ms : never;
     return std::min(by_silence, rule.expire_at.value_or(never));
 }
 
@@ -65,7 +71,7 @@ decision decide(
 ) noexcept {
     const auto& bounds = stream.bounds;
     const auto handled = rule.guard_consumers ? found.handled_through : store::offset_max;
-    const auto expiry = expiry_of(rule, stream);
+    const auto expiry = expiry_of(rule, stream, found);
     const bool is_expired = now >= expiry;
     decision wanted;
     wanted.deletes = is_expired && handled >= bounds.head;

@@ -23,7 +23,8 @@ struct findings {
     store::offset_t excess_through = 0;                  // By `bytes`.
     store::offset_t handled_through = store::offset_max; // The lowest saved offset.
     store::offset_t before_snapshot = store::offset_max; // The event before the newest snapshot.
-    std::int64_t purged_at = 0; // When the rule last purged tombstones, or 0.
+    std::int64_t purged_at = 0;   // When the rule last purged tombstones, or 0.
+    std::int64_t occupied_at = 0; // When a connection was last known to hold a key, or 0.
 };
 
 struct decision {

@@ -29,10 +29,11 @@ keeper::keeper(
     store::engine& engine,
     fanout& readers,
     rule_registry& registry,
+    const lease_registry& leases,
     std::size_t calls_max
 )
-    : engine_(engine), readers_(readers), registry_(registry), calls_max_(calls_max),
-      lookout_(engine, registry, due_), turn_(loop),
+    : engine_(engine), readers_(readers), registry_(registry), leases_(leases),
+      calls_max_(calls_max), lookout_(engine, registry, due_), turn_(loop),
       rounds_(
           loop,
           {"retention", "cannot apply the retention rules, will retry", round_time},

@@ -9,6 +9,7 @@
 #include "base/periodic_task.hpp"
 #include "base/turn.hpp"
 #include "retention/agenda.hpp"
+#include "retention/leases.hpp"
 #include "retention/lookout.hpp"
 #include "retention/rule_registry.hpp"
 #include "retention/survey.hpp"
@@ -40,6 +41,7 @@ public:
         store::engine& engine,
         fanout& readers,
         rule_registry& registry,
+        const lease_registry& leases,
         std::size_t calls_max
     );
 
@@ -55,6 +57,7 @@ private:
     /// Kept between two visits, but only where there is something to keep.
     struct stream_notes {
         survey known;
+        std::int64_t occupied_at = 0; // As this gateway last recorded it, while it holds a key.
         std::int64_t retry_at = 0;
         int failures = 0; // In a row. While there are any, it is left alone until retry_at.
     };
@@ -83,6 +86,7 @@ private:
     boost::asio::awaitable<void> for_each(std::span<visit> visits, step work);
     boost::asio::awaitable<void> work_off(std::span<visit>& left, step work);
     boost::asio::awaitable<void> judge(visit& one);
+    boost::asio::awaitable<std::int64_t> record_occupancy(visit& one);
     boost::asio::awaitable<void> carry_out(visit& one);
     boost::asio::awaitable<void> trim(visit& one);
     boost::asio::awaitable<void> expire(visit& one);
@@ -92,6 +96,7 @@ private:
     store::engine& engine_;
     fanout& readers_;
     rule_registry& registry_;
+    const lease_registry& leases_;
     const std::size_t calls_max_;
     agenda due_;
     lookout lookout_;

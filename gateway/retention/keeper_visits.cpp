@@ -75,7 +75,7 @@ void keeper::end_visit(visit& one) {
         next_at = std::min(next_at, notes.retry_at);
     }
     due_.add(one.stream.stream, next_at);
-    if (notes.known.knows_something() || notes.retry_at > now_)
+    if (notes.known.knows_something() || notes.retry_at > now_ || notes.occupied_at > 0)
         notes_.emplace(std::move(one.stream.stream), std::move(notes));
 }
 
@@ -105,8 +105,30 @@ boost::asio::awaitable<void> keeper::work_off(std::span<visit>& left, step work)
 }
 
 boost::asio::awaitable<void> keeper::judge(visit& one) {
+    const std::int64_t record_again_at = co_await record_occupancy(one);
     one.wanted =
         co_await one.notes.known.decide_on(engine_, one.by.rule, one.stream, now_, call_deadline());
+    one.wanted.next_at = std::min(one.wanted.next_at, record_again_at);
+}
+
+/// A connection that holds a key publishes nothing, but its stream is in use and must not expire.
+/// Returns when the record must be renewed.
+boost::asio::awaitable<std::int64_t> keeper::record_occupancy(visit& one) {
+    const auto seconds = one.by.rule.expire_after;
+    if (!seconds || one.stream.bounds.is_closed || !leases_.holds_key_in(one.stream.stream)) {
+        one.notes.occupied_at = 0;
+        co_return never;
+    }
+    const std::int64_t interval_ms = std::max<std::int64_t>(*seconds, 1) * 1000 / 3;
+    if (now_ >= one.notes.occupied_at + interval_ms) {
+        store::amend_request record;
+        record.append.stream = one.stream.stream;
+        record.expected_epoch = one.stream.bounds.epoch;
+        record.attributes[occupied_attribute] = std::to_string(now_);
+        co_await engine_.amend(std::move(record), call_deadline());
+        one.notes.occupied_at = now_;
+    }
+    co_return one.notes.occupied_at + interval_ms;
 }
 
 boost::asio::awaitable<void> keeper::carry_out(visit& one) {

@@ -29,6 +29,15 @@ std::vector<store::lease_request> lease_registry::held() const {
     return requests;
 }
 
+bool lease_registry::holds_key_in(const std::string& stream) const {
+    const std::lock_guard lock(mutex_);
+    return key_counts_.contains(stream);
+}
+
+void lease_registry::count_key(const std::string& stream, const std::string& key, int change) {
+    if (!key.empty() && (key_counts_[stream] += change) == 0) key_counts_.erase(stream);
+}
+
 std::vector<store::lease_request> lease_registry::take_released() {
     const std::lock_guard lock(mutex_);
     return std::exchange(released_, {});
@@ -48,7 +57,10 @@ bool lease::has_lapsed() {
 void lease::release() {
     const std::lock_guard lock(registry_.mutex_);
     const auto held = registry_.held_.extract(owner_);
-    if (held.empty() || held.mapped().empty() || !registry_.on_release_) return;
+    if (held.empty() || held.mapped().empty()) return;
+    for (const auto& [stream, key] : held.mapped())
+        registry_.count_key(stream, key, -1);
+    if (!registry_.on_release_) return;
     if (registry_.released_.empty()) registry_.on_release_();
     for (const auto& [stream, key] : held.mapped()) {
         const auto remaining = key.empty() ? registry_.timeout_ : std::chrono::milliseconds(0);
@@ -75,12 +87,12 @@ bool lease::attach(store::append_request& request, std::size_t pending) {
 
 void lease::hold(const std::string& stream, const std::string& key) {
     const std::lock_guard lock(registry_.mutex_);
-    registry_.held_[owner_].emplace(stream, key);
+    if (registry_.held_[owner_].emplace(stream, key).second) registry_.count_key(stream, key, 1);
 }
 
 void lease::forget(const std::string& stream, const std::string& key) {
     const std::lock_guard lock(registry_.mutex_);
-    registry_.held_[owner_].erase({stream, key});
+    if (registry_.held_[owner_].erase({stream, key}) > 0) registry_.count_key(stream, key, -1);
 }
 
 } // namespace streamld::retention

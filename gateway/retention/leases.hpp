@@ -35,6 +35,7 @@ public:
     }
 
     [[nodiscard]] std::vector<store::lease_request> held() const;
+    [[nodiscard]] bool holds_key_in(const std::string& stream) const;
     /// Returns the final expiry times of the leases that have ended since the last call.
     [[nodiscard]] std::vector<store::lease_request> take_released();
 
@@ -45,11 +46,14 @@ private:
     friend class lease;
     using stream_and_key = std::pair<std::string, std::string>;
 
+    void count_key(const std::string& stream, const std::string& key, int change);
+
     std::chrono::milliseconds timeout_{30'000};
     std::atomic<std::uint64_t> lapses_{0};
     mutable std::mutex mutex_;
     std::function<void()> on_release_;
     std::map<std::int64_t, std::set<stream_and_key>> held_; // By owner.
+    std::map<std::string, int> key_counts_;                 // By stream. No count is 0.
     std::vector<store::lease_request> released_;
 };
 

@@ -1,5 +1,7 @@
 #include "retention/survey.hpp"
 
+#include "base/ascii.hpp"
+
 #include <algorithm>
 #include <iterator>
 #include <utility>
@@ -49,6 +51,12 @@ boost::asio::awaitable<decision> survey::decide_on(
         const auto consumers = co_await engine.consumers(stream.stream, deadline);
         for (const auto& each : consumers)
             found.handled_through = std::min(found.handled_through, each.offset);
+    }
+    if (rule.expire_after && decide(rule, stream, found, now).deletes) {
+        std::vector<std::string> names(1, occupied_attribute);
+        auto described = co_await engine.describe(stream.stream, std::move(names), deadline);
+        found.occupied_at =
+            parse_integer<std::int64_t>(described.attributes[occupied_attribute]).value_or(0);
     }
     decision wanted = decide(rule, stream, found, now);
     wanted.next_at = std::min(std::max(wanted.next_at, now + 1), measure_on_at);

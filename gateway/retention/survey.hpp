@@ -14,6 +14,9 @@
 
 namespace streamld::retention {
 
+/// The stream attribute that holds findings::occupied_at, so that all gateways know it.
+inline constexpr const char* occupied_attribute = "retention.occupied-at";
+
 class survey {
 public:
     /// The arguments outlive the call. Where there is much to measure, it does a part, and the

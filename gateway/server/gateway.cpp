@@ -49,7 +49,6 @@ gateway::gateway(
     : descriptors_(descriptors), reloads_(std::move(reloads)),
       identity_(read_identity(settings.tls)), who_(settings.credentials), fanout_(&log_trouble),
       engine_(open_store(settings, listener_)), repairer_(settings, fanout_.captures()),
-      keeper_(main_loop, *engine_, fanout_, rules_, calls_for_retention(settings)),
       mirror_(make_mirror(settings, *engine_, fanout_)),
       watched_(*engine_, settings.metrics_streams), schema_watch_(main_loop, *engine_, schemas_),
       services_{
@@ -63,6 +62,9 @@ gateway::gateway(
           .mirroring = mirror_ ? &mirror_->status() : nullptr,
           .metrics_text = [this] { return metrics_text(); },
       },
+      keeper_(
+          main_loop, *engine_, fanout_, rules_, services_.leases, calls_for_retention(settings)
+      ),
       expirer_(main_loop, *engine_, services_.leases, rules_, settings.retention.abandon_timeout) {
     for (std::size_t i = 0; i < settings.shards; ++i)
         shards_.push_back(std::make_unique<shard>(settings, services_, identity_.get()));

@@ -87,13 +87,13 @@ private:
     retention::change_listener listener_{fanout_, rules_};
     const std::unique_ptr<store::engine> engine_;
     capture_repairer repairer_;
-    retention::keeper keeper_;
     const std::unique_ptr<mirror_thread> mirror_; // Null: it is none.
     api::watched_streams watched_;
     api::durable::append_queues appends_;
     schemas::schema_registry schemas_;
     schemas::schema_watch schema_watch_;
     api::shared_services services_;
+    retention::keeper keeper_;
     retention::expirer expirer_;
     shard_list shards_;
 };

@@ -6,7 +6,7 @@ import { sharedGateway, startGateway } from "./support/gateway.mjs";
 import { assertProblem, at, call, publish, readAll, streamInfo } from "./support/http.mjs";
 import { metric } from "./support/metrics.mjs";
 import { usesPostgres } from "./support/postgres.mjs";
-import { bySql } from "./support/retention.mjs";
+import { bySql, expired, setRule } from "./support/retention.mjs";
 import { openSqlPublisher } from "./support/sql_publisher.mjs";
 import { withSse } from "./support/sse.mjs";
 import { exportOf, move, table } from "./support/transfer.mjs";
@@ -98,6 +98,23 @@ describe("presence", { concurrency: true }, () => {
 
     await until(async () => Number(await onExpiries(killed, (name) => `SELECT count(*) FROM ${name};`)) === 0, "all keys expire");
     assert.deepEqual((await tombstones(survivor, "room")).sort(), keys);
+  });
+
+  test("no gateway expires a stream while a connection holds one of its keys", async (t) => {
+    const own = await startGateway(t);
+    await startGateway(t, { store: own.store });
+    await setRule(own, "room.*", { expireAfter: 4 });
+    await setRule(own, "clock", { expireAfter: 8 });
+    const client = await connect(t, own);
+    await join(client, "room.1", "ada");
+    await publish(own, "clock", 1);
+
+    await expired(own, "clock");
+    assert.deepEqual(await table(own, "room.1"), { ada: 1 });
+
+    client.terminate();
+    await setRule(own, "room.*", { expireAfter: 1 });
+    await expired(own, "room.1");
   });
 
   test("a lease is renewed until its client stops answering pings", async (t) => {

@@ -12,6 +12,7 @@
 #include "delivery/pattern_sinks.hpp"
 #include "delivery/websocket_sink.hpp"
 #include "hub/pattern/saved_positions.hpp"
+#include "retention/rule_registry.hpp"
 
 #include <boost/asio/this_coro.hpp>
 
@@ -370,7 +371,11 @@ websocket_session::publish(store::append_request request, std::string ref_json) 
     std::optional<problem> fault;
     try {
         const auto stored = co_await validate_and_publish(shard_, std::move(request));
-        if (key && is_leased) lease_->hold(stream, *key);
+        if (key && is_leased) {
+            lease_->hold(stream, *key);
+            // The keeper may have seen the event before the key was held.
+            shard_.shared.retention_rules.note_change(stream);
+        }
         if (key && !is_leased && !stored.replayed) lease_->forget(stream, *key);
         if (!ref_json.empty()) send(published_answer(stream, stored, closes, ref_json));
     } catch (const problem& refused) {
