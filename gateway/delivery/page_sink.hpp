@@ -15,7 +15,7 @@ public:
     page_sink(std::size_t limit, std::size_t bytes_max) : limit_(limit), bytes_max_(bytes_max) {}
 
     [[nodiscard]] bool wants_more() const noexcept override {
-        return !is_full() && items_.size() < bytes_max_;
+        return !is_full() && items_.size() < bytes_max_ && !staleness_change_;
     }
 
     void frames(const frame_slice& slice) override;
@@ -25,6 +25,15 @@ public:
     void overtaken(offset_t horizon) override { overtaken_at_ = horizon; }
 
     void caught_up(offset_t) override { was_caught_up_ = true; }
+
+    [[nodiscard]] bool reports_staleness() const noexcept override { return true; }
+
+    /// A change ends a long-poll.
+    void staleness(bool is_stale) override { staleness_change_ = is_stale; }
+
+    [[nodiscard]] std::optional<bool> staleness_change() const noexcept {
+        return staleness_change_;
+    }
 
     void gap(const gap_signal& signal) override { gap_ = signal; }
 
@@ -51,6 +60,7 @@ private:
     std::string items_; // EventEnvelopes joined by commas.
     std::size_t count_ = 0;
     bool was_caught_up_ = false;
+    std::optional<bool> staleness_change_;
     offset_t last_ = 0;
     offset_t scanned_ = 0;
     offset_t overtaken_at_ = 0;

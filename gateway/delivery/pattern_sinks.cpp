@@ -38,6 +38,12 @@ void pattern_sse_sink::say(const journal_position& at, bool is_caught_up) {
     out_.push_copy(block);
 }
 
+void pattern_sse_sink::staleness(bool is_stale, const journal_position& at) {
+    std::string block = "event: staleness\nid: " + position_text(at) + "\ndata: ";
+    place_message(block, "Staleness", feed_, at).boolean("stale", is_stale).close();
+    out_.push_copy(block + "\n\n");
+}
+
 void pattern_sse_sink::gap(store::verdict why) {
     if (!tells_gap_) return;
     out_.push_copy(
@@ -50,6 +56,13 @@ void pattern_websocket_sink::say(std::string_view type, const journal_position& 
     if (ref_json_.empty()) return;
     std::string message;
     place_message(message, type, feed_, at).raw("ref", ref_json_).close();
+    connection_.send_text(message);
+}
+
+void pattern_websocket_sink::staleness(bool is_stale, const journal_position& at) {
+    std::string message;
+    json_object object = place_message(message, "Staleness", feed_, at);
+    object.boolean("stale", is_stale).raw("ref", ref_json_).close();
     connection_.send_text(message);
 }
 

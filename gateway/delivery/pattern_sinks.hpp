@@ -29,12 +29,15 @@ public:
         net::stream_writer& out, const feed_key& feed, const sse_options& options
     ) noexcept
         : pattern_writer_sink(out), feed_(feed), form_(options.position),
-          tells_gap_(options.sends_gap_event()) {}
+          tells_gap_(options.sends_gap_event()), reports_staleness_(options.has_staleness_event) {}
 
     void caught_up(const journal_position& at) override { say(at, true); }
 
     void moved(const journal_position& to) override { say(to, false); }
 
+    [[nodiscard]] bool reports_staleness() const noexcept override { return reports_staleness_; }
+
+    void staleness(bool is_stale, const journal_position& at) override;
     void gap(store::verdict why) override;
 
 private:
@@ -43,6 +46,7 @@ private:
     const feed_key& feed_;
     position_form form_;
     bool tells_gap_;
+    bool reports_staleness_;
 };
 
 class pattern_websocket_sink final : public pattern_writer_sink {
@@ -58,6 +62,9 @@ public:
 
     void moved(const journal_position& to) override { say("Position", to); }
 
+    [[nodiscard]] bool reports_staleness() const noexcept override { return !ref_json_.empty(); }
+
+    void staleness(bool is_stale, const journal_position& at) override;
     void gap(store::verdict why) override;
 
 private:

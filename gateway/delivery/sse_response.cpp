@@ -64,6 +64,12 @@ public:
 
     void caught_up(offset_t /*head*/) override { report_position(); }
 
+    [[nodiscard]] bool reports_staleness() const noexcept override {
+        return response_->options_.has_staleness_event;
+    }
+
+    void staleness(bool is_stale) override { response_->staleness(own().stream, is_stale); }
+
     void gap(const gap_signal& signal) override { response_->gap(signal); }
 
     void ended(offset_t head, bool is_abandoned) override {
@@ -175,6 +181,19 @@ void sse_response::push_position(bool has_heads) {
     std::string block;
     append_position(block, has_heads);
     out_.push_copy(block);
+}
+
+void sse_response::staleness(const std::string& stream, bool is_stale) {
+    std::string block = "event: staleness\n";
+    append_id(block, options_.has_epoch_id);
+    block += "data: ";
+    json_object data{block};
+    if (options_.format.is_jsonld()) data.text("@context", jsonld_context_url());
+    data.text("@type", "Staleness").text("stream", stream).boolean("stale", is_stale);
+    // Earlier clients read `event` from every message whose name they do not know.
+    if (!options_.format.is_jsonld()) data.raw("event", "{}");
+    data.close();
+    out_.push_copy(block + "\n\n");
 }
 
 void sse_response::gap(const gap_signal& signal) {

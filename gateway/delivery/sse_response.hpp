@@ -25,6 +25,7 @@ struct sse_options {
     position_form position = position_form::event;
     bool has_epoch_id = false;         // id=epoch
     bool has_gap_event = false;        // gap=event. The first position then includes the heads.
+    bool has_staleness_event = false;  // safe=true or gap=event
     bool has_heartbeat_event = false;  // heartbeat=event
     bool has_disconnect_event = false; // disconnect=event
     bool is_filtered = false;          // With a key filter, the position moves without events.
@@ -46,6 +47,9 @@ public:
 
     /// Queues the first position. Call it after the last add(), and before any sink is used.
     void begin();
+
+    /// Queues a `staleness` event. Call it only after the last add().
+    void staleness(const std::string& stream, bool is_stale);
 
 private:
     class stream_part;

@@ -37,6 +37,15 @@ void websocket_sink::say(std::string_view type, offset_t cursor) {
     connection_.send_text(message);
 }
 
+void websocket_sink::staleness(bool is_stale) {
+    std::string message;
+    json_object object{message};
+    if (is_jsonld_) object.text("@context", jsonld_context_url());
+    object.text("@type", "Staleness").text("stream", stream_).boolean("stale", is_stale);
+    object.raw("ref", ref_json_).close();
+    connection_.send_text(message);
+}
+
 void websocket_sink::gap(const gap_signal& signal) {
     connection_.send_text(gap_json(signal, ref_json_, is_jsonld_));
 }

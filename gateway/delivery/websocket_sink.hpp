@@ -12,8 +12,8 @@ namespace streamld {
 
 class websocket_sink final : public writer_sink<stream_sink> {
 public:
-    /// `ref_json`: the SubscriptionRequest's ref as JSON text; empty: it had none and gets neither
-    /// CaughtUp nor Position.
+    /// `ref_json`: the SubscriptionRequest's ref as JSON text; empty: it had none and gets no
+    /// CaughtUp, Position or Staleness.
     websocket_sink(
         net::websocket_connection& connection,
         std::string stream,
@@ -27,6 +27,9 @@ public:
 
     void moved(offset_t scanned) override { scanned_ = scanned; }
 
+    [[nodiscard]] bool reports_staleness() const noexcept override { return !ref_json_.empty(); }
+
+    void staleness(bool is_stale) override;
     void passed_latest() override;
     void caught_up(offset_t head) override;
     void gap(const gap_signal& signal) override;

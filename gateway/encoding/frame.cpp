@@ -69,7 +69,7 @@ bool stands_as_linked_data(const store::event_view& event) {
 /// this prefix, which keeps the names distinct. Some clients trim the spaces around a name.
 std::string event_name_line(std::string_view key) {
     static constexpr std::string_view reserved[] = {
-        "gap", "end", "position", "error", "open", "heartbeat", "disconnect"};
+        "gap", "end", "position", "error", "open", "heartbeat", "disconnect", "staleness"};
     if (!store::is_valid_key(key)) return {};
     const bool needs_prefix =
         key.starts_with("key:") || std::ranges::count(reserved, trimmed(key, " ")) > 0;

@@ -255,7 +255,10 @@ void fanout::trouble(boost::system::error_code code, std::string_view what) noex
 }
 
 void fanout::captures_inspected(const store::capture_list& captures) noexcept {
-    captures_.update(captures);
+    if (!captures_.update(captures)) return;
+    const std::lock_guard lock{mutex_};
+    for (hub* const shard : shards_)
+        boost::asio::post(shard->shard_turn().loop(), [shard] { shard->refresh_captures(); });
 }
 
 void fanout::warning(std::string_view what) noexcept {

@@ -13,6 +13,15 @@
 
 namespace streamld {
 
+namespace {
+
+bool is_stale_in(const store::capture_list& captures, std::string_view stream) noexcept {
+    const store::capture_status* const capture = captures.find(stream);
+    return capture != nullptr && capture->is_stale();
+}
+
+} // namespace
+
 tail_lease::tail_lease(hub& owner, std::shared_ptr<stream_tail> tail) noexcept
     : hub_(&owner), tail_(std::move(tail)) {
     ++tail_->leases;
@@ -38,7 +47,8 @@ void tail_lease::release() noexcept {
 
 hub::hub(store::engine& log, fanout& group, turn& owner, probes& counters, hub_limits limits)
     : log_(log), fanout_(group), turn_(owner), probes_(counters), limits_(limits),
-      reads_(log, owner, counters, limits_), jobs_(owner, log::failed_jobs_of("hub")) {}
+      reads_(log, owner, counters, limits_), jobs_(owner, log::failed_jobs_of("hub")),
+      captures_(group.captures().all()) {}
 
 hub::~hub() {
     BOOST_ASSERT(tails_.empty());
@@ -46,6 +56,24 @@ hub::~hub() {
 
 void hub::join_fanout() {
     shard_index_ = fanout_.add(*this);
+    refresh_captures();
+}
+
+bool hub::is_stale(std::string_view stream) const noexcept {
+    return is_stale_in(*captures_, stream);
+}
+
+void hub::refresh_captures() {
+    const auto previous = std::exchange(captures_, fanout_.captures().all());
+    // A problem with single rows can change the list at every poll, and concerns no subscriber.
+    const auto is_same = [](const store::capture_status& a, const store::capture_status& b) {
+        return a.stream == b.stream && a.is_stale() == b.is_stale();
+    };
+    if (std::ranges::equal(*previous, *captures_, is_same)) return;
+    ++captures_version_;
+    for (const auto& [key, tail] : tails_)
+        if (is_stale(key.stream) != is_stale_in(*previous, key.stream)) tail->notify_all();
+    if (journal_ != nullptr) journal_->notify_all();
 }
 
 tail_lease hub::attach(const std::string& stream, const tail_format& format) {

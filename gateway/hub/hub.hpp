@@ -9,6 +9,7 @@
 #include "hub/shared_reads.hpp"
 #include "hub/stream_tail.hpp"
 #include "metrics/probes.hpp"
+#include "store/capture_status.hpp"
 #include "store/engine.hpp"
 
 #include <boost/asio/awaitable.hpp>
@@ -86,6 +87,7 @@ struct opening {
     offset_t after = 0;
     std::optional<offset_t> latest_through; // Set for a table reader; see cursor.
     bool is_snapshot_trimmed = false;       // from=snapshot found no snapshot, and one was trimmed.
+    bool is_stale = false; // The caller reports this, and the subscription reports changes.
     store::stream_bounds bounds;
     std::optional<gap_signal> gap;        // To be told; it is counted already.
     offset_t through = store::offset_max; // The end of a range.
@@ -151,10 +153,19 @@ public:
     /// streams would fill the cache with frames that nobody reads again.
     void release_delivered(stream_tail& tail, offset_t position) noexcept;
 
+    /// This shard's copy of the status of all captures. It is valid until the caller suspends.
+    [[nodiscard]] const store::capture_list& captures() const noexcept { return *captures_; }
+
+    /// Changes whenever a stream may have become stale, or has ceased to be.
+    [[nodiscard]] std::uint32_t captures_version() const noexcept { return captures_version_; }
+
+    [[nodiscard]] bool is_stale(std::string_view stream) const noexcept;
+
     /// What fanout posts here.
     void take_block(const std::string& stream, wire_format format, const block_ptr& block);
     void take_hint(const store::store_observer::grown_stream& grown);
     void look_at_all();
+    void refresh_captures();
     /// The store was put back to an earlier state: nothing known here holds any more.
     void restored();
     /// A trim by this process: horizons known here move on.
@@ -231,6 +242,8 @@ private:
     std::list<stream_tail*> by_age_; // Tails that hold frames, the one that grew longest ago first.
     std::size_t tail_bytes_ = 0;
     std::list<boost::asio::steady_timer*> pauses_;
+    std::shared_ptr<const store::capture_list> captures_;
+    std::uint32_t captures_version_ = 0;
     bool is_draining_ = false;
     bool is_closing_ = false;
 };

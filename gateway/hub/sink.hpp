@@ -34,6 +34,9 @@ public:
 
     /// False once the response is complete, such as a full page.
     [[nodiscard]] virtual bool wants_more() const noexcept { return true; }
+
+    /// Whether the sink tells its client when a captured stream becomes stale, and when that ends.
+    [[nodiscard]] virtual bool reports_staleness() const noexcept { return false; }
 };
 
 class stream_sink : public sink {
@@ -57,6 +60,9 @@ public:
 
     /// The cursor has reached the head for the first time.
     virtual void caught_up(offset_t /*head*/) {}
+
+    /// Called only if reports_staleness().
+    virtual void staleness(bool /*is_stale*/) {}
 
     /// The subscription cannot continue, and ends with ending::gap.
     virtual void gap(const gap_signal& /*signal*/) {}

@@ -14,6 +14,7 @@ stream_subscription::stream_subscription(
       began_at_(found.after) {
     cursor_.expect_rows_through(found.bounds.head);
     if (options_.epoch.empty()) options_.epoch = std::move(found.bounds.epoch);
+    if (found.is_stale) staleness_ = staleness::stale;
     if (tail_->timer)
         round_ = std::make_unique<conflation_round>(std::min(found.bounds.head, through()));
     tail_->subscribers.add(wakeup_, sink_);
@@ -98,6 +99,10 @@ boost::asio::awaitable<std::optional<ending>> stream_subscription::deliver() {
         if (next == step::wait_for_more) co_return std::nullopt;
         if (next == step::finish) co_return why_over();
         if (next == step::end) co_return tell_end();
+        if (staleness_ == staleness::locating_repair) {
+            co_await locate_repair();
+            continue;
+        }
         const std::optional<ending> ended = co_await take_page();
         if (ended) co_return ended;
     }
@@ -112,6 +117,7 @@ step stream_subscription::send_cached() {
             return *blocked;
         }
         if (events_read_) return next_page_step();
+        if (track_staleness()) return step::read_page;
         const step next = round_ ? next_conflated_step() : next_step();
         if (next == step::send_frames) {
             send_from_tail();
@@ -121,12 +127,31 @@ step stream_subscription::send_cached() {
         } else if (next == step::wait_for_more && options_.is_page && is_whole_page()) {
             return step::finish;
         } else {
-            // A range or a page ends at a known head, whether the events before it match or not.
-            if (cursor_.through() != store::offset_max || (options_.is_page && has_delivered_))
+            // A range, a page or a repair ends at a known head, even if its events do not match.
+            if (cursor_.through() != store::offset_max ||
+                staleness_ == staleness::delivering_repair || (options_.is_page && has_delivered_))
                 tail_->wake_on_any_event();
             return next;
         }
     }
+}
+
+bool stream_subscription::reads_stale_stream() const {
+    return hub_.is_stale(name());
+}
+
+boost::asio::awaitable<std::int64_t> stream_subscription::read_head() {
+    const store::stream_bounds current = co_await hub_.look(name());
+    co_return current.head;
+}
+
+bool stream_subscription::has_reached(std::int64_t head) const noexcept {
+    return position() >= std::max(head, cursor_.complete_at());
+}
+
+void stream_subscription::report_staleness(bool is_stale) {
+    sink_.staleness(is_stale);
+    if (!sink_.wants_more()) wake().notify(); // The signal has completed a long-poll.
 }
 
 /// The tail grows piece by piece where a commit is large. The head that the store told is never in
@@ -238,6 +263,8 @@ boost::asio::awaitable<std::optional<ending>> stream_subscription::take_page() {
     if (options_.epoch.empty()) options_.epoch = page->bounds.epoch;
     // A reader that has received nothing yet survives a restore, which can lower the head.
     if (round_end > page->bounds.head) *round_ = conflation_round(page->bounds.head);
+    if (staleness_ == staleness::delivering_repair && repair_end_ > page->bounds.head)
+        recheck_staleness();
     give_page(*page);
     co_return std::nullopt;
 }

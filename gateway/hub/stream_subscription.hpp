@@ -48,6 +48,10 @@ public:
 private:
     boost::asio::awaitable<std::optional<ending>> deliver() override;
     [[nodiscard]] step send_cached() override;
+    [[nodiscard]] bool reads_stale_stream() const override;
+    boost::asio::awaitable<std::int64_t> read_head() override;
+    [[nodiscard]] bool has_reached(std::int64_t head) const noexcept override;
+    void report_staleness(bool is_stale) override;
     [[nodiscard]] bool is_whole_page() const noexcept;
     [[nodiscard]] ending why_over() const noexcept;
     ending tell_end();

@@ -11,6 +11,7 @@ subscription::subscription(hub& owner, sink& output, transport by)
         },
         this
     );
+    recheck_staleness();
     output_.watch(wakeup_);
     hub_.shard_probes().reader_opened(transport_);
 }
@@ -37,6 +38,40 @@ boost::asio::awaitable<std::optional<ending>> subscription::advance() {
     const std::optional<ending> ended = co_await deliver();
     if (ended) count_end(*ended);
     co_return ended;
+}
+
+bool subscription::update_staleness() {
+    const std::uint32_t version = hub_.captures_version();
+    if (std::exchange(captures_version_, version) != version && output_.reports_staleness()) {
+        if (reads_stale_stream()) {
+            if (staleness_ == staleness::none) report_staleness(true);
+            staleness_ = staleness::stale;
+        } else if (staleness_ != staleness::none) {
+            staleness_ = staleness::locating_repair;
+        }
+    }
+    if (staleness_ == staleness::delivering_repair && has_reached(repair_end_)) {
+        staleness_ = staleness::none;
+        report_staleness(false);
+    }
+    // A drain must not wait for the store.
+    if (staleness_ == staleness::locating_repair && hub_.is_draining())
+        staleness_ = staleness::stale;
+    return staleness_ == staleness::locating_repair;
+}
+
+/// A repair commits its events before the status changes, but the hub can learn of them later. Only
+/// a new read of the head is certain to include them. Concurrent subscribers share that read.
+boost::asio::awaitable<void> subscription::locate_repair() {
+    constexpr std::chrono::milliseconds retry_pause{250};
+    try {
+        repair_end_ = co_await read_head();
+        staleness_ = staleness::delivering_repair;
+        co_return;
+    } catch (const store::error&) {
+        // The store's observer logs the failure, and the delivery loop tries again.
+    }
+    co_await hub_.pause(retry_pause);
 }
 
 void subscription::count_end(ending why) noexcept {

@@ -63,17 +63,43 @@ protected:
         return std::nullopt;
     }
 
+    /// Tells the sink when staleness begins, and when it has ended and the sink has the repair's
+    /// events. Returns true if deliver() must call locate_repair().
+    [[nodiscard]] bool track_staleness() {
+        if (staleness_ <= staleness::stale && captures_version_ == hub_.captures_version())
+            return false;
+        return update_staleness();
+    }
+
+    boost::asio::awaitable<void> locate_repair();
+
+    void recheck_staleness() noexcept { captures_version_ = hub_.captures_version() - 1; }
+
+    [[nodiscard]] virtual bool reads_stale_stream() const = 0;
+    /// Returns a position that follows every committed event of the subscription. Throws
+    /// store::error.
+    virtual boost::asio::awaitable<std::int64_t> read_head() = 0;
+    [[nodiscard]] virtual bool has_reached(std::int64_t head) const noexcept = 0;
+    virtual void report_staleness(bool is_stale) = 0;
+
+    /// In all states but the first, the client has been told that its stream is stale.
+    enum class staleness : std::uint8_t { none, stale, locating_repair, delivering_repair };
+
     subscriber_list::member wakeup_; // First, because the list prefetches what follows it.
     hub& hub_;
+    std::int64_t repair_end_ = 0; // Valid in the state delivering_repair.
     std::optional<ending> stopped_;
     bool was_caught_up_ = false;
     bool has_delivered_ = false;
+    staleness staleness_ = staleness::none;
 
 private:
+    [[nodiscard]] bool update_staleness();
     void count_end(ending why) noexcept;
 
     bool has_ended_ = false;
     transport transport_;
+    std::uint32_t captures_version_ = 0;
     sink& output_;
 };
 

@@ -5,6 +5,7 @@ import { describe, it } from "node:test";
 import { sharedBrowser } from "../browser/support/browser.mjs";
 import { sharedGateway } from "../integration/support/gateway.mjs";
 import { at, call, fill, publish } from "../integration/support/http.mjs";
+import { capturedTable } from "../integration/support/staleness.mjs";
 import { until } from "../integration/support/wait.mjs";
 import { connectWithAbsence } from "./support/absence.mjs";
 import { bundle } from "./support/bundle.mjs";
@@ -31,6 +32,24 @@ describe("through the shared worker", () => {
 
     await shows("rice: 7");
     assert.deepEqual(sockets, [], "the page has none of its own");
+  });
+
+  it("the example page and a pattern show that a captured table is stale, until it is repaired", async (t) => {
+    const prices = await capturedTable(gateway, "prices");
+    await prices.drop();
+    const page = await open(t, `${gateway.base}/examples/table.html`);
+    await page.evaluate(async () => {
+      const { createStreamCollection } = await import("/streamld/collection.js");
+      createStreamCollection({ match: "price*" }).subscribe((view) => (window.view = view));
+    });
+    await page.getByRole("alert").waitFor();
+    await page.waitForFunction(() => window.view.stale);
+
+    await prices.repair(2);
+
+    await page.getByRole("alert").waitFor({ state: "hidden" });
+    assert.deepEqual(await page.locator("td").allTextContents(), ["1", "2", "Remove"]);
+    await page.waitForFunction(() => !window.view.stale);
   });
 
   it("a pattern has its events, ends and gaps, across a cut", async (t) => {

@@ -8,6 +8,7 @@ import { assertProblem, at, call, fill, publish, streamInfo } from "./support/ht
 import { metric } from "./support/metrics.mjs";
 import { PostgresServer, psqlOk, withSql } from "./support/postgres.mjs";
 import { openSse } from "./support/sse.mjs";
+import { capturedTable } from "./support/staleness.mjs";
 import { subscriptions, transports } from "./support/transports.mjs";
 import { until } from "./support/wait.mjs";
 import { withWs } from "./support/websocket.mjs";
@@ -92,6 +93,18 @@ describe("a read replica", () => {
       ...starts.flatMap((start) => [at("table", `/events?${start}`), `/events?prefix=t&${start}`]),
     ];
     for (const path of paths) assert.equal((await get(replica, path)).status, 200, path);
+  });
+
+  test("it reports that a captured stream is stale", async (t) => {
+    const table = await capturedTable(writer, "captured");
+    await table.drop();
+    await until(async () => (await get(replica, at("captured"))).json.stale, "a stale stream");
+    const reader = await follow(t, at("captured", "/events?safe=true"));
+    assert.equal((await reader.named("staleness")).body.stale, true);
+
+    await table.remove();
+
+    assert.equal((await reader.named("staleness")).body.stale, false);
   });
 
   test("refuses every write", async () => {

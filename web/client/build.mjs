@@ -9,7 +9,7 @@ import { build } from "esbuild";
 
 const folder = fileURLToPath(new URL(".", import.meta.url));
 // The README says 14 KB. Each release of Node compresses a little differently, so there must be room.
-const sizeMax = 14_400;
+const sizeMax = 14_600;
 const settings = {
   absWorkingDir: folder,
   outdir: "dist",

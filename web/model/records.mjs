@@ -26,6 +26,13 @@ export const envelope = {
   required: ["@type", "streamId", "sequence", "isSnapshot", "createdAt", "createdAtMs", "payload"],
 };
 
+/** @type {import("./types.js").Schema} */
+const emptyEvent = {
+  type: "object",
+  description:
+    "An empty object, in SSE only. It protects clients that read `event` from every message.",
+};
+
 // Over WebSocket and in event streams.
 /** @type {Record<string, import("./types.js").WireRecord>} */
 export const messages = {
@@ -154,17 +161,16 @@ export const messages = {
       ["reason", value("EndReason")],
       "match",
       "position",
-      [
-        "event",
-        {
-          type: "object",
-          description:
-            "An empty object, in SSE only. It protects clients that read `event` from every message.",
-        },
-      ],
+      ["event", emptyEvent],
       "ref",
     ],
     required: ["@type", "stream", "cursor"],
+  },
+  Staleness: {
+    type: "Staleness",
+    members: ["stream", "match", "position", "stale", ["event", emptyEvent], "ref"],
+    required: ["@type", "stale"],
+    either: [["stream"], ["match", "position"]],
   },
   Position: {
     type: "Position",
@@ -306,6 +312,7 @@ export const answers = {
       "head",
       "latestThrough",
       "snapshotTrimmed",
+      "stale",
       ["oldestAvailable", value("Sequence")],
       ["closed", value("HasEnded", "Present if the page reaches the end of a closed stream.")],
       ["reason", value("EndReason")],

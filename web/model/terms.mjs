@@ -61,6 +61,10 @@ export const terms = {
     const: true,
     description: "Present if `from=snapshot` found no snapshot because it was trimmed.",
   },
+  stale: {
+    type: "boolean",
+    description: "True if the captured stream may differ from its table.",
+  },
   access: {
     type: "string",
     description:

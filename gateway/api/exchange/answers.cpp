@@ -15,6 +15,14 @@ std::string websocket_url(std::string_view host_url) {
     return "ws" + std::string(host_url.substr(host_url.starts_with(http) ? http.size() : 0));
 }
 
+std::string capture_source_json(const store::capture_status& capture) {
+    std::string out;
+    json_object source(out);
+    source.text("table", capture.table).raw("columns", store::column_names_json(capture.columns));
+    source.close();
+    return out;
+}
+
 } // namespace
 
 net::response json_answer(int status) {
@@ -31,7 +39,9 @@ net::response json_answer(int status) {
     return answer;
 }
 
-void append_stream(std::string& out, const store::stream_info& info) {
+void append_stream(
+    std::string& out, const store::stream_info& info, const store::capture_status* capture
+) {
     const auto& bounds = info.bounds;
     json_object object(out);
     object.text("stream", info.stream).text("epoch", bounds.epoch).number("head", bounds.head);
@@ -40,13 +50,26 @@ void append_stream(std::string& out, const store::stream_info& info) {
     if (info.last_event_at) object.number("lastEventAt", *info.last_event_at);
     if (bounds.is_closed) object.boolean("closed", true);
     if (bounds.is_abandoned) object.text("reason", "abandoned");
+    if (capture != nullptr) {
+        object.raw("capture", capture_source_json(*capture));
+        if (capture->is_stale()) object.boolean("stale", true);
+    }
     object.close();
+}
+
+std::string status_tag(const exchange& request, const store::stream_info& info) {
+    std::string tag = stream_tag(info.bounds);
+    if (const auto* capture = request.shard.hub.captures().find(info.stream)) {
+        const auto hash = std::to_string(std::hash<std::string>()(capture_source_json(*capture)));
+        tag.insert(tag.size() - 1, (capture->is_stale() ? "-stale-" : "-captured-") + hash);
+    }
+    return tag;
 }
 
 net::response stream_answer(const exchange& request, int status, const store::stream_info& info) {
     auto answer = json_answer(status);
-    append_stream(answer.body, info);
-    answer.set("ETag", stream_tag(info.bounds));
+    append_stream(answer.body, info, request.shard.hub.captures().find(info.stream));
+    answer.set("ETag", status_tag(request, info));
     answer.set(
         "Link",
         "</streams/" + percent_encode(info.stream) +

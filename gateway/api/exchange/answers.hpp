@@ -19,8 +19,13 @@ inline constexpr std::string_view context_link =
 [[nodiscard]] net::response json_answer(int status);
 
 /// `{"stream","epoch","head","oldestAvailable"?,"count","createdAt","lastEventAt"?,"closed"?,
-/// "reason"?}`
-void append_stream(std::string& out, const store::stream_info& info);
+/// "reason"?,"capture"?,"stale"?}`. `capture` is null for an ordinary stream.
+void append_stream(
+    std::string& out, const store::stream_info& info, const store::capture_status* capture
+);
+
+/// The ETag of that object. It extends stream_tag(), so If-Match accepts it.
+[[nodiscard]] std::string status_tag(const exchange& request, const store::stream_info& info);
 
 /// That object as an answer, with the stream's ETag and the links of section 7.
 [[nodiscard]] net::response

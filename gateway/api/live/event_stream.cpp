@@ -32,6 +32,10 @@ void follow_named(
     std::vector<std::unique_ptr<sink>> outputs;
     for (const opened_read& read : reads)
         outputs.push_back(response->add(read.request.stream, read.stream));
+    // This precedes the first position, which can tell the client that it has caught up.
+    for (const opened_read& read : reads)
+        if (read.stream.is_stale && options.has_staleness_event)
+            response->staleness(read.request.stream, true);
     response->begin();
     for (std::size_t i = 0; i < reads.size(); ++i)
         session.subscribe(std::move(reads[i]), std::move(outputs[i]));

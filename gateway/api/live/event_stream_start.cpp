@@ -54,6 +54,7 @@ sse_options read_sse_options(const parameters& query, bool is_single_stream) {
     sse_options options;
     const bool is_safe = query.flag("safe");
     options.has_gap_event = read_switch(query, "gap", "event", "status").value_or(is_safe);
+    options.has_staleness_event = is_safe || options.has_gap_event;
     // A table is wrong once its stream was deleted, even if its reader has missed no event.
     const std::string* const from = query.find("from");
     const bool reads_table = from != nullptr && *from == "latest";

@@ -47,6 +47,7 @@ page_facts facts_at_start(const opened_read& opened, wire_format format, std::si
         .limit = limit,
         .latest_through = opened.stream.latest_through,
         .is_snapshot_trimmed = opened.stream.is_snapshot_trimmed,
+        .is_stale = opened.stream.is_stale,
         .format = format,
     };
 }
@@ -55,6 +56,7 @@ void count_events(page_facts& facts, const page_sink& page) {
     facts.last = page.last();
     facts.count = page.count();
     facts.scanned = page.scanned();
+    facts.is_stale = page.staleness_change().value_or(facts.is_stale);
 }
 
 /// `before` asks for the last events up to that number.

@@ -15,6 +15,8 @@ namespace {
 boost::asio::awaitable<opening> open_stream(
     shard_services& shard, const subscribe_request& request, wire_format format, bool is_range
 ) {
+    // This precedes all reads, so that a page without the repair's events is still marked as stale.
+    const bool is_stale = shard.hub.is_stale(request.stream);
     open_request wanted{
         .stream = request.stream,
         .start = request.start,
@@ -39,6 +41,7 @@ boost::asio::awaitable<opening> open_stream(
     }
     if (is_range) wanted.through = through;
     opening found = co_await shard.hub.open(std::move(wanted));
+    found.is_stale = is_stale;
     if (is_range && !found.bounds.exists)
         throw problem(
             kind::unknown_stream,

@@ -86,6 +86,7 @@ net::response cloud_batch_response(
     answer.body.append("[").append(items).append("]");
     set_exposed(request, answer, "StreamLD-Next", std::to_string(next));
     if (facts.bounds.exists) set_exposed(request, answer, "StreamLD-Epoch", facts.bounds.epoch);
+    if (facts.is_stale) set_exposed(request, answer, "StreamLD-Stale", "true");
     const bool has_more = next < facts.bounds.head;
     if (facts.bounds.is_closed && !has_more)
         set_exposed(request, answer, "StreamLD-Closed", "true");
@@ -129,6 +130,7 @@ net::response page_response(exchange& request, const page_facts& facts, std::str
     if (facts.latest_through && next < std::max(*facts.latest_through, facts.bounds.horizon))
         body.number("latestThrough", *facts.latest_through);
     if (facts.is_snapshot_trimmed) body.boolean("snapshotTrimmed", true);
+    if (facts.is_stale) body.boolean("stale", true);
     if (const auto oldest = facts.bounds.oldest_available())
         body.number("oldestAvailable", *oldest);
     if (facts.bounds.is_closed && next >= facts.bounds.head) {

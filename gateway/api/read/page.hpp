@@ -32,6 +32,7 @@ struct page_facts {
     store::offset_t scanned = 0;                   // max(after, head) if the page is not full.
     std::optional<store::offset_t> latest_through; // Set for a table reader; see cursor.
     bool is_snapshot_trimmed = false;
+    bool is_stale = false;
     wire_format format;
 
     /// The page is of the moment when `head` was the newest event.

@@ -44,7 +44,7 @@ answer_t list_streams(exchange& request) {
     std::string list = "[";
     for (const auto& info : found) {
         if (list.size() > 1) list += ',';
-        append_stream(list, info);
+        append_stream(list, info, request.shard.hub.captures().find(info.stream));
     }
     list += ']';
     auto answer = json_answer(200);

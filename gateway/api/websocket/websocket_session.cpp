@@ -291,6 +291,7 @@ void websocket_session::follow(opened_read opened, const std::string& ref_json) 
         );
     } else {
         if (!ref_json.empty()) send(subscribed_answer(name, opened.stream, ref_json));
+        opened.stream.is_stale = false; // The subscription then reports it as its first message.
         output = std::make_unique<websocket_sink>(*connection_, name, ref_json, is_jsonld_);
     }
     subscriptions_.add(std::move(opened), std::move(output), ref_json);

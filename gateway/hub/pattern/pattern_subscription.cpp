@@ -21,6 +21,8 @@ pattern_subscription::~pattern_subscription() {
 
 bool pattern_subscription::report_position() {
     is_position_asked_ = true;
+    if (options_.may_read && staleness_ <= staleness::stale)
+        recheck_staleness(); // The token can change.
     wake().notify();
     return false;
 }
@@ -37,7 +39,8 @@ std::int64_t pattern_subscription::lag() const {
 boost::asio::awaitable<std::optional<ending>> pattern_subscription::deliver() {
     for (step next = send_cached(); next != step::finish; next = send_cached()) {
         if (next == step::wait_for_more) co_return std::nullopt;
-        co_await take_page();
+        auto reading = staleness_ == staleness::locating_repair ? locate_repair() : take_page();
+        co_await std::move(reading);
     }
     stopped_ = why_over();
     co_return stopped_;
@@ -51,6 +54,7 @@ step pattern_subscription::send_cached() {
             return *blocked;
         }
         if (position_.place < through_ && is_in_feed() && give_from_feed()) continue;
+        if (track_staleness()) return step::read_page;
         tell_place();
         if (position_.place >= through_ || hub_.is_draining()) return step::finish;
         if (is_caught_up() && has_delivered_ && options_.extent == read_extent::first_events)
@@ -58,6 +62,33 @@ step pattern_subscription::send_cached() {
         if (feed_->timer) return has_round_to_read() ? step::read_page : step::wait_for_more;
         return is_caught_up() && is_in_feed() ? step::wait_for_more : step::read_page;
     }
+}
+
+bool pattern_subscription::reads_stale_stream() const {
+    return std::ranges::any_of(hub_.captures(), [this](const store::capture_status& capture) {
+        return capture.is_stale() && feed_->key.pattern.has(capture.stream) &&
+               (!options_.may_read || options_.may_read(capture.stream));
+    });
+}
+
+/// This also waits for the follower, because entries of other streams would not wake the reader.
+boost::asio::awaitable<std::int64_t> pattern_subscription::read_head() {
+    const pattern_start at_head{};
+    journal_place head{store::offset_max};
+    while (feed_->owner->position().place < head) {
+        const pattern_opening current = co_await feed_->owner->open(feed_->key, at_head);
+        head = std::min(head, current.head);
+    }
+    // A conflated reader advances only to the newest entry of its own streams.
+    co_return feed_->timer ? std::min(head.entry, feed_->timer->newest()) : head.entry;
+}
+
+bool pattern_subscription::has_reached(std::int64_t head) const noexcept {
+    return is_caught_up() && position_.place >= journal_place{head};
+}
+
+void pattern_subscription::report_staleness(bool is_stale) {
+    sink_.staleness(is_stale, position_);
 }
 
 bool pattern_subscription::is_in_feed() const noexcept {

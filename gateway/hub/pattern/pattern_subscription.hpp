@@ -24,6 +24,9 @@ public:
     /// The answer to report_position(), where the last item does not say it.
     virtual void moved(const journal_position& /*to*/) {}
 
+    /// Whether any stream that the client may read is stale. Called only if reports_staleness().
+    virtual void staleness(bool /*is_stale*/, const journal_position& /*at*/) {}
+
     /// The store was put back to an earlier state. Last of all calls.
     virtual void gap(store::verdict /*why*/) {}
 };
@@ -63,6 +66,10 @@ public:
 private:
     boost::asio::awaitable<std::optional<ending>> deliver() override;
     [[nodiscard]] step send_cached() override;
+    [[nodiscard]] bool reads_stale_stream() const override;
+    boost::asio::awaitable<std::int64_t> read_head() override;
+    [[nodiscard]] bool has_reached(std::int64_t head) const noexcept override;
+    void report_staleness(bool is_stale) override;
     [[nodiscard]] bool is_in_feed() const noexcept;
     [[nodiscard]] bool has_round_to_read();
     bool give_from_feed();

@@ -27,6 +27,8 @@ export interface CollectionView<Row = unknown> {
   /** True once the initial rows have loaded. From then on, a key that is missing from `rows` does not exist. */
   readonly isReady: boolean;
   readonly state: SubscriptionState;
+  /** True while the rows of a captured stream may differ from its table. A collection always sets this field. */
+  readonly stale?: boolean;
   /** The error that ended the subscription. */
   readonly error: Error | undefined;
   /** True if the stream is closed, so the rows are final. */
@@ -167,11 +169,11 @@ class Collection<Row> implements StreamCollection<Row> {
   #tell(): void {
     clearTimeout(this.#notice);
     this.#notice = undefined;
-    this.#view = this.#look();
+    this.#view = this.#look(this.#view);
     for (const tell of this.#listeners) tell();
   }
 
-  #look(): CollectionView<Row> {
+  #look(previous?: CollectionView<Row>): CollectionView<Row> {
     const rows = new Map(this.#stored);
     const pending = new Set<string>();
     for (const { key, row } of this.#changes) {
@@ -183,6 +185,7 @@ class Collection<Row> implements StreamCollection<Row> {
     const {
       state = error ? "closed" : "connecting",
       hasEnded = false,
+      stale = false,
       endReason,
     } = this.#mirror ?? {};
     return {
@@ -190,6 +193,8 @@ class Collection<Row> implements StreamCollection<Row> {
       pending,
       isReady: this.#stored !== undefined,
       state,
+      // Stale rows remain visible while a new subscription catches up.
+      stale: stale || (state !== "live" && previous?.stale === true),
       error,
       hasEnded,
       ...(endReason && { endReason }),

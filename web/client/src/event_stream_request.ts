@@ -11,6 +11,8 @@ export interface Followed {
   /** Where it stands, or is to begin if that is a number. A pattern has none. */
   place: Place | undefined;
   isAccepted?: boolean;
+  /** According to the current response. Undefined if the stream has never been stale. */
+  stale?: boolean;
   /** Of the stream when this response began. Reaching it is being live; undefined once that was told. */
   head?: number | undefined;
 }

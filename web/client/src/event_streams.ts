@@ -7,6 +7,7 @@ import {
   type Frame,
   type GapSignal,
   type ServerMessage,
+  type Staleness,
   type StreamEnded,
   type SubscriptionRequest,
   topicOf,
@@ -90,6 +91,11 @@ export class EventStreams {
     const streams = new Map(group.map((followed) => [topicOf(followed.asked), followed]));
     const feed: Feed = { names: [...streams.keys()], streams, stop: new AbortController() };
     this.#feeds.add(feed);
+    // A new response reports only streams that are still stale. For the others, staleness ends at its head.
+    for (const followed of group.filter(({ stale }) => stale)) {
+      followed.stale = false;
+      followed.head ??= 0;
+    }
     const { signal } = feed.stop;
     try {
       const ticket = await this.#host.ticket?.();
@@ -141,8 +147,9 @@ export class EventStreams {
     if (first?.asked.match !== undefined) this.#passMatched(feed, first, block);
     else if (event === "gap") this.#meetGap(feed, JSON.parse(data) as GapSignal);
     else if (event === "end") this.#end(feed, JSON.parse(data) as StreamEnded);
+    else if (event === "staleness") this.#setStale(feed, JSON.parse(data) as Staleness);
     else if (event === "position") this.#move(feed, id, JSON.parse(data) as PositionData);
-    else if (data !== "") this.#pass(feed, data);
+    else if (event === "message" && data !== "") this.#pass(feed, data);
   }
 
   /** The data are the messages of a WebSocket, but for those that answer the request. */
@@ -171,6 +178,17 @@ export class EventStreams {
     this.#tellIfLive(followed);
   }
 
+  #setStale(feed: Feed, signal: Staleness): void {
+    const followed = feed.streams.get(topicOf(signal));
+    if (!followed) return;
+    followed.stale = signal.stale;
+    this.#tellStale(followed);
+  }
+
+  #tellStale({ asked: { stream }, stale }: Followed): void {
+    if (stale !== undefined) this.#host.onMessage({ "@type": "Staleness", stream, stale }, 0);
+  }
+
   #move(feed: Feed, id: string, { head, heads, snapshotTrimmed }: PositionData): void {
     feed.retryAfter = undefined;
     for (const [stream, place] of readId(id, feed.names)) {
@@ -192,6 +210,7 @@ export class EventStreams {
     const { stream = "", ref } = followed.asked;
     followed.isAccepted = true;
     this.#host.onMessage({ "@type": "Subscribed", stream, after, ref, snapshotTrimmed, ...log }, 0);
+    if (followed.stale) this.#tellStale(followed);
     if (this.#feeds.size > 1) this.#gatherSoon();
   }
 
@@ -246,6 +265,7 @@ export class EventStreams {
     const { asked, place, head } = followed;
     if (!place || head === undefined || place.cursor < head) return;
     followed.head = undefined;
+    this.#tellStale(followed);
     this.#host.onMessage({ "@type": "CaughtUp", stream: topicOf(asked), cursor: place.cursor }, 0);
   }
 }

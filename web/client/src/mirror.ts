@@ -74,6 +74,10 @@ export class Mirror<Row> {
     return this.#subscription.state;
   }
 
+  get stale(): boolean {
+    return this.#subscription.stale === true;
+  }
+
   get hasEnded(): boolean {
     return this.#ofStream?.hasEnded === true;
   }
@@ -105,6 +109,7 @@ export class Mirror<Row> {
       gap: "latest" as const,
       onEvent: (event: StreamEvent<Row>) => this.#take(event),
       onGap: (gap: Gap) => this.#handleGap(gap),
+      onStale: () => this.#watcher.onState?.(),
       onState: (state: SubscriptionState) => {
         if (this.#isRestarting) return;
         if (state === "live" || this.hasEnded) this.#adoptDraft();

@@ -34,7 +34,7 @@ export interface Carrier {
   leave(reader: Reader): void;
 }
 
-type Options = ViewOptions & Pick<SubscribeOptions, "signal" | "onEvent" | "onState">;
+type Options = ViewOptions & Pick<SubscribeOptions, "signal" | "onEvent" | "onState" | "onStale">;
 
 /** An event, or what is to be told between two events. */
 type Entry<Position> = { readonly position: Position; readonly size: number } & (
@@ -48,6 +48,7 @@ export abstract class Reader<Position = unknown> {
   readonly topic: string;
   position: Position | undefined;
   hasEnded = false;
+  stale = false;
   endReason: EndReason | undefined;
   view: View;
   protected progress: Progress;
@@ -59,6 +60,10 @@ export abstract class Reader<Position = unknown> {
   #queue: Entry<Position>[] = [];
   #queueSize = 0;
   #isFull = false;
+  /** The value that `stale` will have after the queued events. */
+  #endsStale = false;
+  /** The last signal for the current request. The gateway sends none if the stream is not stale. */
+  #signaledStale = false;
   #isIterated = false;
   /** Somebody has `closed`, and so hears of an error. */
   #isWatched = false;
@@ -141,6 +146,25 @@ export abstract class Reader<Position = unknown> {
   /** False: an event before this one did not come. */
   abstract take(news: News, size: number): boolean;
 
+  /** Must precede `take`, so that `stale` is correct when the subscription becomes live. */
+  trackStaleness(news: News): void {
+    const type = news["@type"];
+    if (type === "Subscribed") this.#signaledStale = false;
+    if (!this.isAccepted) return;
+    if (type === "Staleness") this.#signaledStale = news.stale;
+    else if (type !== "CaughtUp") return;
+    if (this.#endsStale === this.#signaledStale) return;
+    this.#endsStale = this.#signaledStale;
+    const tell = () => {
+      if (this.stale === this.#endsStale) return;
+      this.stale = this.#endsStale;
+      callOut(this.#options.onStale, this.stale);
+    };
+    const last = this.#queue.at(-1);
+    if (last && !this.#endsStale) this.tellInTurn(last.position, tell);
+    else tell();
+  }
+
   ask(ref: number): void {
     this.move(ask(this.progress, ref));
   }
@@ -172,6 +196,8 @@ export abstract class Reader<Position = unknown> {
   join(peer: Reader): boolean {
     // The gateway omits a removal if the peer never received the row, but with conflation this reader may have.
     if (this.view.conflate && this.view.where) return false;
+    if (this.#endsStale !== peer.#endsStale || this.#signaledStale !== peer.#signaledStale)
+      return false;
     if (JSON.stringify(this.view) !== JSON.stringify(peer.view) || !this.canJoin(peer.progress))
       return false;
     this.progress = join(this.progress, peer.progress);

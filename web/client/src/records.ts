@@ -102,6 +102,16 @@ export interface StreamEnded {
   readonly ref?: string | number;
 }
 
+export interface Staleness {
+  readonly "@type": "Staleness";
+  readonly stream?: string;
+  readonly match?: string;
+  readonly position?: string;
+  readonly stale: boolean;
+  readonly event?: object;
+  readonly ref?: string | number;
+}
+
 export interface Position {
   readonly "@type": "Position";
   readonly stream?: string;
@@ -213,6 +223,7 @@ export interface EventPage {
   readonly head: number;
   readonly latestThrough?: number;
   readonly snapshotTrimmed?: boolean;
+  readonly stale?: boolean;
   readonly oldestAvailable?: number;
   readonly closed?: boolean;
   readonly reason?: "abandoned";

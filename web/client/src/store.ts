@@ -24,6 +24,8 @@ export interface StreamView<Payload = unknown> {
    */
   readonly events: readonly StreamEvent<Payload>[];
   readonly state: SubscriptionState;
+  /** True while a captured stream may differ from its table. */
+  readonly stale?: boolean;
   /** The error that ended the subscription, or that made `loadOlder` fail. */
   readonly error: Error | undefined;
   /** True if the stream may have events before the first one in `events`. */
@@ -174,6 +176,7 @@ class Store<Payload> implements StreamStore<Payload> {
           this.#noticeSoon();
         },
         onState: () => this.#noticeSoon(),
+        onStale: () => this.#noticeSoon(),
       });
       this.#subscription = subscription;
       subscription.closed.catch((error) => this.#setError(error));
@@ -259,6 +262,7 @@ class Store<Payload> implements StreamStore<Payload> {
       state: this.#subscription?.state ?? "closed",
       error: this.#error,
       hasOlder: this.#options.from !== "latest" && this.#before(events) > this.#begin,
+      ...(this.#subscription?.stale && { stale: true }),
       ...(this.#subscription?.hasEnded && { hasEnded: true }),
       ...(this.#subscription?.endReason && { endReason: this.#subscription.endReason }),
       ...(this.#gap && { gap: this.#gap }),

@@ -197,6 +197,7 @@ export class Traffic {
       case "Subscribed":
       case "Position":
       case "CaughtUp":
+      case "Staleness":
         this.#hand(topicOf(message), message, 0);
         break;
       case "GapSignal":
@@ -242,6 +243,7 @@ export class Traffic {
   #hand(topic: string, news: News, size: number): void {
     const group = this.#group(topic);
     for (const reader of group) {
+      reader.trackStaleness(news);
       if (!reader.take(news, size) && "cursor" in news) {
         this.#carriage.onFault(`an event before ${news.cursor} is missing from "${topic}"`);
         return;

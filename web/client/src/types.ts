@@ -141,6 +141,8 @@ export interface SubscribeOptions<Payload = unknown> extends ViewOptions {
   readonly onGap?: (gap: Gap) => void;
   /** Called when the subscription's state changes. */
   readonly onState?: (state: SubscriptionState) => void;
+  /** Called when the subscription's `stale` property changes. */
+  readonly onStale?: (stale: boolean) => void;
 }
 
 /**
@@ -178,6 +180,11 @@ export interface Subscription<Payload = unknown> extends AsyncIterable<StreamEve
    */
   readonly snapshotTrimmed?: boolean;
   /**
+   * True while a captured stream may differ from its table. It becomes false after the repair's events are delivered.
+   * For a pattern, it is true while any of the streams is stale.
+   */
+  readonly stale?: boolean;
+  /**
    * Resolves when the subscription ends, or rejects with the error that ended it. If you use `onEvent` and never access
    * this promise, the client logs the error with `console.error`.
    */
@@ -202,7 +209,7 @@ export interface PatternStart extends Pick<SubscribeOptions, "last" | "since"> {
 export interface PatternOptions<Payload = unknown>
   extends PatternStart,
     ViewOptions,
-    Pick<SubscribeOptions<Payload>, "signal" | "onEvent" | "onGap" | "onState"> {
+    Pick<SubscribeOptions<Payload>, "signal" | "onEvent" | "onGap" | "onState" | "onStale"> {
   /**
    * Where to start: the `position` of a subscription, the `next` of a page, or 0 for all stored events. Without a start
    * option, the subscription receives only new events.
@@ -222,7 +229,7 @@ export interface PatternOptions<Payload = unknown>
 /** A subscription to all streams that match a pattern. The events of each stream arrive in order. */
 export interface PatternSubscription<Payload = unknown>
   extends AsyncIterable<StreamEvent<Payload>>,
-    Pick<Subscription, "state" | "closed" | "close"> {
+    Pick<Subscription, "state" | "stale" | "closed" | "close"> {
   /** The pattern. */
   readonly match: string;
   /**

@@ -70,6 +70,8 @@ export type GapSignal = Numbered<records.GapSignal>;
 /** Behind the last event of a stream that was closed. */
 export type StreamEnded = Omit<Numbered<records.StreamEnded>, "match" | "position" | "event">;
 
+export type Staleness = Pick<records.Staleness, "@type" | "stale"> & Subject;
+
 export type Refusal = Numbered<records.Error>;
 
 export type Published = Omit<Numbered<records.Published>, "stream" | "closed"> & {
@@ -89,6 +91,7 @@ export type StreamNews =
   | Subscribed
   /** Everything up to `cursor` was sent; `CaughtUp` says that this is the head. */
   | { readonly "@type": "CaughtUp" | "Position"; readonly stream: string; readonly cursor: number }
+  | Staleness
   | GapSignal
   | StreamEnded;
 
@@ -97,6 +100,7 @@ export type PatternNews = { readonly match: string; readonly position: string } 
   | Frame
   | { readonly "@type": "Subscribed"; readonly ref: number; readonly access?: string | undefined }
   | { readonly "@type": "CaughtUp" | "Position" }
+  | Staleness
   | GapSignal
   | StreamEnded
 );

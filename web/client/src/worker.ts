@@ -119,11 +119,13 @@ class Tab {
   }
 
   #follow({ "@type": _, stream = "", ref, ...options }: SubscriptionRequest): void {
+    const onStale = (stale: boolean) => this.tell({ "@type": "Staleness", stream, stale });
     const subscription = this.#client.subscribe(stream, {
       ...(options as SubscribeOptions), // From JSON: what is undefined is not there.
       gap: "stop", // What to do about it the tab decides.
       onEvent: (event) => this.tell(frameOf(event)),
       onGap: (gap) => this.tell({ "@type": "GapSignal", ...gap, ref }),
+      onStale,
       onState: (state) => {
         const { position: after = 0, epoch, latestThrough } = subscription;
         const snapshotTrimmed = subscription.snapshotTrimmed || undefined;
@@ -138,6 +140,7 @@ class Tab {
             latestThrough,
             snapshotTrimmed,
           });
+        if (state === "catching-up" && subscription.stale) onStale(true);
         if (state === "live") this.tell({ "@type": "CaughtUp", stream, cursor: after });
       },
     });
@@ -156,6 +159,7 @@ class Tab {
 
   #followMatching({ "@type": _, match = "", ref, ...options }: SubscriptionRequest): void {
     const here = () => ({ match, position: subscription.position ?? "" });
+    const onStale = (stale: boolean): void => this.tell({ "@type": "Staleness", stale, ...here() });
     const subscription = this.#client.subscribeMatching(match, {
       ...(options as PatternOptions),
       gap: "oldest", // The tab decides whether to reload a table.
@@ -167,6 +171,7 @@ class Tab {
         this.tell({ "@type": "GapSignal", ...gap, ...here(), ...(isOfAll && { ref }) });
         if (isOfAll) subscription.close(); // What to do about it the tab decides.
       },
+      onStale,
       onState: (state) => {
         if (state === "connecting") this.tell({ "@type": "Interrupted", match });
         if (state === "catching-up")
@@ -176,6 +181,7 @@ class Tab {
             access: (subscription as PatternReader).access,
             ...here(),
           });
+        if (state === "catching-up" && subscription.stale) onStale(true);
         if (state === "live") this.tell({ "@type": "CaughtUp", ...here() });
       },
     });
