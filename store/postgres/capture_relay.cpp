@@ -60,7 +60,7 @@ void capture_relay::close() noexcept {
 }
 
 boost::asio::awaitable<void> capture_relay::run() {
-    milliseconds pause = relay_pause_idle;
+    milliseconds pause = relay_pause_active;
     while (!is_closing_) {
         co_await wakeup_.wait(clock::now() + pause);
         if (is_closing_) break;

@@ -129,7 +129,10 @@ void watcher::check_captures() {
     if (clock::now() < next_capture_check_) return;
     next_capture_check_ = clock::now() + poll_interval_;
     try {
-        observer_.captures_inspected(read_capture_status(*db_));
+        std::string stamp = read_capture_stamp(*db_);
+        if (stamp != capture_stamp_) captures_ = read_capture_status(*db_);
+        capture_stamp_ = std::move(stamp);
+        observer_.captures_inspected(captures_);
     } catch (const storage_fault&) {
         // A missing view must not interrupt delivery, and look() reports the faults of the file.
     }

@@ -4,6 +4,7 @@
 // poll_interval besides; it never holds a statement open. What changed since is then one index
 // range, whatever the number of streams.
 
+#include "store/capture_status.hpp"
 #include "store/common/trouble.hpp"
 #include "store/engine.hpp"
 #include "store/sqlite/change_board.hpp"
@@ -74,6 +75,8 @@ private:
     change_board& board_;
     file_signal signal_;
     trouble_report trouble_;
+    capture_list captures_;
+    std::string capture_stamp_;
     deadline_t next_capture_check_{};
     std::function<void()> call_writer_;
     std::atomic<bool> is_closed_{false};

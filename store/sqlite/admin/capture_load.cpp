@@ -1,5 +1,7 @@
 #include "store/sqlite/admin/capture_load.hpp"
 
+#include "store/sqlite/admin/capture_state.hpp"
+
 #include <thread>
 
 namespace streamld::store::sqlite {
@@ -61,6 +63,8 @@ private:
     void begin() {
         if (stop_.stop_requested()) throw error(errc::closed);
         db_.execute("BEGIN IMMEDIATE");
+        const std::string stamp = read_capture_stamp(db_);
+        if (std::exchange(stamp_, stamp) == stamp) return;
         if (generation_ == 0 || healthy_generation() != generation_)
             throw error(errc::busy, "the table or its capture changed during the load; try again");
     }
@@ -69,6 +73,7 @@ private:
     capture_script script_;
     const std::stop_token& stop_;
     std::int64_t generation_;
+    std::string stamp_;
 };
 
 constexpr const char* find_removed_keys = R"(

@@ -71,6 +71,22 @@ read_capture_view(connection& db, std::string_view view, const char* sql) {
 
 } // namespace
 
+std::string read_capture_stamp(connection& db) {
+    constexpr const char* describe_streams = R"(
+        SELECT printf('%d %s %s', schema_version,
+            (SELECT group_concat(printf('%s %d %d', epoch, is_closed, coalesce(kept_after, horizon)))
+             FROM streamld_stream
+             WHERE name IN (SELECT stream FROM streamld_capture)),
+            (SELECT count(*) FROM streamld_capture) || ' ' || (SELECT total(changes) FROM streamld_capture_failure))
+        FROM pragma_schema_version)";
+    constexpr const char* describe_stale =
+        "SELECT group_concat(stream || problem || is_repairing) FROM streamld_capture_stale";
+    if (!db.has_table("streamld_capture")) return {};
+    std::string stamp = db.text(describe_streams).value_or("");
+    if (db.has_table("streamld_capture_stale")) stamp += db.text(describe_stale).value_or("");
+    return stamp;
+}
+
 capture_list read_capture_status(connection& db) {
     auto rows = read_capture_view(db, "streamld_capture_status", list_capture_status);
     if (rows.empty()) rows = read_capture_view(db, "streamld_capture_state", list_legacy_status);

@@ -7,7 +7,11 @@
 
 namespace streamld::store::sqlite {
 
-/// Runs no statement if the database has never had a capture.
+/// Returns a text that changes whenever the status may have changed. Reading the status scans the
+/// schema several times for each capture, and this does not. It runs no statement if the database
+/// has never had a capture.
+[[nodiscard]] std::string read_capture_stamp(connection& db);
+
 [[nodiscard]] capture_list read_capture_status(connection& db);
 
 [[nodiscard]] std::vector<capture_record> read_capture_records(connection& db);
