@@ -212,3 +212,20 @@ groups:
         annotations:
           summary: "Mirror {{ $labels.instance }} has stopped copying some streams"
           description: The copies conflict with the upstream. Search the log for `cannot mirror the stream`.
+
+      # A capture is also stale during its first load and during an automatic repair. Increase `for` if those take longer.
+      - alert: StreamldCaptureIsStale
+        expr: streamld_captures_stale > 0
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: "Captured streams of {{ $labels.instance }} may differ from their tables"
+          description: The gateway's dashboard and `streamld doctor` list each stream with the cause and the remedy.
+
+      - alert: StreamldCaptureOmitsChanges
+        expr: streamld_capture_unpublished_changes > 0
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: "Gateway {{ $labels.instance }} reports {{ $value }} unpublished changes of captured tables"
+          description: The gateway's dashboard and `streamld doctor` list each stream with the cause and the remedy.

@@ -6,6 +6,7 @@
 #include "api/services/watched_streams.hpp"
 #include "auth/policy.hpp"
 #include "base/json_string.hpp"
+#include "metrics/capture_metrics.hpp"
 #include "mirror/status.hpp"
 #include "retention/rule_metrics.hpp"
 #include "schemas/schema_metrics.hpp"
@@ -91,6 +92,12 @@ answer_t tell_metrics(exchange& request) {
     );
     if (request.shared.mirroring != nullptr) text += request.shared.mirroring->metrics();
     text += schemas::schema_metrics(request.shared.schema_rules);
+    text += capture_metrics(
+        *request.shared.fanout.captures().all(),
+        [&request](std::string_view stream) {
+            return request.rights.may(auth::right::subscribe, stream);
+        }
+    );
     if (chosen) text += exposition(visible_to(request.rights, *chosen), std::time(nullptr));
     co_return plain_text("text/plain; version=0.0.4; charset=utf-8", std::move(text));
 }

@@ -21,7 +21,7 @@ namespace {
 using auth::right;
 
 constexpr std::string_view list_names[] = {"prefix", "after", "limit"};
-constexpr std::string_view subscription_names[] = {"stream", "after", "limit"};
+constexpr std::string_view subscription_names[] = {"stream", "search", "after", "limit"};
 constexpr std::string_view publish_names[] = {
     "key", "snapshot", "close", "tombstone", "cloudevents", "ttl", "each"};
 constexpr std::string_view one_event_names[] = {"format"};
@@ -133,6 +133,7 @@ const route table[] = {
     {"GET", "/doctor/path/{text}", right::public_, {}, echo_path},
     {"GET", "/doctor/stream", right::monitor, timed_names, send_timed_events, work},
     {"GET", "/problems/{slug}", right::public_, {}, explain_problem},
+    {"GET", "/streamld/status", right::monitor, {}, get_status},
     {"GET", "/streamld/client.js", right::public_, {}, get_client},
     {"GET", "/streamld/collection.js", right::public_, {}, get_collection},
     {"GET", "/streamld/worker.js", right::public_, {}, get_worker},

@@ -38,7 +38,7 @@ describe("--anonymous-grant", () => {
   });
 
   test("everything else needs a token, and an invalid one is not ignored", async () => {
-    for (const path of [at("private"), at("public.board", "/consumers/c"), "/metrics", "/overview", "/doctor/echo"]) {
+    for (const path of [at("private"), at("public.board", "/consumers/c"), "/metrics", "/overview", "/streamld/status", "/doctor/echo"]) {
       assertAsksForToken(await call(gateway, "GET", path), path);
     }
     for (const path of [at("public.board", "/events"), "/tickets"]) assertAsksForToken(await call(gateway, "POST", path), path);

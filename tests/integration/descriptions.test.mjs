@@ -147,6 +147,7 @@ describe("the gateway's descriptions", () => {
       [201, "POST", ["/tickets", "/tickets"]],
       [200, "GET", ["/healthz", "/healthz"]],
       [200, "GET", ["/readyz", "/readyz"]],
+      [200, "GET", ["/streamld/status", "/streamld/status"]],
       [200, "GET", ["/metrics", "/metrics"]],
       [200, "GET", ["/problems/{slug}", "/problems/forbidden"]],
       [404, "GET", ["/problems/{slug}", "/problems/none"]],

@@ -64,6 +64,7 @@ test("a mirror that lags tells a reader that is ahead to retry, on every transpo
 
   await fill(origin, "s", 4001);
   await shows(middle, "lag_events", 1);
+  await until(async () => /upstream by 1 event"/.test((await call(middle, "GET", "/streamld/status")).text), "the lag in the status");
   await level(edge, middle);
   await until(async () => (await poll(edge, 4002)).status === 503, "the edge knows of the lag");
 

@@ -79,6 +79,7 @@ test("a store's own streams are never replaced or deleted", async (t) => {
   await edge.start("--mirror", origin.base);
 
   await shows(edge, "refused_streams", 3);
+  assert.match((await call(edge, "GET", "/streamld/status")).text, /does not copy 3 streams/);
   await logs(edge, /a local stream with the same name/);
   assert.deepEqual(await exported(edge), before);
 });

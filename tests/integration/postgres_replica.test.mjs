@@ -327,6 +327,7 @@ describe("a read replica", () => {
     await reader.message();
     await primary.stop("immediate");
     await untilState(replica, "disconnected");
+    assert.match((await get(replica, "/streamld/status")).text, /"store":"read-only".*"replica-disconnected"/);
     assert.equal(await metric(replica, "streamld_replica_disconnected"), 1);
     primary = await successor.start();
     await primary.promote();

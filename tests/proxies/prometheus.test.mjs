@@ -52,6 +52,9 @@ const cases = {
   StreamldReplicaPatternsStalled: { streamld_replica_patterns_stalled: ["0x40", "1x40"] },
   StreamldMirrorDoesNotCopy: { streamld_mirror_connected: ["1x40", "0x40"] },
   StreamldMirrorRefusesStreams: { streamld_mirror_refused_streams: ["0x40", "1x40"] },
+  // The last two scrapes of the healthy gateway each coincide with a short repair.
+  StreamldCaptureIsStale: { streamld_captures_stale: ["0x33 1 1 0x4", "0x30 1x9"] },
+  StreamldCaptureOmitsChanges: { streamld_capture_unpublished_changes: ["0x40", "3x40"] },
   StreamldLogIsStuck: { streamld_log_lines_lost_total: ["9x40", "0+1x40"] },
 };
 

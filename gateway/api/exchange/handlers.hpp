@@ -62,6 +62,7 @@ answer_t give_ticket(exchange& request);       // POST   /tickets
 answer_t tell_health(exchange& request);       // GET    /healthz
 answer_t tell_readiness(exchange& request);    // GET    /readyz
 answer_t tell_metrics(exchange& request);      // GET    /metrics
+answer_t get_status(exchange& request);        // GET    /streamld/status
 answer_t echo_request(exchange& request);      // GET    /doctor/echo
 answer_t send_timed_events(exchange& request); // GET    /doctor/stream
 

@@ -3,6 +3,7 @@
 #include "cli/common/standard_streams.hpp"
 #include "cli/common/target_options.hpp"
 #include "cli/doctor/checks.hpp"
+#include "cli/doctor/gateway_problems.hpp"
 #include "cli/doctor/report.hpp"
 #include "http_client/connection.hpp"
 
@@ -26,6 +27,8 @@ constexpr std::string_view doctor_help =
     "compression, WebSocket, request headers, the body size limit, links, stream names with\n"
     "special characters, HTTP/2, the TLS certificate and the clock. For each problem, it\n"
     "suggests a fix, usually as configuration lines for nginx, Caddy, HAProxy or Traefik.\n"
+    "\n"
+    "It also lists the gateway's own problems, such as stale captures, with their remedies.\n"
     "\n"
     "The command changes nothing and takes about 17 seconds.\n"
     "\n"
@@ -72,9 +75,11 @@ std::vector<doctor::finding> run_checks(const doctor::patient& who) {
         running.push_back(std::async(std::launch::async, [&one, &who] {
             return finding_of(one, who);
         }));
+    auto problems = doctor::find_gateway_problems(who.at);
     std::vector<doctor::finding> findings;
     for (auto& one : running)
         findings.push_back(one.get());
+    std::ranges::move(problems, std::back_inserter(findings));
     return findings;
 }
 
@@ -121,7 +126,7 @@ command doctor_command() {
     return {
         .name = "doctor",
         .synopsis = "URL",
-        .summary = "test a reverse proxy and suggest fixes",
+        .summary = "test a gateway and its proxy, and suggest fixes",
         .help = std::string(doctor_help),
         .options = {"url", "ca", "token-file"},
         .flags = {"json"},

@@ -3,9 +3,11 @@
 import os
 import re
 import socket
+import sqlite3
 import subprocess
 import tempfile
 import time
+from contextlib import closing
 from dataclasses import dataclass, field
 from http.client import HTTPConnection
 from pathlib import Path
@@ -42,17 +44,25 @@ def request(directory: str, method: str, path: str, body: str | None = None) -> 
     return text
 
 
+def create_stale_capture(program: str, path: str, environment: dict[str, str]) -> None:
+    with closing(sqlite3.connect(path)) as database:
+        database.executescript("CREATE TABLE items (id INTEGER PRIMARY KEY)")
+        command = [os.path.abspath(program), "capture", f"sqlite:{path}", "items"]
+        subprocess.run(command, env=environment, check=True, capture_output=True)
+        database.executescript("DROP TABLE items")
+
+
 def scrape(directory: str) -> str:
     request(directory, "POST", "/streams/orders/events", "{}")
     request(directory, "PUT", "/streams/orders/consumers/billing", '{"offset":1}')
-    # The gateway loads its retention rules in the background.
+    # The gateway loads its retention rules and captures in the background.
     deadline = time.monotonic() + 60
     while time.monotonic() < deadline:
         text = request(directory, "GET", "/metrics")
-        if 'rule="orders*"' in text and 'consumer="billing"' in text:
+        if 'rule="orders*"' in text and 'consumer="billing"' in text and "problem=" in text:
             return text
         time.sleep(0.05)
-    raise TimeoutError("/metrics does not show the retention rule and the consumer")
+    raise TimeoutError("/metrics does not show the retention rule, the consumer and the capture")
 
 
 def parse(exposition: str) -> list[Family]:
@@ -77,6 +87,7 @@ def metric_families(program: str) -> list[Family]:
         key_server.bind(("127.0.0.1", 0))
         Path(directory, "tokens").write_text(TOKEN + ' {"publish":["*"],"subscribe":["*"]}')
         subprocess.run(CREATE_CERTIFICATE.split(), cwd=directory, check=True, capture_output=True)
+        create_stale_capture(program, f"{directory}/streamld.db", environment)
         settings = (word.format(directory=directory, port=key_server.getsockname()[1]) for word in SETTINGS.split())
         command = [os.path.abspath(program), "serve", *settings]
         output, errors = subprocess.PIPE, subprocess.STDOUT

@@ -43,6 +43,7 @@ METRIC_SECTIONS = [
      "These metrics are present only with [`--metrics-stream`](settings.md#--metrics-stream)."),
     ("Retention", "retention", ""),
     ("JSON Schema", "schema", ""),
+    ("Table capture", "capture", ""),
     ("Mirror", "mirror", "These metrics are present only on a [mirror](../operations/mirrors.md)."),
     ("Read replica", "replica", "These metrics are 0 except on a [read replica](../operations/replicas.md)."),
     ("Login providers", "jwks",
@@ -52,6 +53,7 @@ METRIC_SECTIONS = [
 OPEN_LABELS = {
     "stream": "the name of the stream",
     "consumer": "the name of the consumer",
+    "problem": "the [name of the problem](../guides/capture.md#find-problems)",
     "rule": "the prefix of the rule, followed by `*`",
     "source": "the value of `--oidc-issuer`, or the URL in `--jwt-keys`",
     "version": "the version number",

@@ -1,0 +1,251 @@
+#include "api/status_checks.hpp"
+
+#include "auth/policy.hpp"
+#include "base/split.hpp"
+#include "mirror/status.hpp"
+#include "schemas/schema_registry.hpp"
+#include "store/errors.hpp"
+
+#include <boost/asio/post.hpp>
+#include <boost/asio/this_coro.hpp>
+#include <boost/asio/use_awaitable.hpp>
+
+#include <algorithm>
+
+namespace streamld::api {
+
+namespace {
+
+using status_problems = std::vector<status_problem>;
+
+constexpr std::chrono::seconds status_store_timeout{2};
+constexpr std::size_t status_problems_max = 100;
+constexpr std::size_t status_consumers_per_turn = 1000;
+// A healthy mirror often has a smaller backlog for a moment.
+constexpr std::uint64_t mirror_lag_warning_events = 1000;
+
+std::string count_with_noun(std::uint64_t count, const std::string& noun) {
+    return std::to_string(count) + ' ' + noun + (count == 1 ? "" : "s");
+}
+
+status_problem store_problem(store::errc cause) {
+    status_problem found{
+        .type = "store-unavailable",
+        .description = "the store cannot be reached or written",
+        .remedy = "check that the database is running and not locked, and read the gateway's log",
+    };
+    if (cause == store::errc::full) {
+        found.description = "the store has no space left";
+        found.remedy = "free disk space, and set retention rules";
+    } else if (cause == store::errc::corrupt || cause == store::errc::foreign) {
+        found.description = "the store is damaged or has an unsupported format";
+        found.remedy = "read the gateway's log, and run `streamld verify`";
+    }
+    return found;
+}
+
+void add_replica_problems(status_problems& found, const store::replica_figures& replica) {
+    if (replica.state == store::replica_state::disconnected)
+        found.push_back({
+            .type = "replica-disconnected",
+            .description = "the standby of this read replica is not connected to its primary",
+            .remedy = "check that the primary is running, and read the standby's log",
+        });
+    if (replica.state == store::replica_state::lagging)
+        found.push_back({
+            .type = "replica-lagging",
+            .severity = status_severity::warning,
+            .description = "the standby of this read replica lags behind its primary by " +
+                           std::to_string(replica.lag() / std::chrono::seconds(1)) + " seconds",
+            .remedy = "check the standby's load, and whether its replay is paused or blocked",
+        });
+    if (replica.is_journal_stalled)
+        found.push_back({
+            .type = "replica-patterns-stalled",
+            .description = "patterns cannot advance on this read replica",
+            .remedy = "run a gateway without `--read-only` on the primary",
+        });
+}
+
+void add_mirror_problems(status_problems& found, const mirror::status& mirroring) {
+    if (!mirroring.is_connected)
+        found.push_back({
+            .type = "mirror-disconnected",
+            .description = "this mirror is not copying from its upstream",
+            .remedy = "check that the upstream is running, and read the mirror's log",
+        });
+    else if (const std::uint64_t lag = mirroring.lag; lag > 0)
+        found.push_back({
+            .type = "mirror-lagging",
+            .severity =
+                lag < mirror_lag_warning_events ? status_severity::info : status_severity::warning,
+            .description =
+                "this mirror lags behind its upstream by " + count_with_noun(lag, "event"),
+            .remedy = "if the lag does not shrink, check the network and the mirror's store",
+        });
+    if (const std::uint64_t refused = mirroring.refused; refused > 0)
+        found.push_back({
+            .type = "mirror-refused-streams",
+            .description = "this mirror does not copy " + count_with_noun(refused, "stream") +
+                           " because of a conflict with its own store",
+            .remedy = "search the mirror's log for `cannot mirror the stream`",
+        });
+}
+
+void add_key_problem(status_problems& found, const auth::remote_keys& source) {
+    const auto state = source.current();
+    const bool has_keys = state.keys && !state.keys->empty();
+    if (has_keys && state.error.empty()) return;
+    // The query can contain an API key, and the error can contain a file path, so both are omitted.
+    std::string_view full_url = source.location().url;
+    const std::string url(take_part(full_url, '?'));
+    found.push_back({
+        .type = has_keys ? "login-keys-outdated" : "login-keys-missing",
+        .severity = has_keys ? status_severity::warning : status_severity::error,
+        .description = has_keys ? "the gateway cannot refresh its login keys from " + url
+                                : "the gateway has no login keys from " + url +
+                                      ", so it rejects that provider's tokens",
+        .remedy = "check the URL and the login provider, and read the gateway's log",
+    });
+}
+
+status_problem describe_capture_problem(
+    const store::capture_status& capture,
+    const store::capture_problem& cause,
+    const std::string& obstacle
+) {
+    const std::string subject =
+        "the capture of the table '" + capture.table + "' in the stream '" + capture.stream + "' ";
+    status_problem found{
+        .type = "capture-stale",
+        .description = subject + (cause.makes_stale() ? "is stale: " : "has a problem: ") +
+                       cause.description(),
+        .remedy = std::string(cause.remedy()),
+        .stream = capture.stream,
+    };
+    if (!cause.makes_stale()) {
+        found.type = "capture-problem";
+        found.severity = status_severity::warning;
+    } else if (cause.code == "loading" && obstacle.empty()) {
+        found.type = "capture-loading";
+        found.severity = status_severity::info;
+    } else if (cause.code == "loading") {
+        found.remedy = "unless `streamld capture` is still running, run it again";
+    }
+    return found;
+}
+
+void add_capture_problems(
+    status_problems& found, const capture_registry& registry, const access& rights
+) {
+    const auto captures = registry.all();
+    for (const store::capture_status& capture : *captures) {
+        if (!rights.may(auth::right::subscribe, capture.stream)) continue;
+        const std::string obstacle = registry.repair_obstacle(capture.stream);
+        // An obstacle can describe the application's database beyond the published columns.
+        const bool shows_obstacle =
+            !obstacle.empty() && rights.may(auth::right::admin, capture.stream);
+        for (const store::capture_problem& cause : capture.problems) {
+            found.push_back(describe_capture_problem(capture, cause, obstacle));
+            if (shows_obstacle && cause.makes_stale())
+                found.back().description += " (not repaired automatically: " + obstacle + ')';
+        }
+    }
+}
+
+void add_schema_problems(
+    status_problems& found, const schemas::schema_registry& registry, const access& rights
+) {
+    for (const auto& schema : registry.all()) {
+        if (schema->validator) continue;
+        const auto& [name, is_prefix] = schema->rule.scope;
+        if (!rights.may(auth::right::subscribe, is_prefix ? auth::any_name_with(name) : name))
+            continue;
+        const bool is_enforced = schema->rule.is_enforced;
+        found.push_back({
+            .type = "schema-unusable",
+            .severity = is_enforced ? status_severity::error : status_severity::warning,
+            .description = "the schema of '" + name + (is_prefix ? "*" : "") + "' cannot be used" +
+                           (is_enforced ? ", so publishes are rejected: " : ": ") +
+                           schema->compile_error,
+            .remedy = "replace or remove the schema with `streamld schema`",
+            .stream = is_prefix ? "" : name,
+        });
+    }
+}
+
+status_problem lost_events_problem(const store::consumer_progress& row) {
+    const auto lost = static_cast<std::uint64_t>(row.horizon - row.offset);
+    return {
+        .type = "consumer-lost-events",
+        .severity = status_severity::warning,
+        .description = "the consumer '" + row.consumer + "' has lost " +
+                       count_with_noun(lost, "event") + " of the stream '" + row.stream +
+                       "' to trimming",
+        .remedy = "repair the consumer's state and set its offset with `streamld consumers "
+                  "--reset`, or delete the consumer",
+        .stream = row.stream,
+        .consumer = row.consumer,
+    };
+}
+
+boost::asio::awaitable<void>
+add_consumer_problems(status_problems& found, store_sampler& sampler, const access& rights) {
+    const auto executor = co_await boost::asio::this_coro::executor;
+    const auto sample = co_await sampler.sample(status_store_timeout);
+    std::size_t rows = 0;
+    for (const store::consumer_progress& row : sample->consumers) {
+        if (found.size() > status_problems_max) break;
+        if (row.offset < row.horizon && rights.may_use_consumer(row.stream, row.consumer))
+            found.push_back(lost_events_problem(row));
+        if (++rows % status_consumers_per_turn == 0)
+            co_await boost::asio::post(executor, boost::asio::use_awaitable);
+    }
+}
+
+status_problem slow_store_problem() {
+    return {
+        .type = "store-slow",
+        .severity = status_severity::warning,
+        .description = "the store could not be read in time, so consumers were not checked",
+        .remedy = "if this persists, check the database's load and locks",
+    };
+}
+
+} // namespace
+
+boost::asio::awaitable<gateway_status> check_status(shared_services& shared, const access& rights) {
+    // These checks use only the gateway's memory, so they also work while the store is unavailable.
+    status_problems found;
+    const auto replica = shared.engine.figures().replica;
+    if (replica) add_replica_problems(found, *replica);
+    if (shared.mirroring != nullptr) add_mirror_problems(found, *shared.mirroring);
+    const auto credentials = shared.authenticator.current();
+    for (const auto& source : credentials->key_sources())
+        add_key_problem(found, *source);
+    add_capture_problems(found, shared.fanout.captures(), rights);
+    add_schema_problems(found, shared.schema_rules, rights);
+
+    bool is_available = false;
+    try {
+        const auto deadline = std::chrono::steady_clock::now() + status_store_timeout;
+        co_await shared.engine.probe(deadline);
+        is_available = true;
+        co_await add_consumer_problems(found, shared.sampler, rights);
+    } catch (const store::error& failure) {
+        found.insert(
+            found.begin(), is_available ? slow_store_problem() : store_problem(failure.which())
+        );
+    }
+    std::ranges::stable_sort(found, {}, &status_problem::severity);
+
+    gateway_status status;
+    status.store_state = replica ? "read-only" : "writable";
+    if (!is_available) status.store_state = "unavailable";
+    status.has_more_problems = found.size() > status_problems_max;
+    if (status.has_more_problems) found.resize(status_problems_max);
+    status.problems = std::move(found);
+    co_return status;
+}
+
+} // namespace streamld::api

@@ -1,0 +1,36 @@
+#pragma once
+// Finds the current problems of a gateway (docs/operations/monitoring.md). The result names only
+// the streams and consumers that the caller may read. Runs on the request's shard.
+
+#include "api/exchange/exchange.hpp"
+
+#include <boost/asio/awaitable.hpp>
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace streamld::api {
+
+enum class status_severity { error, warning, info };
+
+/// The texts start in lowercase and have no final period, like the details of errors.
+struct status_problem {
+    std::string_view type;
+    status_severity severity = status_severity::error;
+    std::string description;
+    std::string remedy;
+    std::string stream = {};
+    std::string consumer = {};
+};
+
+struct gateway_status {
+    std::string_view store_state;
+    std::vector<status_problem> problems; // The most severe first.
+    bool has_more_problems = false;
+};
+
+/// A failure of the store is part of the result, and is not thrown.
+boost::asio::awaitable<gateway_status> check_status(shared_services& shared, const access& rights);
+
+} // namespace streamld::api

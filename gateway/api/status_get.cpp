@@ -1,0 +1,46 @@
+// GET /streamld/status. The path is not /status, which could conflict with --durable-path.
+
+#include "api/exchange/answers.hpp"
+#include "api/exchange/handlers.hpp"
+#include "api/status_checks.hpp"
+#include "auth/policy.hpp"
+#include "base/json_string.hpp"
+#include "base/utf8.hpp"
+
+namespace streamld::api {
+
+namespace {
+
+std::string status_problems_json(const gateway_status& status) {
+    constexpr std::string_view severities[] = {"error", "warning", "info"};
+    std::string list = "[";
+    for (const status_problem& each : status.problems) {
+        if (list.size() > 1) list += ',';
+        json_object entry(list);
+        entry.text("type", each.type)
+            .text("severity", severities[static_cast<std::size_t>(each.severity)])
+            .text("description", to_valid_utf8(each.description)) // It can quote an invalid key.
+            .text("remedy", each.remedy);
+        if (!each.stream.empty()) entry.text("stream", each.stream);
+        if (!each.consumer.empty()) entry.text("consumer", each.consumer);
+        entry.close();
+    }
+    return list + ']';
+}
+
+} // namespace
+
+answer_t get_status(exchange& request) {
+    const auto status = co_await check_status(request.shared, request.rights);
+    auto response = json_answer(200);
+    json_object(response.body)
+        .text("version", STREAMLD_VERSION)
+        .text("store", status.store_state)
+        .raw("problems", status_problems_json(status))
+        .boolean("problemsTruncated", status.has_more_problems)
+        .boolean("filtered", !request.rights.may(auth::right::subscribe, auth::any_name_with("")))
+        .close();
+    co_return response;
+}
+
+} // namespace streamld::api
