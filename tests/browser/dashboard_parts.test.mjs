@@ -351,7 +351,7 @@ describe("names and addresses", () => {
       { view: "consumers", stream: "100%" },
       { view: "range", stream: "orders" },
       { view: "readers", stream: "", order: "lag" },
-      { view: "readers", stream: "a/b", order: "since" },
+      { view: "readers", stream: "a/b", order: "since", search: "ada & co" },
       { view: "activity" },
       { view: "overview" },
       { view: "schema", stream: "a/b" },

@@ -59,6 +59,11 @@ describe("the readers of a gateway", () => {
     t.after(() => reader.close());
 
     await page.getByRole("row", { name: "billing orders 0 3 SSE" }).waitFor();
+    await page.getByRole("searchbox").fill("billing news");
+    await page.getByText("No matching subscribers").waitFor();
+    await page.getByRole("searchbox").fill("Bill ord");
+    await page.getByText("1 matching subscriber on").waitFor();
+    await page.waitForURL(/search=Bill\+ord$/);
   });
 
   test("a token that may not see it is told so", async (t) => {

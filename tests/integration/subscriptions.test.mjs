@@ -159,5 +159,8 @@ describe("the list of subscriptions", () => {
       [["orders", "ada@example.com"]],
     );
     assert.equal((await list(closed, "", bearer(token))).subscriptions.length, 2);
+    for (const [search, found] of Object.entries({ "": 1, "ADA@": 1, "%20ord%20%20ada": 1, "ada%20news": 0, private: 0 }))
+      assert.equal((await list(closed, `?search=${search}`, as("some"))).subscriptions.length, found, search);
+    assertProblem(await call(closed, "GET", `/subscriptions?search=${"a".repeat(1025)}`), 400, "invalid-parameter");
   });
 });

@@ -2,6 +2,7 @@
 
 #include "auth/policy.hpp"
 #include "base/json_string.hpp"
+#include "base/split.hpp"
 #include "base/units.hpp"
 
 #include <boost/asio/post.hpp>
@@ -61,6 +62,24 @@ bool live_readers::entry::is_wanted(const reader_query& asked) const {
                             auth::decision::allowed);
 }
 
+bool live_readers::entry::matches_search(const reader_query& asked) const {
+    if (asked.search.empty()) return true;
+    std::string names = who_.address + ' ';
+    names += reader_.name();
+    if (who_.token) names += ' ' + who_.token->subject;
+    if (shows_consumer(asked.allowed.get())) names += ' ' + *consumer_;
+    names = lower_case(names);
+    for (std::string_view words = asked.search; !words.empty();)
+        if (names.find(take_part(words, ' ')) == std::string::npos) return false;
+    return true;
+}
+
+bool live_readers::entry::shows_consumer(const auth::grant* asker) const {
+    return consumer_ &&
+           (asker == nullptr ||
+            auth::may_use_consumer(*asker, auth::right::admin, reader_.name(), *consumer_));
+}
+
 std::string live_readers::entry::to_json(const auth::grant* asker) const {
     std::string text;
     json_object object(text);
@@ -71,11 +90,7 @@ std::string live_readers::entry::to_json(const auth::grant* asker) const {
     object.number("cursor", reader_.place().cursor).number("lag", reader_.lag());
     object.number("since", since_).text("client", who_.address);
     if (who_.token && !who_.token->subject.empty()) object.text("subject", who_.token->subject);
-    const bool is_consumer_known =
-        consumer_ &&
-        (asker == nullptr ||
-         auth::may_use_consumer(*asker, auth::right::admin, reader_.name(), *consumer_));
-    if (is_consumer_known) object.text("consumer", *consumer_);
+    if (shows_consumer(asker)) object.text("consumer", *consumer_);
     describe_view(object, reader_.view());
     object.close();
     return text;
@@ -90,7 +105,7 @@ boost::asio::awaitable<std::vector<listed_reader>> live_readers::list(reader_que
         for (int looks = 0; looks < looks_a_step && at != entries_.end(); ++looks, ++at) {
             if (found.size() == asked.limit) co_return found;
             asked.after = at->number_;
-            if (at->is_wanted(asked))
+            if (at->is_wanted(asked) && at->matches_search(asked))
                 found.push_back({at->number_, at->to_json(asked.allowed.get())});
         }
         if (at == entries_.end()) co_return found;

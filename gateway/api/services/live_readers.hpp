@@ -26,6 +26,7 @@ struct reader_query {
     std::uint64_t after = 0;          // Those that began later than the one with this number.
     std::size_t limit = 0;
     auth::grant_ptr allowed; // What an admin's token covers; null: everything.
+    std::string search;      // Words in lowercase, each of which must occur in one of its names.
 };
 
 struct listed_reader {
@@ -59,6 +60,8 @@ public:
         friend class live_readers;
 
         [[nodiscard]] bool is_wanted(const reader_query& asked) const;
+        [[nodiscard]] bool matches_search(const reader_query& asked) const;
+        [[nodiscard]] bool shows_consumer(const auth::grant* asker) const;
         [[nodiscard]] std::string to_json(const auth::grant* asker) const;
 
         const std::uint64_t number_;

@@ -5,6 +5,7 @@
 #include "api/http/problem.hpp"
 #include "api/read/stream_name.hpp"
 #include "api/services/live_readers.hpp"
+#include "base/ascii.hpp"
 #include "base/json_string.hpp"
 
 #include <boost/asio/ip/host_name.hpp>
@@ -12,6 +13,8 @@
 namespace streamld::api {
 
 namespace {
+
+constexpr std::size_t subscription_search_bytes_max = 1024;
 
 /// `web-1:8080`: who answers. Behind a load balancer the next answer may be another gateway's.
 std::string gateway_name(std::string_view local_address) {
@@ -44,6 +47,9 @@ reader_query read_query(const exchange& request) {
         asked.streams.push_back(resolve_stream_name(text, host, public_url));
         request.rights.require(auth::right::admin, asked.streams.back());
     }
+    if (const auto* const search = request.query.find("search")) asked.search = lower_case(*search);
+    if (asked.search.size() > subscription_search_bytes_max)
+        throw problem(kind::invalid_parameter, "`search` must be at most 1024 bytes");
     asked.allowed = request.rights.allowed();
     return asked;
 }

@@ -24,7 +24,12 @@ export type Route =
   | { readonly view: "retention"; readonly stream: string }
   | { readonly view: "schema"; readonly stream: string }
   /** An empty stream: those of all. */
-  | { readonly view: "readers"; readonly stream: string; readonly order: ReaderOrder }
+  | {
+      readonly view: "readers";
+      readonly stream: string;
+      readonly order: ReaderOrder;
+      readonly search?: string;
+    }
   | { readonly view: "activity" };
 
 export function parseRoute(hash: string): Route {
@@ -50,7 +55,8 @@ function streamsOf(options: URLSearchParams): Route {
 
 function readersOf(stream: string, options: URLSearchParams): Route {
   const order = readerOrders.find((known) => known === options.get("order")) ?? "lag";
-  return { view: "readers", stream, order };
+  const search = options.get("search");
+  return { view: "readers", stream, order, ...(search && { search }) };
 }
 
 function eventsOf(stream: string, options: URLSearchParams): Route {
@@ -85,7 +91,7 @@ export function formatRoute(route: Route): string {
       return `#/consumers${query({ match: route.match })}`;
     case "readers": {
       const place = route.stream ? `#/streams/${encodeURIComponent(route.stream)}` : "#";
-      return `${place}/readers${query({ order: route.order === "lag" ? "" : route.order })}`;
+      return `${place}/readers${query({ search: route.search, order: route.order === "lag" ? "" : route.order })}`;
     }
     case "overview":
     case "activity":

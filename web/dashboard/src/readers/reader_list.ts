@@ -37,13 +37,18 @@ const pageLength = 1000;
 const readersMax = 10_000;
 
 /** Of one stream, or of all if it is empty. */
-export async function readReaders(stream: string, signal: AbortSignal): Promise<ReaderList> {
+export async function readReaders(
+  stream: string,
+  search: string,
+  signal: AbortSignal,
+): Promise<ReaderList> {
   const readers: Reader[] = [];
   let gateway = "";
   let next: number | undefined = 0;
   while (next !== undefined && readers.length < readersMax) {
     const options = new URLSearchParams({ limit: String(pageLength), after: String(next) });
     if (stream) options.set("stream", stream);
+    if (search) options.set("search", search);
     const answer: ReadersAnswer = await readJson(`./subscriptions?${options}`, signal);
     gateway ||= answer.gateway;
     if (answer.gateway !== gateway) break; // Behind a load balancer; its numbers are others.

@@ -3,7 +3,7 @@
 import { element, setText } from "../dom/element.js";
 import { count, plural } from "../dom/format.js";
 import { Observable } from "../dom/observable.js";
-import { repeat } from "../dom/schedule.js";
+import { atMostEvery, repeat } from "../dom/schedule.js";
 import { SidePane } from "../dom/side_pane.js";
 import { VirtualGrid } from "../dom/virtual_grid.js";
 import { complaintOf } from "../gateway/rest.js";
@@ -32,12 +32,15 @@ const columns: readonly { readonly title: string; readonly order?: ReaderOrder }
 export function showReaders(outlet: HTMLElement, route: ReadersRoute, signal: AbortSignal): void {
   const { stream } = route;
   const status = element("span", "bar__status", { role: "status" });
-  const none = element(
-    "p",
-    "split__empty hint",
-    { hidden: true },
-    "No subscribers are connected to this gateway.",
-  );
+  const none = element("p", "split__empty hint", { hidden: true });
+  const field = element("input", "field__input bar__search", {
+    type: "search",
+    placeholder: stream ? "Search by user" : "Search by user or stream",
+    "aria-label": "Search subscribers",
+    maxlength: 256,
+    size: 26,
+    value: route.search,
+  });
   const selected = new Observable<Reader | undefined>(undefined);
   let { order } = route;
   let list: ReaderList = { gateway: "", readers: [], isCut: false };
@@ -51,17 +54,23 @@ export function showReaders(outlet: HTMLElement, route: ReadersRoute, signal: Ab
   };
   const look = async () => {
     const begun = performance.now();
-    list = await readReaders(stream, signal);
+    const search = field.value;
+    const found = await readReaders(stream, search, signal);
+    if (search !== field.value) return;
+    list = found;
     took = performance.now() - begun;
     show();
     if (opened !== undefined) selected.set(list.readers.find(({ id }) => id === opened));
-    setText(status, wordsOf(list));
+    setText(status, wordsOf(list, search ? "matching subscriber" : "subscriber"));
+    setText(none, `No ${search && "matching "}subscribers are connected to this gateway.`);
     none.hidden = list.readers.length > 0 || side.isOpen;
     grid.element.hidden = !none.hidden;
   };
+  const updateAddress = () =>
+    history.replaceState(null, "", formatRoute({ ...route, order, search: field.value }));
   const sortBy = (wanted: ReaderOrder) => () => {
     order = wanted;
-    history.replaceState(null, "", formatRoute({ ...route, order }));
+    updateAddress();
     show();
   };
   const open = (reader: Reader) => {
@@ -86,13 +95,22 @@ export function showReaders(outlet: HTMLElement, route: ReadersRoute, signal: Ab
   const side = new SidePane(() => grid.element, signal);
   const bar = element("div", "bar");
   if (!stream) bar.append(element("h1", "bar__title", {}, "Subscribers"));
-  bar.append(status);
+  bar.append(field, status);
   outlet.append(bar, element("div", "split", {}, none, grid.element, side.element));
 
   const complain = (error: unknown) => {
     const complaint = complaintOf(error);
     if (complaint) setText(status, complaint);
   };
+  const applySearch = () => {
+    if (side.isOpen) {
+      side.close(); // It would report a subscriber that no longer matches as disconnected.
+      field.focus();
+    }
+    updateAddress();
+    look().catch(complain);
+  };
+  field.addEventListener("input", atMostEvery(250, applySearch, signal));
   // A long list is asked for less often.
   void repeat(
     () => look().catch(complain),
@@ -102,9 +120,7 @@ export function showReaders(outlet: HTMLElement, route: ReadersRoute, signal: Ab
 }
 
 /** Each gateway of a store knows its own. */
-function wordsOf({ gateway, readers, isCut }: ReaderList): string {
-  const all = isCut
-    ? `The first ${count(readers.length)} subscribers`
-    : plural(readers.length, "subscriber");
+function wordsOf({ gateway, readers, isCut }: ReaderList, noun: string): string {
+  const all = isCut ? `The first ${count(readers.length)} ${noun}s` : plural(readers.length, noun);
   return `${all} on this gateway (${gateway})`;
 }
