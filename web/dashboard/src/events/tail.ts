@@ -14,8 +14,8 @@ import { isFiltered, type Page, readAfter, readBefore, type Selection } from "./
 export type TailState =
   | {
       readonly mode: "live";
-      /** `ended`: the stream is, and all of it was read. */
-      readonly subscription: SubscriptionState | "ended";
+      /** `ended`: the stream is, and all of it was read. `stale`: it may differ from its captured table. */
+      readonly subscription: SubscriptionState | "ended" | "stale";
       /** Why it ended, if it did. */
       readonly reason: string;
     }
@@ -82,6 +82,7 @@ export class Tail {
       gap: (gap) => this.#meet(gap),
       onEvent: (event) => this.#take(event),
       onState: () => this.#tell(),
+      onStale: () => this.#tell(),
     });
     this.#opened = opened;
     this.#isLive = true;
@@ -126,13 +127,13 @@ export class Tail {
 
   #tell(reason = ""): void {
     if (!this.#isLive || !this.#opened) return;
-    const { state, position, epoch, hasEnded, endReason } = this.#opened;
+    const { state, stale, position, epoch, hasEnded, endReason } = this.#opened;
     this.#hasRead ||= state === "live" || hasEnded === true;
     this.#epoch = epoch ?? this.#epoch;
     if (position !== undefined) this.window.startAt(position + 1);
     this.state.set({
       mode: "live",
-      subscription: hasEnded ? "ended" : state,
+      subscription: hasEnded ? "ended" : state === "live" && stale ? "stale" : state,
       reason: endReason ?? reason,
     });
   }

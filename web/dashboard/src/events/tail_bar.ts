@@ -55,6 +55,8 @@ function wordsFor(state: TailState): string {
       return "Catching up";
     case "live":
       return "Live";
+    case "stale":
+      return "Stale";
     case "ended":
       return state.reason === "abandoned" ? "Stream abandoned" : "Stream closed";
     case "closed":

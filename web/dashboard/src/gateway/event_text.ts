@@ -35,6 +35,7 @@ export interface PageText {
   /** The stream ends with this page. */
   readonly closed?: boolean;
   readonly reason?: "abandoned";
+  readonly stale?: boolean;
   /** The envelopes with commas between them. */
   readonly events: string;
 }

@@ -97,9 +97,11 @@ export class PolledSocket implements Socket {
 
   #hand({ stream, ...view }: Asked, page: PageText): void {
     if (gapOf(page)) return;
-    const { events, next } = page;
+    const { events, next, head, stale = false } = page;
     for (const envelope of envelopesOf(events)) this.#pass(envelope);
     if (isSparse(view)) this.#tell({ "@type": "Position", stream, cursor: next });
+    // A stream stays stale for this reader until it has received all events of the repair.
+    if (stale || next >= head) this.#tell({ "@type": "Staleness", stream, stale });
   }
 
   #pass(envelope: string): void {

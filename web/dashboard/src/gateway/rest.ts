@@ -49,9 +49,9 @@ export async function readJson<Body>(path: string, signal?: AbortSignal): Promis
 /** Keeps the token if the gateway takes it, and says whether it does. */
 export async function offerToken(token: string): Promise<boolean> {
   if (!/^[!-~]+$/.test(token)) return false; // No header could have it.
-  const answer = await send("./streams?limit=1", token);
+  const answer = await send("./streamld/status", token); // It responds even if the store is down.
   if (asksForToken(answer)) return false;
-  // One that is good for publishing alone may not read the list.
+  // A token that can only publish is valid, but may not read the status.
   if (!answer.ok && answer.status !== 403) throw problemOf(answer.status, await answer.text());
   keepToken(token);
   return true;

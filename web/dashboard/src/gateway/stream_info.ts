@@ -18,6 +18,9 @@ export interface StreamInfo {
   /** It has ended: no event will follow. */
   readonly closed?: boolean;
   readonly reason?: "abandoned";
+  readonly capture?: { readonly table: string; readonly columns?: readonly string[] };
+  /** The stream may differ from its captured table. */
+  readonly stale?: boolean;
 }
 
 /** `pace`: how many events come. */

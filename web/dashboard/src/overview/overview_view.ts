@@ -1,4 +1,4 @@
-// The start view: the event rate and the rankings of the whole store, and this gateway's subscribers.
+// The start view: this gateway's status and subscribers, and the event rate and rankings of the whole store.
 
 import { chart } from "../activity/chart.js";
 import type { History } from "../activity/history.js";
@@ -13,6 +13,7 @@ import { complaintOf, GatewayError, readJson } from "../gateway/rest.js";
 import { formatRoute, linkToStream } from "../route.js";
 import { addRate, type Overview, perSecond, type RatePoint } from "./overview.js";
 import { type RankingRow, ranking } from "./ranking.js";
+import { statusCard } from "./status_card.js";
 
 let rates: readonly RatePoint[] = []; // Kept while the user visits other views.
 
@@ -62,7 +63,7 @@ class OverviewView {
     );
     const title = element("h1", "", {}, "Overview");
     const heading = element("div", "overview__heading", {}, title, this.#status);
-    const parts = [heading, this.#notice, this.#empty, this.#content];
+    const parts = [heading, statusCard(signal), this.#notice, this.#empty, this.#content];
     this.element = element("div", "overview", { tabindex: 0 }, ...parts);
     this.#chart.show([]);
     for (const list of [this.#busiest, this.#lagging]) list.show([], "Loading…");

@@ -18,9 +18,12 @@ export function streamLine(): RowView<CatalogueEntry> {
     cell("last"),
   ];
   const link = element("a", "streams__link", { tabindex: -1 });
-  name.append(link);
+  const stale = element("span", "badge", { hidden: true });
+  name.append(stale, link);
   const show = ({ info, pace: { perSecond } }: CatalogueEntry) => {
     setText(link, named(info.stream));
+    stale.hidden = !info.stale;
+    setText(stale, info.stale ? "stale" : "");
     link.href = linkToStream(info.stream);
     link.title = info.stream;
     setText(pace, perSecond ? rate(perSecond) : info.closed ? (info.reason ?? "closed") : "–");

@@ -11,6 +11,7 @@ import { showReaders } from "../readers/readers_view.js";
 import { showRetention } from "../retention/retention_view.js";
 import { formatRoute, linkToStream, type Route } from "../route.js";
 import { showSchema } from "../schema/schema_view.js";
+import { captureSummary } from "./capture_summary.js";
 import { pastActivity } from "./past_activity.js";
 import { retainedRange } from "./stream_line.js";
 
@@ -43,7 +44,7 @@ export function showStream(
   );
   const title = element("h1", "stream__name", { title: stream }, stream);
   outlet.append(element("header", "stream", {}, title, figures, tabs));
-  outlet.append(pastActivity(stream, signal));
+  outlet.append(captureSummary(facts, signal), pastActivity(stream, signal));
   if (route.view === "events") showEvents(outlet, route, app, facts, signal);
   else if (route.view === "consumers") showConsumers(outlet, stream, facts, signal);
   else if (route.view === "readers") showReaders(outlet, route, signal);

@@ -1,0 +1,65 @@
+// The gateway's problems in the dashboard.
+
+import assert from "node:assert/strict";
+import { rename } from "node:fs/promises";
+import { describe, test } from "node:test";
+import { captureTools } from "../integration/support/capture.mjs";
+import { startClosedGateway } from "../integration/support/closed_gateway.mjs";
+import { tokenOf } from "../integration/support/credentials.mjs";
+import { startGateway } from "../integration/support/gateway.mjs";
+import { call } from "../integration/support/http.mjs";
+import { until } from "../integration/support/wait.mjs";
+import { assertAccessible } from "./support/accessibility.mjs";
+import { sharedBrowser } from "./support/browser.mjs";
+
+describe("the status in the dashboard", () => {
+  const open = sharedBrowser();
+
+  test("a stale capture is listed with its remedy, and its stream is not live until it is repaired", async (t) => {
+    const gateway = await startGateway(t);
+    const { sql, capture } = captureTools(gateway);
+    const install = async () => {
+      await sql("CREATE TABLE orders (id INTEGER PRIMARY KEY); INSERT INTO orders VALUES (1)");
+      await capture("orders", "--stream", "<img src=x>");
+    };
+    await install();
+    await sql("DROP TABLE orders");
+    const page = await open(t, gateway.base, { bypassCSP: true });
+
+    const problem = page.getByRole("listitem").filter({ hasText: /'<img src=x>' is stale.*Run streamld capture again/ });
+    await problem.waitFor();
+    await assertAccessible(page, "the overview with a problem");
+    await problem.getByRole("link").click();
+    await page.getByText("Stale", { exact: true }).waitFor();
+    await page.getByRole("region", { name: "Capture" }).getByText("orders").waitFor();
+    assert.equal(await page.getByText("Live", { exact: true }).count(), 0);
+    await assertAccessible(page, "a stale stream");
+
+    const polling = await open(t, "about:blank");
+    await polling.routeWebSocket(/replication/, (socket) => socket.close());
+    await polling.goto(page.url());
+    await polling.getByText("Stale", { exact: true }).waitFor();
+
+    await install();
+    for (const each of [page, polling]) await each.getByText("Live", { exact: true }).waitFor();
+    await page.getByRole("link", { name: "Overview" }).click();
+    await page.getByText("No problems").waitFor();
+  });
+
+  test("an operator can sign in while the store is unavailable", async (t) => {
+    const gateway = await startClosedGateway(t);
+    await rename(gateway.path, `${gateway.path}.moved`);
+    await until(async () => (await call(gateway, "GET", "/readyz")).status === 503, "an unavailable store");
+    const page = await open(t, gateway.base);
+    // SQLite can still read a file that has moved, whereas a stopped Postgres server cannot be read.
+    await page.route(/\/(streams|overview)/, (route) => route.fulfill({ status: 503 }));
+
+    await page.getByLabel("Token").fill(tokenOf("tester"));
+    await page.keyboard.press("Enter");
+
+    await page.getByText("Unavailable", { exact: true }).waitFor();
+    await page.getByText("The store cannot be reached or written.").waitFor();
+    await gateway.kill9();
+    await page.getByText("Status unknown").waitFor();
+  });
+});
