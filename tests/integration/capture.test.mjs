@@ -15,7 +15,7 @@ const prefix = usesPostgres ? "streamld." : "streamld_";
 const truncate = usesPostgres ? "TRUNCATE" : "DELETE FROM";
 
 describe("capture", () => {
-  const gateway = sharedGateway({ args: ["--poll-interval", "50ms"] });
+  const gateway = sharedGateway({ args: ["--poll-interval", "200ms", "--capture-repair", "off"] });
   const { sql, attempt, capture, drained, events, liveTable, assertEqualTables, logged } = captureTools(gateway);
   const create = (table) => sql(`CREATE TABLE ${table} (id integer PRIMARY KEY, a text, b text); INSERT INTO ${table} VALUES (1, 'a', 'b')`);
   const first = { id: 1, a: "a", b: "b" };
@@ -80,7 +80,9 @@ describe("capture", () => {
     const [up, down] = [await capture("printed", "--print"), await capture("printed", "--print", "--remove")];
     assert.equal((await call(gateway, "GET", at("printed"))).status, 404);
 
-    await sql(`BEGIN; ${up.stdout} INSERT INTO printed (id) VALUES (2); ${down.stdout} COMMIT; UPDATE printed SET id = 3 WHERE id = 2`);
+    await sql(
+      `BEGIN ${usesPostgres ? "" : "IMMEDIATE"}; ${up.stdout} INSERT INTO printed (id) VALUES (2); ${down.stdout} COMMIT; UPDATE printed SET id = 3 WHERE id = 2`,
+    );
     assert.deepEqual(Object.keys(await liveTable("printed")), ["1", "2"]);
     await capture("printed");
     await capture("printed", "--remove");
@@ -89,6 +91,12 @@ describe("capture", () => {
       (await events("printed")).map(({ key, deleted }) => (deleted ? -key : +key)),
       [1, 2, -2, 3],
     );
+  });
+
+  test("printed SQL refuses a store in another format", async () => {
+    await create("future");
+    const { stdout } = await capture("future", "--print");
+    await assert.rejects(sql(`BEGIN; UPDATE ${prefix}meta SET value = '3' WHERE key = 'schema_version'; ${stdout}`), /requires a store in format 2/);
   });
 
   test("a row that cannot be published is removed and reported, and the write succeeds", async () => {
@@ -196,6 +204,7 @@ describe("capture", () => {
     await create("taken");
     await sql("CREATE TABLE keyless (a text); CREATE VIEW seen AS SELECT 1 AS id");
     await publish(gateway, "taken", 1);
+    await setRule(gateway, "taken", { age: 600, keepLatest: true });
     for (const [args, cause] of [
       [[], /the table is missing/],
       [["absent"], /no table named 'absent'/],
@@ -203,6 +212,7 @@ describe("capture", () => {
       [["seen"], /not an ordinary/],
       [[`${prefix}event`], /not an ordinary/],
       [["taken"], /already has events/],
+      [["taken", "--stream", "taken"], /may have hidden columns.*--columns/],
       [["taken", "--columns", "id,c"], /no column named 'c'.*id, a, b/],
       [["taken", "--stream", "orders"], /already captures the table .*orders/],
       [["taken", "--stream", ".."], /stream name/],

@@ -12,7 +12,7 @@ import { generator, seed } from "./support/random.mjs";
 import { until } from "./support/wait.mjs";
 
 describe("capture on Postgres", () => {
-  const args = ["--poll-interval", "50ms"];
+  const args = ["--poll-interval", "200ms", "--capture-repair", "off"];
   const gateway = sharedGateway({ args });
   const { sql, attempt, capture, events, sqlTable, liveTable, assertEqualTables, logged } = captureTools(gateway);
 

@@ -11,8 +11,8 @@ import { program, runToEnd } from "./support/gateway.mjs";
 import { endsWithUs, PostgresServer, psqlOk, withSql } from "./support/postgres.mjs";
 import { until } from "./support/wait.mjs";
 
-const bin = env.STREAMLD_TEST_POSTGRES_17;
-const skip = !bin && "STREAMLD_TEST_POSTGRES_17 does not name the programs of Postgres 17 or later";
+const bin = env.STREAMLD_TEST_POSTGRES_18;
+const skip = !bin && "STREAMLD_TEST_POSTGRES_18 does not name the programs of Postgres 18 or later";
 
 test("an export outlasts the role's transaction_timeout", { skip }, async (t) => {
   const server = await PostgresServer.create(t, { fsync: false, bin });

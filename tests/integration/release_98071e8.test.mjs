@@ -3,12 +3,14 @@
 import assert from "node:assert/strict";
 import { copyFileSync, readFileSync } from "node:fs";
 import { test } from "node:test";
+import { captureTools, rebuild } from "./support/capture.mjs";
 import { operatorFile } from "./support/credentials.mjs";
 import { startGateway } from "./support/gateway.mjs";
-import { publish, readAll, streamInfo } from "./support/http.mjs";
+import { at, call, publish, readAll, streamInfo } from "./support/http.mjs";
 import { freshDatabase, psqlOk, usesPostgres } from "./support/postgres.mjs";
 import { sqliteOk } from "./support/process.mjs";
 import { command, exportOf } from "./support/transfer.mjs";
+import { until } from "./support/wait.mjs";
 
 const fixture = (extension) => new URL(`../fixtures/format-2/98071e8/${usesPostgres ? "postgres" : "sqlite"}.${extension}`, import.meta.url);
 
@@ -81,4 +83,38 @@ test("its store has the same contents before and after `migrate`, and can be ser
   assert.equal(await publish(gateway, "shop.orders", { n: "next" }), head + 1);
   await gateway.stop();
   assert.match(await command(["verify", store]), /is intact/);
+});
+
+test("its captures keep publishing, and a gateway upgrades and repairs them with their columns", async (t) => {
+  const gateway = await startGateway(t, { store: await oldStore(t) });
+  const { sql, drained, repaired } = captureTools(gateway);
+  const rows = async (stream) => {
+    await drained(stream);
+    const { events } = (await call(gateway, "GET", at(stream, "/events?from=latest"))).json;
+    return events.filter(({ deleted }) => !deleted).map(({ payload }) => payload);
+  };
+  await sql(`DELETE FROM orders; INSERT INTO orders VALUES (1, 'old', 'secret', 1, 'a');
+    ${rebuild("seat", "name text PRIMARY KEY, added text", "VALUES ('Z9', 'secret')")}`);
+
+  await repaired("db.seats");
+  await until(async () => (await streamInfo(gateway, "db.orders")).capture.columns.length > 0, "the upgrade");
+  await sql("INSERT INTO orders VALUES (2, 'new', 'secret', 2, 'b')");
+
+  assert.deepEqual(await rows("db.seats"), [{ name: "Z9" }]);
+  assert.deepEqual(await rows("db.orders"), [
+    { id: 1, status: "old", total: 1 },
+    { id: 2, status: "new", total: 2 },
+  ]);
+  await gateway.stop();
+});
+
+test("its hidden columns stay hidden after a swap of names, and after --remove", async (t) => {
+  const store = await oldStore(t);
+  const { sql, capture } = captureTools({ engine: usesPostgres ? "postgres" : "sqlite", store, path: store });
+  const swap = "ALTER TABLE orders RENAME card TO x; ALTER TABLE orders RENAME status TO card; ALTER TABLE orders RENAME x TO status";
+  await sql(swap);
+  await assert.rejects(capture("orders"), /--columns/);
+  await sql(swap);
+  await capture("orders", "--remove");
+  assert.match((await capture("orders")).stdout, /stream db.orders .*Subscribers see: id, status, total\n/s);
 });

@@ -7,9 +7,11 @@ import { describe, test } from "node:test";
 import { DatabaseSync } from "@photostructure/sqlite";
 import { captureTools } from "./support/capture.mjs";
 import { runToEnd, sharedGateway } from "./support/gateway.mjs";
+import { publish } from "./support/http.mjs";
+import { until } from "./support/wait.mjs";
 
 describe("capture on SQLite", () => {
-  const gateway = sharedGateway({ args: ["--poll-interval", "50ms"] });
+  const gateway = sharedGateway({ args: ["--poll-interval", "200ms", "--capture-repair", "off"] });
   const { sql, capture, liveTable, assertEqualTables, logged } = captureTools(gateway);
 
   for (const [table, definition, write] of [
@@ -18,6 +20,8 @@ describe("capture on SQLite", () => {
     ["clause", "(id PRIMARY KEY, a UNIQUE ON CONFLICT REPLACE, b INT UNIQUE ON CONFLICT REPLACE)", "INSERT INTO $ VALUES ('r', 'x', '2')"],
     ["default", "(id PRIMARY KEY, a UNIQUE NOT NULL DEFAULT 'x', b)", "REPLACE INTO $ VALUES ('r', NULL, 3)"],
     ["generated", "(id PRIMARY KEY, a, b, c AS (length(a) + b) UNIQUE)", "UPDATE OR REPLACE $ SET b = 1 WHERE id = 'q'"],
+    ["moved", "(id PRIMARY KEY, a, b)", "UPDATE OR REPLACE $ SET rowid = 1 WHERE id = 'q'"],
+    ["partial", "(id PRIMARY KEY, a, b); CREATE UNIQUE INDEX partial ON $ (length(a)) WHERE b = 1", "UPDATE OR REPLACE $ SET b = 1 WHERE id = 'q'"],
     ["rename", "(id PRIMARY KEY, a UNIQUE, b)", "ALTER TABLE $ RENAME a TO z; REPLACE INTO $ VALUES ('r', 'y', 3); ALTER TABLE $ RENAME z TO a"],
     [
       "expression",
@@ -46,6 +50,39 @@ describe("capture on SQLite", () => {
     assert.deepEqual({ ...db.prepare(`INSERT OR FAIL INTO loose VALUES ${rows}`).run() }, { changes: 5, lastInsertRowid: 5 });
     assert.deepEqual(await liveTable("loose"), { ab: { id: "ab", a: 1e300 }, 1.5: { id: 1.5, a: "\b\r\x7f" } });
     assert.equal(await sql("SELECT problem, changes FROM streamld_capture_problems WHERE stream = 'loose'"), "invalid-key|2\ninvalid-value|1");
+  });
+
+  test("each value keeps its type, whatever the first column's type is", async (t) => {
+    await sql("CREATE TABLE mixed (r REAL, id INTEGER PRIMARY KEY, t TEXT, n); INSERT INTO mixed VALUES (1, 1, '1', '1.0')");
+    await capture("mixed");
+    await sql("INSERT INTO mixed VALUES (2, 2, '2', 2); UPDATE mixed SET oid = 4 WHERE id = 2");
+    const db = new DatabaseSync(gateway.path, { timeout: 60_000 });
+    t.after(() => db.close());
+    db.exec("ALTER TABLE mixed RENAME n TO m; INSERT INTO mixed VALUES (3, 3, '3', '03'); ALTER TABLE mixed RENAME m TO n");
+    await assertEqualTables("mixed");
+  });
+
+  test("a column can have a collation that only the application knows, but a key needs --print", async () => {
+    // Only the sqlite3 shell has the collation `uint`.
+    await sql("CREATE TABLE sorted (a COLLATE uint, id INTEGER PRIMARY KEY, b COLLATE uint); INSERT INTO sorted VALUES ('a1', 1, 'b')");
+    await capture("sorted");
+    await sql("UPDATE sorted SET a = 'a01'; CREATE TABLE by_uint (id COLLATE uint PRIMARY KEY); INSERT INTO by_uint VALUES ('k')");
+    await assertEqualTables("sorted");
+    await assert.rejects(capture("by_uint"), /no such collation.*--print/);
+    await sql(`BEGIN IMMEDIATE; ${(await capture("by_uint", "--print")).stdout} COMMIT`);
+    await assertEqualTables("by_uint");
+  });
+
+  test("a change is published although a commit to many streams included the captured one", async () => {
+    await sql("CREATE TABLE busy (id INTEGER PRIMARY KEY)");
+    await capture("busy");
+    const isStaged = async () => {
+      await Promise.all(Array.from({ length: 60 }, (_, n) => publish(gateway, n % 6 ? `other${n % 6}` : "busy", n)));
+      return (await sql("SELECT count(DISTINCT name) >= 5 FROM streamld_staged")) === "1";
+    };
+    await until(isStaged, "staged events");
+    await sql("INSERT INTO busy VALUES (1)");
+    assert.deepEqual((await liveTable("busy"))[1], { id: 1 });
   });
 
   test("a table that a migration has rebuilt is reported, and can be captured again", async () => {

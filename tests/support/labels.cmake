@@ -16,7 +16,7 @@ set(tool_patterns
     "nghttp=\"nghttp\""
     "orms=[Dd]jango|alembic"
     "pgbouncer=support/pgbouncer[.]mjs"
-    "postgres17=STREAMLD_TEST_POSTGRES_17"
+    "postgres18=STREAMLD_TEST_POSTGRES_18"
     "prometheus=promtool"
     "proxies=^(proxies|soak)[.]"
     "repack=pg_repack"

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { runToEnd } from "./gateway.mjs";
-import { readAll } from "./http.mjs";
+import { readAll, streamInfo } from "./http.mjs";
 import { psqlOk, withSql } from "./postgres.mjs";
 import { sqliteOk } from "./process.mjs";
 import { until } from "./wait.mjs";
@@ -18,6 +18,10 @@ export function tableFrom(events) {
 }
 
 export const byId = (rows) => Object.fromEntries(rows.map((row) => [row.id, row]));
+
+/** The statements with which migration tools replace a table by a copy, which has no triggers. */
+export const rebuild = (table, columns, rows = `SELECT * FROM ${table}`) =>
+  `CREATE TABLE ${table}_new (${columns}); INSERT INTO ${table}_new ${rows}; DROP TABLE ${table}; ALTER TABLE ${table}_new RENAME TO ${table};`;
 
 export function captureTools(gateway) {
   const isPostgres = gateway.engine === "postgres";
@@ -50,5 +54,19 @@ export function captureTools(gateway) {
   const liveTable = async (stream) => tableFrom(await events(stream));
   const assertEqualTables = async (table, message) => assert.deepEqual(await liveTable(table), await sqlTable(table), message);
   const logged = (pattern) => until(() => pattern.test(gateway.stderr), `the log message ${pattern}`);
-  return { sql, attempt, capture, drained, events, sqlTable, liveTable, assertEqualTables, logged };
+  const problems = (stream) => sql(`SELECT problem FROM streamld${isPostgres ? "." : "_"}capture_problems WHERE stream = '${stream}' ORDER BY 1`);
+
+  /** Waits until a gateway has repaired the capture, and no longer reports it as stale. */
+  async function repaired(stream) {
+    await logged(new RegExp(`repaired a capture stream=${stream}\\b`));
+    await until(async () => !(await streamInfo(gateway, stream)).stale, `the end of the stale state of ${stream}`);
+  }
+
+  /** Waits until the gateway has declined the repair for this reason. */
+  async function declined(stream, reason) {
+    await logged(new RegExp(`'${stream}' is not repaired automatically: .*${reason}`));
+    assert.equal((await streamInfo(gateway, stream)).stale, true);
+  }
+
+  return { problems, repaired, declined, sql, attempt, capture, drained, events, sqlTable, liveTable, assertEqualTables, logged };
 }

@@ -45,7 +45,7 @@ $$;
 --   table, numbers      identify the table and its columns
 --   triggers            changes if a trigger is disabled and enabled again
 --   columns, files      both change if ALTER TABLE converts a column's values
---   crash               changes if crash recovery has emptied an unlogged table
+--   crash               changes if crash recovery has emptied an unlogged table, because it also resets the statistics
 CREATE OR REPLACE FUNCTION streamld.capture_fingerprint(p_table oid, p_name text, p_columns text[])
 RETURNS jsonb
 LANGUAGE plpgsql STABLE SET search_path = pg_catalog, pg_temp SET jit = off
@@ -79,7 +79,7 @@ BEGIN
             'triggers', t.versions,
             'columns', (SELECT string_agg(xmin::text, ' ' ORDER BY attnum) FROM used),
             'files', f.files,
-            'crash', CASE WHEN f.is_unlogged THEN date_part('epoch', (pg_stat_get_archiver()).stats_reset)::bigint END)
+            'crash', CASE WHEN f.is_unlogged THEN (1000 * date_part('epoch', (pg_stat_get_archiver()).stats_reset))::bigint END)
         FROM pg_class AS c,
             (SELECT sum(relfilenode::bigint), bool_or(relpersistence = 'u') FROM pg_class WHERE oid = ANY (tree)) AS f (files, is_unlogged),
             (SELECT CASE WHEN bool_or(tgenabled IN ('D', 'R')) THEN -1 ELSE count(*) FILTER (WHERE tgrelid = p_table) END,

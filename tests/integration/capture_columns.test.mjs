@@ -1,0 +1,65 @@
+// `streamld capture` keeps a hidden column hidden, whatever has happened to the table. No gateway runs.
+
+import assert from "node:assert/strict";
+import { after, before, describe, test } from "node:test";
+import { captureTools, rebuild } from "./support/capture.mjs";
+import { Gateway } from "./support/gateway.mjs";
+import { exportOf } from "./support/transfer.mjs";
+
+const columns = "id integer PRIMARY KEY, shown text, hidden text";
+const rename = (from, to) => `ALTER TABLE $ RENAME ${from} TO ${to};`;
+const swap = rename("shown", "other") + rename("hidden", "shown") + rename("other", "hidden");
+
+describe("without --columns, the command", () => {
+  const gateway = new Gateway();
+  const { sql, attempt, capture } = captureTools(gateway);
+  before(async () => (await gateway.start()).stop());
+  after(() => gateway.discard());
+
+  async function captured(table) {
+    await sql(`CREATE TABLE ${table} (${columns}); INSERT INTO ${table} VALUES (1, 'a', 'secret'), (2, 'b', 'secret too')`);
+    await capture(table, "--stream", `db.${table}`, "--columns", "id,shown");
+  }
+
+  test("keeps the stream and the columns after a removal and a rebuild", async () => {
+    await captured("kept");
+    await capture("kept", "--remove");
+    await sql(rebuild("kept", `${columns}, added text`, "SELECT *, 'secret' FROM kept"));
+    assert.match((await capture("kept")).stdout, /stream db.kept .*Subscribers see: id, shown\nNot published: +hidden, added\n/s);
+  });
+
+  for (const [table, change, migration, reason] of [
+    ["taken", "a hidden column takes a published name", rename("shown", "other") + rename("hidden", "shown"), /renamed or replaced/],
+    ["swapped", "two names are swapped", swap, /renamed or replaced/],
+    ["copied", "a rebuild swaps the values", rebuild("$", columns, "SELECT id, hidden, shown FROM $"), /'shown'.*differs.*in most rows/],
+    [
+      "narrowed",
+      "a rebuild loses a hidden name",
+      rebuild("$", "id integer PRIMARY KEY, shown text", "SELECT id, hidden FROM $"),
+      /no longer has.*'hidden'/,
+    ],
+    ["rekeyed", "a hidden column becomes the key", rebuild("$", "id integer, shown text, hidden text PRIMARY KEY"), /primary key.*has changed/],
+  ]) {
+    test(`refuses after ${change}`, async () => {
+      await captured(table);
+      await sql(`${migration} UPDATE $ SET id = 3 WHERE id = 2`.replaceAll("$", table));
+      const { code, stderr } = await attempt(table);
+      assert.equal(code, 1);
+      assert.match(stderr, reason);
+      await capture(table, "--columns", "id", ...(table === "rekeyed" ? ["--print"] : []));
+    });
+  }
+
+  test("refuses a table that was renamed and then rebuilt, until --stream names its stream", async () => {
+    await captured("former");
+    await sql(`ALTER TABLE former RENAME TO latter; ${rebuild("latter", columns)}`);
+    assert.match((await attempt("latter")).stderr, /may be the former table .*former.*--columns/);
+    assert.match((await capture("latter", "--stream", "db.former")).stdout, /Subscribers see: id, shown\n/);
+  });
+
+  test("has published no hidden value in any of these cases", async () => {
+    const events = await exportOf(gateway.store);
+    assert.match(events, /shown/);
+    assert.doesNotMatch(events, /secret/);
+  });
+});
