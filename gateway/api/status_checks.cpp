@@ -38,7 +38,7 @@ status_problem store_problem(store::errc cause) {
         found.description = "the store has no space left";
         found.remedy = "free disk space, and set retention rules";
     } else if (cause == store::errc::corrupt || cause == store::errc::foreign) {
-        found.description = "the store is damaged or has an unsupported format";
+        found.description = "the store is damaged, or was moved or replaced";
         found.remedy = "read the gateway's log, and run `streamld verify`";
     }
     return found;

@@ -11,6 +11,7 @@ import { call } from "../integration/support/http.mjs";
 import { until } from "../integration/support/wait.mjs";
 import { assertAccessible } from "./support/accessibility.mjs";
 import { sharedBrowser } from "./support/browser.mjs";
+import { startPrefixProxy } from "./support/prefix_proxy.mjs";
 
 describe("the status in the dashboard", () => {
   const open = sharedBrowser();
@@ -31,13 +32,12 @@ describe("the status in the dashboard", () => {
     await assertAccessible(page, "the overview with a problem");
     await problem.getByRole("link").click();
     await page.getByText("Stale", { exact: true }).waitFor();
-    await page.getByRole("region", { name: "Capture" }).getByText("orders").waitFor();
+    await page.getByRole("region", { name: "Capture" }).filter({ hasText: /orders\s*Columns\s*id$/ }).waitFor();
     assert.equal(await page.getByText("Live", { exact: true }).count(), 0);
     await assertAccessible(page, "a stale stream");
 
-    const polling = await open(t, "about:blank");
-    await polling.routeWebSocket(/replication/, (socket) => socket.close());
-    await polling.goto(page.url());
+    const proxy = await startPrefixProxy(t, gateway, "/live", { passesSockets: false });
+    const polling = await open(t, proxy + new URL(page.url()).hash);
     await polling.getByText("Stale", { exact: true }).waitFor();
 
     await install();
@@ -58,7 +58,7 @@ describe("the status in the dashboard", () => {
     await page.keyboard.press("Enter");
 
     await page.getByText("Unavailable", { exact: true }).waitFor();
-    await page.getByText("The store cannot be reached or written.").waitFor();
+    await page.getByText("The store is damaged, or was moved or replaced.").waitFor();
     await gateway.kill9();
     await page.getByText("Status unknown").waitFor();
   });

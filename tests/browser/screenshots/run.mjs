@@ -31,7 +31,7 @@ try {
 async function writeReadmeImage() {
   const stopShop = await startShop(gateway);
   try {
-    const page = await openPage({ viewport: { width: 1280, height: 676 } });
+    const page = await openPage({ viewport: { width: 1280, height: 738 } });
     await delay(chartMilliseconds);
     await page.getByText("warehouse-export").waitFor();
     await page.screenshot({ path: readmeImage });
