@@ -271,17 +271,17 @@ capture_report remove_capture(const std::string& url, const capture_request& req
 }
 
 bool repair_capture(
-    const std::string& url, const std::string& stream, bool may_repair, const std::stop_token& stop
+    const std::string& url, const capture_status& seen, bool may_repair, const std::stop_token& stop
 ) {
     const auto db = open_capture_database(url, {.is_gateway = true, .stop = stop});
-    capture_list captures = db->status();
-    if (const auto* legacy = captures.find(stream); legacy != nullptr && legacy->version.empty()) {
-        if (!may_repair) return false;
-        db->prepare();
-        captures = db->status();
-    }
-    const capture_status* status = captures.find(stream);
+    const bool has_only_legacy_objects = seen.version.empty();
+    if (has_only_legacy_objects && !may_repair) return false;
+    if (has_only_legacy_objects) db->prepare();
+    const capture_list captures = db->status();
+    const capture_status* status = captures.find(seen.stream);
     if (status == nullptr || !(status->is_outdated || status->is_stale())) return false;
+    if (status->version != seen.version && !has_only_legacy_objects)
+        throw error(errc::busy, "the schema is still changing");
     for (const capture_problem& problem : status->problems)
         if (problem.makes_stale() && status->is_outdated) db->record_problem(*status, problem.code);
     if (!may_repair) return false;

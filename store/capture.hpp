@@ -3,6 +3,8 @@
 // functions open the store themselves and block. They throw store::error with a detail for the
 // operator. This header is not installed.
 
+#include "store/capture_status.hpp"
+
 #include <cstdint>
 #include <stop_token>
 #include <string>
@@ -43,7 +45,7 @@ capture_report remove_capture(const std::string& url, const capture_request& req
 /// called again. Without `may_repair`, it only keeps the problems listed. Returns true if it has
 /// reloaded the stream.
 bool repair_capture(
-    const std::string& url, const std::string& stream, bool may_repair, const std::stop_token& stop
+    const std::string& url, const capture_status& seen, bool may_repair, const std::stop_token& stop
 );
 
 } // namespace streamld::store

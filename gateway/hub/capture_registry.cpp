@@ -42,7 +42,9 @@ void capture_registry::log_problems(const store::capture_list& captures) {
     decltype(logged_) current;
     for (const store::capture_status& capture : captures) {
         for (const store::capture_problem& problem : capture.problems) {
-            const std::pair id(capture.stream, problem.code);
+            const std::pair id(
+                capture.stream, problem.code + (problem.changes > 0 ? " with changes" : "")
+            );
             const auto known = logged_.find(id);
             if (known != logged_.end() &&
                 (known->second.changes == problem.changes ||

@@ -51,7 +51,7 @@ void capture_repairer::visit(const store::capture_status& capture, const std::st
     const bool has_work = is_stale || (capture.is_outdated && may_repair_);
     if (!has_work || clock::now() < planned.next_attempt) return;
 
-    const std::string obstacle = attempt(capture.stream, stop);
+    const std::string obstacle = attempt(capture, stop);
     if (is_stale) captures_.set_repair_obstacle(capture.stream, obstacle);
     // Outdated triggers still work, so an obstacle to their update is not worth another attempt.
     const bool is_final = !obstacle.empty() && (!is_stale || !may_repair_);
@@ -62,11 +62,13 @@ void capture_repairer::visit(const store::capture_status& capture, const std::st
 
 /// Returns the reason why the capture cannot be repaired, or an empty string if none is known.
 std::string
-capture_repairer::attempt(const std::string& stream, const std::stop_token& stop) const {
+capture_repairer::attempt(const store::capture_status& capture, const std::stop_token& stop) const {
     std::string failure;
     try {
-        if (store::repair_capture(store_url_, stream, may_repair_, stop))
-            log::write(log::level::info, "store", "repaired a capture", {{"stream", stream}});
+        if (store::repair_capture(store_url_, capture, may_repair_, stop))
+            log::write(
+                log::level::info, "store", "repaired a capture", {{"stream", capture.stream}}
+            );
         return may_repair_ ? "" : "--capture-repair is off";
     } catch (const store::error& fault) {
         if (fault.which() == store::errc::precondition) return fault.detail();
@@ -80,7 +82,7 @@ capture_repairer::attempt(const std::string& stream, const std::stop_token& stop
         log::level::warning,
         "store",
         "cannot repair a capture",
-        {{"stream", stream}, {"reason", failure}}
+        {{"stream", capture.stream}, {"reason", failure}}
     );
     return "the repair has failed; see the gateway's log";
 }

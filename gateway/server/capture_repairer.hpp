@@ -33,7 +33,8 @@ private:
 
     void run(const std::stop_token& stop);
     void visit(const store::capture_status& capture, const std::stop_token& stop);
-    [[nodiscard]] std::string attempt(const std::string& stream, const std::stop_token& stop) const;
+    [[nodiscard]] std::string
+    attempt(const store::capture_status& capture, const std::stop_token& stop) const;
 
     const std::string store_url_;
     const bool may_repair_;

@@ -122,7 +122,7 @@ public:
 
     /// Creates the store and the objects that all captures share. The other writes need them.
     virtual void prepare() = 0;
-    /// Keeps a problem listed until the next load, unless the capture has changed meanwhile.
+    /// Keeps a problem listed until the next load. Fails if the capture has changed meanwhile.
     virtual void record_problem(const capture_status& capture, const std::string& code) = 0;
     /// Installs the triggers, in one short transaction.
     virtual void install(const capture_plan& plan) = 0;
@@ -131,15 +131,12 @@ public:
     virtual void remove(const capture_plan& plan) = 0;
 
 protected:
-    [[nodiscard]] bool has_version(const std::string& stream, const std::string& version) {
+    /// The caller must hold a lock that keeps the capture from changing. An empty version passes.
+    void require_version(const std::string& stream, const std::string& version) {
+        if (version.empty()) return;
         const capture_list captures = status();
         const capture_status* capture = captures.find(stream);
-        return capture != nullptr && capture->version == version;
-    }
-
-    /// The caller must hold a lock that keeps the table's definition from changing.
-    void require_expected_version(const capture_plan& plan) {
-        if (!plan.expected_version.empty() && !has_version(plan.stream, plan.expected_version))
+        if (capture == nullptr || capture->version != version)
             throw error(errc::busy, "the table or its capture has changed again");
     }
 };

@@ -1,17 +1,19 @@
-// What `streamld capture` costs the application's writes, with a gateway running:
+// What `streamld capture` costs the application's writes, and how long a repair makes them wait:
 //   STREAMLD_BIN=... node tests/bench/capture.mjs [ROWS [SECONDS]]
 // For Postgres, also set STREAMLD_TEST_STORE=postgres and STREAMLD_TEST_POSTGRES_FILE.
 
+import { setTimeout as pause } from "node:timers/promises";
 import { DatabaseSync } from "@photostructure/sqlite";
-import { captureTools } from "../integration/support/capture.mjs";
+import { captureTools, rebuild } from "../integration/support/capture.mjs";
 import { Gateway } from "../integration/support/gateway.mjs";
 import { at } from "../integration/support/http.mjs";
 import { SqlSession, usesPostgres } from "../integration/support/postgres.mjs";
 import { withSse } from "../integration/support/sse.mjs";
+import { measureTriggerCosts } from "./capture_costs.mjs";
 
 const [rows = 50_000, seconds = 3] = process.argv.slice(2).map(Number);
 const gateway = await new Gateway().start();
-const { capture, drained } = captureTools(gateway);
+const { capture, drained, assertEqualTables } = captureTools(gateway);
 const sessions = [];
 
 /** run() compiles its SQL each time. prepare() returns a function of one parameter. */
@@ -49,8 +51,9 @@ async function commitsPerSecond(writers) {
   return Math.round(count / seconds);
 }
 
-const insertRows = (table) => `
-  WITH RECURSIVE n (id) AS (SELECT 1 UNION ALL SELECT id + 1 FROM n WHERE id < ${rows})
+const columns = "id integer PRIMARY KEY, customer text, status text, total integer, note text";
+const insertRows = (table, count = rows) => `
+  WITH RECURSIVE n (id) AS (SELECT 1 UNION ALL SELECT id + 1 FROM n WHERE id < ${count})
   INSERT INTO ${table} SELECT id, 'customer ' || id, 'new', 0, '${"x".repeat(100)}' FROM n`;
 
 /** Returns the rows per second of each workload. */
@@ -73,11 +76,34 @@ async function measureWrites(table) {
   return rates;
 }
 
+/** A migration drops the triggers and changes all 100,000 rows. A writer then updates a row every 5 ms until the repair ends. */
+async function measureRepair() {
+  const [db] = sessions;
+  await db.run(`CREATE TABLE rebuilt (${columns}); ${insertRows("rebuilt", 100_000)}`);
+  await capture("rebuilt");
+  await db.run(
+    `BEGIN ${usesPostgres ? "" : "IMMEDIATE"}; ${rebuild("rebuilt", columns, "SELECT id, customer, 'migrated', total, note FROM rebuilt")} COMMIT`,
+  );
+  const update = db.prepare("UPDATE rebuilt SET total = total + 1 WHERE id = ?");
+  const waits = [];
+  const elapsed = await milliseconds(async () => {
+    while (!gateway.stderr.includes("repaired a capture stream=rebuilt")) {
+      if (waits.length === 30_000) throw new Error(`the repair does not end\n${gateway.stderr}`);
+      waits.push(await milliseconds(() => update(1 + ((waits.length * 7919) % 100_000))));
+      await pause(5);
+    }
+  });
+  await assertEqualTables("rebuilt");
+  console.log(
+    `Repair of 100,000 rows: ${(elapsed / 1000).toFixed(1)} s; the longest of ${waits.length} writes took ${Math.round(Math.max(...waits))} ms`,
+  );
+}
+
 try {
+  console.table(await measureTriggerCosts());
   while (sessions.length < (usesPostgres ? 8 : 1)) sessions.push(await connect());
   const [db] = sessions;
-  for (const table of ["plain", "captured", "loaded"])
-    await db.run(`CREATE TABLE ${table} (id integer PRIMARY KEY, customer text, status text, total integer, note text)`);
+  for (const table of ["plain", "captured", "loaded"]) await db.run(`CREATE TABLE ${table} (${columns})`);
   await capture("captured");
   console.log(`Rows per second on ${gateway.engine}:`);
   console.table({ plain: await measureWrites("plain"), captured: await measureWrites("captured") });
@@ -90,6 +116,7 @@ try {
       delays.push(await milliseconds(() => Promise.all([db.run("UPDATE loaded SET total = total + 1 WHERE id = 1"), reader.message()])));
     console.log(`From write to subscriber, for consecutive writes: ${delays.sort((a, b) => a - b)[25].toFixed(1)} ms (median)`);
   });
+  await measureRepair();
 } finally {
   for (const session of sessions) await session.close();
   await gateway.discard();

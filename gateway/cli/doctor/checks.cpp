@@ -122,12 +122,27 @@ finding check_compression(const patient& who) {
 
 // ---------------------------------------------------------------- others
 
+finding check_replica(boost::json::object status) {
+    const std::string text = "the gateway is a read replica";
+    if (status["state"] == "disconnected")
+        return {"", verdict::fault, text + ", and its standby is not connected to the primary"};
+    if (status["patterns"] == "stalled")
+        return {
+            "",
+            verdict::fault,
+            text +
+                ", and patterns cannot advance; run a gateway without --read-only on the primary"};
+    if (status["state"] == "lagging")
+        return {"", verdict::remark, text + ", and its standby lags behind the primary"};
+    return {"", verdict::good, text + " and can read its store"};
+}
+
 finding check_readiness(const patient& who) {
     const http_client::response answer =
         http_client::connection{who.at}.send(quick_question("/readyz"));
-    const auto body = http_client::object_in(answer);
-    if (answer.status == 200 && body && body->contains("replica"))
-        return {"", verdict::good, "the gateway is a read replica and can read its store"};
+    auto body = http_client::object_in(answer).value_or(boost::json::object());
+    const auto* replica = body["replica"].if_object();
+    if (replica != nullptr && answer.status == 200) return check_replica(*replica);
     if (answer.status == 200) return {"", verdict::good, "the gateway can write to its store"};
     return {"", verdict::fault, "the gateway is not ready: " + refusal_text(answer)};
 }

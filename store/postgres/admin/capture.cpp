@@ -215,8 +215,8 @@ public:
             SELECT $1::text, $2::text
             EXCEPT SELECT stream, problem FROM streamld.capture_stale WHERE NOT is_repairing)";
         in_transaction(begin_schema_change, [&] {
-            if (has_version(capture.stream, capture.version))
-                static_cast<void>(db_.value(sql, {capture.stream, code}));
+            require_version(capture.stream, capture.version);
+            static_cast<void>(db_.value(sql, {capture.stream, code}));
         });
     }
 
@@ -226,7 +226,7 @@ public:
             db_.run("SELECT streamld.lock_stream(" + text_literal(plan.stream) + ")");
             // This lock excludes changes of columns and triggers, but delays no writer.
             db_.run("LOCK TABLE " + plan.table.name + " IN ROW EXCLUSIVE MODE");
-            require_expected_version(plan);
+            require_version(plan.stream, plan.expected_version);
             db_.run(attach_sql(plan, !options_.is_gateway));
         });
     }

@@ -110,15 +110,15 @@ public:
             SELECT 1 FROM streamld_capture_stale WHERE stream = ?1 AND problem = ?2 AND NOT is_repairing)";
         if (db_.integer(is_recorded, capture.stream, code)) return;
         db_.execute("BEGIN IMMEDIATE");
-        if (has_version(capture.stream, capture.version))
-            db_.run("REPLACE INTO streamld_capture_stale VALUES (?1, ?2, 0)", capture.stream, code);
+        require_version(capture.stream, capture.version);
+        db_.run("REPLACE INTO streamld_capture_stale VALUES (?1, ?2, 0)", capture.stream, code);
         db_.execute("COMMIT");
     }
 
     void install(const capture_plan& plan) override {
         require_readable(plan);
         db_.execute("BEGIN IMMEDIATE");
-        require_expected_version(plan);
+        require_version(plan.stream, plan.expected_version);
         // SQLite resolves the names in a trigger only when it compiles a write. This check is not
         // possible if the table needs a function or collation that only the application has.
         const bool can_check = can_compile_writes(plan.table);
