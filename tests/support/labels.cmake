@@ -19,6 +19,7 @@ set(tool_patterns
     "postgres18=STREAMLD_TEST_POSTGRES_18"
     "prometheus=promtool"
     "proxies=^(proxies|soak)[.]"
+    "rails=[.]capture_recipes$"
     "repack=pg_repack"
     "schemas=json-schema-test-suite"
     "strace=underStrace"

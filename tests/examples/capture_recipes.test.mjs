@@ -1,0 +1,73 @@
+// engine: postgres
+// The recipes of docs/guides/capture-migrations.md, with Django, Alembic and Active Record on both engines.
+
+import assert from "node:assert/strict";
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { describe, test } from "node:test";
+import { captureTools } from "../integration/support/capture.mjs";
+import { Gateway } from "../integration/support/gateway.mjs";
+import { freshDatabase } from "../integration/support/postgres.mjs";
+import { run } from "../integration/support/process.mjs";
+import { until } from "../integration/support/wait.mjs";
+import { alembic, django, openProject, rails } from "./support/frameworks.mjs";
+
+async function freshFile() {
+  const dir = await mkdtemp(join(tmpdir(), "streamld-recipe-"));
+  const path = join(dir, "shop.db");
+  return { path, url: `sqlite:${path}`, drop: () => rm(dir, { recursive: true }) };
+}
+
+async function assertSqliteSettings(project, path) {
+  await project.call("begin");
+  assert.match((await run("sqlite3", [path, "BEGIN IMMEDIATE"])).stderr, /database is locked/);
+  assert.equal(await project.call("busy_timeout"), 5000);
+  await project.call("commit");
+}
+
+async function followRecipe(t, framework, database) {
+  // The migrations alone must leave a working capture.
+  const gateway = new Gateway({ store: database.path ?? database.url, args: ["--capture-repair", "off"] });
+  t.after(() => gateway.discard().finally(database.drop));
+  const { sql, liveTable, problems } = captureTools(gateway);
+  const project = await openProject(t, framework, database.url);
+  await project.apply("0001", [framework.createTable("orders", "order")]);
+  if (database.path) await assertSqliteSettings(project, database.path);
+
+  await project.guide.run({ until: "Drop a published column" });
+  await project.call("migrate", "0002");
+  await until(() => project.stderr.includes("Skipped orders_1.sql"), "the warning about a database without a store");
+  await project.call("roll_back", "0001");
+
+  await gateway.start();
+  await sql("INSERT INTO orders (id, status, total, card) VALUES (1, 'new', 10, 'secret')");
+  await project.call("migrate", "0002");
+  await sql("INSERT INTO orders (id, status, total, card) VALUES (2, 'new', 20, 'secret')");
+  const rows = { 1: { id: 1, status: "new", total: 10 }, 2: { id: 2, status: "new", total: 20 } };
+  assert.deepEqual(await liveTable("orders"), rows);
+
+  if (framework !== django) {
+    const schema = await project.call("describe_schema");
+    assert.match(schema, /orders/);
+    assert.doesNotMatch(schema, /streamld/);
+  }
+
+  await project.call("roll_back", "0001");
+  await sql("UPDATE orders SET status = 'paid'");
+  assert.deepEqual(await liveTable("orders"), rows, "the capture is removed");
+  await project.call("migrate", "0002");
+
+  await project.guide.run();
+  await project.call("migrate", "0003");
+  await sql("UPDATE orders SET status = 'sent' WHERE id = 2");
+  assert.deepEqual(await liveTable("orders"), { 1: { id: 1, status: "paid" }, 2: { id: 2, status: "sent" } });
+  assert.equal(await problems("orders"), "");
+}
+
+for (const framework of [django, alembic, rails]) {
+  describe(`the migrations of ${framework.name} add, remove and narrow a capture`, { skip: framework.skip() }, () => {
+    test("on SQLite", async (t) => followRecipe(t, framework, await freshFile()));
+    test("on Postgres", async (t) => followRecipe(t, framework, await freshDatabase()));
+  });
+}
