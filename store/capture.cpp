@@ -260,9 +260,7 @@ capture_report remove_capture(const std::string& url, const capture_request& req
         report.stream = request.stream;
     const capture_plan plan{.stream = report.stream, .name = capture_name(report.stream)};
     report.sql = db->remove_sql(plan);
-    if (request.is_dry_run) return report;
-    db->prepare();
-    db->remove(plan);
+    if (!request.is_dry_run) db->remove(plan);
     return report;
 
 } catch (const sqlite::storage_fault& fault) {

@@ -30,8 +30,7 @@ struct source_table {
     std::string name; // On Postgres, it is qualified and quoted.
     std::string plain_name;
     std::vector<std::string> columns;
-    std::vector<std::string>
-        virtual_columns; // Triggers cannot read these, so `columns` omits them.
+    std::vector<std::string> virtual_columns; // Not in `columns`: triggers cannot read them.
     std::vector<std::string> key;
     std::vector<std::string> trigger_sql; // One text for each set of capture triggers.
     bool is_ordinary = true;              // False for views, virtual tables and our own tables.
@@ -120,7 +119,7 @@ public:
 
     // Only the following functions write.
 
-    /// Creates the store and the objects that all captures share. The other writes need them.
+    /// Creates the store and the objects that all captures share. The next three need them.
     virtual void prepare() = 0;
     /// Keeps a problem listed until the next load. Fails if the capture has changed meanwhile.
     virtual void record_problem(const capture_status& capture, const std::string& code) = 0;

@@ -6,9 +6,10 @@ import { setTimeout as pause } from "node:timers/promises";
 import { DatabaseSync } from "@photostructure/sqlite";
 import { captureTools, rebuild } from "../integration/support/capture.mjs";
 import { Gateway } from "../integration/support/gateway.mjs";
-import { at } from "../integration/support/http.mjs";
+import { at, streamInfo } from "../integration/support/http.mjs";
 import { SqlSession, usesPostgres } from "../integration/support/postgres.mjs";
 import { withSse } from "../integration/support/sse.mjs";
+import { until } from "../integration/support/wait.mjs";
 import { measureTriggerCosts } from "./capture_costs.mjs";
 
 const [rows = 50_000, seconds = 3] = process.argv.slice(2).map(Number);
@@ -81,13 +82,16 @@ async function measureRepair() {
   const [db] = sessions;
   await db.run(`CREATE TABLE rebuilt (${columns}); ${insertRows("rebuilt", 100_000)}`);
   await capture("rebuilt");
+  const isStale = async () => (await streamInfo(gateway, "rebuilt")).stale;
+  await until(async () => !(await isStale()), "the end of the first load");
   await db.run(
     `BEGIN ${usesPostgres ? "" : "IMMEDIATE"}; ${rebuild("rebuilt", columns, "SELECT id, customer, 'migrated', total, note FROM rebuilt")} COMMIT`,
   );
   const update = db.prepare("UPDATE rebuilt SET total = total + 1 WHERE id = ?");
   const waits = [];
   const elapsed = await milliseconds(async () => {
-    while (!gateway.stderr.includes("repaired a capture stream=rebuilt")) {
+    await until(isStale, "the stale state");
+    while (await isStale()) {
       if (waits.length === 30_000) throw new Error(`the repair does not end\n${gateway.stderr}`);
       waits.push(await milliseconds(() => update(1 + ((waits.length * 7919) % 100_000))));
       await pause(5);

@@ -32,7 +32,10 @@ describe("the status in the dashboard", () => {
     await assertAccessible(page, "the overview with a problem");
     await problem.getByRole("link").click();
     await page.getByText("Stale", { exact: true }).waitFor();
-    await page.getByRole("region", { name: "Capture" }).filter({ hasText: /orders\s*Columns\s*id$/ }).waitFor();
+    await page
+      .getByRole("region", { name: "Capture" })
+      .filter({ hasText: /orders\s*Columns\s*id$/ })
+      .waitFor();
     assert.equal(await page.getByText("Live", { exact: true }).count(), 0);
     await assertAccessible(page, "a stale stream");
 

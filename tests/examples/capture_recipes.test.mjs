@@ -7,7 +7,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, test } from "node:test";
 import { captureTools } from "../integration/support/capture.mjs";
-import { Gateway } from "../integration/support/gateway.mjs";
+import { Gateway, startGateway } from "../integration/support/gateway.mjs";
 import { freshDatabase } from "../integration/support/postgres.mjs";
 import { run } from "../integration/support/process.mjs";
 import { until } from "../integration/support/wait.mjs";
@@ -71,3 +71,20 @@ for (const framework of [django, alembic, rails]) {
     test("on Postgres", async (t) => followRecipe(t, framework, await freshDatabase()));
   });
 }
+
+const runSql = `
+import sys, django.conf
+django.conf.settings.configure(DATABASES={"default": {"ENGINE": "django.db.backends.sqlite3", "NAME": sys.argv[1]}})
+from django.db import connection, migrations
+with connection.schema_editor() as editor:
+    migrations.RunSQL(sys.stdin.read()).database_forwards("shop", editor, None, None)`;
+
+test("Django's RunSQL splits a script for SQLite correctly", { skip: django.skip() }, async (t) => {
+  const gateway = await startGateway(t, { engine: "sqlite" });
+  const { sql, capture, liveTable } = captureTools(gateway);
+  await sql('CREATE TABLE t (a TEXT, "end" TEXT UNIQUE, PRIMARY KEY (a, "end"))');
+  const { code, stderr } = await run("/usr/bin/python3", ["-c", runSql, gateway.path], { input: (await capture("t", "--print")).stdout });
+  assert.equal(code, 0, stderr);
+  await sql("INSERT INTO t VALUES ('x', 'y')");
+  assert.deepEqual(await liveTable("t"), { '["x","y"]': { a: "x", end: "y" } });
+});

@@ -2,8 +2,8 @@
 
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import { captureTools, tableFrom } from "./support/capture.mjs";
-import { runToEnd, sharedGateway } from "./support/gateway.mjs";
+import { captureTools, rebuild, tableFrom } from "./support/capture.mjs";
+import { runToEnd, sharedGateway, startGateway } from "./support/gateway.mjs";
 import { at, call, publish } from "./support/http.mjs";
 import { usesPostgres } from "./support/postgres.mjs";
 import { quoted } from "./support/process.mjs";
@@ -91,6 +91,15 @@ describe("capture", () => {
       (await events("printed")).map(({ key, deleted }) => (deleted ? -key : +key)),
       [1, 2, -2, 3],
     );
+  });
+
+  test("printed SQL can remove a capture that never existed, and drop a column before a new one", async (t) => {
+    const tools = captureTools(await startGateway(t));
+    await tools.sql("CREATE TABLE t (id integer PRIMARY KEY, a text, b text)");
+    const [down, up] = [await tools.capture("t", "--print", "--remove"), await tools.capture("t", "--print", "--columns", "id")];
+    await tools.sql(`BEGIN ${usesPostgres ? "" : "IMMEDIATE"}; ${down.stdout} ALTER TABLE t DROP b; ${up.stdout} COMMIT`);
+    await tools.sql(rebuild("t", "id integer PRIMARY KEY, a text"));
+    assert.match((await tools.capture("t")).stdout, /Not published: +a\n/);
   });
 
   test("printed SQL refuses a store in another format", async () => {

@@ -10,6 +10,8 @@ namespace streamld::store::postgres {
 
 namespace {
 
+constexpr std::chrono::milliseconds drain_poll_interval{50};
+
 // The exact name takes precedence, so that a name with capital letters needs no quotes.
 constexpr const char* find_source_table = R"(
 SELECT c.oid, format('%I.%I', n.nspname, c.relname), c.relname,
@@ -199,8 +201,8 @@ public:
     }
 
     std::string remove_sql(const capture_plan& plan) override {
-        return "SELECT streamld.capture_remove(" + text_literal(plan.stream) + ", '" + plan.name +
-               "');\n";
+        return shared_capture_sql() + "SELECT streamld.capture_remove(" +
+               text_literal(plan.stream) + ", '" + plan.name + "');\n";
     }
 
     void prepare() override {
@@ -233,6 +235,12 @@ public:
 
     void load(const capture_plan& plan) override {
         drain(plan.stream);
+        if (options_.is_gateway) {
+            // The queued rows may have been those of another process, which is about to finish.
+            std::this_thread::sleep_for(2 * drain_poll_interval);
+            constexpr const char* sql = "SELECT 1 FROM streamld.capture_stale WHERE stream = $1";
+            if (db_.value(sql, {plan.stream}).empty()) return;
+        }
         const auto generation =
             value_in_transaction("SELECT streamld.capture_compare($1)", {plan.stream});
         drain(plan.stream);
@@ -289,7 +297,7 @@ private:
         const auto last = db_.value("SELECT coalesce(max(serial), 0)" + queued, {stream});
         while (db_.value("SELECT min(serial) <= $2" + queued, {stream, last}) == "t") {
             if (options_.is_gateway)
-                std::this_thread::sleep_for(std::chrono::milliseconds(50));
+                std::this_thread::sleep_for(drain_poll_interval);
             else
                 value_in_transaction("SELECT streamld.capture_drain($1, true)", {stream});
         }

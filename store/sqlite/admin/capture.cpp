@@ -96,7 +96,7 @@ public:
     }
 
     std::string remove_sql(const capture_plan& plan) override {
-        return capture_remove_script(plan);
+        return capture_shared_script() + "\n" + capture_remove_script(plan);
     }
 
     void prepare() override {

@@ -8,9 +8,11 @@ namespace streamld::store::sqlite {
 
 namespace {
 
-// For its first 100 ms, SQLite's default busy handler retries at least every 25 ms.
+// A load writes only in the first part of each period. The periods follow the machine's clock, so
+// that concurrent loads pause together. SQLite's default busy handler, which at first retries at
+// least every 25 ms, then always finds a pause.
+using load_period = std::chrono::duration<std::int64_t, std::ratio<80, 1000>>;
 constexpr std::chrono::milliseconds load_batch_time{40};
-constexpr std::chrono::milliseconds load_pause{30};
 
 /// Returns a subquery for a column of the newest readable event of `key`.
 std::string newest_event_sql(const std::string& column, const std::string& key) {
@@ -32,11 +34,13 @@ public:
         const auto count = db_.integer_of("SELECT count(*) FROM streamld_difference");
         statement publish_one(db_, script_.fill(publish));
         for (std::int64_t done = 0; done < count;) {
-            if (done > 0) std::this_thread::sleep_for(load_pause);
+            if (done > 0)
+                std::this_thread::sleep_until(std::chrono::ceil<load_period>(clock::now()));
             begin();
-            const auto end = std::chrono::steady_clock::now() + load_batch_time;
-            while (done < count && std::chrono::steady_clock::now() < end)
+            const auto end = std::chrono::floor<load_period>(clock::now()) + load_batch_time;
+            do
                 publish_one.bind(1, ++done).run();
+            while (done < count && clock::now() < end);
             db_.execute("COMMIT");
         }
         db_.execute("DROP TABLE temp.streamld_difference");
@@ -50,6 +54,8 @@ public:
     }
 
 private:
+    using clock = std::chrono::steady_clock;
+
     /// Returns 0 if the capture was removed or replaced, or if a migration has broken it again.
     std::int64_t healthy_generation() {
         return db_.integer_of(script_.fill(R"(

@@ -5,8 +5,9 @@ namespace streamld::store::sqlite {
 namespace {
 
 // In these templates, $ stands for the value. quote() prints enough digits to preserve a REAL.
+// No literal ends with a backslash, which Django would take for an escape when it splits a script.
 constexpr std::string_view json_value_template = R"sql(
-            iif(typeof($) = 'text', '"' || replace(replace($, '\', '\\'), '"', '\"') || '"',
+            iif(typeof($) = 'text', '"' || replace(replace($, char(92), char(92, 92)), '"', '\"') || '"',
             iif(typeof($) = 'blob', '"' || lower(hex($)) || '"',
             iif(typeof($) = 'real', iif($ = 9e999, '"Infinity"', iif($ = -9e999, '"-Infinity"', quote($))),
             iif($ / 9007199254740992, '"' || $ || '"', $)))))sql";

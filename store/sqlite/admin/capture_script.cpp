@@ -111,7 +111,8 @@ INSERT INTO streamld_capture
 VALUES ({stream}, '{name}', {table_name}, {selection}, '', (SELECT position FROM streamld_deleted WHERE name = {stream}));
 
 REPLACE INTO streamld_capture_record
-SELECT stream, table_name, {selection}, {key_names}, {columns}, {hidden_columns},
+SELECT stream, table_name, {selection}, {key_names}, {columns},
+    (SELECT json_group_array(name) FROM pragma_table_xinfo({table_name}) WHERE name NOT IN (SELECT value FROM json_each({columns}))),
     {row_sql},
     triggers, definition, root_page, floor, random()
 FROM streamld_capture_source
@@ -216,10 +217,6 @@ capture_script::capture_script(connection& db, const capture_plan& plan) {
         return is_rowid ? row + "." + sql_identifier(table.key.front()) + " || ''"
                         : row_key_sql(row, table.key);
     };
-    std::vector<std::string> hidden = table.columns;
-    std::erase_if(hidden, [&](const std::string& column) {
-        return std::ranges::count(plan.columns, column) > 0;
-    });
     std::vector<std::string> key_columns = table.key;
     std::ranges::transform(key_columns, key_columns.begin(), sql_identifier);
     values_ = {
@@ -230,7 +227,6 @@ capture_script::capture_script(connection& db, const capture_plan& plan) {
         {"selection", sql_literal(plan.selection)},
         {"key_names", sql_literal(column_names_json(table.key))},
         {"columns", sql_literal(column_names_json(plan.columns))},
-        {"hidden_columns", sql_literal(column_names_json(hidden))},
         {"row_sql", sql_literal(row_values_sql(plan.columns))},
         {"procedure",
          is_rowid ? "streamld_capture_row (stream, key, payload)" : "streamld_capture_keyed_row"},
