@@ -1,7 +1,8 @@
 -- Installing and removing a capture.
 
 -- Creates or replaces the trigger function, which takes its output settings from capture_attach(). It runs as the
--- table's owner, because that role can make to_json() call its own code by defining a cast.
+-- table's owner, because that role can make to_json() call its own code by defining a cast. A session uses one plan for
+-- statements of all sizes, so the plan must not contain a hash table, whose size is fixed in advance.
 CREATE OR REPLACE FUNCTION streamld.capture_set_function(p_table regclass, p_name text, p_body text)
 RETURNS void
 LANGUAGE plpgsql
@@ -14,6 +15,7 @@ BEGIN
         CREATE OR REPLACE FUNCTION streamld.%1$I() RETURNS trigger LANGUAGE plpgsql SECURITY DEFINER
         SET search_path FROM CURRENT SET timezone FROM CURRENT SET datestyle FROM CURRENT SET intervalstyle FROM CURRENT
         SET bytea_output FROM CURRENT SET extra_float_digits FROM CURRENT SET enable_seqscan = off SET jit = off
+        SET plan_cache_mode = force_generic_plan SET enable_hashjoin = off
         AS %2$L;
         REVOKE ALL ON FUNCTION streamld.%1$I FROM PUBLIC;
         GRANT USAGE ON SCHEMA streamld TO %3$s;
