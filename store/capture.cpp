@@ -58,11 +58,29 @@ std::string table_quoting_hint(capture_database& db, const std::string& name) {
     return table ? "; quote a name that has capital letters: " + table_argument(table->name) : "";
 }
 
+/// Also resolves the name of a captured table that has been dropped.
+std::string captured_table_name(capture_database& db, const std::string& name) {
+    if (const auto table = db.find_table(name)) return table->name;
+    for (const capture_record& each : db.records())
+        if (each.table.ends_with("." + name) || each.table.ends_with(".\"" + name + '"'))
+            return each.table;
+    return name;
+}
+
+std::string lost_table_hint(capture_database& db, const std::string& name) {
+    const std::string table = captured_table_name(db, name);
+    for (const capture_record& each : db.records())
+        if (each.is_active && each.table == table)
+            return "; capture its successor with --stream " + table_argument(each.stream) +
+                   ", or end its capture with --remove";
+    return table_quoting_hint(db, name);
+}
+
 source_table require_source_table(capture_database& db, const std::string& name) {
     const auto table = db.find_table(name);
     if (!table)
         refuse_capture(
-            "the store's database has no table named '" + name + "'" + table_quoting_hint(db, name)
+            "the store's database has no table named '" + name + "'" + lost_table_hint(db, name)
         );
     if (!table->is_ordinary)
         refuse_capture(
@@ -105,15 +123,6 @@ find_capture(capture_database& db, const std::string& table, const std::string& 
     return record;
 }
 
-/// Also resolves the name of a captured table that has been dropped.
-std::string captured_table_name(capture_database& db, const std::string& name) {
-    if (const auto table = db.find_table(name)) return table->name;
-    for (const capture_record& each : db.records())
-        if (each.table.ends_with("." + name) || each.table.ends_with(".\"" + name + '"'))
-            return each.table;
-    return name;
-}
-
 /// Once a column is known to have changed, only certainty clears the suspicion.
 capture_record with_recorded_problems(capture_record record, const capture_status* status) {
     const bool has_changed = status != nullptr && status->has_problem("columns-changed");
@@ -144,6 +153,7 @@ capture_plan plan_capture(capture_database& db, const capture_request& request) 
     require_stream_name(plan.stream);
     plan.name = capture_name(plan.stream);
     plan.selection = request.selection;
+    plan.is_explicit = !plan.selection.empty();
     plan.columns = select_columns(plan.table, plan.selection);
 
     const auto target = db.inspect_stream(plan.stream);
@@ -158,7 +168,7 @@ capture_plan plan_capture(capture_database& db, const capture_request& request) 
             "' already has events, which the capture would replace; use --stream to confirm this "
             "stream or to choose another"
         );
-    if (plan.selection.empty()) choose_default_columns(db, existing, plan);
+    if (!plan.is_explicit) choose_default_columns(db, existing, plan);
     return plan;
 }
 
@@ -174,12 +184,12 @@ void require_repairable(
     if (status.has_problem("rows-trimmed") && !db.inspect_stream(status.stream).keeps_latest)
         refuse_capture("the stream has no retention rule with keepLatest");
     // If a migration drops the renamed table later, the capture moves to its replacement.
-    if (!status.is_stale() && record.table != record.remembered_table &&
-        db.find_table(record.remembered_table))
+    if (status.is_stale() || record.table == record.remembered_table) return;
+    if (const auto other = db.find_table(record.remembered_table); other && other->is_ordinary)
         refuse_capture("another table has taken the name " + record.remembered_table);
 }
 
-capture_plan plan_repair(capture_database& db, const capture_status& status) {
+capture_plan plan_repair(capture_database& db, const capture_status& status, bool reloads) {
     const auto found = find_capture(db, status.table, status.stream);
     if (!found) throw error(errc::busy, "the capture has changed");
     const auto record = with_recorded_problems(*found, &status);
@@ -189,11 +199,11 @@ capture_plan plan_repair(capture_database& db, const capture_status& status) {
         .stream = record.stream,
         .name = capture_name(record.stream),
         .selection = record.selection,
-        .is_refresh = !status.is_stale(),
+        .is_refresh = !reloads,
         .expected_version = status.version,
     };
     plan.columns = remembered_columns(db, record, plan.table);
-    if (status.is_stale() && db.is_empty(plan.table) && !db.newest_row(plan.stream).empty())
+    if (reloads && db.is_empty(plan.table) && !db.newest_row(plan.stream).empty())
         refuse_capture(plan.table.name + " is empty, so a migration may not have filled it yet");
     if (const auto reason = find_swapped_column(db, record, plan); !reason.empty()) {
         db.record_problem(status, "columns-changed");
@@ -283,10 +293,13 @@ bool repair_capture(
     for (const capture_problem& problem : status->problems)
         if (problem.makes_stale() && status->is_outdated) db->record_problem(*status, problem.code);
     if (!may_repair) return false;
-    const capture_plan plan = plan_repair(*db, *status);
+    // On SQLite, a rebuild that restores the triggers can look like a harmless ALTER TABLE.
+    const bool reloads =
+        status->is_stale() || (!is_postgres_url(url) && status->has_problem("table-altered"));
+    const capture_plan plan = plan_repair(*db, *status, reloads);
     if (status->columns.empty()) db->prepare(); // A legacy script has replaced some shared objects.
     if (status->is_outdated) db->install(plan);
-    if (status->is_stale()) db->load(plan);
+    if (reloads) db->load(plan);
     return status->is_stale();
 }
 

@@ -43,7 +43,7 @@ capture_report remove_capture(const std::string& url, const capture_request& req
 /// A gateway's work on a capture that is stale or outdated: it updates the triggers, and reloads a
 /// stale stream. Throws errc::precondition if an operator must act, and errc::busy if it should be
 /// called again. Without `may_repair`, it only keeps the problems listed. Returns true if it has
-/// reloaded the stream.
+/// ended a stale state.
 bool repair_capture(
     const std::string& url, const capture_status& seen, bool may_repair, const std::stop_token& stop
 );

@@ -31,7 +31,7 @@ constexpr capture_problem_kind capture_problem_kinds[] = {
     {"changes-missed", true, "rows may have changed without firing the triggers"},
     {"columns-changed",
      true,
-     "a published column was renamed, dropped or replaced",
+     "a published column was renamed, dropped or replaced, or differs from the stream in most rows",
      "run `streamld capture` again with --columns"},
     {"rows-trimmed", true, "a trim without keepLatest has removed rows from the stream"},
     {"queue-inaccessible", true, "the table's triggers lost access to the queue"},

@@ -135,6 +135,13 @@ status_problem describe_capture_problem(
     return found;
 }
 
+/// One migration can cause several problems. Only the remedy of the gravest one works then.
+bool has_superseded_remedy(const store::capture_status& capture, const std::string& code) {
+    if (code == "table-altered") return capture.is_stale();
+    return (code == "triggers-missing" || code == "changes-missed") &&
+           capture.has_problem("columns-changed");
+}
+
 void add_capture_problems(
     status_problems& found, const capture_registry& registry, const access& rights
 ) {
@@ -146,6 +153,7 @@ void add_capture_problems(
         const bool shows_obstacle =
             !obstacle.empty() && rights.may(auth::right::admin, capture.stream);
         for (const store::capture_problem& cause : capture.problems) {
+            if (has_superseded_remedy(capture, cause.code)) continue;
             found.push_back(describe_capture_problem(capture, cause, obstacle));
             if (shows_obstacle && cause.makes_stale())
                 found.back().description += " (not repaired automatically: " + obstacle + ')';

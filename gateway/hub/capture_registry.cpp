@@ -57,7 +57,8 @@ void capture_registry::log_problems(const store::capture_list& captures) {
                 problem.code == "loading" ? log::level::info : log::level::warning,
                 "store",
                 "the captured stream '" + capture.stream +
-                    "' may differ from its table: " + problem.description()
+                    (problem.makes_stale() ? "' may differ from its table: " : "' is live, but ") +
+                    problem.description()
             );
         }
     }

@@ -73,6 +73,9 @@ capture_repairer::attempt(const store::capture_status& capture, const std::stop_
     } catch (const store::error& fault) {
         if (fault.which() == store::errc::precondition) return fault.detail();
         if (fault.which() == store::errc::busy || stop.stop_requested()) return {};
+        // The store reports its own outage.
+        if (fault.which() == store::errc::unavailable)
+            return captures_.repair_obstacle(capture.stream);
         failure = fault.detail();
     } catch (const std::exception& fault) {
         failure = fault.what();

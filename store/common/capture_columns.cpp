@@ -111,15 +111,21 @@ remembered_columns(capture_database& db, const capture_record& record, const sou
     // A hidden column that is gone may have been renamed to a published one.
     if (record.is_restricted() && record.identity == column_identity::unknown)
         required.insert(required.end(), record.hidden_columns.begin(), record.hidden_columns.end());
-    for (const std::string& column : required)
-        if (!has_name(table.columns, column))
-            require_explicit_columns(table.name + " no longer has the column '" + column + "'");
+    const std::string previous = " (the selection was '" + record.selection + "')";
+    const auto missing = std::ranges::find_if(required, [&table](const std::string& column) {
+        return !has_name(table.columns, column);
+    });
+    if (missing != required.end())
+        require_explicit_columns(
+            table.name + " no longer has the column '" + *missing + "'" + previous
+        );
     if (record.identity == column_identity::changed)
         require_explicit_columns(
-            "a published column of " + table.name + " was renamed or replaced"
+            "a published column of " + table.name +
+            " was renamed or replaced, or differs from the stream in most rows" + previous
         );
     if (!record.key.empty() && record.key != table.key)
-        require_explicit_columns("the primary key of " + table.name + " has changed");
+        require_explicit_columns("the primary key of " + table.name + " has changed" + previous);
     return columns;
 }
 
@@ -128,6 +134,7 @@ find_swapped_column(capture_database& db, const capture_record& record, const ca
     if (!record.is_restricted() || record.identity == column_identity::same) return {};
     const std::vector<row_pair> rows = db.sample_rows(plan);
     std::map<std::string, int> differences;
+    std::map<std::string, int> equal_values; // Other than null and the empty text.
     int compared = 0;
     for (const row_pair& row : rows) {
         const auto stored = parse_captured_row(row.stored);
@@ -136,8 +143,11 @@ find_swapped_column(capture_database& db, const capture_record& record, const ca
         ++compared;
         for (const auto& member : stored) {
             const auto* before = published.if_contains(member.key());
-            if (before == nullptr || comparable_text(*before) != comparable_text(member.value()))
+            const std::string text = comparable_text(member.value());
+            if (before == nullptr || comparable_text(*before) != text)
                 ++differences[member.key()];
+            else if (!text.empty() && !before->is_null())
+                ++equal_values[member.key()];
         }
     }
     const std::string consequence = " of " + plan.table.name +
@@ -145,8 +155,9 @@ find_swapped_column(capture_database& db, const capture_record& record, const ca
                                     "values; choose the published columns with --columns";
     if (compared == 0 && !rows.empty() && !db.newest_row(plan.stream).empty())
         return "the primary key" + consequence;
-    const auto swapped = std::ranges::find_if(differences, [compared](const auto& column) {
-        return 2 * column.second > compared;
+    const auto swapped = std::ranges::find_if(differences, [&](const auto& column) {
+        // Two columns that are mostly empty agree in most rows, even if they were swapped.
+        return 2 * column.second > compared || column.second > equal_values[column.first] + 1;
     });
     return swapped == differences.end() ? "" : "the column '" + swapped->first + "'" + consequence;
 }
@@ -158,14 +169,19 @@ void require_nothing_hidden(capture_database& db, const capture_plan& plan) {
     for (const capture_record& record : db.records()) {
         has_capture |= record.table == table.name;
         if (!record.is_restricted() || db.find_table(record.table)) continue;
+        const bool has_same_width =
+            record.columns.size() + record.hidden_columns.size() == table.columns.size();
         const auto is_exposed = [&](const std::string& name) {
             return is_present(name) && !has_name(record.key, name);
         };
         if (std::ranges::all_of(split_selection(record.selection), is_present) ||
-            (record.is_active && std::ranges::any_of(record.hidden_columns, is_exposed)))
-            require_explicit_columns(
+            ((record.is_active || has_same_width) &&
+             std::ranges::any_of(record.hidden_columns, is_exposed)))
+            refuse_capture(
                 table.name + " may be the former table " + record.table + ", whose stream '" +
-                record.stream + "' has only some columns"
+                record.stream +
+                "' has only some columns; continue that stream with --stream, or start another "
+                "with --columns"
             );
     }
     // A schema-only dump, or a copy of a table, has the triggers but no record.

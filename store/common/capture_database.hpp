@@ -88,6 +88,7 @@ struct capture_plan {
     std::string name; // The prefix of the names of the capture's objects. It needs no quotes.
     std::string selection;
     std::vector<std::string> columns;
+    bool is_explicit = false;     // The selection was given, so it may widen the previous one.
     bool is_refresh = false;      // No load follows, so the problems with single rows remain.
     std::string expected_version; // If set, install() fails unless capture_status has this one.
 };

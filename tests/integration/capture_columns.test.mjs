@@ -57,7 +57,32 @@ describe("without --columns, the command", () => {
     assert.match((await capture("latter", "--stream", "db.former")).stdout, /Subscribers see: id, shown\n/);
   });
 
+  test("refuses after a rebuild swaps two columns that are mostly empty", async () => {
+    await captured("sparse");
+    await sql("INSERT INTO sparse (id) VALUES (3), (4), (5)");
+    await capture("sparse");
+    await sql(rebuild("sparse", columns, "SELECT id, hidden, shown FROM sparse"));
+    await assert.rejects(capture("sparse"), /'shown'.*differs/);
+  });
+
+  test("keeps the columns of a table that was renamed before the removal", async () => {
+    await captured("early");
+    await sql(`ALTER TABLE early RENAME TO late; CREATE TABLE early (${columns})`);
+    await capture("late", "--remove");
+    assert.match((await capture("late")).stdout, /stream db.early .*Subscribers see: id, shown\n/s);
+  });
+
+  test("prints a script that neither widens a later selection nor takes over another table's stream", async () => {
+    await sql(`CREATE TABLE scripted (${columns}); INSERT INTO scripted VALUES (1, 'a', 'secret')`);
+    const script = `BEGIN; ${(await capture("scripted", "--print")).stdout} COMMIT`;
+    await capture("scripted", "--columns", "id");
+    await assert.rejects(sql(script), /again with --columns/);
+    await sql(`ALTER TABLE scripted RENAME TO moved; CREATE TABLE scripted (${columns})`);
+    await assert.rejects(sql(script), /already captures another table/);
+  });
+
   test("has published no hidden value in any of these cases", async () => {
+    if (gateway.engine === "postgres") await sql("SELECT streamld.capture_drain(stream, true) FROM streamld.capture");
     const events = await exportOf(gateway.store);
     assert.match(events, /shown/);
     assert.doesNotMatch(events, /secret/);

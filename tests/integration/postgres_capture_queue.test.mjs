@@ -124,6 +124,18 @@ describe("capture on Postgres", () => {
     assert.equal(await tools.sql("SELECT key FROM streamld.capture_queue ORDER BY serial"), "1\n2\n3");
   });
 
+  test("SERIALIZABLE writers that insert twice in one statement do not conflict", async () => {
+    await sql("CREATE TABLE serial (id int PRIMARY KEY)");
+    await capture("serial");
+    const begin = (n) => `BEGIN ISOLATION LEVEL SERIALIZABLE; DO 'BEGIN INSERT INTO serial VALUES (${n}); INSERT INTO serial VALUES (-${n}); END'`;
+    await withSql(gateway.store, async (early) => {
+      await early.run(begin(1));
+      await sql(`${begin(2)}; COMMIT`);
+      await early.run("INSERT INTO serial VALUES (3); COMMIT");
+    });
+    await assertEqualTables("serial");
+  });
+
   test("new changes follow those restored from a cluster with a higher WAL position", async (t) => {
     const database = await freshDatabase();
     t.after(() => database.drop());

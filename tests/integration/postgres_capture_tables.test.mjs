@@ -35,6 +35,12 @@ describe("capture on Postgres", { concurrency: true }, () => {
       "triggers are disabled within a transaction",
       "ALTER TABLE $ DISABLE TRIGGER ALL; UPDATE $ SET id = 2; ALTER TABLE $ ENABLE TRIGGER ALL",
     ],
+    ["undone", "a rename is undone", "ALTER TABLE $ RENAME state TO s; INSERT INTO $ VALUES (2, 'new'); ALTER TABLE $ RENAME s TO state"],
+    [
+      "doubled",
+      "the key is replaced",
+      "ALTER TABLE $ DROP CONSTRAINT $_pkey; INSERT INTO $ VALUES (1); DELETE FROM $ WHERE state IS NULL; ALTER TABLE $ ADD PRIMARY KEY (id)",
+    ],
     ["labeled", "an enum value is renamed", "ALTER TYPE $_state RENAME VALUE 'new' TO 'open'"],
     ["adopted", "the table gets a parent", "CREATE TABLE $_parent (id int); ALTER TABLE $ INHERIT $_parent; UPDATE $_parent SET id = 2"],
   ]) {
@@ -120,6 +126,18 @@ describe("capture on Postgres", { concurrency: true }, () => {
     await restored.sql(`${await dump()}\nINSERT INTO public.t VALUES (3)`);
     await assert.rejects(restored.capture("t"), /publish only some columns/);
     assert.match((await restored.capture("t", "--columns", "id")).stdout, /\(1 row\)/);
+  });
+
+  test("a restored trigger publishes, but not a hidden column that takes a published name", async (t) => {
+    const database = await freshDatabase();
+    t.after(database.drop);
+    const tools = captureTools({ engine: "postgres", store: database.url });
+    await tools.sql("CREATE TABLE t (gone int, id int PRIMARY KEY, a text, hidden text); ALTER TABLE t DROP gone");
+    await tools.capture("t", "--columns", "a");
+    await tools.sql((await run("pg_dump", ["--clean", database.url])).stdout);
+    await tools.sql("INSERT INTO t VALUES (1, 'x', 'secret'); ALTER TABLE t DROP a; ALTER TABLE t RENAME hidden TO a; UPDATE t SET id = 2");
+    assert.equal(await tools.sql("SELECT payload FROM streamld.capture_queue"), '{"a":"x"}');
+    assert.match(await tools.problems("t"), /columns-changed/);
   });
 
   const bin = env.STREAMLD_TEST_POSTGRES_18;

@@ -87,13 +87,19 @@ std::string shared_capture_sql() {
     return sql;
 }
 
+std::string array_literal(const std::vector<std::string>& texts) {
+    std::string list;
+    for (const std::string& text : texts)
+        list.append(list.empty() ? "" : ", ").append(text_literal(text));
+    return "ARRAY[" + list + "]";
+}
+
 std::string attach_sql(const capture_plan& plan, bool sets_rule) {
     const std::string stream = text_literal(plan.stream);
     std::string sql = "SELECT streamld.capture_attach(\n    " + text_literal(plan.table.name) +
                       ", " + stream + ", '" + plan.name + "', " + text_literal(plan.selection) +
-                      ",\n    ARRAY[";
-    for (const std::string& column : plan.columns)
-        sql.append(text_literal(column)).append(&column == &plan.columns.back() ? "]);\n" : ", ");
+                      (plan.is_explicit ? ", true,\n    " : ", false,\n    ") +
+                      array_literal(plan.table.key) + ", " + array_literal(plan.columns) + ");\n";
     if (!plan.is_refresh)
         sql += "DELETE FROM streamld.capture_failure WHERE stream = " + stream + ";\n";
     if (!sets_rule) return sql;

@@ -11,7 +11,10 @@ namespace streamld::store::sqlite {
 namespace {
 
 // Only a legacy capture has the table {name}_conflict.
-constexpr std::string_view capture_removal_template = R"(DROP TRIGGER IF EXISTS {name}_insert;
+constexpr std::string_view capture_removal_template = R"(UPDATE streamld_capture_record
+SET table_name = coalesce((SELECT tbl_name FROM sqlite_master WHERE name = '{name}_insert'), table_name)
+WHERE stream = {stream};
+DROP TRIGGER IF EXISTS {name}_insert;
 DROP TRIGGER IF EXISTS {name}_update;
 DROP TRIGGER IF EXISTS {name}_update_key;
 DROP TRIGGER IF EXISTS {name}_delete;
@@ -73,6 +76,17 @@ constexpr std::string_view capture_new_template = R"(
 // An update compiles only the triggers whose columns it sets. The newer trigger fires first. Its
 // condition matters after the removal script of a legacy capture, which does not drop it.
 constexpr std::string_view capture_install_template = R"(
+CREATE TEMP TABLE streamld_capture_guard (
+    source CONSTRAINT "streamld: the stream already captures another table" CHECK (source = {table_name} COLLATE NOCASE),
+    selection CONSTRAINT "streamld: the stream has other columns now, so print this script again with --columns"
+        CHECK ({is_explicit} OR selection IN ('*', {selection}))
+);
+INSERT INTO streamld_capture_guard
+VALUES (
+    (SELECT tbl_name FROM sqlite_master WHERE name = '{name}_insert'),
+    (SELECT selection FROM streamld_capture_record WHERE stream = {stream}));
+DROP TABLE streamld_capture_guard;
+
 DELETE FROM streamld_capture_stale WHERE stream NOT IN (SELECT stream FROM streamld_capture);
 
 REPLACE INTO streamld_capture_stale
@@ -225,6 +239,7 @@ capture_script::capture_script(connection& db, const capture_plan& plan) {
         {"table", sql_identifier(table.name)},
         {"table_name", sql_literal(table.name)},
         {"selection", sql_literal(plan.selection)},
+        {"is_explicit", plan.is_explicit ? "1" : "0"},
         {"key_names", sql_literal(column_names_json(table.key))},
         {"columns", sql_literal(column_names_json(plan.columns))},
         {"row_sql", sql_literal(row_values_sql(plan.columns))},

@@ -19,7 +19,7 @@ BEGIN
         AS %2$L;
         REVOKE ALL ON FUNCTION streamld.%1$I FROM PUBLIC;
         GRANT USAGE ON SCHEMA streamld TO %3$s;
-        GRANT SELECT ON streamld.capture_origin, streamld.capture_record TO %3$s;
+        GRANT SELECT ON streamld.capture_origin, streamld.capture_record, streamld.capture_stale TO %3$s;
         GRANT INSERT ON streamld.capture_queue, streamld.capture_stale TO %3$s', p_name, p_body, table_owner);
     -- A role can become the owner of a function only while it may create objects in the function's schema.
     IF NOT may_create THEN
@@ -43,7 +43,7 @@ BEGIN
     FOR item IN
         SELECT tgname
         FROM pg_trigger
-        WHERE tgrelid = p_table AND tgname IN (p_name, p_name || '_update', p_name || '_delete') AND (tgtype & 1 = 1) <> p_is_per_row
+        WHERE tgrelid = p_table AND starts_with(tgname, p_name) AND tgname <> p_name || '_truncate' AND (tgtype & 1 = 1) <> p_is_per_row
     LOOP
         EXECUTE format('DROP TRIGGER %I ON %s', item.tgname, p_table);
     END LOOP;
@@ -53,7 +53,7 @@ BEGIN
         FROM (
             VALUES
                 (p_is_per_row, p_table, '', 'AFTER INSERT OR UPDATE OR DELETE', 'FOR EACH ROW', ''),
-                (NOT p_is_per_row, p_table, '', 'AFTER INSERT', 'REFERENCING NEW TABLE new_rows', ''),
+                (NOT p_is_per_row, p_table, '_insert', 'AFTER INSERT', 'REFERENCING NEW TABLE new_rows', ''),
                 (NOT p_is_per_row, p_table, '_update', 'AFTER UPDATE', 'REFERENCING OLD TABLE old_rows NEW TABLE new_rows', ''),
                 (NOT p_is_per_row, p_table, '_delete', 'AFTER DELETE', 'REFERENCING OLD TABLE old_rows', ''),
                 (true, p_table, '_truncate', 'BEFORE TRUNCATE', '', '')
@@ -77,9 +77,32 @@ BEGIN
 END
 $$;
 
+-- The script of a legacy capture replaces the trigger function with one that needs a row trigger.
+CREATE OR REPLACE FUNCTION streamld.capture_use_row_trigger()
+RETURNS trigger
+LANGUAGE plpgsql
+AS $$
+BEGIN
+    PERFORM streamld.capture_set_triggers(NEW.table_name::regclass, NEW.name, true, false);
+    UPDATE streamld.capture_record SET selection = NEW.selection, columns = NULL, fingerprint = NULL WHERE stream = NEW.stream;
+    RETURN NULL;
+END
+$$;
+
+DO $$
+BEGIN
+    IF NOT EXISTS (SELECT 1 FROM pg_trigger WHERE tgrelid = 'streamld.capture'::regclass AND tgname = 'use_row_trigger') THEN
+        CREATE TRIGGER use_row_trigger AFTER INSERT ON streamld.capture
+        FOR EACH ROW WHEN (NEW.definition <> '') EXECUTE FUNCTION streamld.capture_use_row_trigger();
+    END IF;
+END
+$$;
+
 -- Installs or updates a capture's triggers. If the stream may differ from the table, the capture stays stale until
 -- capture_finish(). The stream is locked first, so that the table's writers do not wait for it.
-CREATE OR REPLACE FUNCTION streamld.capture_attach(p_table regclass, p_stream text, p_name text, p_selection text, p_columns text[])
+CREATE OR REPLACE FUNCTION streamld.capture_attach(
+    p_table regclass, p_stream text, p_name text, p_selection text, p_is_explicit boolean, p_key text[], p_columns text[]
+)
 RETURNS void
 LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp SET jit = off
 SET timezone = 'UTC' SET datestyle = 'ISO, MDY' SET intervalstyle = iso_8601 SET bytea_output = hex
@@ -88,19 +111,20 @@ AS $$
 DECLARE
     locked_id constant bigint := (streamld.lock_or_create(p_stream)).id;
     previous record;
-    saved streamld.capture_record := ROW(p_stream, p_table, p_selection, NULL, p_columns, NULL, NULL, NULL, gen_random_uuid());
+    saved streamld.capture_record := ROW(p_stream, p_table, p_selection, p_key, p_columns, NULL, NULL, NULL, gen_random_uuid());
     is_always boolean;
     is_per_row boolean;
 BEGIN
     EXECUTE format('LOCK TABLE %s IN SHARE ROW EXCLUSIVE MODE', p_table);
     SELECT * INTO previous FROM streamld.capture_state WHERE stream = p_stream AND is_active;
-    saved.key_columns := streamld.capture_primary_key(p_table);
     IF current_setting('transaction_isolation') <> 'read committed' THEN
         RAISE EXCEPTION 'streamld: installing a capture requires the isolation level READ COMMITTED';
     ELSIF previous.table_id <> p_table THEN
         RAISE EXCEPTION 'streamld: the stream already captures another table';
-    ELSIF saved.key_columns = '{}' THEN
-        RAISE EXCEPTION 'streamld: the table has no primary key';
+    ELSIF p_key <> streamld.capture_primary_key(p_table) THEN
+        RAISE EXCEPTION 'streamld: this script is for a table with the primary key %', p_key;
+    ELSIF NOT p_is_explicit AND (SELECT selection FROM streamld.capture_record WHERE stream = p_stream) NOT IN ('*', p_selection) THEN
+        RAISE EXCEPTION 'streamld: the stream has other columns now, so print this script again with --columns';
     END IF;
     PERFORM streamld.capture_rows(p_table, p_columns, 0); -- Fails if a column is missing, or if policies hide rows.
     IF NOT (SELECT relispopulated FROM pg_class WHERE oid = 'streamld.capture_origin'::regclass) THEN
@@ -109,7 +133,7 @@ BEGIN
 
     -- Statement triggers miss writes through another table of a hierarchy and those of logical replication, and they
     -- must be able to read the table.
-    is_always := EXISTS (SELECT 1 FROM pg_trigger WHERE tgrelid = p_table AND tgname = p_name AND tgenabled = 'A');
+    is_always := EXISTS (SELECT 1 FROM pg_trigger WHERE tgrelid = p_table AND starts_with(tgname, p_name) AND tgenabled = 'A');
     is_per_row := is_always
         OR EXISTS (SELECT 1 FROM pg_inherits WHERE p_table IN (inhrelid, inhparent))
         OR (SELECT relkind = 'p' OR relforcerowsecurity FROM pg_class WHERE oid = p_table);
@@ -142,6 +166,9 @@ RETURNS void
 LANGUAGE plpgsql SET client_min_messages = warning
 AS $$
 BEGIN
+    UPDATE streamld.capture_record
+    SET table_name = (SELECT table_name FROM streamld.capture_state WHERE stream = p_stream)
+    WHERE stream = p_stream;
     EXECUTE format('DROP FUNCTION IF EXISTS streamld.%I() CASCADE', p_name);
     WHILE EXISTS (SELECT 1 FROM streamld.capture_queue WHERE stream = p_stream) LOOP
         PERFORM streamld.capture_drain(p_stream, true);

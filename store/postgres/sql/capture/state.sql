@@ -39,11 +39,12 @@ $$;
 
 -- Describes a table and its triggers p_name. p_columns has the key and the published columns. The members are:
 --   definition   what the triggers were generated from
+--   names        all columns in order, which identify the columns after a restore
 --   facts        statements that must stay true; otherwise, values or rows have changed without a trigger
 --   enabled      the number of the table's triggers, or -1 if one is disabled, also in a partition
 -- The following members are valid only while `origin` stays the same, because restoring a dump changes them:
 --   table, numbers      identify the table and its columns
---   triggers            changes if a trigger is disabled and enabled again
+--   triggers            changes if a trigger is disabled and enabled again, or the primary key is replaced
 --   columns, files      both change if ALTER TABLE converts a column's values
 --   crash               changes if crash recovery has emptied an unlogged table, because it also resets the statistics
 CREATE OR REPLACE FUNCTION streamld.capture_fingerprint(p_table oid, p_name text, p_columns text[])
@@ -62,6 +63,7 @@ BEGIN
         SELECT jsonb_build_object(
             'definition', concat_ws('; ', c.oid::regclass, c.relowner::regrole, c.relforcerowsecurity, cardinality(tree),
                 (SELECT string_agg(attname, ', ' ORDER BY attnum) FROM attribute)),
+            'names', (SELECT string_agg(format('%I,', attname), '' ORDER BY attnum) FROM attribute),
             'facts', ARRAY(
                 SELECT format('key %s, %s tables, %s parents', streamld.capture_primary_key(p_table), cardinality(tree), count(*))
                 FROM pg_inherits
@@ -76,7 +78,7 @@ BEGIN
             'origin', 'streamld.capture_serial'::regproc::oid,
             'table', p_table,
             'numbers', (SELECT jsonb_object_agg(attname, attnum) FROM used),
-            'triggers', t.versions,
+            'triggers', concat_ws(' ', t.versions, (SELECT oid FROM pg_constraint WHERE conrelid = p_table AND contype = 'p')),
             'columns', (SELECT string_agg(xmin::text, ' ' ORDER BY attnum) FROM used),
             'files', f.files,
             'crash', CASE WHEN f.is_unlogged THEN (1000 * date_part('epoch', (pg_stat_get_archiver()).stats_reset))::bigint END)
@@ -110,7 +112,7 @@ BEGIN
     RETURN (
         SELECT tgrelid
         FROM pg_trigger
-        WHERE tgname = p_name::name AND tgparentid = 0
+        WHERE tgname IN (p_name::name, (p_name || '_insert')::name) AND tgparentid = 0
         ORDER BY tgrelid = streamld.capture_named_table(p_table_name) DESC, tgrelid
         LIMIT 1);
 END
@@ -127,6 +129,7 @@ BEGIN
     RETURN CASE
         WHEN NOT p_new -> 'numbers' ?& ARRAY(SELECT jsonb_object_keys(p_old -> 'numbers')) THEN 'columns-changed'
         WHEN changed @> '{numbers}' AND NOT changed @> '{origin}' THEN 'columns-changed'
+        WHEN changed @> '{origin}' AND NOT starts_with(p_new ->> 'names', p_old ->> 'names') THEN 'columns-changed'
         WHEN NOT p_new -> 'facts' @> (p_old -> 'facts') THEN 'changes-missed'
         WHEN changed @> '{origin}' OR changed @> '{enabled}' THEN NULL
         WHEN changed @> '{triggers}' OR changed @> '{columns,files}' THEN 'changes-missed'
@@ -181,6 +184,7 @@ BEGIN
         r.key_columns, r.columns, r.hidden_columns, r.fingerprint, present, t.is_altered,
         CASE
             WHEN known = (present ->> 'table')::oid THEN present -> 'numbers' = r.fingerprint -> 'numbers'
+            WHEN r.stream IS NOT NULL AND triggered IS NOT NULL THEN starts_with(present ->> 'names', r.fingerprint ->> 'names')
             WHEN NOT t.is_altered THEN true
         END AS has_same_columns,
         array_remove(ARRAY[
@@ -278,9 +282,10 @@ BEGIN
         SELECT state.stream, unnest(state.faults)
         EXCEPT SELECT stream, problem FROM streamld.capture_stale WHERE NOT is_repairing;
 
+        -- Once a column has changed, its name must not identify it in a restored dump either.
         UPDATE streamld.capture_record
-        SET fingerprint = fingerprint || (state.present - 'definition')
-        WHERE stream = state.stream AND state.faults = '{}';
+        SET fingerprint = fingerprint || CASE state.faults WHEN '{}' THEN state.present - 'definition' ELSE '{"names": "?"}' END
+        WHERE stream = state.stream AND (state.faults = '{}' OR 'columns-changed' = ANY (state.faults));
     END LOOP;
 END
 $$;

@@ -1,5 +1,5 @@
--- The code that runs in the application's transactions: it adds changed rows to the queue. Its exception blocks write
--- nothing, so they use no transaction IDs.
+-- The code that runs in the application's transactions: it adds changed rows to the queue. Its exception blocks
+-- normally write nothing, so they use no transaction IDs.
 
 -- The trigger can lose access to its table, for example when the table gets a new owner.
 CREATE OR REPLACE FUNCTION streamld.capture_can_read(p_table regclass)
@@ -39,7 +39,8 @@ BEGIN
         p_table, streamld.capture_row_key_sql('t', p_key), streamld.capture_row_key_sql(p_row, p_key)) || (
         SELECT string_agg(format('t.%1$I%2$s OPERATOR(%3$s.=) %4$s.%1$I%2$s',
             a.attname,
-            '::' || format_type(nullif(streamld.capture_base_type(a.atttypid), a.atttypid), -1),
+            -- A domain over an enum has no operator.
+            (SELECT '::' || oid::regtype FROM pg_type WHERE oid = streamld.capture_base_type(a.atttypid) AND oid <> a.atttypid AND typtype = 'e'),
             (SELECT o.oprnamespace::regnamespace
              FROM pg_opclass AS c
              JOIN pg_amop AS m ON m.amopfamily = c.opcfamily AND m.amoplefttype = c.opcintype
@@ -91,17 +92,28 @@ DECLARE
     source constant oid := streamld.capture_table(p_name, saved.table_name, known);
     names jsonb;
 BEGIN
-    IF source = p_relation OR source IN (SELECT pg_partition_ancestors(p_relation)) THEN
-        SELECT jsonb_object_agg(c.key, (streamld.capture_column_path(source, a.attnum))[3])
-        INTO names
-        FROM jsonb_each(saved.fingerprint -> 'numbers') AS c
-        JOIN pg_attribute AS a ON a.attrelid = source AND CASE WHEN known IS NULL THEN a.attname = c.key ELSE a.attnum = c.value::int END
-        WHERE has_column_privilege(source, a.attnum, 'SELECT') IS NOT NULL; -- It is NULL for a dropped column.
+    IF (source = p_relation OR source IN (SELECT pg_partition_ancestors(p_relation))) IS NOT TRUE THEN
+        RETURN;
     END IF;
+    WITH attribute AS (
+        SELECT attnum, (streamld.capture_column_path(source, attnum))[3] AS name
+        FROM pg_attribute
+        WHERE attrelid = source AND attnum > 0 AND has_column_privilege(source, attnum, 'SELECT') IS NOT NULL) -- Not dropped.
+    SELECT jsonb_object_agg(c.key, a.name)
+    INTO names
+    FROM jsonb_each(saved.fingerprint -> 'numbers') AS c
+    JOIN attribute AS a ON CASE WHEN known IS NULL THEN a.name = c.key ELSE a.attnum = c.value::int END
+    WHERE known IS NOT NULL
+        OR starts_with((SELECT string_agg(format('%I,', name), '' ORDER BY attnum) FROM attribute), saved.fingerprint ->> 'names');
     IF names ?& saved.key_columns THEN
         key_columns := ARRAY(SELECT names ->> name FROM unnest(saved.key_columns) AS name);
         columns := ARRAY(SELECT name FROM unnest(saved.columns) AS name WHERE names ->> name = name);
         table_name := source::regclass;
+    END IF;
+    -- The column may get its name back before a gateway notices.
+    IF columns IS DISTINCT FROM saved.columns THEN
+        INSERT INTO streamld.capture_stale (stream, problem)
+        SELECT p_stream, 'columns-changed' EXCEPT SELECT stream, problem FROM streamld.capture_stale WHERE NOT is_repairing;
     END IF;
 END
 $$;
@@ -149,9 +161,12 @@ AS $$
 SELECT format($body$
     DECLARE
         rereads boolean := false;
+        marker text := this_statement || TG_OP;
     BEGIN
-        -- Another trigger or a function may have changed these rows again, and have queued that change already.
-        IF current_setting(%1$L, true) = this_statement THEN
+        -- Another trigger or a function may have changed these rows again, and have queued that change already. That is
+        -- impossible while a statement only inserts, or only deletes.
+        IF starts_with(current_setting(%1$L, true), this_statement) AND (TG_OP = 'UPDATE' OR current_setting(%1$L, true) <> marker) THEN
+            marker := this_statement;
             rereads := streamld.capture_can_read(TG_RELID) AND streamld.capture_primary_key(TG_RELID) = key_columns;
             BEGIN
                 IF rereads AND is_current THEN
@@ -166,7 +181,7 @@ SELECT format($body$
             USING next_serial;%4$s
         END IF;
         IF FOUND OR NOT is_current THEN
-            this_statement := set_config(%1$L, this_statement, true);
+            marker := set_config(%1$L, marker, true);
         END IF;
     END;$body$,
     'streamld.' || p_name, p_table, streamld.capture_lookup_sql(p_table, p_capture.key_columns, 'n'),
