@@ -293,9 +293,8 @@ include(support/labels.cmake)
 
 # ---------------------------------------------------------------- what runs beside what
 
-# The presets give ctest 19 slots, and a test takes four. Four tests therefore work at a time, which keeps two cores
-# busy, and tests that wait fill the remaining slots. The quick suite, whose tests are lighter, has 31 slots.
-# Long tests start first. The names below omit the engine.
+# The presets give ctest 27 slots, and a test takes four. Six tests therefore work at a time, which keeps two cores
+# busy, and tests that wait fill the remaining slots. Long tests start first. The names below omit the engine.
 set(only_waiting
     integration.access_ends integration.access_streams integration.deadlines integration.health
     integration.jwt_grants integration.jwt_key_urls integration.mirror_hanging_store integration.vanished_peers

@@ -265,7 +265,7 @@ test_quick() {
     lint_text & # A rebuild after a small change leaves a processor free.
     linter=$!
     stage "release: build" build_targets release &&
-        STREAMLD_TEST_STORE=sqlite STREAMLD_SLOW=1 stage "release: tests" run_tests release "${quick[@]}" --parallel 31
+        STREAMLD_TEST_STORE=sqlite STREAMLD_SLOW=1 stage "release: tests" run_tests release "${quick[@]}"
     wait $linter || failures+=("the lints; ./dev format fixes faults in formatting, and ./dev lint shows the others")
     report_results || exit 1
     if [[ -n $before && $(fingerprint) == "$before" ]]; then
