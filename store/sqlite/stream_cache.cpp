@@ -1,5 +1,6 @@
 #include "store/sqlite/stream_cache.hpp"
 
+#include "store/sqlite/admin/capture_state.hpp"
 #include "store/sqlite/staging.hpp"
 
 #include <algorithm>
@@ -134,10 +135,7 @@ bool stream_cache::should_stage(cached_stream& stream) const {
         for (const new_event& event : publish->request.events)
             if (event.payload.size() > staged_payload_bytes_max) return false;
     // The triggers of a captured table cannot merge staged events.
-    if (!stream.is_captured)
-        stream.is_captured =
-            db_.has_table("streamld_capture") &&
-            db_.integer("SELECT 1 FROM streamld_capture WHERE stream = ?1", row.info.stream);
+    if (!stream.is_captured) stream.is_captured = is_captured_stream(db_, row.info.stream);
     return !*stream.is_captured;
 }
 

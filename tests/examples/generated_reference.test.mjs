@@ -22,6 +22,7 @@ function optionsIn(markdown) {
 
 // Options that the manual mentions although they are not streamld's.
 const foreignOptions = Object.values({
+  alembic: ["--autogenerate"],
   curl: ["--compressed", "--data-binary", "--fail-with-body", "--retry"],
   docker: ["--network", "--scale"],
   pg_restore: ["--single-transaction"],

@@ -105,4 +105,9 @@ std::vector<capture_record> read_capture_records(connection& db) {
     return records;
 }
 
+bool is_captured_stream(connection& db, const std::string& stream) {
+    return db.has_table("streamld_capture") &&
+           db.integer("SELECT 1 FROM streamld_capture WHERE stream = ?1", stream);
+}
+
 } // namespace streamld::store::sqlite

@@ -16,4 +16,6 @@ namespace streamld::store::sqlite {
 
 [[nodiscard]] std::vector<capture_record> read_capture_records(connection& db);
 
+[[nodiscard]] bool is_captured_stream(connection& db, const std::string& stream);
+
 } // namespace streamld::store::sqlite
