@@ -5,7 +5,7 @@ const tokenTimeout = 30_000;
 /** What setTimeout() can wait for. */
 const delayMax = 2 ** 31 - 1;
 
-/** Without a limit, one stalled request for a token would stall the client for good. */
+/** Rejects if the token does not arrive in time, so that the client can call the token function again. */
 function withTimeout<T>(token: T | Promise<T>): Promise<T> {
   return new Promise((resolve, reject) => {
     const timer = setTimeout(() => reject(new Error("the token function timed out")), tokenTimeout);

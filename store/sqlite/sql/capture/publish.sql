@@ -1,7 +1,7 @@
 -- The procedures that publish a captured row. A view that selects only NULL is a procedure, which an INSERT calls.
 --
 -- SQLite compiles all of them into every statement that writes to a captured table, so they bypass streamld_publish.
--- They avoid INSERT ... SELECT, which opens a temporary table for each row, and CASE, after which Django splits a
+-- They call procedures with VALUES, because SELECT opens a temporary table for each row. With CASE, Django would split a
 -- trigger in two.
 
 -- Appends a valid event, unless it equals the newest event of its key.
