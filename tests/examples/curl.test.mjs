@@ -1,16 +1,29 @@
 // engine: sqlite
 // The recipes of docs/guides/curl.md print what the page shows.
 
+import assert from "node:assert/strict";
 import { test } from "node:test";
-import { subscriptionCount } from "../integration/support/http.mjs";
 import { until } from "../integration/support/wait.mjs";
 import { openManualPage } from "./support/manual_page.mjs";
 
 test("the curl recipes print what the page shows", async (t) => {
   const page = await openManualPage(t, "docs/guides/curl.md");
-  const gateway = { port: new URL(page.url()).port };
-  await page.run({ until: "Delete old events" });
-  // The dry run counts open subscriptions, so the gateway must have noticed that the SSE subscriber has left.
-  await until(async () => (await subscriptionCount(gateway, "shop")) === 0, "no subscribers");
   await page.run();
+
+  await t.test("the worker retries while the gateway is down", async () => {
+    await page.stop("gateway");
+    await until(() => /curl: /.test(page.output("worker")), "a failed request");
+    await page.start("gateway", "streamld serve");
+    await page.shell(`streamld publish orders '{"id":104}'`);
+    await until(() => /event 4: order 104/.test(page.output("worker")), "the new event");
+  });
+
+  await t.test("the worker exits with status 3 at a trimmed event and at a new epoch", async () => {
+    const runWorker = (consumer) => page.shell(`bash worker.sh orders ${consumer} || echo "status $?"`);
+    await page.stop("worker");
+    await page.shell(`curl -f -X DELETE $STREAMLD_URL/streams/orders; streamld publish orders '{"id":105}'`);
+
+    assert.match(await runWorker("late"), /"reason":"trimmed"\}\s+status 3\n$/);
+    assert.match(await runWorker("audit"), /"reason":"epoch"\}\s+status 3\n$/);
+  });
 });

@@ -54,6 +54,13 @@ def endpoints() -> set[str]:
     return {without_placeholder_names(" ".join(json.loads(f"[{row}]")).replace("{durable}", "/ds")) for row in rows}
 
 
+def documented_endpoints() -> set[str]:
+    """The endpoints that have a heading or start a table row. A link, as in the list in http.md, does not count."""
+    pages = [*REFERENCE.glob("*.md"), ROOT / "docs/development/internal-endpoints.md"]
+    titles = [title for page in pages for title in headings(page) + re.findall(r"\n\| (`[^|]*)", page.read_text())]
+    return {without_placeholder_names(found) for title in titles for found in re.findall(r"`([A-Z]+ /[^`?]*)", title)}
+
+
 def messages() -> set[str]:
     description = json.loads((ROOT / "gateway/api/site/documents/asyncapi.json").read_text())
     described = {entry["examples"][0]["payload"]["@type"] for entry in description["components"]["messages"].values()}
@@ -65,7 +72,6 @@ def subjects() -> list[Subject]:
     metrics = find("gateway/", r'(?:\.(?:counter|gauge|family)\(|write_histogram\([\w\s,]*)\s*"([a-z_]+)"')
     slugs = find("gateway/api/http/problem_kinds.cpp", r'kind::\w+,\s*"([a-z-]+)"')
     commands_text = "".join(page.read_text() for page in REFERENCE.glob("commands.md"))
-    documented_endpoints = set(map(without_placeholder_names, in_headings("*.md", r"`([A-Z]+ /[^`?]*)")))
     sse_events = {name.capitalize() for name in in_headings("sse.md", r"^`(\w+)`$")}
     regenerate = "run ./dev docs"
     return [
@@ -75,7 +81,8 @@ def subjects() -> list[Subject]:
                 "describe it in the command's help and run ./dev docs"),
         Subject("metric", {f"streamld_{name}" for name in metrics}, in_headings("metrics.md", r"^`(.*)`$"), 50,
                 "run ./dev docs; if it is optional, first enable it in gateway/package/manual/metric_families.py"),
-        Subject("endpoint", endpoints(), documented_endpoints, 45, "add a heading with `METHOD /path` to a page"),
+        Subject("endpoint", endpoints(), documented_endpoints(), 45,
+                "add a heading with `METHOD /path` to a page, or a table row that starts with it"),
         Subject("WebSocket message", messages(), in_headings("websocket.md", r"\w+") | sse_events, 15,
                 "add a heading with its @type to websocket.md, or with its event name to sse.md"),
         Subject("error", set(slugs), in_headings("errors.md", r"^`?([a-z-]+)`?$"), 22, "add a heading to errors.md"),
