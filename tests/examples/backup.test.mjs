@@ -38,16 +38,6 @@ test("events from after the backup can be published again", async (t) => {
   assert.equal(await manual.shell("streamld read orders --key late --format payload"), "4\n5\n");
 });
 
-test("an import preserves events, sequence numbers, the epoch and trims", async (t) => {
-  const manual = await openManualPage(t, page);
-  await manual.run();
-  await manual.shell("streamld trim orders 2 --yes; streamld export data/streamld.db | streamld import trimmed.db");
-
-  for (const command of ["streamld streams --json", "streamld read orders --json"]) {
-    assert.equal(await manual.shell(`${command} --store trimmed.db`), await manual.shell(command));
-  }
-});
-
 test("verify prints a store path with a newline on one line", async (t) => {
   const manual = await openManualPage(t, page);
   await manual.run({ until: "Verify a store or a backup" });

@@ -33,6 +33,8 @@ test("the Postgres page sets up two gateways, and one with a restricted role", a
 
   await page.run();
 
+  const published = await page.shell(`curl --json '{"id":1}' ${page.url()}/streams/orders/events`);
+  assert.deepEqual(JSON.parse(published), { stream: "orders", sequence: 1 });
   await assert.rejects(
     withSql(urlOf(shop), (session) => session.run("CREATE TABLE streamld.extra ()")),
     /permission denied/,

@@ -1,7 +1,9 @@
 // engine: sqlite
-// The store commands of docs/operations/upgrade.md. tests/packages/debian.test.mjs runs its package commands.
+// The store commands of docs/operations/upgrade.md and docs/operations/migrate-format-1.md.
+// tests/packages/debian.test.mjs runs the package commands.
 
 import assert from "node:assert/strict";
+import { copyFile } from "node:fs/promises";
 import { test } from "node:test";
 import { startGateway } from "../integration/support/gateway.mjs";
 import { fill, streamInfo } from "../integration/support/http.mjs";
@@ -23,4 +25,15 @@ test("a downgrade returns to the backup made before the upgrade, with a new epoc
   const downgraded = await streamInfo(gateway, "orders");
   assert.equal(downgraded.head, 3);
   assert.notEqual(downgraded.epoch, upgraded.epoch);
+});
+
+test("the migration page converts a store in format 1", async (t) => {
+  const replace = { "runuser -u streamld -- ": "", "/var/lib/streamld/": "" };
+  const page = await openManualPage(t, "docs/operations/migrate-format-1.md", { replace });
+  await copyFile(new URL("../fixtures/format-1/bb3e10a/sqlite.db", import.meta.url), `${page.dir}/streamld.db`);
+  assert.match(await page.shell("streamld streams --store streamld.db; streamld verify streamld.db"), /schema version 1/);
+
+  await page.run();
+
+  assert.match(await page.shell("streamld verify streamld.db"), /schema version 2/);
 });
