@@ -148,7 +148,7 @@ describe("React's hook", () => {
 });
 
 async function bundleReferenceExample() {
-  const reference = await readFile(new URL("../../docs/reference/client.md", import.meta.url), "utf8");
+  const reference = await readFile(new URL("../../docs/reference/client-views.md", import.meta.url), "utf8");
   const [, component] = /```jsx\n(.*?)```/s.exec(reference);
   const contents = `import { createRoot } from "react-dom/client"; ${component} createRoot(document.querySelector("main")).render(<Orders />);`;
   return bundle("widgets.jsx", { entryPoints: [], stdin: { contents, loader: "jsx", resolveDir: fileURLToPath(new URL(".", import.meta.url)) } });

@@ -1,4 +1,4 @@
-// Follows web/client/README.md and docs/reference/client.md as a new user would: builds the package from a fresh copy of the
+// Follows web/client/README.md and the client's reference as a new user would: builds the package from a fresh copy of the
 // sources, installs it in an empty directory, and runs each example there. An example must print the text that follows it.
 
 import assert from "node:assert/strict";
@@ -16,7 +16,8 @@ const run = promisify(execFile);
 const web = fileURLToPath(new URL("../../web", import.meta.url));
 const package_ = join(web, "client");
 const readme = await readFile(join(package_, "README.md"), "utf8");
-const reference = await readFile(join(web, "../docs/reference/client.md"), "utf8");
+const pages = ["client", "client-subscriptions", "client-views"];
+const reference = (await Promise.all(pages.map((name) => readFile(join(web, `../docs/reference/${name}.md`), "utf8")))).join("");
 const examples = [...(readme + reference).matchAll(/```js\n(.*?)```[^`]*```text\n(.*?)```/gs)];
 const installation = (page) => /```sh\n(.*?)```/s.exec(page)[1];
 
@@ -35,7 +36,7 @@ describe("the README and the reference of the client", () => {
   });
   after(() => rm(folder, { recursive: true, force: true }));
 
-  it("has examples", () => assert.equal(examples.length, 12));
+  it("has examples", () => assert.equal(examples.length, 8));
 
   it("gives the installation commands that the React guide runs", async () => {
     const guide = await readFile(join(web, "../docs/guides/react.md"), "utf8");

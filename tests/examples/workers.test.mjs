@@ -1,41 +1,41 @@
 // engine: postgres
-// Runs docs/guides/workers.md. Only the advisory lock uses Postgres; the gateway's store is SQLite.
+// Runs docs/guides/workers.md and docs/guides/workers-scaling.md. Only the advisory lock uses Postgres; the store is SQLite.
 
 import assert from "node:assert/strict";
+import { readFile, writeFile } from "node:fs/promises";
+import { join } from "node:path";
 import { test } from "node:test";
 import { freshDatabase } from "../integration/support/postgres.mjs";
 import { python } from "../integration/support/tools.mjs";
 import { until } from "../integration/support/wait.mjs";
 import { openManualPage } from "./support/manual_page.mjs";
 
-test("the workers guide", async (t) => {
-  const database = await freshDatabase();
-  const replace = { "postgres://shop@127.0.0.1/shop": database.url, "python3 ": `${python} `, "TAKEOVER_DELAY = 10": "TAKEOVER_DELAY = 0" };
-  const page = await openManualPage(t, "docs/guides/workers.md", { replace });
-  t.after(() => database.drop());
+const offset = async (page, stream) => (await (await fetch(`${page.url()}/streams/${stream}/consumers/receipts`)).json()).offset;
+const saved = (page, sequence) => until(async () => (await offset(page, "orders")) === sequence, `offset ${sequence}`);
+const prints = (page, name, pattern) => until(() => pattern.test(page.output(name)), `${pattern} from ${name}`);
 
-  const offset = async (stream, consumer) => (await (await fetch(`${page.url()}/streams/${stream}/consumers/${consumer}`)).json()).offset;
-  /** The reader presses Ctrl-C after the worker has saved this offset. */
-  const stopAt = async (sequence, ...names) => {
-    await until(async () => (await offset("orders", "receipts")) === sequence, `offset ${sequence}`);
-    for (const name of names) await page.stop(name);
-  };
+/** The reader presses Ctrl-C after the worker has saved this offset. */
+async function stopAt(page, sequence) {
+  await saved(page, sequence);
+  await page.stop("worker");
+}
+
+test("the workers guide", async (t) => {
+  const page = await openManualPage(t, "docs/guides/workers.md", { replace: { "python3 ": `${python} ` } });
 
   await page.run({ until: "Resume after a restart" });
-  await stopAt(3, "worker");
+  await stopAt(page, 2);
   await page.run({ until: "Handle a gap" });
-  await stopAt(4, "worker");
-  await page.run({ until: "On one host: flock" });
-  await stopAt(7, "second", "worker");
-  await page.run({ until: "Try a takeover with flock" });
-  await page.shell('until grep -q -- "-> FLOCK.*:$(stat -c %i receipts.lock) " /proc/locks; do sleep 0.05; done');
-  assert.equal(page.output("second"), "", "the standby waits for the lock");
-  await page.stop("worker");
-  await page.run({ until: "On several hosts: a Postgres advisory lock" });
-  await stopAt(8, "second");
-  await page.run({ until: "When the lock's connection is lost" });
-  assert.equal(page.output("second").trim(), "waiting for the lock");
+  await stopAt(page, 3);
   await page.run();
+
+  await t.test("two workers with the same consumer name both receive a new event", async () => {
+    await page.start("second", `${python} worker.py orders receipts`);
+    await prints(page, "second", /starting after/);
+    await page.shell(`streamld publish orders '{"id":106}'`);
+    for (const name of ["worker", "second"]) await prints(page, name, /event 6: order 106/);
+    await page.stop("second");
+  });
 
   await t.test("a worker that is killed while processing receives the event again", async () => {
     // Opening a FIFO blocks the worker inside process().
@@ -47,29 +47,23 @@ test("the workers guide", async (t) => {
     assert.equal(await page.shell(`${python} worker.py jobs receipts`), "starting after event 1\nevent 2: order 302\n");
   });
 
-  await t.test("both workers exit with status 3 at a trimmed event and at a new epoch", async () => {
+  await t.test("the worker exits with status 3 at a trimmed event and at a new epoch", async () => {
     await page.shell(`streamld delete jobs --yes; streamld publish jobs '{"id":303}'`);
-    for (const worker of [`${python} worker.py`, "bash worker.sh"]) {
-      assert.match(await page.shell(`${worker} orders late || echo "status $?"`), /"reason":"trimmed"\}\s+status 3\n$/);
-      assert.match(await page.shell(`${worker} jobs receipts || echo "status $?"`), /"reason":"epoch"\}\s+status 3\n$/);
-    }
+    const worker = `${python} worker.py`;
+    assert.match(await page.shell(`${worker} orders late || echo "status $?"`), /"reason":"trimmed"\}\s+status 3\n$/);
+    assert.match(await page.shell(`${worker} jobs receipts || echo "status $?"`), /"reason":"epoch"\}\s+status 3\n$/);
   });
 
-  await t.test("both workers retry while the gateway is down", async () => {
+  await t.test("the worker retries while the gateway is down", async () => {
     await page.stop("gateway");
-    await until(() => /retrying/.test(page.output("worker")) && /curl: /.test(page.output("shell")), "failed requests");
-    await page.shell(`
-      streamld serve >gateway.log 2>&1 & gateway=$!
-      trap 'kill -KILL $gateway; wait $gateway || true' EXIT
-      streamld publish orders.0 '{"id":206}' --store sqlite:streamld.db
-      for consumer in receipts audit; do
-        until curl -s $STREAMLD_URL/streams/orders.0/consumers/$consumer | grep -q '"offset":3'; do sleep 0.05; done
-      done`);
-    for (const name of ["worker", "shell"]) await until(() => /event 3: order 206/.test(page.output(name)), `the event in ${name}`);
+    await prints(page, "worker", /retrying/);
+    await page.start("gateway", "streamld serve");
+    await page.shell(`streamld publish orders '{"id":107}'`);
+    await prints(page, "worker", /event 7: order 107/);
+    await stopAt(page, 7);
   });
 
   await t.test("the offset in the backup recovers a worker that saved a stale offset after a restore", async () => {
-    await page.start("gateway", "streamld serve");
     // The FIFO holds the worker inside process() for event 2, while the restore reuses that sequence number.
     const output = await page.shell(`
       streamld publish mail '{"id":401}'; streamld consumers mail receipts --reset 1
@@ -80,9 +74,34 @@ test("the workers guide", async (t) => {
       cat receipt-402.txt; wait $worker || echo "status $?"
       streamld consumers mail --store backup.db --json`);
     assert.match(output, /status 3\n.*"offset":1,/);
-    assert.equal(await offset("mail", "receipts"), 2);
+    assert.equal(await offset(page, "mail"), 2);
 
     await page.shell("streamld consumers mail receipts --reset 1; rm mail.receipts.epoch");
     assert.equal(await page.shell(`${python} worker.py mail receipts`), "starting after event 1\nevent 2: order 403\n");
   });
+});
+
+test("the guide to standby and parallel workers", async (t) => {
+  const database = await freshDatabase();
+  const replace = { "postgres://shop@127.0.0.1/shop": database.url, "python3 ": `${python} `, "TAKEOVER_DELAY = 10": "TAKEOVER_DELAY = 0" };
+  const page = await openManualPage(t, "docs/guides/workers-scaling.md", { replace });
+  t.after(() => database.drop());
+  const workersGuide = await readFile(new URL("../../docs/guides/workers.md", import.meta.url), "utf8");
+  await writeFile(join(page.dir, "worker.py"), /^```python file=worker.py\n(.*?)^```$/ms.exec(workersGuide)[1]);
+
+  await page.run({ until: "Try a takeover with flock" });
+  await page.shell('until grep -q -- "-> FLOCK.*:$(stat -c %i receipts.lock) " /proc/locks; do sleep 0.05; done');
+  assert.equal(page.output("second"), "", "the standby waits for the lock");
+  await stopAt(page, 1);
+  await page.run({ until: "On several hosts: a Postgres advisory lock" });
+  await page.stop("second");
+  await page.run({ until: "Scale by splitting the work across streams" });
+  assert.equal(page.output("second").trim(), "waiting for the lock");
+
+  await page.shell(`psql '${database.url}' -c "
+    SELECT pg_terminate_backend(pid) FROM pg_locks JOIN pg_database ON database = pg_database.oid
+    WHERE locktype = 'advisory' AND datname = current_database()"`);
+  await prints(page, "worker", /lost the lock: /);
+  await prints(page, "second", /acquired the lock\nstarting after event 1/);
+  await page.run();
 });
