@@ -1,5 +1,5 @@
 // engine: sqlite
-// Runs docs/guides/private-streams.md, and uses its three pages in Chromium.
+// Runs docs/guides/private-streams.md, and uses its pages in Chromium.
 
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
@@ -26,26 +26,28 @@ describe("the guide to private streams", () => {
     await shows(alice, "li", "Welcome, alice");
     const bob = await logIn("bob");
     await shows(bob, "li", "Welcome, bob");
-    await shows(await logIn("*"), "p", "Login failed");
+    const unusual = await logIn("bob.*%");
+    await shows(unusual, "li", "Welcome, bob.*%");
+    await shows(unusual, "p", "Reading user.bob%2E%2A%25.inbox");
 
     await guide.run();
     await shows(alice, "li", "Welcome, alice", "For alice only");
     await shows(bob, "li", "Welcome, bob", "For bob only");
 
     // The Python token works too, and reveals no other user's stream.
-    const asAlice = (command) => guide.shell(`STREAMLD_TOKEN=$(python3 tokens.py alice); ${command}`);
+    const signInPython = (user) => `python3 -c 'import tokens; print(tokens.user_token("${user}"))'`;
+    const asAlice = (command) => guide.shell(`STREAMLD_TOKEN=$(${signInPython("alice")}); ${command}`);
     for (const path of ["/streams", "/events?prefix=user."]) {
       const body = await asAlice(`curl -f -H "Authorization: Bearer $STREAMLD_TOKEN" '${guide.url()}${path}'`);
       assert.match(body, /user\.alice\.inbox/);
       assert.doesNotMatch(body, /bob/);
     }
-    for (const signer of ["node print-token.mjs", "python3 tokens.py"])
-      assert.match(await guide.shell(`${signer} 'bob.*'`, { fails: true }), /invalid user ID/);
+    assert.match(await guide.shell(`${signInPython("bob.*%")} | streamld token explain --jwt-keys jwt.key`), /user\.bob%2E%2A%25\.\*/);
 
     const tabs = { "/token": alice };
     for (const method of ["ticket", "cookie"]) {
       const tab = await alice.context().newPage();
-      await tab.goto(`${site}/${method}.html`);
+      await tab.goto(`${site}/plain#${method}`);
       await shows(tab, "li", "Welcome, alice", "For alice only");
       tabs[`/${method}`] = tab;
     }

@@ -15,5 +15,10 @@ test("the security page sets up tokens, CORS and TLS", async (t) => {
   assert.equal(await saveOffset("billing"), "200");
   assert.equal(await saveOffset("mailer"), "403");
 
+  const listStreams = (options) => page.shell(`curl -s -o /dev/null -w '%{http_code}' ${options} ${page.url()}/streams`);
+  assert.equal(await listStreams(""), "401");
+  assert.equal(await listStreams(`${worker} -H 'Origin: https://app.example'`), "200");
+  assert.equal(await listStreams(`${worker} -H 'Origin: https://other.example'`), "403");
+
   await page.run();
 });

@@ -2,18 +2,26 @@
 // Runs docs/guides/webhooks.md.
 
 import assert from "node:assert/strict";
+import { createHmac } from "node:crypto";
 import { test } from "node:test";
-import { python } from "../integration/support/tools.mjs";
 import { openManualPage } from "./support/manual_page.mjs";
 
 test("the webhooks guide", async (t) => {
-  const page = await openManualPage(t, "docs/guides/webhooks.md", { replace: { "python3 ": `${python} ` } });
+  const page = await openManualPage(t, "docs/guides/webhooks.md");
   await page.run();
-  const send = (args, options) => page.shell(`${python} send.py ${args}`, options);
+  const secret = await page.shell('printf %s "$SECRET"');
+  const signedWith = (key) => ({
+    "X-GitHub-Delivery": "delivery-1",
+    "X-GitHub-Event": "push",
+    "X-Hub-Signature-256": `sha256=${createHmac("sha256", key).update("{}").digest("hex")}`,
+  });
+  const statusOf = async (stream, headers) => {
+    const request = { method: "POST", body: "{}", headers: { "Content-Type": "application/json", ...headers } };
+    return (await fetch(`${page.url()}/streams/${stream}/events`, request)).status;
+  };
 
-  assert.equal((await fetch(`${page.url()}/streams/git.shop/events`, { method: "POST", body: "{}" })).status, 401, "unsigned");
-  assert.match(await send(`standard "$BILLING_SECRET" billing msg-1 '{"type":"invoice.paid"}'`), /^201 duplicate/);
-  assert.match(await send(`standard "$BILLING_SECRET" billing msg-1 '{}'`, { fails: true }), /^422/);
-  assert.match(await send(`github "$GITHUB_SECRET" billing delivery-3 '{}'`, { fails: true }), /^401/, "outside the pattern");
-  assert.match(await page.shell("streamld read git.shop --key push --json"), /refs\/heads\/main/);
+  assert.equal(await statusOf("git.shop", {}), 401, "unsigned");
+  assert.equal(await statusOf("git.shop", signedWith("wrong-secret")), 401, "another secret");
+  assert.equal(await statusOf("git.shop", signedWith(secret)), 422, "the same ID with another body");
+  assert.equal(await statusOf("billing", signedWith(secret)), 401, "outside the pattern");
 });
