@@ -19,6 +19,12 @@ test("the examples work, and the reloaded limit applies", async (t) => {
   assert.equal((await publish(500)).status, 201);
 
   await page.run();
+
+  const check = "streamld check --config streamld.conf";
+  const origins = await page.shell(`STREAMLD_ALLOW_ORIGIN=https://a.example,https://b.example ${check} | grep allow-origin`);
+  assert.equal(origins, "allow-origin = https://a.example\nallow-origin = https://b.example\n");
+  const errors = await page.shell(`${check} --max-payload 1GB --hartbeat 5s || echo "status $?"`);
+  assert.match(errors, /did you mean --heartbeat.*--max-payload must be a size from 1B to 16MiB.*status 2/s);
 });
 
 test("every unit in the tables has its documented value", async () => {

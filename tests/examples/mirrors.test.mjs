@@ -9,6 +9,8 @@ test("the mirror of the manual serves its copy without the upstream, and gets a 
   const page = await openManualPage(t, "docs/operations/mirrors.md");
   const readCopy = async () => (await fetch(`${page.url(8081)}/streams/orders.eu`, { headers: { connection: "close" } })).json();
   await page.run({ until: "Promote a mirror" });
+  const refused = await page.shell(`curl -i --json 2 ${page.url(8081)}/streams/orders.eu/events`);
+  assert.match(refused, /^HTTP\/1.1 403 /, "the copy is read-only");
   await page.stop("upstream");
   const copy = await readCopy();
   assert.equal(copy.head, 1);

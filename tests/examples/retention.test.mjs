@@ -8,7 +8,11 @@ import { openManualPage } from "./support/manual_page.mjs";
 
 test("the examples print what the page shows, and the rule deletes what the preview predicted", async (t) => {
   const manual = await openManualPage(t, "docs/operations/retention.md");
+  await manual.run({ until: "Trim a stream manually" });
+  assert.match(await manual.shell("streamld retention orders.audit --remove --dry-run"), /^200 events would be deleted now/m);
+  assert.match(await manual.shell("streamld trim orders.audit --keep 50"), /^250 events would be deleted.*\nnothing was deleted/);
   await manual.run();
+  assert.equal(await manual.shell("streamld publish orders.audit 1"), "301\n", "a deleted stream continues after its old head");
 
   const count = async (stream) => (await (await fetch(`${manual.url()}/streams/${stream}`)).json()).count;
   await until(async () => (await count("orders.eu")) === 400 && (await count("orders.us")) === 100, "the rule is applied");
