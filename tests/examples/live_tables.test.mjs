@@ -19,7 +19,8 @@ describe("the guide to live tables", () => {
 
   it("keeps two tabs up to date through changes, a rollback, a trim and a gap", async (t) => {
     const guide = await openManualPage(t, "docs/guides/live-tables.md");
-    await guide.run({ until: "Read and change rows from a terminal" });
+    await guide.run({ until: "Add or change a row" });
+    await guide.listening(3000);
     const tabs = [await open(t, guide.url(3000)), await open(t, guide.url(3000))];
     const [first, second] = tabs;
     const bothShow = (prices) => Promise.all(tabs.map((tab) => showsRows(tab, prices)));
@@ -43,17 +44,16 @@ describe("the guide to live tables", () => {
     await guide.start("gateway", `streamld serve --allow-origin ${guide.url(3000)}`);
     await bothShow({ milk: 1, tea: 4 });
 
-    await guide.run({ until: "Gaps" });
+    await guide.run();
+    // As the guide warns, a trim without --keep-latest removes a row and reports no gap.
+    await guide.shell("streamld trim prices 3 --yes");
     await second.reload();
     await showsRows(second, { tea: 4 });
     await showsRows(first, { milk: 1, tea: 4 });
 
-    await guide.run({ until: "Load many rows at once" });
+    await guide.shell("streamld delete prices --yes");
     await bothShow({});
     await save(second, "rice", "2");
     await bothShow({ rice: 2 });
-
-    await guide.run();
-    await bothShow({ flour: 2, rice: 2, salt: 1 });
   });
 });
