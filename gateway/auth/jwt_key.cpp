@@ -123,7 +123,7 @@ jwt_key::jwt_key(std::string id, std::shared_ptr<evp_pkey_st> key, std::string_v
         );
     if (!algorithm.empty())
         std::erase_if(algorithms_, [algorithm](auto name) { return name != algorithm; });
-    if (algorithms_.empty()) throw std::invalid_argument("\"alg\" of a JWK does not fit its key");
+    if (algorithms_.empty()) throw std::invalid_argument("\"alg\" of a JWK does not match its key");
 }
 
 bool jwt_key::is_asymmetric_algorithm(std::string_view name) noexcept {

@@ -11,8 +11,7 @@ namespace {
 constexpr std::string_view mirror_help = R"(usage: streamld mirror URL [options]
 
 Runs a gateway that serves read-only copies of the streams of the upstream gateway at URL, and
-keeps the copies up to date. Copied events keep their sequence numbers, epochs, timestamps and
-payloads.
+keeps the copies up to date.
 
 This command is short for `streamld serve --mirror URL` and accepts all options of
 `streamld serve`. See docs/operations/mirrors.md.

@@ -51,7 +51,7 @@ setting_group access_settings() {
                 "webhooks",
                 "File of webhook secrets. Each line has a stream pattern, a signature scheme and a "
                 "secret. A correctly signed request can publish to the matching streams without a "
-                "token. A reload reads the file again. See docs/guides/webhooks.md.",
+                "token. A reload reads the file again. See docs/reference/webhooks.md.",
                 [](auto& all) -> auto& { return all.api.webhooks_file; }
             )),
             token_cookie(),
@@ -60,7 +60,8 @@ setting_group access_settings() {
                 "Allow cross-origin (CORS) requests from web pages at this origin, such as "
                 "https://app.example. The origin can contain a wildcard, as in "
                 "https://*.app.example or http://localhost:*. A single * allows every origin "
-                "except `null`, and disables authentication by cookie.",
+                "except `null`, but the gateway then accepts token cookies only from its own "
+                "origin.",
                 [](auto& all) -> auto& { return all.api.allowed_origins; },
                 &read_origin,
                 [](const std::string& origin) { return origin; }

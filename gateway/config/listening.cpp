@@ -110,7 +110,8 @@ setting_group listening_settings() {
                 {"listen", "ADDRESS"},
                 "Address to listen on: IP:PORT, such as 0.0.0.0:8080 or [::1]:8080, or unix:PATH "
                 "for a Unix socket. Port 0 selects a free port. An IP address other than loopback "
-                "requires --tokens, --jwt-keys or --insecure-open.",
+                "requires either --insecure-open or authentication: --tokens, --jwt-keys, "
+                "--oidc-issuer, --user-header or --anonymous-grant.",
                 [](auto& all) -> auto& { return all.listen; },
                 &read_address,
                 [](const net::listen_address& at) { return to_string(at); }

@@ -82,7 +82,9 @@ void write_publishes(metric_writer& out, shard_list shards) {
     );
     out.counter(
         "publishes_refused_total",
-        "Publishes rejected because the gateway was overloaded or shutting down.",
+        "Publishes that failed because the store was overloaded, full or unavailable, or because "
+        "the stream's schema was unusable. The count also includes some client errors: schema "
+        "violations, failed preconditions, idempotency conflicts and publishes to closed streams.",
         sum(shards, &probes::publishes_refused)
     );
 }

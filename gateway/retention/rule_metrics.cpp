@@ -51,7 +51,7 @@ std::string rule_metrics(
     );
     out.counter(
         "retention_abandoned_streams_total",
-        "Streams that this gateway closed because their writer was gone.",
+        "Streams that this gateway closed as abandoned.",
         registry.abandoned_streams.load()
     );
 

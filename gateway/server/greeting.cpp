@@ -35,21 +35,21 @@ std::string greeting(const greeting_facts& facts) {
     for (const net::listen_address& each : facts.addresses)
         out << "listening on " << url_of(each, facts.is_secure) << "\n";
     out << "\n";
-    if (!needs_socket) out << "browser:  " << url << "/\n";
+    if (!needs_socket) out << "dashboard: " << url << "/\n";
     if (facts.is_replica) {
-        out << "This gateway is a read replica. Subscribe here, and publish at the primary.\n\n";
+        out << "This gateway is a read replica. Subscribe here, and publish to the primary.\n\n";
         return out.str();
     }
     if (facts.is_mirror) {
         out << "This gateway is a mirror. Subscribe here, and publish to the upstream.\n\n";
         return out.str();
     }
-    out << "publish:  " << curl << token << "--json '{\"hello\":\"world\"}' " << url
+    out << "publish:   " << curl << token << "--json '{\"hello\":\"world\"}' " << url
         << "/streams/demo/events\n"
-        << "watch:    " << curl << token << "-N -H 'Accept: text/event-stream' '" << url
+        << "subscribe: " << curl << token << "-N -H 'Accept: text/event-stream' '" << url
         << "/streams/demo/events?after=0'\n";
     if (!needs_socket)
-        out << "or watch: npx --yes wscat " << token << "-c 'ws" << url.substr(4)
+        out << "WebSocket: npx --yes wscat " << token << "-c 'ws" << url.substr(4)
             << "/replication?stream=demo&after=0'\n";
     out << "\n";
     return out.str();

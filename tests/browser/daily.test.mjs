@@ -148,7 +148,7 @@ describe("daily work", () => {
     await page.getByRole("button", { name: "Move", exact: true }).click();
     await page.getByText("The consumer will resume at event 11.").waitFor();
     assert.equal(await offset(), 10);
-    await page.getByRole("button", { name: "Skip to end" }).click();
+    await page.getByRole("button", { name: "Move to head" }).click();
     await page.getByText("The consumer will resume at event 101.").waitFor();
     await page.getByRole("row", { name: "mailer 0 Caught up 100" }).waitFor();
     await page.getByRole("button", { name: "Delete consumer" }).click();

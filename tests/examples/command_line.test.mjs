@@ -9,8 +9,11 @@ test("the examples print what the guide shows, and its troubleshooting table quo
   const manual = await openManualPage(t, "docs/guides/command-line.md");
   await manual.run();
 
+  assert.equal((await manual.shell("streamld read orders --key eu --format payload")).trim(), '{"id":1}\n{"id":2}');
   await manual.shell("streamld read orders --consumer billing");
   assert.equal(JSON.parse(await manual.shell("streamld consumers orders billing --json")).offset, 1);
+
+  assert.match(await manual.shell("streamld close archive && streamld streams archive"), /, closed$/m);
 
   await manual.shell("streamld trim numbers 6 --yes");
   const fail = (command) => manual.shell(command, { fails: true });

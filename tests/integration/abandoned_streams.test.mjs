@@ -52,7 +52,7 @@ describe("a silent stream", () => {
 
   test("is reported by the commands", async () => {
     assert.match((await runToEnd(["tail", "job.1", "--after", "0", "--url", gateway.base])).stderr, /"job.1" was abandoned/);
-    assert.match(await command(["streams", "--url", gateway.base]), /job\.1 .*ended \(abandoned\)/);
+    assert.match(await command(["streams", "--url", gateway.base]), /job\.1 .*closed \(abandoned\)/);
   });
 
   test("keeps its reason in a mirror and an export, which also has the rule and the consumers of patterns", async (t) => {

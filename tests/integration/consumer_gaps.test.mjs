@@ -40,7 +40,7 @@ describe("a gap after a consumer's offset", () => {
     ]);
     assert.deepEqual(await status("/consumers/slow"), { consumer: "slow", stream: "status", offset: 2, head: 8, lag: 6, lost: 4 });
     const { stdout } = await runToEnd(["consumers", "status", "--url", gateway.base]);
-    assert.match(stdout, /^CONSUMER +HANDLED +BEHIND +LOST\nfast +6 +2 +0\nslow +2 +6 +4\n$/);
+    assert.match(stdout, /^CONSUMER +OFFSET +LAG +LOST\nfast +6 +2 +0\nslow +2 +6 +4\n$/);
     await save("status", "slow", 7);
     assert.equal((await status("/consumers/slow")).lost, 0);
   });
@@ -78,7 +78,7 @@ describe("a gap after a consumer's offset", () => {
   test("read refuses a cursor beyond the head, and two starts", async () => {
     await trimmedStream("ahead");
 
-    assert.deepEqual(await run("read", "ahead", "--after", "9"), [1, [], "streamld: ahead has no event 9 yet; its newest event is 8\n"]);
+    assert.deepEqual(await run("read", "ahead", "--after", "9"), [1, [], "streamld: ahead has no event 9 yet; its head is 8\n"]);
     const [code, printed, stderr] = await run("read", "ahead", "--consumer", "fast", "--last", "1");
     assert.deepEqual([code, printed], [2, []]);
     assert.match(stderr, /only one of/);

@@ -227,13 +227,13 @@ describe("tail", () => {
 test("consumers are listed, reset in either direction, and deleted", async () => {
   await fill(gateway, "c", 10);
   await call(gateway, "PUT", at("c", "/consumers/billing"), { body: '{"offset":6}' });
-  assert.match(await succeed(["consumers", "c"]), /^CONSUMER +HANDLED +BEHIND +LOST\nbilling +6 +4 +0\n$/);
+  assert.match(await succeed(["consumers", "c"]), /^CONSUMER +OFFSET +LAG +LOST\nbilling +6 +4 +0\n$/);
 
   for (const offset of [2, 9, 0])
     assert.match(await succeed(["consumers", "c", "billing", "--reset", `${offset}`]), new RegExp(`billing +${offset} +${10 - offset} +0\n`));
   const beyond = await run(program, ["consumers", "c", "billing", "--reset", "11"]);
   assert.equal(beyond.code, 1);
-  assert.match(beyond.stderr, /newest event is 10/);
+  assert.match(beyond.stderr, /head is 10/);
   await succeed(["consumers", "c", "billing", "--delete"]);
 
   assert.equal(await succeed(["consumers", "c", "--json"]), "");
@@ -283,7 +283,7 @@ test("a token is wanted, taken from a file or the environment, and never printed
   const ask = (...words) => run(program, [...words, "--url", closed.base]);
 
   assert.match((await ask("streams")).stderr, /requires a token; .*--token-file/);
-  assert.deepEqual(await ask("streams", "--token-file", tokens), { code: 0, stdout: "STREAM  OLDEST  NEWEST  LAST EVENT\n", stderr: "" });
+  assert.deepEqual(await ask("streams", "--token-file", tokens), { code: 0, stdout: "STREAM  OLDEST  HEAD  LAST EVENT\n", stderr: "" });
   const refused = await ask("publish", "open.a", "1", "--token-file", tokens);
   assert.equal(refused.code, 1);
   assert.match(refused.stderr, /token needs/);
@@ -302,8 +302,8 @@ test("token explains what it has made and signed, and why another is refused", a
   const signForUs = (...words) => sign("--audience", "us", "--issuer", "login", ...words);
   const made = await run("cat", [tokens]);
 
-  assert.match((await explain(made.stdout)).stdout, /is valid\npublish to: +a\.\*\nread: +nothing\nadmin/);
-  assert.match((await explain(await signForUs("--expires", "8h"))).stdout, /is valid until 20.*Z\n.*\nread: +\*/);
+  assert.match((await explain(made.stdout)).stdout, /is valid\npublish: +a\.\*\nsubscribe: +nothing\nadmin/);
+  assert.match((await explain(await signForUs("--expires", "8h"))).stdout, /is valid until 20.*Z\n.*\nsubscribe: +\*/);
   for (const [token, message] of [
     [await sign("--audience", "them", "--issuer", "login"), /`aud` claim does not match/],
     [await sign("--issuer", "login"), /has no `aud`/],

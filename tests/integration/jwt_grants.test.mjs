@@ -95,7 +95,7 @@ describe("--jwt-grant", () => {
     assert.equal(subject, "ann@x.org");
     assert.deepEqual(grants[1], { publish: ["chat"], subscribe: ["chat"], consumers: [], admin: false });
     assert.match(notes.join("\n"), /org\.\{org_ids\}\.\* is omitted.*\n.*`realm_access.roles` claim has none of the values/);
-    assert.match((await explain()).stdout, /^read: +user\.ann@x%2Eorg\.\*$/m);
+    assert.match((await explain()).stdout, /^subscribe: +user\.ann@x%2Eorg\.\*$/m);
   });
 });
 
@@ -137,7 +137,7 @@ test("the environment takes JSON with commas and spaces, and an audience on each
 
   const { stdout } = await run("env", [...variables, program, "token", "explain"], { input: sign({ aud: "my app, 2" }) });
 
-  assert.match(stdout, /read: +a b c\n[\s\S]*publish to: +d\n/);
+  assert.match(stdout, /subscribe: +a b c\n[\s\S]*publish: +d\n/);
 });
 
 test("a carriage return from an environment file causes a warning", async (t) => {

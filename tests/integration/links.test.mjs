@@ -28,7 +28,7 @@ describe("links", () => {
     assert.match(stream, /<https:\/\/example\.com\/events\/streams\/a%20b\/events>/);
     assert.match(stream, /<wss:\/\/example\.com\/events\/replication>/);
     assert.match(stream, /<https:\/\/example\.com\/events\/streamld\/context\.jsonld>/);
-    assert.match(prefixed.stdout, /browser: {2}https:\/\/example\.com\/events\/\n/);
+    assert.match(prefixed.stdout, /dashboard: https:\/\/example\.com\/events\/\n/);
   });
 
   test("a trusted proxy says where they lead, and nobody else", async () => {

@@ -119,9 +119,9 @@ constexpr problem_page pages[] = {
      "stream-closed",
      409,
      "Stream closed",
-     "The stream was closed by a publish with close=true and accepts no more events. Its events "
-     "can still be read. The `head` field of the error contains the sequence number of the last "
-     "event.",
+     "The stream accepts no more events, because a publisher closed it or a gateway closed it as "
+     "abandoned. Its events can still be read. The `head` field of the error contains the sequence "
+     "number of the last event.",
      "no; publish to another stream"},
     {kind::unauthorized,
      "unauthorized",

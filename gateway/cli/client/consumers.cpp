@@ -18,9 +18,9 @@ namespace {
 constexpr std::string_view consumers_help =
     "usage: streamld consumers STREAM [CONSUMER] [options]\n"
     "\n"
-    "Lists the consumers of a stream, or shows, resets or deletes one consumer. HANDLED is the\n"
-    "consumer's saved offset: the sequence number of the last event that it processed. BEHIND\n"
-    "is the number of later events. LOST is how many of those events were already deleted.\n"
+    "Lists the consumers of a stream, or shows, resets or deletes one consumer. OFFSET is the\n"
+    "sequence number of the last event that the consumer processed. LAG is the number of later\n"
+    "events. LOST is how many of those events were already trimmed.\n"
     "\n"
     "Stop the worker before you reset its consumer. Otherwise it overwrites the new offset.\n"
     "\n"
@@ -40,7 +40,7 @@ constexpr std::string_view consumers_help =
 
 void print_consumers(const boost::json::array& consumers, bool is_json) {
     output out;
-    table_rows rows{{"CONSUMER", "HANDLED", "BEHIND", "LOST"}};
+    table_rows rows{{"CONSUMER", "OFFSET", "LAG", "LOST"}};
     for (const boost::json::value& each : consumers) {
         if (is_json) out.write(boost::json::serialize(each) + "\n");
         const auto* const lost = each.as_object().if_contains("lost"); // Older gateways omit it.
@@ -78,7 +78,7 @@ public:
         const boost::json::object now = read();
         if (offset > now.at("head").as_int64())
             throw std::runtime_error(
-                "the newest event is " + std::to_string(now.at("head").as_int64()) +
+                "the stream's head is " + std::to_string(now.at("head").as_int64()) +
                 "; --reset cannot be greater than that"
             );
         // A save never moves a place back, so that a late one does no harm.

@@ -76,7 +76,7 @@ std::string lost_events_message(std::int64_t after, std::int64_t through) {
 
 std::string
 cursor_ahead_message(const std::string& stream, std::int64_t cursor, std::int64_t head) {
-    return stream + " has no event " + std::to_string(cursor) + " yet; its newest event is " +
+    return stream + " has no event " + std::to_string(cursor) + " yet; its head is " +
            std::to_string(head);
 }
 

@@ -68,7 +68,7 @@ std::string line_for_people(const envelope_members& event) {
     const std::string key = event.text("key");
     std::string line = key.empty() ? "" : "  key=" + key;
     if (event.raw("isSnapshot") == "true") line += "  snapshot";
-    if (event.raw("deleted") == "true") return line + "  deleted";
+    if (event.raw("deleted") == "true") return line + "  tombstone";
     return line + "  " + for_people(payload_of(event), event.text("contentType"));
 }
 

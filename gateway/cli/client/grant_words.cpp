@@ -83,8 +83,8 @@ boost::json::object grant_json(const auth::permissions& allowed) {
 }
 
 std::string describe_grant(const auth::permissions& allowed) {
-    std::string text = "publish to:  " + in_one_line(allowed.publish) + "\n" +
-                       "read:        " + in_one_line(allowed.subscribe) + "\n";
+    std::string text = "publish:     " + in_one_line(allowed.publish) + "\n" +
+                       "subscribe:   " + in_one_line(allowed.subscribe) + "\n";
     if (allowed.consumers) text += "consumers:   " + in_one_line(*allowed.consumers) + "\n";
     if (allowed.is_admin) text += "admin:       yes, for the streams that it can publish to\n";
     return text;

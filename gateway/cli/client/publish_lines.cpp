@@ -105,10 +105,8 @@ private:
         if (is_json_) numbers_.add(end);
         is_stream_closed_ = true;
         if (end.is_abandoned)
-            throw std::runtime_error(
-                "the gateway had already closed the stream as abandoned, so its readers take it "
-                "to be incomplete; publish to a new stream"
-            );
+            throw std::runtime_error("the gateway had already closed the stream as abandoned, so "
+                                     "readers consider it incomplete; publish to a new stream");
     }
 
     /// JSON input is exempt, because an interrupted import can be resumed at any later time.

@@ -99,7 +99,7 @@ store::retention_rule rule_in(const boost::json::object& answer) {
 
 std::string rules_in_columns(const boost::json::array& rules) {
     if (rules.empty()) return "no rule\n";
-    table_rows rows{{"STREAMS", "RULE", "SOURCE", "EVENTS REMOVED", "STREAMS REMOVED"}};
+    table_rows rows{{"STREAMS", "RULE", "SOURCE", "EVENTS DELETED", "STREAMS DELETED"}};
     for (const boost::json::value& each : rules) {
         const auto rule = rule_in(each.as_object());
         rows.push_back(

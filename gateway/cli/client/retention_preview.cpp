@@ -82,7 +82,7 @@ std::vector<std::string> preview_row(const boost::json::object& stream) {
     if (stream.contains("expiryHeld"))
         row.emplace_back("held back");
     else if (stream.contains("closes"))
-        row.emplace_back("no, closes");
+        row.emplace_back("no (would close)");
     else
         row.emplace_back(stream.contains("expires") ? "yes" : "no");
     std::string consumers;

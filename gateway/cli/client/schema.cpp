@@ -20,7 +20,7 @@ constexpr std::string_view schema_help =
     "STREAMS. With FILE (- for standard input), it replaces the schema for STREAMS. A stream\n"
     "uses its own schema or, if it has none, the schema with the longest matching prefix.\n"
     "\n"
-    "MISFITS is the number of events that failed validation at this gateway. Keywords and\n"
+    "VIOLATIONS is the number of events that failed validation at this gateway. Keywords and\n"
     "formats that the gateway does not validate are reported on standard error.\n"
     "\n"
     "examples:\n"
@@ -60,7 +60,7 @@ std::optional<new_rule> read_new_schema(const invocation& call) {
 
 std::string schemas_in_columns(const boost::json::array& rules) {
     if (rules.empty()) return "no schema\n";
-    table_rows rows{{"STREAMS", "MODE", "SOURCE", "MISFITS"}};
+    table_rows rows{{"STREAMS", "MODE", "SOURCE", "VIOLATIONS"}};
     std::string faults;
     for (const boost::json::value& each : rules) {
         const auto text = [&](const char* name) { return std::string(each.at(name).as_string()); };

@@ -17,9 +17,9 @@ namespace {
 constexpr std::string_view streams_help =
     "usage: streamld streams [PREFIX] [options]\n"
     "\n"
-    "Lists all streams, or the streams whose names start with PREFIX. OLDEST and NEWEST are the\n"
+    "Lists all streams, or the streams whose names start with PREFIX. OLDEST and HEAD are the\n"
     "sequence numbers of the oldest available event and the newest event. LAST EVENT is the\n"
-    "time of the newest event, followed by \"ended\" if the stream is closed.\n"
+    "time of the newest event, followed by \"closed\" if the stream is closed.\n"
     "\n"
     "examples:\n"
     "  streamld streams\n"
@@ -38,7 +38,7 @@ std::string number_text(const boost::json::object& from, std::string_view member
 std::string last_event_text(const boost::json::object& stream) {
     const auto* const last = stream.if_contains("lastEventAt");
     std::string text = last == nullptr ? std::string{} : utc_time(last->as_int64());
-    if (stream.contains("closed")) text += text.empty() ? "ended" : ", ended";
+    if (stream.contains("closed")) text += text.empty() ? "closed" : ", closed";
     if (stream.contains("reason")) text += " (abandoned)";
     return text;
 }
@@ -55,7 +55,7 @@ int run_streams(const invocation& call) {
     http_client::connection gateway(read_target(call));
     const std::string prefix = call.operands.empty() ? "" : call.operands.front();
     output out;
-    table_rows rows{{"STREAM", "OLDEST", "NEWEST", "LAST EVENT"}};
+    table_rows rows{{"STREAM", "OLDEST", "HEAD", "LAST EVENT"}};
     for (std::string after;;) {
         http_client::request page;
         page.path =

@@ -162,7 +162,7 @@ private:
         if (!end.contains("reason")) return;
         out_.flush();
         std::cerr << "streamld: " << end.at("stream")
-                  << " was abandoned by its writer, so it may be incomplete\n";
+                  << " was abandoned by its publisher, so it may be incomplete\n";
     }
 
     static void tell_pattern_gap(const std::string& signal) {

@@ -45,7 +45,7 @@ struct trim_bounds {
         if (keep) return std::max<std::int64_t>(0, head - *keep);
         if (*before > head + 1)
             throw std::runtime_error(
-                "the newest event is " + std::to_string(head) +
+                "the stream's head is " + std::to_string(head) +
                 "; to delete all events, set BEFORE to " + std::to_string(head + 1)
             );
         return *before - 1;

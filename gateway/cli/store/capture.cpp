@@ -16,11 +16,11 @@ constexpr std::string_view capture_help = R"(usage: streamld capture STORE TABLE
 Turns a table in the store's database into a live table. The command installs triggers that
 publish each insert, update and delete, and loads the existing rows. An event's key is the
 primary key, and its payload is the row as a JSON object. A delete publishes a tombstone. The
-stream keeps the latest event of each key, and one day of changes.
+stream keeps the newest event of each key, and one day of changes.
 
 A gateway repairs the capture after most migrations. After the others, run the command again.
-It keeps the earlier --stream and --columns, and publishes only the rows that differ.
-See docs/guides/capture.md.
+It keeps the earlier --stream and --columns, and publishes only the rows that differ. If the
+table is captured in several streams, select one with --stream. See docs/guides/capture.md.
 
 arguments:
   STORE  sqlite:PATH or postgres://USER@HOST/DB; can also be given as --store STORE
@@ -61,7 +61,7 @@ void print_installed_capture(const store::capture_report& report) {
     std::cout << "Capturing the table " << printable(report.table) << " in the stream "
               << printable(report.stream) << " (" << counted(report.rows, "row") << ")\n";
     print_captured_columns(std::cout, report);
-    std::cout << "Retention:       the latest event of each key, and "
+    std::cout << "Retention:       the newest event of each key, and "
               << (report.had_rule ? "the limits of the existing rule\n" : "one day of changes\n");
     for (const std::string& problem : report.resolved)
         std::cout << "Resolved:        " << printable(problem) << "\n";

@@ -21,7 +21,7 @@ constexpr std::string_view import_help =
     "fails if the store has different events in a stream of the same name. An import never\n"
     "removes a stream or a retention rule.\n"
     "\n"
-    "To move a store without losing events, see docs/operations/backup.md.\n"
+    "To move a store without losing events, see docs/operations/moving-a-store.md.\n"
     "\n"
     "arguments:\n"
     "  STORE  sqlite:PATH or postgres://USER@HOST/DB; can also be given as --store STORE\n"

@@ -14,7 +14,7 @@ constexpr std::string_view restore_help =
     "\n"
     "Replaces a SQLite store with a backup in one atomic step, even while gateways are running.\n"
     "Events that were published after the backup are removed from the store. Their sequence\n"
-    "numbers will be reused, so every stream gets a new epoch and readers receive a gap.\n"
+    "numbers will be reused, so every stream gets a new epoch and subscribers receive a gap.\n"
     "The command keeps a copy of the replaced store and prints its file name.\n"
     "\n"
     "Without BACKUP, the command only gives every stream a new epoch. Run this form after you\n"
@@ -50,7 +50,7 @@ int run_restore(const invocation& call) {
     if (!call.operands.empty()) return put_back(call);
     const auto streams = store::renew_epochs(call.text("store"));
     std::cout << counted(streams, "stream")
-              << " got a new epoch, so that readers detect the restore\n";
+              << " got a new epoch, so that subscribers detect the restore\n";
     return exit_done;
 }
 

@@ -47,13 +47,13 @@ METRIC_SECTIONS = [
     ("Mirror", "mirror", "These metrics are present only on a [mirror](../operations/mirrors.md)."),
     ("Read replica", "replica", "These metrics are 0 except on a [read replica](../operations/replicas.md)."),
     ("Login providers", "jwks",
-     "These metrics are present only with [keys from a URL](authentication.md#keys-from-a-url)."),
+     "These metrics are present only with [keys from a URL](jwt.md#keys-from-a-url)."),
     ("Process and configuration", "", ""),
 ]
 OPEN_LABELS = {
     "stream": "the name of the stream",
     "consumer": "the name of the consumer",
-    "problem": "the [name of the problem](../guides/capture.md#find-problems)",
+    "problem": "the [name of the problem](capture.md#find-problems)",
     "rule": "the prefix of the rule, followed by `*`",
     "source": "the value of `--oidc-issuer`, or the URL in `--jwt-keys`",
     "version": "the version number",

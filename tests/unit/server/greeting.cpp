@@ -65,9 +65,9 @@ BOOST_AUTO_TEST_CASE(commands_ask_where_clients_reach_it) {
 
     BOOST_TEST(has(behind_proxy, "'wss://example.com/events/replication?"));
     BOOST_TEST(with_tls.starts_with("listening on unix:/s\nlistening on https://127.0.0.1:443\n"));
-    BOOST_TEST(has(with_tls, "browser:  https://127.0.0.1:443/\n"));
+    BOOST_TEST(has(with_tls, "dashboard: https://127.0.0.1:443/\n"));
     BOOST_TEST(has(socket_only, "curl --unix-socket /run/s.sock -N"));
-    BOOST_TEST(!has(socket_only, "browser"));
+    BOOST_TEST(!has(socket_only, "dashboard"));
 }
 
 BOOST_AUTO_TEST_SUITE_END()

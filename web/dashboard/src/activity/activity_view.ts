@@ -38,7 +38,7 @@ const charts: readonly ChartOptions<Point>[] = [
     lines: [
       { label: "WebSocket", of: (point) => point.websocket },
       { label: "SSE", of: (point) => point.sse },
-      { label: "Long polling", of: (point) => point.longpoll },
+      { label: "Long-polling", of: (point) => point.longpoll },
       { label: "NDJSON", of: (point) => point.ndjson },
     ],
   },

@@ -61,7 +61,7 @@ export function consumerPane(
       {},
       element("button", "button button--main", { type: "submit" }, "Move"),
       button("button", "Move to oldest", () => act(move(oldest))),
-      button("button", "Skip to end", () => act(move(end))),
+      button("button", "Move to head", () => act(move(end))),
       forget,
     ),
     outcome.element,

@@ -8,7 +8,7 @@ import type { Reader } from "./reader_list.js";
 export const transportNames: Readonly<Record<Reader["transport"], string>> = {
   sse: "SSE",
   websocket: "WebSocket",
-  longpoll: "Long polling",
+  longpoll: "Long-polling",
   ndjson: "NDJSON",
 };
 

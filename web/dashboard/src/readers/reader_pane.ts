@@ -34,7 +34,7 @@ export function readerPane(
     if (typeof key === "string") add("Key filter", named(key));
   }
   if (Array.isArray(key) || reader.keyPrefix || reader.where || reader.conflate)
-    add("View", named(describeView(reader)));
+    add("Filters", named(describeView(reader)));
   if (consumer !== undefined) add("Consumer", named(consumer));
   if (subject !== undefined) add("Token subject", subject);
   add("Client address", reader.client);
@@ -54,5 +54,5 @@ export function readerPane(
 
 function stateOf(reader: Reader | undefined): string {
   if (!reader) return "Disconnected";
-  return reader.lag === 0 ? "Caught up" : `${plural(reader.lag, "event")} behind`;
+  return reader.lag === 0 ? "Caught up" : `Lag of ${plural(reader.lag, "event")}`;
 }
