@@ -1,6 +1,6 @@
 #pragma once
 // Webhook senders sign each delivery with a shared secret instead of sending a token. One table
-// describes how each of them does that (docs/guides/webhooks.md). Pure; any thread.
+// describes how each of them does that (docs/reference/webhooks.md). Pure; any thread.
 
 #include <array>
 #include <chrono>

@@ -1,5 +1,5 @@
 #pragma once
-// A view says which of a stream's events a reader wants (docs/guides/live-views.md). Readers with
+// A view says which of a stream's events a reader wants (docs/reference/filters.md). Readers with
 // equal views share the work of applying them. These are values, for any thread.
 
 #include "store/engine.hpp"

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Checks the documents: links and mentioned pages exist, README.md lists every page, lines fit, and there are no dates.
+"""Checks the documents: links and mentioned pages exist, the index lists every page, lines fit, and there are no dates.
 
 CONTRIBUTING.md has the rules.
 """
@@ -14,6 +14,7 @@ from markdown_text import anchors, without_code
 from sources import ROOT, finish, source_files
 
 COLUMNS = 120
+INDEX = "docs/README.md"
 # The target of an inline link or image, of an HTML element, or of a link definition.
 LINK = re.compile(r"""(?:\]\(|\b(?:src|href)="|^\[[^\]^]+\]: +)(?![a-z]+:)([^)#\s"]*)(?:#([^)\s"]*))?""")
 MENTIONED_PAGE = re.compile(r"(?:(?<![\w/.-])|(?<=/doc/streamld/))(docs/[\w/-]+\.md)(?:#([\w-]+))?")
@@ -48,15 +49,15 @@ def mention_errors(root: Path, name: str) -> Iterator[str]:
 
 
 def errors_in(root: Path, files: list[str]) -> Iterator[str]:
-    indexed = {link for line in without_code((root / "README.md").read_text()).split("\n")
+    indexed = {f"docs/{link}" for line in without_code((root / INDEX).read_text()).split("\n")
                for link, _ in LINK.findall(line)}
     for name in files:
         if not name.endswith(".md"):
             yield from mention_errors(root, name)
             continue
         yield from document_errors(root, name)
-        if name.startswith("docs/") and name not in indexed:
-            yield f"README.md: no link to {name}"
+        if name.startswith("docs/") and name not in indexed | {INDEX}:
+            yield f"{INDEX}: no link to {name}"
 
 
 def self_check() -> None:
@@ -65,6 +66,7 @@ def self_check() -> None:
         "README.md": f"[a]({page}#twice-1) `[b](code.md)`\n[c]({page}#twice-2)\n[d]({page}#comment)\n"
                      "![e](missing.png)\n[`f`](missing.md)\n- list\n    - [g](nested.md)\n",
         page: "# Twice\n\n```sh\n# comment\n```\n\n## Twice\n",
+        INDEX: "[a](page.md)\n",
         unlisted: "",
         "help.cpp": f"// See {page}#twice.\n// See {page.replace('page', 'missing')}.\n",
     }
@@ -73,7 +75,7 @@ def self_check() -> None:
         for name, text in files.items():
             (Path(directory) / name).write_text(text)
         found = [error.split(": ")[0] for error in errors_in(Path(directory), list(files))]
-    expected = [*(f"README.md:{line}" for line in (2, 3, 4, 5, 7)), "README.md", "help.cpp:2"]
+    expected = [*(f"README.md:{line}" for line in (2, 3, 4, 5, 7)), INDEX, "help.cpp:2"]
     assert found == expected, f"the planted errors were not found: {found}"
 
 

@@ -1,4 +1,5 @@
-// Pages of events. A long-poll is a page that waits for its first events (docs/reference/http.md).
+// Pages of events. A long-poll is a page that waits for its first events
+// (docs/reference/http-read.md).
 
 #include "api/exchange/answers.hpp"
 #include "api/http/problem.hpp"

@@ -1,5 +1,5 @@
 #pragma once
-// The JSON page of events (docs/reference/http.md), for plain reads and long-polls alike.
+// The JSON page of events (docs/reference/http-read.md), for plain reads and long-polls alike.
 // A page without `wait` has an ETag, and becomes a 304 response if the client already has it.
 
 #include "api/exchange/exchange.hpp"
