@@ -18,7 +18,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "Gateway {{ $labels.instance }} is refusing publishes"
-          description: The store is unavailable, full or too slow. Check the gateway's log and /readyz for the cause.
+          description: Either the store is unavailable, full or too slow (see /readyz), or a client keeps sending events that are rejected.
 
       - alert: StreamldAnswersWithErrors
         expr: |
