@@ -36,9 +36,15 @@ test("authentication.md: the examples, and the requests that it says are rejecte
 
   await assertOnlyBillingSavesOffsets(page, "$TOKEN");
   assert.equal(await statusOf(page, "-H 'Authorization: Bearer shop-token-0123456789'", "/streams/orders.eu/events"), 403);
+  assert.equal(await statusOf(page, "-H 'Accept: text/event-stream'", "/streams/orders.eu/events?ticket=$TICKET"), 401);
+
+  await page.start("gateway", "streamld serve --tokens tokens --token-cookie session --allow-origin https://app.example");
+  const headers = await page.shell(`curl -fsI -b "session=$TOKEN" -H 'Origin: https://app.example' ${page.url()}/streams/orders.eu`);
+  assert.match(headers, /Allow-Origin: https:\/\/app\.example\s/);
+  assert.match(headers, /Allow-Credentials: true/);
+  assert.match(headers, /Expose-Headers: ETag, Link, Link-Template, Location, Idempotency-Replayed, Retry-After, X-Request-Id/);
   assert.equal(await statusOf(page, '-b "session=$TOKEN"', "/streams/orders.eu"), 401);
   assert.equal(await statusOf(page, `-b "session=$TOKEN" -H 'Origin: https://other.example'`, "/streams/orders.eu"), 403);
-  assert.equal(await statusOf(page, "-H 'Accept: text/event-stream'", "/streams/orders.eu/events?ticket=$TICKET"), 401);
 });
 
 test("jwt.md: a gateway enforces the example's grant, and an audience excludes the token", async (t) => {
