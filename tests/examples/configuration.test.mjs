@@ -5,6 +5,7 @@ import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { test } from "node:test";
 import { runToEnd } from "../integration/support/gateway.mjs";
+import { until } from "../integration/support/wait.mjs";
 import { openManualPage } from "./support/manual_page.mjs";
 
 const path = "docs/operations/configuration.md";
@@ -12,6 +13,9 @@ const path = "docs/operations/configuration.md";
 test("the examples work, and the reloaded limit applies", async (t) => {
   const page = await openManualPage(t, path);
   await page.run({ until: "Unix sockets" });
+  await page.start("gateway", "echo $$ > pid; exec streamld serve --config streamld.conf");
+  await page.shell("printf '%s\\n' 'max-batch = 500' 'poll-interval = 5s' >> streamld.conf; kill -HUP $(cat pid)");
+  await until(() => /reloaded changed=max-batch.*need a restart settings=poll-interval/s.test(page.output("gateway")), "the reload is logged");
 
   const publish = (count) =>
     fetch(`${page.url()}/streams/a/events`, { method: "POST", headers: { "Content-Type": "application/x-ndjson" }, body: "1\n".repeat(count) });
@@ -21,6 +25,7 @@ test("the examples work, and the reloaded limit applies", async (t) => {
   await page.run();
 
   const check = "streamld check --config streamld.conf";
+  assert.match(await page.shell(`${check} --heartbeat 1m30s`), /store = sqlite:events.db\n.*max-payload = 2000000\n.*heartbeat = 90000ms\n/s);
   const origins = await page.shell(`STREAMLD_ALLOW_ORIGIN=https://a.example,https://b.example ${check} | grep allow-origin`);
   assert.equal(origins, "allow-origin = https://a.example\nallow-origin = https://b.example\n");
   const errors = await page.shell(`${check} --max-payload 1GB --hartbeat 5s || echo "status $?"`);

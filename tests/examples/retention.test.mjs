@@ -9,6 +9,7 @@ import { openManualPage } from "./support/manual_page.mjs";
 test("the examples print what the page shows, and the rule deletes what the preview predicted", async (t) => {
   const manual = await openManualPage(t, "docs/operations/retention.md");
   await manual.run({ until: "Trim a stream manually" });
+  assert.match(await manual.shell("streamld retention"), /EVENTS DELETED +STREAMS DELETED\n.*^orders.audit +keep-all +store +0 +0$/ms);
   assert.match(await manual.shell("streamld retention orders.audit --remove --dry-run"), /^200 events would be deleted now/m);
   assert.match(await manual.shell("streamld trim orders.audit --keep 50"), /^250 events would be deleted.*\nnothing was deleted/);
   await manual.run();
