@@ -3,11 +3,20 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { until } from "../integration/support/wait.mjs";
 import { openManualPage } from "./support/manual_page.mjs";
 
-test("the examples print what the guide shows, and its troubleshooting table quotes real messages", async (t) => {
+test("the examples print what the guide shows, and the commands that it mentions work", async (t) => {
   const manual = await openManualPage(t, "docs/guides/command-line.md");
   await manual.run();
+
+  assert.equal(await manual.shell("seq 5000 | streamld publish numbers --ndjson"), "1-5000\n");
+  await manual.start("tail", "streamld tail orders --after 2 --format payload");
+  assert.equal(await manual.shell(`echo '{"id":3}' | streamld publish orders --key us`), "3\n");
+  await until(() => manual.output("tail") === '{"id":3}\n', "the new event");
+  assert.equal(await manual.shell("streamld read archive --store streamld.db --key eu --last 1 --format payload"), '{"id":2}\n');
+  assert.match(await manual.shell("streamld streams build"), /^STREAM +OLDEST +HEAD +LAST EVENT\nbuild.7 +1 +2 .*, closed$/m);
+  assert.match(await manual.shell("streamld consumers orders billing --reset 1"), /^CONSUMER +OFFSET +LAG +LOST\nbilling +1 +2 +0$/m);
 
   assert.equal((await manual.shell("streamld read orders --key eu --format payload")).trim(), '{"id":1}\n{"id":2}');
   await manual.shell("streamld read orders --consumer billing");

@@ -1,6 +1,7 @@
 // engine: sqlite
 // Runs docs/guides/live-tables.md, and uses its page in Chromium. live_pages.test.mjs covers the presence example.
 
+import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { sharedBrowser } from "../browser/support/browser.mjs";
 import { openManualPage } from "./support/manual_page.mjs";
@@ -34,6 +35,8 @@ describe("the guide to live tables", () => {
     await bothShow({ coffee: 5, milk: 1, tea: 3 });
     await first.getByRole("row", { name: "coffee" }).getByRole("button").click();
     await bothShow({ milk: 1, tea: 3 });
+    assert.match(await guide.shell("streamld read prices --latest"), /^2 .*key=milk .*\n3 .*key=tea .*\n7 .*key=coffee +tombstone\n$/);
+    await guide.shell(`echo '{"properties":{"price":{"minimum":0}}}' | streamld schema prices -`);
     await save(first, "tea", "-1");
     await first.locator("[role=alert]:not(:empty)").waitFor();
     await bothShow({ milk: 1, tea: 3 });

@@ -1,6 +1,7 @@
 // engine: sqlite
 // Runs docs/guides/llm-streaming.md, and uses its page in Chromium.
 
+import assert from "node:assert/strict";
 import { rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { describe, it } from "node:test";
@@ -30,7 +31,8 @@ describe("the guide to LLM responses", () => {
 
   it("resumes a response, and reports failed, expired and unknown ones", async (t) => {
     const guide = await openManualPage(t, path, { replace: controlledModel });
-    await guide.run({ until: "Handle a producer that dies" });
+    await guide.run();
+    assert.equal(await guide.shell("streamld tail response.piped --after 0 --format payload"), '{"delta":"Hello"}\n"[DONE]"\n');
     const site = guide.url(3000);
     const pause = join(guide.dir, "pause");
     const page = await open(t, site);
@@ -50,10 +52,12 @@ describe("the guide to LLM responses", () => {
     await ask(page, "crash");
     await shows(page, "p, output", "You asked: ", "Interrupted");
 
-    await guide.run({ until: "Delete old responses" });
+    await guide.shell(`
+      streamld publish response.demo '{"type":"start","prompt":"Demo"}' '{"type":"text","text":"Half a"}'
+      streamld retention response.demo --close-after 1s`);
     await page.goto(`${site}/#demo`);
     await shows(page, "p, output", "Half a", "Interrupted");
-    await guide.run();
+    await guide.shell("streamld delete response.demo --yes");
     await page.reload();
     await shows(page, "p, output", "", "Expired");
     await page.goto(`${site}/#unknown`);

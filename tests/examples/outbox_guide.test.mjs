@@ -30,15 +30,25 @@ test("the exactly-once guide", async (t) => {
   const publishOrders = `printf '{"customer":"ada","total":1}\\n%.0s' {1..250} | streamld publish orders --ndjson >/dev/null`;
   const recreateStream = `streamld delete orders --yes; streamld publish orders '{"customer":"ada","total":1}'`;
 
+  const loseAnOrder = (placeOrder) => page.shell(`${placeOrder}; ${placeOrder}; streamld trim orders --keep 1 --even-unhandled --yes`);
+
+  await page.run({ until: "Recover from a gap on SQLite" });
+  await loseAnOrder("sqlite3 -bail -cmd '.timeout 5000' shop.db < order-sqlite.sql");
+  assert.match(await page.shell(`${python} revenue.py`, { fails: true }), /^HTTP 409: .*"reason":"trimmed"/);
   await page.run({ until: "Postgres" });
+  assert.equal(await page.shell(`${python} revenue.py`), "ada 60\n");
   await page.shell(publishOrders);
   await page.shell(`for _ in 1 2 3; do ${python} revenue.py & done; wait`);
   assert.equal(await page.shell("sqlite3 revenue.db 'SELECT total FROM revenue'"), "310\n", "concurrent consumers count each event once");
   await page.shell(recreateStream);
   assert.match(await page.shell(`${python} revenue.py`, { fails: true }), /"reason":"epoch"/);
 
+  const update = `psql "$DATABASE_URL" -Atc 'SELECT update_revenue()'`;
+  await page.run({ until: "Recover from a gap on Postgres" });
+  await loseAnOrder('psql "$DATABASE_URL" -f order-postgres.sql');
+  assert.match(await page.shell(update, { fails: true }), /gap: events 2 to 2 were trimmed/);
   await page.run();
-  const update = `psql "$DATABASE_URL" -c 'SELECT update_revenue()'`;
+  assert.equal(await page.shell(`${update} -c 'TABLE revenue'`), "3\nada|60\n");
   await page.shell(publishOrders);
   await page.shell(`for _ in 1 2 3 4; do ${update} & done; wait`);
   assert.equal(await page.shell(`psql "$DATABASE_URL" -Atc 'TABLE revenue'`), "ada|310\n", "concurrent calls count each event once");

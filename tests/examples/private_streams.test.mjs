@@ -34,23 +34,19 @@ describe("the guide to private streams", () => {
     await shows(alice, "li", "Welcome, alice", "For alice only");
     await shows(bob, "li", "Welcome, bob", "For bob only");
 
-    // The Python token works too, and reveals no other user's stream.
-    const signInPython = (user) => `python3 -c 'import tokens; print(tokens.user_token("${user}"))'`;
-    const asAlice = (command) => guide.shell(`STREAMLD_TOKEN=$(${signInPython("alice")}); ${command}`);
+    // Alice's token reveals no other user's stream.
     for (const path of ["/streams", "/events?prefix=user."]) {
-      const body = await asAlice(`curl -f -H "Authorization: Bearer $STREAMLD_TOKEN" '${guide.url()}${path}'`);
+      const body = await guide.shell(`curl -f -H "Authorization: Bearer $ALICE" '${guide.url()}${path}'`);
       assert.match(body, /user\.alice\.inbox/);
       assert.doesNotMatch(body, /bob/);
     }
-    assert.match(await guide.shell(`${signInPython("bob.*%")} | streamld token explain --jwt-keys jwt.key`), /user\.bob%2E%2A%25\.\*/);
+    const signUnusual = `node -e 'import("./tokens.mjs").then(({ userToken }) => console.log(userToken("bob.*%")))'`;
+    assert.match(await guide.shell(`${signUnusual} | streamld token explain --jwt-keys jwt.key`), /user\.bob%2E%2A%25\.\*/);
 
-    const tabs = { "/token": alice };
-    for (const method of ["ticket", "cookie"]) {
-      const tab = await alice.context().newPage();
-      await tab.goto(`${site}/plain#${method}`);
-      await shows(tab, "li", "Welcome, alice", "For alice only");
-      tabs[`/${method}`] = tab;
-    }
+    const plain = await alice.context().newPage();
+    await plain.goto(`${site}/plain`);
+    await shows(plain, "li", "Welcome, alice", "For alice only");
+    const tabs = { "/token": alice, "/ticket": plain };
     await Promise.all(Object.entries(tabs).map(([route, tab]) => tab.waitForResponse(site + route)));
     await notifyAlice("After the refresh");
     for (const tab of Object.values(tabs)) await shows(tab, "li", "Welcome, alice", "For alice only", "After the refresh");
@@ -71,5 +67,9 @@ describe("the guide to private streams", () => {
     }
     // Logging out does not revoke a token that has not expired.
     await guide.shell(`curl -f -H "Authorization: Bearer $ALICE" $STREAMS/user.alice.inbox/events`);
+
+    // A cookie can replace the ticket. browser/cookie.test.mjs sends one with EventSource.
+    await guide.start("gateway", `streamld serve --jwt-keys jwt.key --allow-origin ${site} --token-cookie token`);
+    await guide.shell(`curl -f -b "token=$ALICE" -H 'Origin: ${site}' $STREAMS/user.alice.inbox/events`);
   });
 });

@@ -48,7 +48,7 @@ describe("the guide to React", () => {
     page.once("dialog", (dialog) => dialog.accept("Lunch"));
     await page.getByRole("button", { name: "Change topic" }).click();
     await shows(page, "h1", "Lunch");
-    await guide.run({ until: "Loading, error and gap states" });
+    await guide.run();
     await shows(page, "li", "Hello", "Hello from the backend");
 
     await guide.shell(`seq -f '{"text":"%g"}' 20 | streamld publish chat --ndjson`);
@@ -58,14 +58,15 @@ describe("the guide to React", () => {
     await page.getByRole("button", { name: "Load older messages" }).click();
     await shows(page, "li", "Hello", "Hello from the backend", ...numbers);
 
-    await guide.run({ until: "Use CORS instead of the proxy" });
+    await guide.shell("streamld delete chat --yes");
     await shows(page, "li, section p", "Earlier messages are no longer available.", "No messages yet.");
     await send(page, "Again");
     await shows(page, "li", "Again");
 
     // Vite reloads the page when src/client.ts changes.
     const directSocket = page.waitForEvent("websocket", (socket) => socket.url().startsWith(guide.url().replace("http", "ws")));
-    await guide.run();
+    await guide.start("gateway", `streamld serve --allow-origin ${guide.url(5173, "localhost")}`);
+    await guide.shell(`sed -i 's|createClient()|createClient({ url: "${guide.url()}" })|' src/client.ts`);
     await directSocket;
     await shows(page, "h1, li, [role=status]", "Lunch", "Again", "Connected (websocket)");
     await guide.shell("streamld close chat");

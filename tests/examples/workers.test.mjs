@@ -23,14 +23,28 @@ async function stopAt(page, sequence) {
 test("the workers guide", async (t) => {
   const page = await openManualPage(t, "docs/guides/workers.md", { replace: { "python3 ": `${python} ` } });
 
-  await page.run({ until: "Resume after a restart" });
-  await stopAt(page, 2);
+  const receipts = `${python} worker.py orders receipts`;
   await page.run({ until: "Handle a gap" });
-  await stopAt(page, 3);
+  await stopAt(page, 2);
   await page.run();
 
+  await t.test("the worker resumes after its saved offset", async () => {
+    await page.shell(`streamld publish orders '{"id":103}'`);
+    await page.start("worker", receipts);
+    await prints(page, "worker", /^starting after event 2\nevent 3: order 103/);
+    await stopAt(page, 3);
+  });
+
+  await t.test("the worker stops at a gap, and continues after a reset", async () => {
+    await page.shell(`streamld publish orders '{"id":104}' '{"id":105}'; streamld trim orders --keep 1 --even-unhandled --yes`);
+    assert.match(await page.shell(receipts, { fails: true }), /^starting after event 3\ngap: .*"oldestAvailable":5,.*"reason":"trimmed"/);
+    await page.shell("streamld consumers orders receipts --reset 4");
+    await page.start("worker", receipts);
+    await prints(page, "worker", /^starting after event 4\nevent 5: order 105/);
+  });
+
   await t.test("two workers with the same consumer name both receive a new event", async () => {
-    await page.start("second", `${python} worker.py orders receipts`);
+    await page.start("second", receipts);
     await prints(page, "second", /starting after/);
     await page.shell(`streamld publish orders '{"id":106}'`);
     for (const name of ["worker", "second"]) await prints(page, name, /event 6: order 106/);
@@ -89,14 +103,16 @@ test("the guide to standby and parallel workers", async (t) => {
   const workersGuide = await readFile(new URL("../../docs/guides/workers.md", import.meta.url), "utf8");
   await writeFile(join(page.dir, "worker.py"), /^```python file=worker.py\n(.*?)^```$/ms.exec(workersGuide)[1]);
 
-  await page.run({ until: "Try a takeover with flock" });
+  await page.run({ until: "On several hosts: a Postgres advisory lock" });
+  await page.start("second", `flock --no-fork receipts.lock ${python} worker.py orders receipts`);
   await page.shell('until grep -q -- "-> FLOCK.*:$(stat -c %i receipts.lock) " /proc/locks; do sleep 0.05; done');
   assert.equal(page.output("second"), "", "the standby waits for the lock");
   await stopAt(page, 1);
-  await page.run({ until: "On several hosts: a Postgres advisory lock" });
+  await prints(page, "second", /starting after event 1/);
   await page.stop("second");
   await page.run({ until: "Scale by splitting the work across streams" });
-  assert.equal(page.output("second").trim(), "waiting for the lock");
+  await page.start("second", `LOCK_DATABASE_URL='${database.url}' ${python} locked_worker.py orders receipts`);
+  await prints(page, "second", /^waiting for the lock\n$/);
 
   await page.shell(`psql '${database.url}' -c "
     SELECT pg_terminate_backend(pid) FROM pg_locks JOIN pg_database ON database = pg_database.oid
