@@ -37,11 +37,11 @@ test("the examples print the documented errors", async (t) => {
     await until(() => /request refused .*request_id="?checkout\/42/.test(page.output("gateway")), "the log line");
   });
 
-  await t.test("the WebSocket example is the gateway's message", async () => {
+  await t.test("a WebSocket error has the slug and repeats the ref", async () => {
     const socket = await WsClient.open({ ws: page.url().replace("http", "ws") });
     t.after(() => socket.socket.terminate());
     socket.send({ "@type": "Publish", stream: "orders", ref: 7 });
-    assert.ok(markdown.includes(JSON.stringify(await socket.next())));
+    assert.deepEqual(await socket.next(), { "@type": "Error", type: "invalid-parameter", detail: "payload is missing", ref: 7 });
   });
 
   await t.test("the documented causes produce their errors", async () => {

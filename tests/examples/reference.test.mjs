@@ -36,21 +36,27 @@ test("events.md: the examples, the diagram of compaction, and a page reports a g
   assert.equal(await statusOf(page, "", "/streams/compacted/events?after=2&wait=0"), 409);
 });
 
-test("sse.md: the examples, the statuses that stop EventSource, and the data of a tombstone", async (t) => {
+test("sse.md: the examples, the statuses that stop EventSource, event names, and the data of a tombstone", async (t) => {
   const page = await runPage(t, "sse.md");
   const resumeAfter = (id) => statusOf(page, `-H 'Accept: text/event-stream' -H 'Last-Event-ID: ${id}'`, "/streams/orders/events");
 
   assert.equal(await resumeAfter(0), 409);
   assert.equal(await resumeAfter(2), 204);
 
+  const named = await page.shell(`curl '${page.url()}/streams/orders/events?last=1&event=key&format=payload&safe=true'`);
+  assert.match(named, /^event: eu\ndata: {"id":2}$/m);
+
   const events = `${page.url()}/streams/rows/events`;
   await page.shell(`curl -X POST '${events}?key=tea&tombstone=true' '${events}?close=true'`);
   assert.match(await page.shell(`curl '${events}?after=0&format=payload'`), /^data: null$/m);
 });
 
-test("patterns.md: the examples, and a pattern has no snapshots", async (t) => {
+test("patterns.md: the examples, a range, and a pattern has no snapshots", async (t) => {
   const page = await runPage(t, "patterns.md");
 
+  const range = `curl -H 'Accept: application/x-ndjson' '${page.url()}/events?match=orders.*'`;
+  const events = await page.shell(`${range} | jq -c 'select(has("@type") | not) | [.streamId, .sequence, .payload.id]'`);
+  assert.equal(events, '["orders.eu",1,1]\n["orders.us",1,2]\n');
   assert.match(await page.shell("streamld read --match 'orders.*' --consumer billing --format payload"), /^{"id":2}\n/);
   assert.equal(await statusOf(page, "", "/events?prefix=orders.&from=snapshot"), 400);
 });
