@@ -8,7 +8,8 @@ import { openManualPage } from "./support/manual_page.mjs";
 test("the security page sets up tokens, CORS and TLS", async (t) => {
   const page = await openManualPage(t, "docs/operations/security.md");
   await page.run({ until: "Enable TLS" });
-  assert.equal(await page.shell("awk 'NR < 3 { print $2 }' tokens"), '{"publish":["orders.*"]}\n{"subscribe":["orders.*"],"consumers":["billing"]}\n');
+  const grants = await page.shell("awk 'NR < 3 { print $2 }' tokens");
+  assert.equal(grants, '{"publish":["orders.*"]}\n{"subscribe":["orders.*"],"consumers":["billing"]}\n');
 
   const worker = `-H "Authorization: Bearer $(awk 'NR == 2 { print $1 }' tokens)"`;
   const saveOffset = (consumer) =>
