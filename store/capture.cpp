@@ -1,6 +1,7 @@
 #include "store/capture.hpp"
 
 #include "store/common/capture_columns.hpp"
+#include "store/common/capture_streams.hpp"
 #include "store/common/validation.hpp"
 #include "store/open_store.hpp"
 #include "store/postgres/admin/capture.hpp"
@@ -139,7 +140,7 @@ void choose_default_columns(
     if (!existing) require_nothing_hidden(db, plan);
     if (!existing || !existing->is_restricted()) return;
     const auto record = with_recorded_problems(*existing, db.status().find(plan.stream));
-    plan.columns = remembered_columns(db, record, plan.table);
+    plan.columns = remembered_columns(db, record, plan);
     if (const auto reason = find_swapped_column(db, record, plan); !reason.empty())
         refuse_capture(reason);
 }
@@ -151,12 +152,15 @@ capture_plan plan_capture(capture_database& db, const capture_request& request) 
     if (!existing) existing = find_capture(db, plan.table.name, plan.stream);
     if (existing) plan.stream = existing->stream;
     require_stream_name(plan.stream);
+    const capture_list captures = db.status();
+    plan.tenant_column = find_tenant_column(plan, captures, existing.has_value());
     plan.name = capture_name(plan.stream);
     plan.selection = request.selection;
     plan.is_explicit = !plan.selection.empty();
     plan.columns = select_columns(plan.table, plan.selection);
 
-    const auto target = db.inspect_stream(plan.stream);
+    const auto target = db.inspect_stream(plan.streams());
+    require_free_streams(plan, captures, target);
     if (target.is_closed)
         refuse_capture(
             "the stream '" + plan.stream + "' is closed; delete it, or choose another with --stream"
@@ -178,10 +182,11 @@ void require_repairable(
 ) {
     if (record.has_disabled_triggers) refuse_capture("the triggers are disabled");
     for (const capture_problem& problem : status.problems)
-        if (problem.code == "stream-closed" || problem.code == "stream-deleted" ||
-            problem.code == "queue-inaccessible")
+        if ((problem.code == "stream-closed" && problem.makes_stale()) ||
+            problem.code == "stream-deleted" || problem.code == "queue-inaccessible")
             refuse_capture(problem.description());
-    if (status.has_problem("rows-trimmed") && !db.inspect_stream(status.stream).keeps_latest)
+    const target_stream target = db.inspect_stream(status.streams);
+    if (status.has_problem("rows-trimmed") && (!target.keeps_latest || target.has_lossy_inner_rule))
         refuse_capture("the stream has no retention rule with keepLatest");
     // If a migration drops the renamed table later, the capture moves to its replacement.
     if (status.is_stale() || record.table == record.remembered_table) return;
@@ -202,8 +207,9 @@ capture_plan plan_repair(capture_database& db, const capture_status& status, boo
         .is_refresh = !reloads,
         .expected_version = status.version,
     };
-    plan.columns = remembered_columns(db, record, plan.table);
-    if (reloads && db.is_empty(plan.table) && !db.newest_row(plan.stream).empty())
+    plan.tenant_column = find_tenant_column(plan, {{status}}, true);
+    plan.columns = remembered_columns(db, record, plan);
+    if (reloads && db.is_empty(plan.table) && !db.newest_row(plan.streams()).empty())
         refuse_capture(plan.table.name + " is empty, so a migration may not have filled it yet");
     if (const auto reason = find_swapped_column(db, record, plan); !reason.empty()) {
         db.record_problem(status, "columns-changed");
@@ -226,15 +232,18 @@ capture_report install_capture(const std::string& url, const capture_request& re
     capture_report report{
         .table = plan.table.name,
         .stream = plan.stream,
+        .tenant_column = plan.tenant_column,
         .sql = db->install_sql(plan),
         .key = plan.table.key,
         .columns = plan.columns,
         .hidden_columns = plan.table.virtual_columns,
         .warnings = plan.table.warnings,
-        .had_rule = db->inspect_stream(plan.stream).has_rule,
+        .had_rule = db->inspect_stream(plan.streams()).has_rule,
     };
     for (const std::string& column : plan.table.columns)
-        if (std::ranges::count(plan.columns, column) + std::ranges::count(report.key, column) == 0)
+        if (std::ranges::count(plan.columns, column) +
+                std::ranges::count(plan.address_columns(), column) ==
+            0)
             report.hidden_columns.push_back(column);
     if (request.is_dry_run) return report;
 
@@ -242,7 +251,7 @@ capture_report install_capture(const std::string& url, const capture_request& re
     db->prepare();
     db->install(plan);
     db->load(plan);
-    report.rows = db->count_rows(plan.stream);
+    report.rows = db->count_rows(plan.streams());
     const auto after = problems_of_capture(*db, plan.stream);
     for (const capture_problem& problem : before)
         if (std::ranges::count(after, problem.code, &capture_problem::code) == 0)

@@ -24,6 +24,7 @@ struct capture_request {
 struct capture_report {
     std::string table;
     std::string stream;
+    std::string tenant_column; // Set if a capture is installed, and `stream` is a template.
     std::string sql;
     std::vector<std::string> key;
     std::vector<std::string> columns;

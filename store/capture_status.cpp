@@ -25,6 +25,10 @@ constexpr capture_problem_kind capture_problem_kinds[] = {
      false,
      "a primary key is not 1 to 512 bytes of UTF-8 without control characters",
      row_remedy},
+    {"invalid-stream",
+     false,
+     "a row's stream name is longer than 512 bytes, is not UTF-8, or has a control character",
+     row_remedy},
     {"table-altered", false, "the table's definition has changed"},
     {"loading", true, "the table's rows are being loaded", "wait until the load ends"},
     {"triggers-missing", true, "the table's triggers were dropped or disabled"},
@@ -50,12 +54,28 @@ capture_problem_kind capture_problem_kind_of(std::string_view code) noexcept {
 
 } // namespace
 
+stream_range stream_range::of(const std::string& stream, bool is_template) {
+    return {is_template ? stream.substr(0, stream.find('{')) : stream, is_template};
+}
+
+// A prefix ends in ASCII punctuation, and no name has a control character.
+std::string stream_range::high() const {
+    return is_prefix ? low.substr(0, low.size() - 1) + static_cast<char>(low.back() + 1)
+                     : low + '\1';
+}
+
+bool stream_range::contains(std::string_view stream) const noexcept {
+    return is_prefix ? stream.starts_with(low) : stream == low;
+}
+
 bool capture_problem::makes_stale() const noexcept {
-    return capture_problem_kind_of(code).makes_stale;
+    return !is_closed_tenant && capture_problem_kind_of(code).makes_stale;
 }
 
 std::string capture_problem::description() const {
-    std::string cause(capture_problem_kind_of(code).cause);
+    std::string cause(
+        is_closed_tenant ? "a tenant's stream is closed" : capture_problem_kind_of(code).cause
+    );
     if (changes == 0) return cause;
     return std::to_string(changes) + (changes == 1 ? " change was" : " changes were") +
            " not published because " + cause + " (last key: '" + last_key + "')";
@@ -73,26 +93,36 @@ bool capture_status::has_problem(std::string_view code) const noexcept {
     return std::ranges::count(problems, code, &capture_problem::code) > 0;
 }
 
+// Only a wildcard matches the `*`, because it is encoded in the names of tenants.
+std::string capture_status::guarded_name() const {
+    return streams.is_prefix ? streams.low + '*' : stream;
+}
+
 const capture_status* capture_list::find(std::string_view stream) const noexcept {
-    const auto found = std::partition_point(begin(), end(), [stream](const capture_status& each) {
-        return each.stream < stream;
+    // Captures do not overlap, so only the last one that begins at or before the name can own it.
+    const auto next = std::partition_point(begin(), end(), [stream](const capture_status& each) {
+        return each.streams.low <= stream;
     });
-    return found != end() && found->stream == stream ? &*found : nullptr;
+    return next != begin() && next[-1].streams.contains(stream) ? &next[-1] : nullptr;
 }
 
 void capture_list::add_row(const std::vector<std::string>& row) {
-    enum { stream, table, columns, is_outdated, version, problem, changes, last_key };
+    enum { stream, table, columns, is_outdated, version, problem, changes, last_key, is_template };
 
     if (empty() || back().stream != row.at(stream))
         push_back({
             .stream = row.at(stream),
+            .streams = stream_range::of(row.at(stream), row.at(is_template) == "1"),
             .table = row.at(table),
             .columns = parse_column_names(row.at(columns)),
             .is_outdated = row.at(is_outdated) == "1",
             .version = row.at(version),
         });
-    if (!row.at(problem).empty())
-        back().problems.push_back({row[problem], std::stoll(row.at(changes)), row.at(last_key)});
+    if (row.at(problem).empty()) return;
+    const bool is_closed_tenant = back().streams.is_prefix && row[problem] == "stream-closed";
+    back().problems.push_back(
+        {row[problem], std::stoll(row.at(changes)), row.at(last_key), is_closed_tenant}
+    );
 }
 
 std::vector<std::string> parse_column_names(std::string_view json) {

@@ -10,11 +10,26 @@
 
 namespace streamld::store {
 
+/// The streams that a capture owns: one stream, or all that begin with the prefix of a template.
+struct stream_range {
+    std::string low;
+    bool is_prefix = false;
+
+    /// `stream` is the value of --stream.
+    [[nodiscard]] static stream_range of(const std::string& stream, bool is_template);
+    /// The exclusive upper bound, in byte order.
+    [[nodiscard]] std::string high() const;
+    [[nodiscard]] bool contains(std::string_view stream) const noexcept;
+
+    friend bool operator==(const stream_range&, const stream_range&) = default;
+};
+
 /// A row of the view capture_problems.
 struct capture_problem {
     std::string code;
     std::int64_t changes = 0; // The number of changes that were not published, if it is known.
     std::string last_key;
+    bool is_closed_tenant = false; // The other tenants' streams stay live.
 
     /// False for a problem with single rows, and for a change that leaves the stream correct.
     [[nodiscard]] bool makes_stale() const noexcept;
@@ -26,7 +41,8 @@ struct capture_problem {
 };
 
 struct capture_status {
-    std::string stream;
+    std::string stream; // The stream or the template, which identifies the capture.
+    stream_range streams;
     std::string table;
     // The published columns. Empty for a capture of an earlier release that is not upgraded yet.
     std::vector<std::string> columns;
@@ -37,6 +53,8 @@ struct capture_status {
     /// Whether the stream as a whole may differ from the table.
     [[nodiscard]] bool is_stale() const noexcept;
     [[nodiscard]] bool has_problem(std::string_view code) const noexcept;
+    /// The name that a grant must cover to see the problems, which can name any tenant's keys.
+    [[nodiscard]] std::string guarded_name() const;
 
     friend bool operator==(const capture_status&, const capture_status&) = default;
 };

@@ -153,4 +153,8 @@ boost::asio::awaitable<bool> engine::abandon(stream_info, deadline_t) {
     throw error(errc::unavailable, "this engine cannot close abandoned streams");
 }
 
+boost::asio::awaitable<bool> engine::sync_capture(std::string, deadline_t) {
+    co_return true;
+}
+
 } // namespace streamld::store

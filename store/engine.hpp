@@ -543,6 +543,10 @@ public:
     /// closed or a mirror's copy, or if its epoch or head differs from `expected`.
     virtual boost::asio::awaitable<bool> abandon(stream_info expected, deadline_t deadline);
 
+    /// Waits until the stream has the changes that its captured table committed before this call.
+    /// Returns false if the deadline comes first. An engine without a queue returns true at once.
+    virtual boost::asio::awaitable<bool> sync_capture(std::string stream, deadline_t deadline);
+
     [[nodiscard]] virtual engine_figures figures() const noexcept = 0;
 
     /// Random text that the store keeps for all who open it; empty where it could not be kept.

@@ -24,6 +24,7 @@ constexpr std::string_view list_names[] = {"prefix", "after", "limit"};
 constexpr std::string_view subscription_names[] = {"stream", "search", "after", "limit"};
 constexpr std::string_view publish_names[] = {
     "key", "snapshot", "close", "tombstone", "cloudevents", "ttl", "each"};
+constexpr std::string_view stream_info_names[] = {"sync"};
 constexpr std::string_view one_event_names[] = {"format"};
 constexpr std::string_view delete_names[] = {"guard"};
 constexpr std::string_view rule_list_names[] = {"after", "limit"};
@@ -90,7 +91,7 @@ const route table[] = {
     {"GET", "/metrics", right::monitor, {}, tell_metrics},
     {"GET", "/overview", right::monitor, {}, get_overview},
     {"GET", "/streams", right::subscribe, list_names, list_streams},
-    {"GET", "/streams/{s}", right::subscribe, {}, get_stream},
+    {"GET", "/streams/{s}", right::subscribe, stream_info_names, get_stream},
     {"PUT", "/streams/{s}", right::publish, {}, create_stream, work},
     {"DELETE", "/streams/{s}", right::admin, delete_names, delete_stream, work},
     {"GET", "/streams/{s}/events", right::subscribe, event_names, read_events, false, events_forms},

@@ -147,11 +147,11 @@ void add_capture_problems(
 ) {
     const auto captures = registry.all();
     for (const store::capture_status& capture : *captures) {
-        if (!rights.may(auth::right::subscribe, capture.stream)) continue;
+        if (!rights.may(auth::right::subscribe, capture.guarded_name())) continue;
         const std::string obstacle = registry.repair_obstacle(capture.stream);
         // An obstacle can describe the application's database beyond the published columns.
         const bool shows_obstacle =
-            !obstacle.empty() && rights.may(auth::right::admin, capture.stream);
+            !obstacle.empty() && rights.may(auth::right::admin, capture.guarded_name());
         for (const store::capture_problem& cause : capture.problems) {
             if (has_superseded_remedy(capture, cause.code)) continue;
             found.push_back(describe_capture_problem(capture, cause, obstacle));

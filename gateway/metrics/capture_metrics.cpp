@@ -20,7 +20,7 @@ std::string capture_metrics(
         if (capture.is_stale()) ++stale;
         for (const store::capture_problem& problem : capture.problems) {
             unpublished += static_cast<std::uint64_t>(problem.changes);
-            if (may_read(capture.stream))
+            if (may_read(capture.guarded_name()))
                 out.sample(
                     label("stream", capture.stream) + ',' + label("problem", problem.code), 1
                 );

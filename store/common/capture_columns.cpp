@@ -33,20 +33,6 @@ std::vector<std::string> split_selection(const std::string& selection) {
     return names;
 }
 
-std::string require_column(const source_table& table, const std::string& name) {
-    if (has_name(table.columns, name)) return name;
-    if (has_name(table.virtual_columns, name))
-        refuse_capture("triggers cannot read the virtual column '" + name + "'; make it STORED");
-    std::string names;
-    for (const std::string& column : table.columns) {
-        if (::strcasecmp(column.c_str(), name.c_str()) == 0) return column;
-        names.append(names.empty() ? "" : ", ").append(column);
-    }
-    refuse_capture(
-        table.name + " has no column named '" + name + "'; set --columns to some of: " + names
-    );
-}
-
 boost::json::object parse_captured_row(std::string json) {
     // SQLite's rows have unescaped control characters.
     std::ranges::replace_if(
@@ -73,7 +59,7 @@ legacy_columns(capture_database& db, const capture_record& record, const source_
     if (record.is_restricted() || record.identity == column_identity::same)
         return select_columns(table, record.selection);
     std::vector<std::string> columns;
-    for (const auto& member : parse_captured_row(db.newest_row(record.stream)))
+    for (const auto& member : parse_captured_row(db.newest_row({record.stream})))
         columns.emplace_back(member.key());
     if (columns.empty()) require_explicit_columns("the published columns are unknown");
     return columns;
@@ -95,17 +81,32 @@ void refuse_capture(const std::string& reason) {
     throw error(errc::precondition, reason);
 }
 
+std::string
+require_column(const source_table& table, const std::string& name, const std::string& remedy) {
+    if (has_name(table.columns, name)) return name;
+    if (has_name(table.virtual_columns, name))
+        refuse_capture("triggers cannot read the virtual column '" + name + "'; make it STORED");
+    std::string names;
+    for (const std::string& column : table.columns) {
+        if (::strcasecmp(column.c_str(), name.c_str()) == 0) return column;
+        names.append(names.empty() ? "" : ", ").append(column);
+    }
+    refuse_capture(table.name + " has no column named '" + name + "'; " + remedy + ": " + names);
+}
+
 std::vector<std::string> select_columns(const source_table& table, const std::string& selection) {
     if (selection == "*") return table.columns;
     std::vector<std::string> columns;
     for (const std::string& name : split_selection(selection))
-        if (auto column = require_column(table, name); !has_name(columns, column))
+        if (auto column = require_column(table, name, "set --columns to some of");
+            !has_name(columns, column))
             columns.push_back(std::move(column));
     return columns;
 }
 
 std::vector<std::string>
-remembered_columns(capture_database& db, const capture_record& record, const source_table& table) {
+remembered_columns(capture_database& db, const capture_record& record, const capture_plan& plan) {
+    const source_table& table = plan.table;
     auto columns = record.columns.empty() ? legacy_columns(db, record, table) : record.columns;
     auto required = columns;
     // A hidden column that is gone may have been renamed to a published one.
@@ -124,7 +125,7 @@ remembered_columns(capture_database& db, const capture_record& record, const sou
             "a published column of " + table.name +
             " was renamed or replaced, or differs from the stream in most rows" + previous
         );
-    if (!record.key.empty() && record.key != table.key)
+    if (!record.key.empty() && record.key != plan.address_columns())
         require_explicit_columns("the primary key of " + table.name + " has changed" + previous);
     return columns;
 }
@@ -153,7 +154,7 @@ find_swapped_column(capture_database& db, const capture_record& record, const ca
     const std::string consequence = " of " + plan.table.name +
                                     " differs from the stream in most rows, so it may have hidden "
                                     "values; choose the published columns with --columns";
-    if (compared == 0 && !rows.empty() && !db.newest_row(plan.stream).empty())
+    if (compared == 0 && !rows.empty() && !db.newest_row(plan.streams()).empty())
         return "the primary key" + consequence;
     const auto swapped = std::ranges::find_if(differences, [&](const auto& column) {
         // Two columns that are mostly empty agree in most rows, even if they were swapped.
@@ -168,6 +169,10 @@ void require_nothing_hidden(capture_database& db, const capture_plan& plan) {
     bool has_capture = false;
     for (const capture_record& record : db.records()) {
         has_capture |= record.table == table.name;
+        if (record.is_restricted() && plan.streams().contains(record.stream))
+            require_explicit_columns(
+                "the earlier capture '" + record.stream + "' published only some columns"
+            );
         if (!record.is_restricted() || db.find_table(record.table)) continue;
         const bool has_same_width =
             record.columns.size() + record.hidden_columns.size() == table.columns.size();
@@ -189,9 +194,9 @@ void require_nothing_hidden(capture_database& db, const capture_plan& plan) {
         if (!has_capture && !names_all_columns(sql, table))
             require_explicit_columns(table.name + " has triggers that publish only some columns");
     // The removal of a legacy capture has left only the stream and its rule.
-    const target_stream target = db.inspect_stream(plan.stream);
+    const target_stream target = db.inspect_stream(plan.streams());
     if (target.exists && target.keeps_latest &&
-        !names_all_columns(db.newest_row(plan.stream), table))
+        !names_all_columns(db.newest_row(plan.streams()), table))
         require_explicit_columns(
             "an earlier capture may have hidden columns from the stream '" + plan.stream + "'"
         );

@@ -9,13 +9,17 @@ namespace streamld::store {
 
 [[noreturn]] void refuse_capture(const std::string& reason);
 
+/// Returns the table's spelling of the name. A refusal lists the columns after `remedy`.
+[[nodiscard]] std::string
+require_column(const source_table& table, const std::string& name, const std::string& remedy);
+
 /// `selection` is a value of --columns.
 [[nodiscard]] std::vector<std::string>
 select_columns(const source_table& table, const std::string& selection);
 
 /// Returns the columns that the capture has published, unless their names may now denote others.
 [[nodiscard]] std::vector<std::string>
-remembered_columns(capture_database& db, const capture_record& record, const source_table& table);
+remembered_columns(capture_database& db, const capture_record& record, const capture_plan& plan);
 
 /// Returns why the table's values suggest that a hidden column has taken a published name, or an
 /// empty string.

@@ -16,7 +16,8 @@
 namespace streamld::store {
 
 struct capture_options {
-    // A gateway leaves the retention rule alone, and waits only briefly for a lock.
+    // A gateway leaves retention rules and deleted streams alone, and waits only briefly for a
+    // lock.
     bool is_gateway = false;
     std::stop_token stop; // Makes the current call throw.
 
@@ -74,23 +75,37 @@ struct capture_record {
     [[nodiscard]] bool is_restricted() const noexcept { return selection != "*"; }
 };
 
+/// A prefix exists if any stream has it, and is never closed.
 struct target_stream {
     bool exists = false;
     bool has_events = false;
     bool is_closed = false;
     bool has_rule = false;
     bool keeps_latest = false;
+    bool has_lossy_inner_rule = false; // A rule for a part of the prefix lacks keepLatest.
 };
 
 struct capture_plan {
     source_table table;
     std::string stream;
+    std::string tenant_column; // Set if `stream` is a template.
     std::string name; // The prefix of the names of the capture's objects. It needs no quotes.
     std::string selection;
     std::vector<std::string> columns;
     bool is_explicit = false;     // The selection was given, so it may widen the previous one.
     bool is_refresh = false;      // No load follows, so the problems with single rows remain.
     std::string expected_version; // If set, install() fails unless capture_status has this one.
+
+    [[nodiscard]] bool is_template() const noexcept { return !tenant_column.empty(); }
+
+    [[nodiscard]] stream_range streams() const { return stream_range::of(stream, is_template()); }
+
+    /// The columns that select a row's key and stream. A capture_record has them as its `key`.
+    [[nodiscard]] std::vector<std::string> address_columns() const {
+        std::vector<std::string> names = table.key;
+        if (is_template()) names.push_back(tenant_column);
+        return names;
+    }
 };
 
 /// A row as JSON, in the table and in the stream. `published` is empty if the stream lacks it.
@@ -104,14 +119,14 @@ public:
     virtual ~capture_database() = default;
 
     virtual std::optional<source_table> find_table(const std::string& name) = 0;
-    virtual target_stream inspect_stream(const std::string& stream) = 0;
+    virtual target_stream inspect_stream(const stream_range& streams) = 0;
     virtual std::vector<capture_record> records() = 0;
     virtual capture_list status() = 0;
     virtual bool is_empty(const source_table& table) = 0;
-    /// Returns the payload of the stream's newest row, or an empty string.
-    virtual std::string newest_row(const std::string& stream) = 0;
-    virtual std::int64_t count_rows(const std::string& stream) = 0;
-    /// Returns up to 1,000 random rows of the table.
+    /// Returns the payload of the newest row, or an empty string.
+    virtual std::string newest_row(const stream_range& streams) = 0;
+    virtual std::int64_t count_rows(const stream_range& streams) = 0;
+    /// Returns up to 1,000 random rows of the table that belong to a stream.
     virtual std::vector<row_pair> sample_rows(const capture_plan& plan) = 0;
 
     /// The scripts contain no transaction control, so that a migration tool can run them.

@@ -237,6 +237,11 @@ public:
         return inner_->abandon(std::move(expected), deadline);
     }
 
+    awaitable<bool> sync_capture(std::string stream, deadline_t deadline) override {
+        require_stream_name(stream);
+        return inner_->sync_capture(std::move(stream), deadline);
+    }
+
     awaitable<void> close() override { return inner_->close(); }
 
     [[nodiscard]] engine_figures figures() const noexcept override { return inner_->figures(); }

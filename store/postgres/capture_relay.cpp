@@ -1,6 +1,7 @@
 #include "store/postgres/capture_relay.hpp"
 
 #include "store/postgres/admin/capture.hpp"
+#include "store/postgres/caller_lane.hpp"
 #include "store/postgres/queries.hpp"
 #include "store/postgres/watcher.hpp"
 #include "store/postgres/writes.hpp"
@@ -19,8 +20,50 @@ using std::chrono::milliseconds;
 constexpr milliseconds relay_pause_active{10};
 constexpr milliseconds relay_pause_idle{50};
 constexpr milliseconds relay_pause_max{1000};
+constexpr milliseconds sync_pause_min{8};
+constexpr milliseconds sync_pause_max{128};
 constexpr std::chrono::seconds relay_inspection_timeout{5};
 constexpr std::chrono::seconds relay_timeout{30};
+
+struct relay_sql {
+    const char* pending;
+    const char* publish;
+    const char* newest_queued;
+};
+
+/// A store keeps the functions of an earlier release until the command or a repair adds the new
+/// ones.
+relay_sql relay_sql_for(bool has_old_functions) noexcept {
+    if (has_old_functions)
+        return {
+            "SELECT * FROM streamld.capture_pending()",
+            "SELECT CASE WHEN streamld.capture_drain($1, false) THEN $2 END",
+            "SELECT (SELECT $2 FROM streamld.capture_pending() AS name WHERE name = $1)",
+        };
+    return {
+        "SELECT * FROM streamld.capture_backlog()",
+        "SELECT streamld.capture_publish($1, $2, false)",
+        "SELECT streamld.capture_newest_queued($1, $2::numeric)::text",
+    };
+}
+
+constexpr const char* find_capture_objects = R"(
+    SELECT to_regclass('streamld.capture_problems') IS NOT NULL,
+        current_setting('transaction_read_only') = 'off',
+        to_regclass('streamld.capture_status') IS NULL,
+        to_regclass('streamld.capture_scope') IS NULL)";
+
+/// Returns the serial of the stream's newest queued change up to `through`, or an empty string.
+boost::asio::awaitable<std::string>
+find_newest_queued(connection& db, std::string stream, std::string through, deadline_t until) {
+    query find_objects(find_capture_objects);
+    const result objects = co_await ask(db, std::move(find_objects), until);
+    if (!objects.boolean(0, 0)) co_return std::string();
+    query find_newest(relay_sql_for(objects.boolean(0, 3)).newest_queued);
+    find_newest.text(stream).text(through);
+    const result newest = co_await ask(db, std::move(find_newest), until);
+    co_return newest.text(0, 0);
+}
 
 capture_list parse_capture_status(const result& rows) {
     capture_list captures;
@@ -59,6 +102,23 @@ void capture_relay::close() noexcept {
     wakeup_.notify();
 }
 
+boost::asio::awaitable<bool>
+capture_relay::sync(caller_lane& lane, std::string stream, deadline_t until) {
+    std::string through = "NaN";
+    signal timer(loop_.executor());
+    for (milliseconds pause = sync_pause_min; clock::now() + pause < until;
+         pause = std::min(2 * pause, sync_pause_max)) {
+        auto work = [stream, through, until](connection& db) {
+            return find_newest_queued(db, stream, through, until);
+        };
+        through = co_await lane.look_up<std::string>(std::move(work), until);
+        if (through.empty()) co_return true;
+        if (pause == sync_pause_min) wakeup_.notify();
+        co_await timer.wait(clock::now() + pause);
+    }
+    co_return false;
+}
+
 boost::asio::awaitable<void> capture_relay::run() {
     milliseconds pause = relay_pause_active;
     while (!is_closing_) {
@@ -78,7 +138,7 @@ boost::asio::awaitable<void> capture_relay::run() {
     }
 }
 
-/// Publishes one batch for each stream. Returns the pause before the next step.
+/// Publishes one batch for each capture. Returns the pause before the next step.
 boost::asio::awaitable<milliseconds> capture_relay::take_step() {
     const auto until = clock::now() + relay_inspection_timeout;
     const lease db = co_await background_.acquire(until);
@@ -86,7 +146,7 @@ boost::asio::awaitable<milliseconds> capture_relay::take_step() {
     if (!has_captures_ || !watcher_.restores().is_verified()) co_return inspection_interval_;
 
     const auto started = clock::now();
-    query find_pending("SELECT * FROM streamld.capture_pending()");
+    query find_pending(relay_sql_for(has_old_functions_).pending);
     const result pending = co_await ask(*db, std::move(find_pending), started + relay_timeout);
     if (pending.rows() == 0) {
         // The poll becomes slow while an old snapshot retains the queue's deleted rows.
@@ -105,11 +165,9 @@ boost::asio::awaitable<milliseconds> capture_relay::take_step() {
 
 boost::asio::awaitable<void> capture_relay::inspect(connection& db, deadline_t until) {
     next_inspection_ = clock::now() + inspection_interval_;
-    query find_objects(R"(
-        SELECT to_regclass('streamld.capture_problems') IS NOT NULL,
-            current_setting('transaction_read_only') = 'off',
-            to_regclass('streamld.capture_status') IS NULL)");
+    query find_objects(find_capture_objects);
     const result objects = co_await ask(db, std::move(find_objects), until);
+    has_old_functions_ = objects.boolean(0, 3);
     has_captures_ = objects.boolean(0, 0) && objects.boolean(0, 1) && !is_read_only_;
     if (!objects.boolean(0, 0)) {
         observer_.captures_inspected(capture_list());
@@ -130,15 +188,19 @@ boost::asio::awaitable<void> capture_relay::inspect(connection& db, deadline_t u
     co_await db.exchange(std::move(pipeline), until);
 }
 
-/// Returns true if the stream has more queued changes.
+/// Returns true if the capture may have more queued changes.
 boost::asio::awaitable<bool> capture_relay::drain(connection& db, std::string stream) {
     const auto until = clock::now() + relay_timeout;
     std::vector<query> pipeline = begin_patiently(until);
     if (!notifies_) pipeline.emplace_back("SET LOCAL streamld.notify = off");
-    pipeline.emplace_back("SELECT streamld.capture_drain($1, false)").text(stream);
+    pipeline.emplace_back(relay_sql_for(has_old_functions_).publish)
+        .text(stream)
+        .text(cursors_[stream]);
     pipeline.emplace_back(queries::commit);
     const std::vector<result> results = co_await db.exchange(std::move(pipeline), until);
-    co_return results.at(results.size() - 2).boolean(0, 0);
+    const result& cursor = results.at(results.size() - 2);
+    cursors_[stream] = cursor.text(0, 0);
+    co_return !cursor.is_null(0, 0);
 }
 
 void capture_relay::log_fault(const postgres_fault& fault) {

@@ -1,5 +1,5 @@
 #pragma once
-// Moves captured changes from their queue to their streams (sql/capture/queue.sql), and reports
+// Moves captured changes from their queue to their streams (sql/capture/relay.sql), and reports
 // the status of captures. It polls, because NOTIFY in a trigger would serialize the application's
 // commits. All state is in the database, so any number of gateways can do this work at once. The
 // watcher owns it. Runs on the engine's loop.
@@ -10,10 +10,12 @@
 #include "store/postgres/libpq/pool.hpp"
 
 #include <chrono>
+#include <map>
 #include <string>
 
 namespace streamld::store::postgres {
 
+class caller_lane;
 class watcher;
 
 class capture_relay {
@@ -28,6 +30,9 @@ public:
 
     void start();
     void close() noexcept;
+
+    /// See engine::sync_capture(). It holds no connection while it waits.
+    boost::asio::awaitable<bool> sync(caller_lane& lane, std::string stream, deadline_t until);
 
 private:
     boost::asio::awaitable<void> run();
@@ -45,6 +50,8 @@ private:
     const std::chrono::milliseconds inspection_interval_;
     deadline_t next_inspection_{};
     deadline_t next_fault_log_{};
+    std::map<std::string, std::string> cursors_; // For each capture, the last stream visited.
+    bool has_old_functions_ = false;
     bool has_captures_ = false; // And the server accepts writes.
     bool is_closing_ = false;
     signal wakeup_;

@@ -338,6 +338,13 @@ public:
         return lane_.write<expiry_outcome>(std::move(work), deadline);
     }
 
+    awaitable<bool> sync_capture(std::string stream, deadline_t deadline) override {
+        auto work = [this, stream = std::move(stream), deadline] {
+            return watcher_.captures().sync(lane_, stream, deadline);
+        };
+        return loop_.run<bool>(std::move(work));
+    }
+
     awaitable<bool> abandon(stream_info expected, deadline_t deadline) override {
         auto work = [this, expected = std::move(expected), deadline](connection& db) {
             return abandon_stream(db, actions(false), expected, deadline);

@@ -58,6 +58,8 @@ public:
 
     [[nodiscard]] restore_detector& restores() noexcept { return restores_; }
 
+    [[nodiscard]] capture_relay& captures() noexcept { return captures_; }
+
     void close() noexcept;
 
     // Any thread.

@@ -3,6 +3,7 @@
 #include "store/common/copy_marks.hpp"
 #include "store/common/fingerprint.hpp"
 #include "store/common/refusals.hpp"
+#include "store/sqlite/admin/capture_state.hpp"
 #include "store/sqlite/event_table.hpp"
 #include "store/sqlite/expiry_table.hpp"
 #include "store/sqlite/rule_tables.hpp"
@@ -188,6 +189,7 @@ trim_outcome write_transaction::trim(const trim_request& request) {
         trimmed.purged_through == bounds.purged_through)
         return outcome;
     delete_superseded_expiries(*db_, stream.row, request);
+    if (trimmed.floor() > bounds.floor()) record_trimmed_rows(*db_, request.stream);
     bounds = trimmed;
     save_horizon(*db_, stream.row);
     plan_.streams.insert(stream.row.id);

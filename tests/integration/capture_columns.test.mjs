@@ -82,7 +82,7 @@ describe("without --columns, the command", () => {
   });
 
   test("has published no hidden value in any of these cases", async () => {
-    if (gateway.engine === "postgres") await sql("SELECT streamld.capture_drain(stream, true) FROM streamld.capture");
+    if (gateway.engine === "postgres") await sql("SELECT streamld.capture_publish_all(stream) FROM streamld.capture");
     const events = await exportOf(gateway.store);
     assert.match(events, /shown/);
     assert.doesNotMatch(events, /secret/);

@@ -27,7 +27,8 @@ arguments:
   TABLE  a table that has a primary key; on Postgres, also SCHEMA.TABLE
 
 options:
-  --stream NAME   the stream to publish to (default: the table's name)
+  --stream NAME   the stream to publish to (default: the table's name); a template such as
+                  'orders.{tenant_id}' gives each value of that column its own stream
   --columns LIST  the columns to publish, separated by commas (default: '*', all columns)
   --print         print the SQL for a migration tool instead of running it
   --remove        remove the triggers; the stream and its retention rule remain
@@ -35,6 +36,7 @@ options:
 examples:
   streamld capture sqlite:shop.db orders
   streamld capture postgres://shop@127.0.0.1/shop users --columns id,name --stream people
+  streamld capture sqlite:shop.db orders --stream 'orders.{tenant_id}'
   streamld capture sqlite:shop.db orders --print > capture-orders.sql
 )";
 
@@ -53,12 +55,17 @@ void print_captured_columns(std::ostream& out, const store::capture_report& repo
     for (const std::string& column : report.key)
         if (std::ranges::count(report.columns, column) == 0)
             visible.push_back(column + " (in the event's key)");
+    if (const std::string& column = report.tenant_column;
+        !column.empty() &&
+        std::ranges::count(report.columns, column) + std::ranges::count(report.key, column) == 0)
+        visible.push_back(column + " (in the stream's name)");
     print_column_names(out, "Subscribers see: ", visible);
     print_column_names(out, "Not published:   ", report.hidden_columns);
 }
 
 void print_installed_capture(const store::capture_report& report) {
-    std::cout << "Capturing the table " << printable(report.table) << " in the stream "
+    std::cout << "Capturing the table " << printable(report.table)
+              << (report.tenant_column.empty() ? " in the stream " : " in the streams ")
               << printable(report.stream) << " (" << counted(report.rows, "row") << ")\n";
     print_captured_columns(std::cout, report);
     std::cout << "Retention:       the newest event of each key, and "

@@ -36,10 +36,11 @@ WHERE c.conrelid = $1 AND c.contype = 'p'
 ORDER BY array_position(c.conkey, a.attnum))";
 
 constexpr const char* inspect_target_stream = R"(
-SELECT h.head IS NOT NULL, h.head > h.floor, h.is_closed, r.name IS NOT NULL, r.keep_latest
+SELECT h.head IS NOT NULL, h.head > h.floor, h.is_closed AND NOT $3, r.name IS NOT NULL, r.keep_latest,
+    $3 AND EXISTS (SELECT 1 FROM streamld.retention_rule WHERE name > $1 AND name < $2 AND NOT keep_latest)
 FROM (SELECT) AS always
-LEFT JOIN streamld.stream_head AS h ON h.stream_id = (SELECT id FROM streamld.stream_identity WHERE name = $1)
-LEFT JOIN streamld.retention_rule AS r ON NOT r.is_prefix AND r.name = $1)";
+LEFT JOIN streamld.stream_head AS h ON h.stream_id = (SELECT id FROM streamld.stream_identity WHERE name >= $1 AND name < $2 LIMIT 1)
+LEFT JOIN streamld.retention_rule AS r ON r.is_prefix = $3 AND r.name = $1)";
 
 constexpr const char* list_trigger_functions = R"(
 SELECT prosrc
@@ -56,9 +57,17 @@ FROM streamld.capture_state AS s, to_json(s) AS j
 ORDER BY stream)";
 
 constexpr const char* sample_table_rows = R"(
+WITH t AS (
+    SELECT * FROM streamld.capture_rows($1, $2, $3, ARRAY(SELECT json_array_elements_text($4)), ARRAY(SELECT json_array_elements_text($5)), 1000)
+    WHERE stream IS NOT NULL),
+s AS MATERIALIZED (SELECT * FROM (SELECT DISTINCT stream FROM t) AS sampled, streamld.latest(stream))
 SELECT t.payload, s.payload_text
-FROM streamld.capture_rows($1, ARRAY(SELECT json_array_elements_text($2)), 1000) AS t
-LEFT JOIN streamld.latest($3) AS s USING (key))";
+FROM t
+LEFT JOIN s USING (stream, key))";
+
+constexpr std::string_view from_published_rows = R"(
+FROM streamld.stream_identity AS i, streamld.latest(i.name) AS e
+WHERE i.name >= $1 AND i.name < $2 AND NOT e.deleted)";
 
 // A comparison can take long, so it does not take the lock of begin_schema_change.
 constexpr const char* begin_capture_work = R"(
@@ -80,9 +89,14 @@ std::string text_literal(const std::string& text) {
     return literal + "'";
 }
 
+std::string boolean_literal(bool value) {
+    return value ? "true" : "false";
+}
+
 std::string shared_capture_sql() {
     std::string sql;
-    for (const std::string file : {"queue", "encode", "state", "trigger", "load", "install"})
+    for (const std::string file :
+         {"queue", "encode", "state", "relay", "trigger", "load", "install"})
         sql.append(embedded_sql("postgres/sql/capture/" + file + ".sql")).append("\n");
     return sql;
 }
@@ -96,18 +110,24 @@ std::string array_literal(const std::vector<std::string>& texts) {
 
 std::string attach_sql(const capture_plan& plan, bool sets_rule) {
     const std::string stream = text_literal(plan.stream);
-    std::string sql = "SELECT streamld.capture_attach(\n    " + text_literal(plan.table.name) +
-                      ", " + stream + ", '" + plan.name + "', " + text_literal(plan.selection) +
-                      (plan.is_explicit ? ", true,\n    " : ", false,\n    ") +
-                      array_literal(plan.table.key) + ", " + array_literal(plan.columns) + ");\n";
+    const std::string is_template = boolean_literal(plan.is_template());
+    std::string sql =
+        "SELECT streamld.capture_attach(\n    " + text_literal(plan.table.name) + ", " + stream +
+        ", " + is_template + ", '" + plan.name + "', " + text_literal(plan.selection) +
+        (plan.is_explicit ? ", true,\n    " : ", false,\n    ") +
+        array_literal(plan.address_columns()) + ", " + array_literal(plan.columns) + ");\n";
     if (!plan.is_refresh)
         sql += "DELETE FROM streamld.capture_failure WHERE stream = " + stream + ";\n";
     if (!sets_rule) return sql;
+    const std::string scope = text_literal(plan.streams().low);
+    if (plan.is_template())
+        sql += "UPDATE streamld.retention_rule SET keep_latest = true WHERE starts_with(name, " +
+               scope + ");\n";
     return sql +
            "INSERT INTO streamld.retention_rule (is_prefix, name, age, guard_consumers, "
            "keep_latest)\n"
-           "VALUES (false, " +
-           stream +
+           "VALUES (" +
+           is_template + ", " + scope +
            ", 86400, false, true)\n"
            "ON CONFLICT (is_prefix, name) DO UPDATE SET keep_latest = true;\n";
 }
@@ -148,10 +168,20 @@ public:
         return table;
     }
 
-    target_stream inspect_stream(const std::string& stream) override {
+    target_stream inspect_stream(const stream_range& streams) override {
         if (!exists("streamld.stream_head")) return {};
-        const auto row = db_.rows(inspect_target_stream, {stream}).at(0);
-        return {row[0] == "t", row[1] == "t", row[2] == "t", row[3] == "t", row[4] == "t"};
+        const auto row = db_.rows(
+                                inspect_target_stream,
+                                {streams.low, streams.high(), boolean_literal(streams.is_prefix)}
+        )
+                             .at(0);
+        return {
+            row[0] == "t",
+            row[1] == "t",
+            row[2] == "t",
+            row[3] == "t",
+            row[4] == "t",
+            row[5] == "t"};
     }
 
     std::vector<capture_record> records() override {
@@ -176,25 +206,30 @@ public:
         return value_in_transaction("SELECT 1 FROM " + table.name + " LIMIT 1").empty();
     }
 
-    std::string newest_row(const std::string& stream) override {
-        constexpr const char* sql = R"(
-            SELECT payload_text FROM streamld.latest($1) WHERE NOT deleted ORDER BY sequence DESC LIMIT 1)";
-        return value_in_transaction(sql, {stream});
+    std::string newest_row(const stream_range& streams) override {
+        const auto sql = "SELECT e.payload_text" + std::string(from_published_rows) +
+                         " ORDER BY e.created_at DESC, e.sequence DESC LIMIT 1";
+        return value_in_transaction(sql, {streams.low, streams.high()});
     }
 
-    std::int64_t count_rows(const std::string& stream) override {
-        constexpr const char* sql = "SELECT count(*) FROM streamld.latest($1) WHERE NOT deleted";
-        return std::stoll(value_in_transaction(sql, {stream}));
+    std::int64_t count_rows(const stream_range& streams) override {
+        const auto sql = "SELECT count(*)" + std::string(from_published_rows);
+        return std::stoll(value_in_transaction(sql, {streams.low, streams.high()}));
     }
 
     std::vector<row_pair> sample_rows(const capture_plan& plan) override {
         require_ownership(plan.table.name);
         std::vector<row_pair> rows;
-        const auto columns = column_names_json(plan.columns);
+        const std::vector parameters{
+            plan.table.name,
+            plan.stream,
+            boolean_literal(plan.is_template()),
+            column_names_json(plan.address_columns()),
+            column_names_json(plan.columns)};
         in_transaction(begin_capture_work, [&] {
             db_.run("SAVEPOINT sample");
-            if (!exists("streamld.capture_status")) db_.run(shared_capture_sql());
-            for (auto& row : db_.rows(sample_table_rows, {plan.table.name, columns, plan.stream}))
+            if (!is_prepared()) db_.run(shared_capture_sql());
+            for (auto& row : db_.rows(sample_table_rows, parameters))
                 rows.push_back({std::move(row[0]), std::move(row[1])});
             db_.run("ROLLBACK TO sample");
         });
@@ -230,8 +265,17 @@ public:
 
     void install(const capture_plan& plan) override {
         require_ownership(plan.table.name);
+        if (!is_prepared()) prepare();
+        // In its own transaction, this cannot deadlock with a writer of the table that also
+        // publishes.
+        if (plan.is_template())
+            in_transaction(begin_schema_change, [&] {
+                db_.run("SELECT streamld.capture_watch_trims()");
+            });
         in_transaction(begin_schema_change, [&] {
-            db_.run("SELECT streamld.lock_stream(" + text_literal(plan.stream) + ")");
+            static_cast<void>(db_.value(
+                "SELECT streamld.capture_lock($1), streamld.lock_stream($1)", {plan.stream}
+            ));
             // This lock excludes changes of columns and triggers, but delays no writer.
             db_.run("LOCK TABLE " + plan.table.name + " IN ROW EXCLUSIVE MODE");
             require_version(plan.stream, plan.expected_version);
@@ -247,14 +291,19 @@ public:
             constexpr const char* sql = "SELECT 1 FROM streamld.capture_stale WHERE stream = $1";
             if (db_.value(sql, {plan.stream}).empty()) return;
         }
-        const auto generation =
-            value_in_transaction("SELECT streamld.capture_compare($1)", {plan.stream});
+        const auto generation = value_in_transaction(
+            "SELECT streamld.capture_compare($1, $2)",
+            {plan.stream, boolean_literal(!options_.is_gateway)}
+        );
         drain(plan.stream);
         value_in_transaction("SELECT streamld.capture_finish($1, $2)", {plan.stream, generation});
+        // Until the next vacuum, each poll would pass the deleted entries of the load.
+        if (!options_.is_gateway) db_.run("VACUUM (SKIP_LOCKED) streamld.capture_queue");
     }
 
     void remove(const capture_plan& plan) override {
-        drain(plan.stream); // This leaves little to publish while the table is locked.
+        // This leaves little to publish while the table is locked.
+        if (is_prepared()) drain(plan.stream);
         in_transaction(begin_schema_change, [&] { db_.run(remove_sql(plan)); });
     }
 
@@ -274,6 +323,9 @@ private:
     bool exists(const std::string& relation) const {
         return !db_.value("SELECT to_regclass($1)", {relation}).empty();
     }
+
+    /// False if the shared objects are missing, or are those of an earlier release.
+    bool is_prepared() const { return exists("streamld.capture_scope"); }
 
     void in_transaction(const char* begin, const std::function<void()>& work) const {
         db_.run(begin);
@@ -299,13 +351,21 @@ private:
 
     /// Returns once the changes that are queued now are published. A gateway waits for its relay.
     void drain(const std::string& stream) const {
-        const std::string queued = " FROM streamld.capture_queue WHERE stream = $1";
-        const auto last = db_.value("SELECT coalesce(max(serial), 0)" + queued, {stream});
-        while (db_.value("SELECT min(serial) <= $2" + queued, {stream, last}) == "t") {
+        const auto scope =
+            db_.rows("SELECT low, high FROM streamld.capture_scope WHERE capture = $1", {stream});
+        if (scope.empty()) return;
+        std::vector<std::string> bounds = scope.front();
+        const std::string queued =
+            " FROM streamld.capture_queue WHERE stream >= $1 AND stream < $2";
+        bounds.push_back(db_.value("SELECT coalesce(max(serial), 0)" + queued, bounds));
+        std::string after;
+        while (!db_.value("SELECT 1" + queued + " AND serial <= $3 LIMIT 1", bounds).empty()) {
             if (options_.is_gateway)
                 std::this_thread::sleep_for(drain_poll_interval);
             else
-                value_in_transaction("SELECT streamld.capture_drain($1, true)", {stream});
+                after = value_in_transaction(
+                    "SELECT streamld.capture_publish($1, $2, true)", {stream, after}
+                );
         }
     }
 
@@ -325,13 +385,15 @@ open_capture_database(const std::string& url, const capture_options& options) {
 
 const char* capture_status_sql(bool is_legacy) noexcept {
     constexpr const char* legacy = R"(
-        SELECT stream, table_name, '', '1', '', replace(problem, 'table-altered', 'changes-missed'), changes::text, last_key, ''
+        SELECT stream, table_name, '', '1', '', replace(problem, 'table-altered', 'changes-missed'), changes::text, last_key, '', ''
         FROM streamld.capture
         LEFT JOIN streamld.capture_problems USING (stream)
         ORDER BY stream, problem)";
     constexpr const char* current = R"(
-        SELECT stream, table_name, columns::text, is_outdated::text, version, problem, changes::text, last_key, needs_inspection::text
-        FROM streamld.capture_status
+        SELECT stream, table_name, columns::text, (is_outdated | (to_regclass('streamld.capture_scope') IS NULL)::int)::text,
+            version, problem, changes::text, last_key,
+            (SELECT '1'::text FROM streamld.capture WHERE stream = s.stream AND stream_id = 0), needs_inspection::text
+        FROM streamld.capture_status AS s
         ORDER BY stream, problem)";
     return is_legacy ? legacy : current;
 }

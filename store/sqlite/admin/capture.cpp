@@ -52,17 +52,19 @@ public:
         return table;
     }
 
-    target_stream inspect_stream(const std::string& stream) override {
+    target_stream inspect_stream(const stream_range& streams) override {
         if (!db_.has_table("streamld_stream")) return {};
         constexpr const char* sql = R"(
-            SELECT s.id, s.head > coalesce(s.kept_after, s.horizon), s.is_closed, r.name IS NOT NULL, r.keep_latest
+            SELECT s.id, s.head > coalesce(s.kept_after, s.horizon), s.is_closed AND NOT ?3, r.name IS NOT NULL, r.keep_latest,
+                ?3 AND EXISTS (SELECT 1 FROM streamld_rule WHERE name > ?1 AND name < ?2 AND NOT keep_latest)
             FROM (SELECT 1)
-            LEFT JOIN streamld_stream AS s ON s.name = ?1
-            LEFT JOIN streamld_rule AS r ON r.is_prefix = 0 AND r.name = ?1)";
-        const auto row = db_.query(sql, stream);
+            LEFT JOIN streamld_stream AS s ON s.name >= ?1 AND s.name < ?2
+            LEFT JOIN streamld_rule AS r ON r.is_prefix = ?3 AND r.name = ?1)";
+        const std::string high = streams.high();
+        const auto row = db_.query(sql, streams.low, high, std::int64_t{streams.is_prefix ? 1 : 0});
         row->step();
         const auto flag = [&row](int column) { return row->integer(column) != 0; };
-        return {flag(0), flag(1), flag(2), flag(3), flag(4)};
+        return {flag(0), flag(1), flag(2), flag(3), flag(4), flag(5)};
     }
 
     std::vector<capture_record> records() override { return read_capture_records(db_); }
@@ -73,16 +75,21 @@ public:
         return db_.integer_of("SELECT 1 FROM " + sql_identifier(table.name)) == 0;
     }
 
-    std::string newest_row(const std::string& stream) override {
+    std::string newest_row(const stream_range& streams) override {
         constexpr const char* sql =
-            "SELECT payload, max(sequence) FROM streamld_latest WHERE stream = ?1 AND NOT deleted";
-        return db_.text(sql, stream).value_or("");
+            R"(
+            SELECT payload
+            FROM streamld_latest
+            WHERE stream >= ?1 AND stream < ?2 AND NOT deleted
+            ORDER BY created_at DESC, sequence DESC
+            LIMIT 1)";
+        return db_.text(sql, streams.low, streams.high()).value_or("");
     }
 
-    std::int64_t count_rows(const std::string& stream) override {
-        constexpr const char* sql =
-            "SELECT count(*) FROM streamld_latest WHERE stream = ?1 AND NOT deleted";
-        return db_.integer(sql, stream).value_or(0);
+    std::int64_t count_rows(const stream_range& streams) override {
+        constexpr const char* sql = "SELECT count(*) FROM streamld_latest WHERE stream >= ?1 AND "
+                                    "stream < ?2 AND NOT deleted";
+        return db_.integer(sql, streams.low, streams.high()).value_or(0);
     }
 
     std::vector<row_pair> sample_rows(const capture_plan& plan) override {
@@ -136,7 +143,7 @@ public:
         db_.execute("COMMIT");
     }
 
-    void load(const capture_plan& plan) override { load_capture(db_, plan, options_.stop); }
+    void load(const capture_plan& plan) override { load_capture(db_, plan, options_); }
 
     void remove(const capture_plan& plan) override {
         db_.execute(("BEGIN IMMEDIATE;" + remove_sql(plan) + "COMMIT").c_str());

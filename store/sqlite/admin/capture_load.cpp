@@ -15,12 +15,13 @@ using load_period = std::chrono::duration<std::int64_t, std::ratio<80, 1000>>;
 constexpr std::chrono::milliseconds load_batch_time{40};
 
 /// Returns a subquery for a column of the newest readable event of `key`.
-std::string newest_event_sql(const std::string& column, const std::string& key) {
+std::string
+newest_event_sql(const std::string& column, const std::string& stream, const std::string& key) {
     constexpr const char* source = R"(
         FROM streamld_event AS e
         WHERE e.id >> 40 = +s.id AND +e.id > (s.id << 40) + coalesce(s.kept_after, s.horizon) AND e.key = )";
     return "(SELECT (SELECT " + column + source + key +
-           " ORDER BY e.id DESC LIMIT 1) FROM streamld_stream AS s WHERE s.name = {stream})";
+           " ORDER BY e.id DESC LIMIT 1) FROM streamld_stream AS s WHERE s.name = " + stream + ")";
 }
 
 class capture_loader {
@@ -83,43 +84,51 @@ private:
 };
 
 constexpr const char* find_removed_keys = R"(
-    SELECT key, sequence
+    SELECT stream, key, sequence
     FROM streamld_latest
-    WHERE stream = {stream} AND NOT deleted AND key NOT IN (SELECT coalesce({key}, '') FROM {table} AS t))";
+    WHERE stream BETWEEN {range} AND NOT deleted
+        AND stream || char(1) || key NOT IN (SELECT coalesce({row_stream} || char(1) || {key}, '') FROM {table} AS t))";
 
 constexpr const char* publish_removed_key = R"(
     INSERT INTO {procedure}
-    SELECT {stream}, c.key, NULL
+    SELECT {template}c.stream, c.key, NULL
     FROM streamld_difference AS c
     WHERE c._rowid_ = ?1 AND c.sequence = )";
+
+constexpr const char* skip_deleted_streams =
+    " AND NOT EXISTS (SELECT 1 FROM streamld_delete AS d WHERE d.stream = {row_stream})";
 
 constexpr const char* publish_current_row = R"(
     INSERT INTO {procedure}
     VALUES (
-        {stream},
+        {template}(SELECT {noted_stream} FROM streamld_difference AS c WHERE c._rowid_ = ?1),
         (SELECT {noted_key} FROM streamld_difference AS c WHERE c._rowid_ = ?1),
         (SELECT {payload} FROM streamld_difference AS c CROSS JOIN {table} AS t WHERE c._rowid_ = ?1 AND {is_noted})))";
 
 } // namespace
 
-void load_capture(connection& db, const capture_plan& plan, const std::stop_token& stop) {
-    capture_loader loader(db, plan, stop);
+void load_capture(connection& db, const capture_plan& plan, const capture_options& options) {
+    capture_loader loader(db, plan, options.stop);
     // A key's text cannot be looked up in the table, so a newer event shows that its row is back. A
     // row that comes back unchanged has no such event, and the second step restores it.
     loader.publish_each(
-        find_removed_keys, publish_removed_key + newest_event_sql("e.id & 1099511627775", "c.key")
+        find_removed_keys,
+        publish_removed_key + newest_event_sql("e.id & 1099511627775", "c.stream", "c.key")
     );
     loader.publish_each(
-        "SELECT {key_columns} FROM {table} AS t WHERE {payload} IS NOT " +
-            newest_event_sql("e.payload", "{key}"),
+        "SELECT {key_columns} FROM {table} AS t WHERE {row_stream} IS NOT NULL AND {payload} IS "
+        "NOT " +
+            newest_event_sql("e.payload", "{row_stream}", "{key}") +
+            (options.is_gateway ? skip_deleted_streams : ""),
         publish_current_row
     );
     loader.finish();
 }
 
 std::vector<row_pair> sample_capture(connection& db, const capture_plan& plan) {
-    const std::string sql = "SELECT {payload}, " + newest_event_sql("e.payload", "{key}") + R"(
-        FROM (SELECT {key_columns} FROM {table} ORDER BY random() LIMIT 1000) AS c
+    const std::string sql =
+        "SELECT {payload}, " + newest_event_sql("e.payload", "{row_stream}", "{key}") + R"(
+        FROM (SELECT {key_columns} FROM {table} AS t WHERE {row_stream} IS NOT NULL ORDER BY random() LIMIT 1000) AS c
         CROSS JOIN {table} AS t
         WHERE {is_noted})";
     std::vector<row_pair> rows;

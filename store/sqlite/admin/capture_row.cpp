@@ -50,9 +50,21 @@ std::string row_key_sql(const std::string& row, const std::vector<std::string>& 
     return "'[' || " + sql_list(values, " || ',' || ") + " || ']'";
 }
 
-std::string row_values_sql(const std::vector<std::string>& columns) {
+std::string row_tenant_sql(const std::string& row, const capture_plan& plan) {
+    return for_column("iif(typeof($) = 'blob', lower(hex($)), $ || '')", row, plan.tenant_column);
+}
+
+std::string row_stream_sql(const std::string& row, const capture_plan& plan) {
+    if (!plan.is_template()) return sql_literal(plan.stream);
+    const std::string prefix = plan.streams().low;
+    const std::string separator = sql_literal(prefix.substr(prefix.size() - 1));
+    return sql_literal(prefix) + " || replace(replace(replace(nullif(" + row_tenant_sql(row, plan) +
+           ", ''), '%', '%25'), '*', '%2A'), " + separator + ", '%' || hex(" + separator + "))";
+}
+
+std::string row_values_sql(const capture_plan& plan) {
     std::vector<std::string> rows;
-    for (const std::string& column : columns) {
+    for (const std::string& column : plan.columns) {
         const auto name = replace_character(replace_character(column, '\\', "\\\\"), '"', "\\\"");
         // The list would otherwise apply the affinity and the collation of its first column to all.
         rows.push_back(
@@ -60,16 +72,19 @@ std::string row_values_sql(const std::vector<std::string>& columns) {
             (rows.empty() ? " COLLATE BINARY)" : ")")
         );
     }
+    // This adds nothing to the payload, but gives the column the safeguards of a published one.
+    if (plan.is_template())
+        rows.push_back(for_column("(NULL, $ IS NULL)", "t", plan.tenant_column));
     return sql_list(rows, ", ");
 }
 
-std::string row_payload_sql(const std::vector<std::string>& columns) {
+std::string row_payload_sql(const capture_plan& plan) {
     // Encoding a very large value could exceed SQLite's limits and fail the application's write, so
     // it is replaced by one that is merely too large for an event.
     return "(\n        SELECT '{' || group_concat(column1 || iif(length(column2) > 16777216, "
            "hex(zeroblob(8388608)), coalesce(" +
            replace_character(json_value_template, '$', "column2") +
-           ", 'null'))) || '}'\n        FROM (VALUES " + row_values_sql(columns) + "))";
+           ", 'null'))) || '}'\n        FROM (VALUES " + row_values_sql(plan) + "))";
 }
 
 } // namespace streamld::store::sqlite

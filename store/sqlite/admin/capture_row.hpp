@@ -3,6 +3,8 @@
 // floating-point numbers, and which a trigger cannot call before SQLite 3.41 if trusted_schema is
 // off. `row` is NEW, OLD or a table alias. Pure functions; any thread.
 
+#include "store/common/capture_database.hpp"
+
 #include <string>
 #include <string_view>
 #include <vector>
@@ -17,11 +19,17 @@ sql_list(const std::vector<std::string>& parts, std::string_view separator);
 /// The value is NULL if any column of the key is NULL.
 [[nodiscard]] std::string row_key_sql(const std::string& row, const std::vector<std::string>& key);
 
+/// The row's tenant as text. The plan must have a template.
+[[nodiscard]] std::string row_tenant_sql(const std::string& row, const capture_plan& plan);
+
+/// The value is NULL if the row belongs to no stream. The name is not checked.
+[[nodiscard]] std::string row_stream_sql(const std::string& row, const capture_plan& plan);
+
 /// The payload of the row `t`, as streamld_capture_row expects it; see sql/capture/publish.sql. It
 /// contains the encoding only once, because each new connection parses all triggers.
-[[nodiscard]] std::string row_payload_sql(const std::vector<std::string>& columns);
+[[nodiscard]] std::string row_payload_sql(const capture_plan& plan);
 
 /// The part of row_payload_sql() that names the columns.
-[[nodiscard]] std::string row_values_sql(const std::vector<std::string>& columns);
+[[nodiscard]] std::string row_values_sql(const capture_plan& plan);
 
 } // namespace streamld::store::sqlite

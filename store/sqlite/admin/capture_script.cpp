@@ -52,7 +52,7 @@ constexpr std::string_view capture_note_template = R"(
 
 constexpr std::string_view capture_replaced_template = R"(
     INSERT INTO {procedure}
-    SELECT {stream}, {noted_key}, NULL
+    SELECT {template}{noted_stream}, {noted_key}, NULL
     FROM {name}_replaced AS c
     WHERE NOT EXISTS (SELECT 1 FROM {table} AS t WHERE {is_noted});
     DELETE FROM {name}_replaced WHERE _rowid_ IN (
@@ -63,12 +63,12 @@ constexpr std::string_view capture_replaced_template = R"(
 constexpr std::string_view capture_old_template = R"(
     INSERT INTO {procedure}
     VALUES (
-        iif(EXISTS (SELECT 1 FROM {table} AS t WHERE {is_old}), NULL, {stream}),
+        {template}iif(EXISTS (SELECT 1 FROM {table} AS t WHERE {is_old}), NULL, {old_stream}),
         {old_key}, NULL);)";
 
 constexpr std::string_view capture_new_template = R"(
     INSERT INTO {procedure}
-    VALUES ({stream}, {new_key}, (
+    VALUES ({template}{new_stream}, {new_key}, (
         SELECT {payload}
         FROM {table} AS t
         WHERE {is_new}));)";
@@ -79,12 +79,23 @@ constexpr std::string_view capture_install_template = R"(
 CREATE TEMP TABLE streamld_capture_guard (
     source CONSTRAINT "streamld: the stream already captures another table" CHECK (source = {table_name} COLLATE NOCASE),
     selection CONSTRAINT "streamld: the stream has other columns now, so print this script again with --columns"
-        CHECK ({is_explicit} OR selection IN ('*', {selection}))
+        CHECK ({is_explicit} OR selection IN ('*', {selection})),
+    other CONSTRAINT "streamld: the capture overlaps another one" CHECK (other IS NULL),
+    taken CONSTRAINT "streamld: the prefix already has streams" CHECK (taken IS NULL)
 );
 INSERT INTO streamld_capture_guard
 VALUES (
     (SELECT tbl_name FROM sqlite_master WHERE name = '{name}_insert'),
-    (SELECT selection FROM streamld_capture_record WHERE stream = {stream}));
+    (SELECT selection FROM streamld_capture_record WHERE stream = {stream}),
+    (SELECT stream
+     FROM streamld_capture
+     WHERE stream <> {stream}
+         AND (stream BETWEEN {range} OR definition IS NULL AND instr({low}, substr(stream, 1, instr(stream, char(123)) - 1)) = 1)),
+    (SELECT name
+     FROM streamld_stream
+     WHERE {is_template} AND name BETWEEN {range}
+         AND NOT EXISTS (SELECT 1 FROM streamld_capture WHERE stream = {stream} AND definition IS NULL)
+         AND NOT EXISTS (SELECT 1 FROM streamld_retention WHERE prefix = {low} AND keep_latest)));
 DROP TABLE streamld_capture_guard;
 
 DELETE FROM streamld_capture_stale WHERE stream NOT IN (SELECT stream FROM streamld_capture);
@@ -99,7 +110,7 @@ WHERE NOT EXISTS (
     JOIN streamld_capture_record USING (stream, selection)
     WHERE stream = {stream} AND selection = {selection} AND (columns <> {columns}) IS NOT 1);
 
-{removal}{conflict_objects}
+{tenant_procedures}{removal}{conflict_objects}
 CREATE TRIGGER {name}_insert AFTER INSERT ON {table}
 BEGIN{publish_replaced}{publish_new}
 END;
@@ -117,12 +128,15 @@ CREATE TRIGGER {name}_delete AFTER DELETE ON {table}
 BEGIN{publish_old}
 END;
 
-INSERT INTO streamld_create VALUES ({stream});
-INSERT INTO streamld_merge VALUES ({stream});
-INSERT INTO streamld_promote SELECT id FROM streamld_stream WHERE name = {stream};
+INSERT INTO streamld_create SELECT {stream} WHERE NOT {is_template};
+INSERT INTO streamld_merge SELECT name FROM streamld_stream WHERE name BETWEEN {range} AND staged_count;
+INSERT INTO streamld_promote
+SELECT id FROM streamld_stream WHERE name BETWEEN {range} AND id IN (SELECT stream FROM streamld_attribute);
 
 INSERT INTO streamld_capture
-VALUES ({stream}, '{name}', {table_name}, {selection}, '', (SELECT position FROM streamld_deleted WHERE name = {stream}));
+VALUES (
+    {stream}, '{name}', {table_name}, {selection}, iif({is_template}, NULL, ''),
+    (SELECT position FROM streamld_deleted WHERE name = {stream}));
 
 REPLACE INTO streamld_capture_record
 SELECT stream, table_name, {selection}, {key_names}, {columns},
@@ -134,21 +148,22 @@ WHERE stream = {stream};
 )";
 
 constexpr std::string_view capture_rule_template = R"(
+UPDATE streamld_rule SET keep_latest = 1 WHERE {is_template} AND name BETWEEN {range};
 INSERT INTO streamld_rule (is_prefix, name, age, guard_consumers, keep_latest)
-VALUES (0, {stream}, 86400, 0, 1)
+VALUES ({is_template}, {low}, 86400, 0, 1)
 ON CONFLICT (is_prefix, name) DO UPDATE SET keep_latest = 1;
 )";
 
 constexpr std::string_view capture_load_template = R"(
 -- Publishes the differences between the stream and the table.
 INSERT INTO {procedure}
-SELECT {stream}, key, NULL
+SELECT {template}stream, key, NULL
 FROM (
-    SELECT key FROM streamld_latest WHERE stream = {stream} AND NOT deleted
-    EXCEPT SELECT {key} FROM {table} AS t);
+    SELECT stream, key FROM streamld_latest WHERE stream BETWEEN {range} AND NOT deleted
+    EXCEPT SELECT {row_stream}, {key} FROM {table} AS t);
 
 INSERT INTO {procedure}
-SELECT {stream}, {key}, {payload}
+SELECT {template}{row_stream}, {key}, {payload}
 FROM {table} AS t;
 
 DELETE FROM streamld_capture_stale WHERE stream = {stream};
@@ -190,6 +205,14 @@ std::string same_key_sql(connection& db, const source_table& table, const std::s
     return sql_list(conditions, " AND ");
 }
 
+/// The condition that `t` has both the key and the stream of `row`.
+std::string same_address_sql(connection& db, const capture_plan& plan, const std::string& row) {
+    std::string condition = same_key_sql(db, plan.table, row);
+    if (plan.is_template())
+        condition += " AND " + row_tenant_sql("t", plan) + " IS " + row_tenant_sql(row, plan);
+    return condition;
+}
+
 /// Returns the OF clause for the key and for the columns that `sql` reads from `row`. The inputs of
 /// a generated column are not known, so a table that has one gets no clause.
 std::string update_columns_sql(
@@ -204,10 +227,15 @@ std::string update_columns_sql(
     return clause;
 }
 
-void add_replace_handling(connection& db, const source_table& table, script_values& values) {
+void add_replace_handling(
+    connection& db, const capture_plan& plan, bool is_rowid, script_values& values
+) {
     values["conflict_objects"] = values["publish_replaced"] = "";
-    const auto conditions = conflict_conditions(db, table.name);
-    values["of_unique"] = update_columns_sql(db, table, sql_list(conditions, " "), "NEW");
+    auto conditions = conflict_conditions(db, plan.table.name);
+    // The replaced row can have the same key in another tenant's stream.
+    if (is_rowid && plan.is_template()) conditions.push_back(same_key_sql(db, plan.table, "NEW"));
+    values["of_unique"] =
+        update_columns_sql(db, plan.table, sql_list(conditions, " ") + values["new_stream"], "NEW");
     if (conditions.empty()) return;
     values["notes_max"] = std::to_string(conditions.size() + 8);
     for (const std::string& condition : conditions) {
@@ -231,36 +259,53 @@ capture_script::capture_script(connection& db, const capture_plan& plan) {
         return is_rowid ? row + "." + sql_identifier(table.key.front()) + " || ''"
                         : row_key_sql(row, table.key);
     };
-    std::vector<std::string> key_columns = table.key;
+    std::vector<std::string> key_columns = plan.address_columns();
+    if (std::ranges::count(key_columns, plan.tenant_column) > 1) key_columns.pop_back();
     std::ranges::transform(key_columns, key_columns.begin(), sql_identifier);
+    const std::string low = sql_literal(plan.streams().low);
     values_ = {
         {"name", plan.name},
         {"stream", sql_literal(plan.stream)},
+        {"is_template", plan.is_template() ? "1" : "0"},
+        {"template", ""},
+        {"low", low},
+        // UTF-8 has no byte 0xFF.
+        {"range", low + " AND " + low + (plan.is_template() ? " || x'FF'" : "")},
+        {"row_stream", row_stream_sql("t", plan)},
+        {"old_stream", row_stream_sql("OLD", plan)},
+        {"new_stream", row_stream_sql("NEW", plan)},
+        {"noted_stream", row_stream_sql("c", plan)},
         {"table", sql_identifier(table.name)},
         {"table_name", sql_literal(table.name)},
         {"selection", sql_literal(plan.selection)},
         {"is_explicit", plan.is_explicit ? "1" : "0"},
-        {"key_names", sql_literal(column_names_json(table.key))},
+        {"key_names", sql_literal(column_names_json(plan.address_columns()))},
         {"columns", sql_literal(column_names_json(plan.columns))},
-        {"row_sql", sql_literal(row_values_sql(plan.columns))},
+        {"row_sql", sql_literal(row_values_sql(plan))},
         {"procedure",
          is_rowid ? "streamld_capture_row (stream, key, payload)" : "streamld_capture_keyed_row"},
-        {"payload", row_payload_sql(plan.columns)},
+        {"payload", row_payload_sql(plan)},
         {"key_columns", sql_list(key_columns, ", ")},
         {"key", key_of("t")},
         {"old_key", key_of("OLD")},
         {"new_key", key_of("NEW")},
         {"noted_key", key_of("c")},
-        {"is_old", same_key_sql(db, table, "OLD")},
-        {"is_new", same_key_sql(db, table, "NEW")},
-        {"is_noted", same_key_sql(db, table, "c")},
-        {"of_published", update_columns_sql(db, table, row_values_sql(plan.columns), "t")},
+        {"is_old", same_address_sql(db, plan, "OLD")},
+        {"is_new", same_address_sql(db, plan, "NEW")},
+        {"is_noted", same_address_sql(db, plan, "c")},
+        {"of_published", update_columns_sql(db, table, row_values_sql(plan), "t")},
     };
+    values_["tenant_procedures"] = "";
+    if (plan.is_template()) {
+        values_["tenant_procedures"] = embedded_sql("sqlite/sql/capture/tenants.sql");
+        values_["procedure"] = "streamld_capture_tenant_row";
+        values_["template"] = fill("{stream}, "); // The procedure's additional first argument.
+    }
     values_["removal"] =
         plan.is_refresh ? fill(capture_removal_template) : capture_remove_script(plan);
     values_["publish_old"] = fill(capture_old_template);
     values_["publish_new"] = fill(capture_new_template);
-    add_replace_handling(db, table, values_);
+    add_replace_handling(db, plan, is_rowid, values_);
 }
 
 std::string capture_script::install(bool sets_rule) const {

@@ -14,14 +14,14 @@ constexpr const char* list_capture_status = R"(
         printf('%d %d %d %d %d %d %d %s %s', r.generation, s.triggers, s.root_page, s.floor, s.is_closed, s.is_deleted,
             (SELECT sum(length(sql) + rootpage) FROM sqlite_master WHERE name NOT GLOB 'streamld_*'),
             s.definition, s.trigger_sql),
-        p.problem, p.changes, p.last_key
+        p.problem, p.changes, p.last_key, (SELECT definition IS NULL FROM streamld_capture WHERE stream = s.stream)
     FROM streamld_capture_source AS s
     LEFT JOIN streamld_capture_record AS r ON r.stream = s.stream AND s.legacy_definition IS NULL
     LEFT JOIN streamld_capture_status AS p ON p.stream = s.stream
     ORDER BY s.stream, p.problem)";
 
 constexpr const char* list_legacy_status = R"(
-    SELECT stream, table_name, '', 1, '', replace(problem, 'table-altered', 'changes-missed'), changes, last_key
+    SELECT stream, table_name, '', 1, '', replace(problem, 'table-altered', 'changes-missed'), changes, last_key, 0
     FROM streamld_capture_state
     LEFT JOIN streamld_capture_problems USING (stream)
     ORDER BY stream, problem)";
@@ -53,6 +53,9 @@ constexpr const char* list_legacy_records = R"sql(
     FROM streamld_capture AS c
     JOIN streamld_capture_state AS s USING (stream)
     WHERE c.definition <> '')sql";
+
+constexpr const char* find_owning_template = R"(
+    SELECT stream FROM streamld_capture WHERE definition IS NULL AND instr(?1, substr(stream, 1, instr(stream, '{') - 1)) = 1)";
 
 /// Returns no rows without the view. Tools that copy a schema often copy only the tables.
 std::vector<std::vector<std::string>>
@@ -107,7 +110,14 @@ std::vector<capture_record> read_capture_records(connection& db) {
 
 bool is_captured_stream(connection& db, const std::string& stream) {
     return db.has_table("streamld_capture") &&
-           db.integer("SELECT 1 FROM streamld_capture WHERE stream = ?1", stream);
+           (db.integer("SELECT 1 FROM streamld_capture WHERE stream = ?1", stream) ||
+            db.text(find_owning_template, stream));
+}
+
+void record_trimmed_rows(connection& db, const std::string& stream) {
+    if (!db.has_table("streamld_capture_stale")) return;
+    if (const auto capture = db.text(find_owning_template, stream))
+        db.run("REPLACE INTO streamld_capture_stale VALUES (?1, 'rows-trimmed', 0)", *capture);
 }
 
 } // namespace streamld::store::sqlite

@@ -1,6 +1,6 @@
 #pragma once
 // Reads the objects of sql/capture/state.sql, or those that legacy captures have instead. Runs on
-// the connection's thread, and changes nothing.
+// the connection's thread. Only record_trimmed_rows() writes.
 
 #include "store/common/capture_database.hpp"
 #include "store/sqlite/file/connection.hpp"
@@ -17,5 +17,8 @@ namespace streamld::store::sqlite {
 [[nodiscard]] std::vector<capture_record> read_capture_records(connection& db);
 
 [[nodiscard]] bool is_captured_stream(connection& db, const std::string& stream);
+
+/// Makes the capture stale if the stream is a tenant's. A template has too many streams to inspect.
+void record_trimmed_rows(connection& db, const std::string& stream);
 
 } // namespace streamld::store::sqlite

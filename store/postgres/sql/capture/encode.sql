@@ -127,15 +127,45 @@ AS $$
         streamld.capture_list_sql('%2$L || streamld.capture_encode(' || p_row || '.%1$I) COLLATE "C"', p_columns))
 $$;
 
--- Returns a statement that queues the rows (place, key, payload) of the query p_changes, in the order of `place`.
-CREATE OR REPLACE FUNCTION streamld.capture_enqueue_sql(p_stream text, p_serial text, p_changes text)
+-- Returns a tenant's stream, NULL if the value is empty, or the bare prefix if the name would be invalid.
+CREATE OR REPLACE FUNCTION streamld.capture_tenant_stream(p_prefix text, p_value text)
+RETURNS text
+LANGUAGE plpgsql IMMUTABLE STRICT
+AS $$
+DECLARE
+    separator constant text := right(p_prefix, 1);
+    name constant text := p_prefix ||
+        replace(replace(replace(left(p_value, 512), '%', '%25'), '*', '%2A'), separator, '%' || upper(to_hex(ascii(separator))));
+BEGIN
+    RETURN CASE WHEN octet_length(name) > 512 OR name ~ E'[\\u0001-\\u001f\\u007f-\\u009f]' THEN p_prefix ELSE nullif(name, p_prefix) END;
+END
+$$;
+
+-- Returns two SQL expressions: the stream and the key of the row p_row.
+--
+-- Wherever a function takes p_is_template and it is true, the last element of p_key is the tenant's column. That column
+-- thereby has the safeguards of a key, and a move between tenants is handled like a change of the key.
+CREATE OR REPLACE FUNCTION streamld.capture_row_address_sql(p_row text, p_stream text, p_is_template boolean, p_key text[])
+RETURNS text
+LANGUAGE sql STABLE
+AS $$
+    SELECT CASE
+        WHEN p_is_template THEN format('streamld.capture_tenant_stream(%L, %s.%I::text COLLATE "C"), ',
+            split_part(p_stream, '{', 1), p_row, p_key[cardinality(p_key)])
+        ELSE format('%L::text, ', p_stream)
+    END || streamld.capture_row_key_sql(p_row, p_key[1:cardinality(p_key) - p_is_template::int])
+$$;
+
+-- Returns a statement that queues the rows (place, stream, key, payload) of the query p_changes, in the order of `place`.
+CREATE OR REPLACE FUNCTION streamld.capture_enqueue_sql(p_serial text, p_changes text)
 RETURNS text
 LANGUAGE sql STABLE
 AS $$
     SELECT format('
         INSERT INTO streamld.capture_queue (serial, stream, key, payload, problem)
-        SELECT %s + place * 1e-20, %L, key,
+        SELECT %s + place * 1e-20, stream, key,
             CASE WHEN streamld.capture_payload_problem(payload) IS NULL THEN payload::json END,
             streamld.capture_payload_problem(payload)
-        FROM (%s OFFSET 0) AS change (place, key, payload)', p_serial, p_stream, p_changes)
+        FROM (%s OFFSET 0) AS change (place, stream, key, payload)
+        WHERE stream IS NOT NULL', p_serial, p_changes)
 $$;

@@ -98,10 +98,27 @@ BEGIN
 END
 $$;
 
+-- A new capture must not take over streams that have another use. The command has checked this only in its own database.
+CREATE OR REPLACE FUNCTION streamld.capture_require_free(p_scope streamld.capture_scope)
+RETURNS void
+LANGUAGE plpgsql
+AS $$
+BEGIN
+    IF (SELECT count(*) FROM streamld.capture_scope WHERE low < p_scope.high AND p_scope.low < high) > 1 THEN
+        RAISE EXCEPTION 'streamld: the capture overlaps another one';
+    ELSIF EXISTS (SELECT 1 FROM streamld.stream_identity WHERE name >= p_scope.prefix AND name < p_scope.high)
+        AND NOT EXISTS (SELECT 1 FROM streamld.retention WHERE prefix = p_scope.prefix AND keep_latest)
+    THEN
+        RAISE EXCEPTION 'streamld: the prefix already has streams';
+    END IF;
+END
+$$;
+
 -- Installs or updates a capture's triggers. If the stream may differ from the table, the capture stays stale until
 -- capture_finish(). The stream is locked first, so that the table's writers do not wait for it.
 CREATE OR REPLACE FUNCTION streamld.capture_attach(
-    p_table regclass, p_stream text, p_name text, p_selection text, p_is_explicit boolean, p_key text[], p_columns text[]
+    p_table regclass, p_stream text, p_is_template boolean, p_name text, p_selection text, p_is_explicit boolean,
+    p_key text[], p_columns text[]
 )
 RETURNS void
 LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp SET jit = off
@@ -109,24 +126,33 @@ SET timezone = 'UTC' SET datestyle = 'ISO, MDY' SET intervalstyle = iso_8601 SET
 SET extra_float_digits = 1
 AS $$
 DECLARE
-    locked_id constant bigint := (streamld.lock_or_create(p_stream)).id;
+    primary_key constant text[] := p_key[1:cardinality(p_key) - p_is_template::int];
+    locked_id bigint := 0;
     previous record;
+    is_new boolean;
     saved streamld.capture_record := ROW(p_stream, p_table, p_selection, p_key, p_columns, NULL, NULL, NULL, gen_random_uuid());
     is_always boolean;
     is_per_row boolean;
 BEGIN
+    PERFORM streamld.capture_lock(p_stream);
+    IF p_is_template THEN
+        PERFORM streamld.capture_watch_trims();
+    ELSE
+        locked_id := (streamld.lock_or_create(p_stream)).id;
+    END IF;
     EXECUTE format('LOCK TABLE %s IN SHARE ROW EXCLUSIVE MODE', p_table);
     SELECT * INTO previous FROM streamld.capture_state WHERE stream = p_stream AND is_active;
     IF current_setting('transaction_isolation') <> 'read committed' THEN
         RAISE EXCEPTION 'streamld: installing a capture requires the isolation level READ COMMITTED';
     ELSIF previous.table_id <> p_table THEN
         RAISE EXCEPTION 'streamld: the stream already captures another table';
-    ELSIF p_key <> streamld.capture_primary_key(p_table) THEN
-        RAISE EXCEPTION 'streamld: this script is for a table with the primary key %', p_key;
+    ELSIF primary_key <> streamld.capture_primary_key(p_table) THEN
+        RAISE EXCEPTION 'streamld: this script is for a table with the primary key %', primary_key;
     ELSIF NOT p_is_explicit AND (SELECT selection FROM streamld.capture_record WHERE stream = p_stream) NOT IN ('*', p_selection) THEN
         RAISE EXCEPTION 'streamld: the stream has other columns now, so print this script again with --columns';
     END IF;
-    PERFORM streamld.capture_rows(p_table, p_columns, 0); -- Fails if a column is missing, or if policies hide rows.
+    -- This fails if a column is missing, or if policies hide rows.
+    PERFORM streamld.capture_rows(p_table, p_stream, p_is_template, p_key, p_columns, 0);
     IF NOT (SELECT relispopulated FROM pg_class WHERE oid = 'streamld.capture_origin'::regclass) THEN
         REFRESH MATERIALIZED VIEW streamld.capture_origin;
     END IF;
@@ -137,7 +163,7 @@ BEGIN
     is_per_row := is_always
         OR EXISTS (SELECT 1 FROM pg_inherits WHERE p_table IN (inhrelid, inhparent))
         OR (SELECT relkind = 'p' OR relforcerowsecurity FROM pg_class WHERE oid = p_table);
-    PERFORM streamld.capture_set_function(p_table, p_name, streamld.capture_trigger_body(p_table, p_name, saved, is_per_row));
+    PERFORM streamld.capture_set_function(p_table, p_name, streamld.capture_trigger_body(p_table, p_name, saved, p_is_template, is_per_row));
     PERFORM streamld.capture_set_triggers(p_table, p_name, is_per_row, is_always);
 
     saved.hidden_columns := ARRAY(
@@ -148,9 +174,10 @@ BEGIN
     saved.floor := (SELECT floor FROM streamld.stream_head WHERE stream_id = locked_id ORDER BY generation DESC LIMIT 1);
     DELETE FROM streamld.capture_record WHERE stream = p_stream;
     INSERT INTO streamld.capture_record SELECT saved.*;
-    DELETE FROM streamld.capture WHERE stream = p_stream;
+    DELETE FROM streamld.capture WHERE stream = p_stream RETURNING (stream_id = 0) <> p_is_template INTO is_new;
     INSERT INTO streamld.capture (stream, name, table_name, selection, definition, stream_id)
     VALUES (p_stream, p_name, p_table, p_selection, '', locked_id);
+    PERFORM streamld.capture_require_free(s) FROM streamld.capture_scope AS s WHERE capture = p_stream AND is_new IS NOT FALSE;
 
     DELETE FROM streamld.capture_stale WHERE stream = p_stream AND previous.stream IS NULL;
     INSERT INTO streamld.capture_stale (stream, problem)
@@ -170,9 +197,7 @@ BEGIN
     SET table_name = (SELECT table_name FROM streamld.capture_state WHERE stream = p_stream)
     WHERE stream = p_stream;
     EXECUTE format('DROP FUNCTION IF EXISTS streamld.%I() CASCADE', p_name);
-    WHILE EXISTS (SELECT 1 FROM streamld.capture_queue WHERE stream = p_stream) LOOP
-        PERFORM streamld.capture_drain(p_stream, true);
-    END LOOP;
+    PERFORM streamld.capture_publish_all(p_stream);
     DELETE FROM streamld.capture WHERE stream = p_stream;
     DELETE FROM streamld.capture_failure WHERE stream = p_stream;
 END
@@ -201,7 +226,8 @@ BEGIN
         WHERE pronamespace = 'streamld'::regnamespace AND proname LIKE 'capture%'
         UNION ALL
         SELECT format('
-            GRANT EXECUTE ON FUNCTION streamld.capture_pending, streamld.capture_drain, streamld.capture_inspect TO %1$s;
+            GRANT EXECUTE ON FUNCTION streamld.capture_backlog, streamld.capture_publish, streamld.capture_newest_queued,
+                streamld.capture_inspect TO %1$s;
             GRANT SELECT ON streamld.capture, streamld.capture_problems, streamld.capture_status TO %1$s',
             coalesce(nullif(a.grantee, 0)::regrole::text, 'PUBLIC'))
         FROM aclexplode((SELECT relacl FROM pg_class WHERE oid = 'streamld.event'::regclass)) AS a

@@ -174,6 +174,19 @@ BEGIN
         problem text NOT NULL,
         is_repairing boolean NOT NULL DEFAULT false -- The triggers work again, but the stream is not complete yet.
     );
+END
+$$;
+
+DO $$
+BEGIN
+    IF EXISTS (SELECT 1 FROM pg_class WHERE relnamespace = 'streamld'::regnamespace AND relname = 'capture_scope') THEN
+        RETURN;
+    END IF;
+
+    -- A capture owns the streams from `low` up to, but not including, `high`. Only a template has a prefix.
+    CREATE VIEW streamld.capture_scope (capture, prefix, low, high) AS
+    SELECT stream, prefix, coalesce(prefix, stream), coalesce(left(prefix, -1) || chr(ascii(right(prefix, 1)) + 1), stream || chr(1))
+    FROM (SELECT stream, CASE stream_id WHEN 0 THEN split_part(stream, '{', 1) END AS prefix FROM streamld.capture) AS c;
 
     -- All captures, including removed ones. `faults` lists the present reasons why a capture is stale. The scripts of
     -- legacy captures use the first six columns.
@@ -195,6 +208,7 @@ BEGIN
                 WHEN r.stream IS NOT NULL AND triggered IS NOT NULL THEN streamld.capture_difference(r.fingerprint, present)
             END,
             CASE
+                WHEN a.stream_id = 0 THEN NULL
                 WHEN (SELECT id FROM streamld.stream_identity WHERE id = a.stream_id) IS NULL THEN 'stream-deleted'
                 WHEN h.is_closed THEN 'stream-closed'
                 WHEN h.floor > r.floor THEN 'rows-trimmed'
@@ -229,6 +243,10 @@ BEGIN
         LIMIT 1
     ) AS q (can_queue) ON true
     LEFT JOIN LATERAL (SELECT * FROM streamld.stream_head WHERE stream_id = a.stream_id ORDER BY generation DESC LIMIT 1) AS h ON true;
+
+    IF EXISTS (SELECT 1 FROM pg_class WHERE relnamespace = 'streamld'::regnamespace AND relname = 'capture_status') THEN
+        RETURN;
+    END IF;
 
     -- One row for each problem, and for each capture without one; see store/capture_status.hpp.
     CREATE VIEW streamld.capture_status AS
@@ -287,6 +305,35 @@ BEGIN
         SET fingerprint = fingerprint || CASE state.faults WHEN '{}' THEN state.present - 'definition' ELSE '{"names": "?"}' END
         WHERE stream = state.stream AND (state.faults = '{}' OR 'columns-changed' = ANY (state.faults));
     END LOOP;
+END
+$$;
+
+-- A template has too many streams to inspect, so a trigger records each trim that removes a tenant's rows.
+CREATE OR REPLACE FUNCTION streamld.capture_record_trim()
+RETURNS trigger
+LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp
+AS $$
+BEGIN
+    INSERT INTO streamld.capture_stale (stream, problem)
+    SELECT capture, 'rows-trimmed'
+    FROM streamld.capture_scope
+    WHERE starts_with((SELECT name FROM streamld.stream_identity WHERE id = NEW.stream_id), prefix)
+        -- The lock keeps a repair from starting before this trim has committed.
+        AND NOT EXISTS (SELECT 1 FROM streamld.capture_stale WHERE stream = capture AND problem = 'rows-trimmed' AND NOT is_repairing FOR SHARE);
+    RETURN NULL;
+END
+$$;
+
+-- Creating the trigger blocks all publishers until the commit, so only a store with templates gets it.
+CREATE OR REPLACE FUNCTION streamld.capture_watch_trims()
+RETURNS void
+LANGUAGE plpgsql
+AS $$
+BEGIN
+    IF NOT EXISTS (SELECT 1 FROM pg_trigger WHERE tgrelid = 'streamld.stream_head'::regclass AND tgname = 'capture_record_trim') THEN
+        CREATE TRIGGER capture_record_trim AFTER UPDATE OF floor ON streamld.stream_head
+        FOR EACH ROW WHEN (NEW.floor > OLD.floor) EXECUTE FUNCTION streamld.capture_record_trim();
+    END IF;
 END
 $$;
 

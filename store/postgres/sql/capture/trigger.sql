@@ -121,7 +121,7 @@ $$;
 -- Returns the query for the changes in a statement's transition tables. With p_rereads, it takes only the keys from
 -- them. Old and new rows are paired by position, because foreign keys can update a row twice in one statement.
 CREATE OR REPLACE FUNCTION streamld.capture_changes_sql(
-    p_table regclass, p_key text[], p_columns text[], p_operation text, p_rereads boolean
+    p_table regclass, p_stream text, p_is_template boolean, p_key text[], p_columns text[], p_operation text, p_rereads boolean
 )
 RETURNS text
 LANGUAGE plpgsql STABLE
@@ -139,14 +139,14 @@ BEGIN
                 FROM (SELECT row_number() OVER () AS streamld_place, %5$s FROM old_rows AS o) AS o
                 FULL JOIN (SELECT row_number() OVER () AS streamld_place, %6$s FROM new_rows AS n) AS n USING (streamld_place)
                 CROSS JOIN LATERAL (
-                    SELECT 2 * streamld_place, %1$s, %2$s WHERE %1$s <> %3$s
+                    SELECT 2 * streamld_place, %1$s, %2$s WHERE (%1$s) IS DISTINCT FROM (%3$s)
                     UNION ALL
                     SELECT 2 * streamld_place + 1, %3$s, %4$s) AS c
                 WHERE NOT record_image_eq(ROW(%5$s), ROW(%6$s))'
         END,
-        streamld.capture_row_key_sql('o', p_key),
+        streamld.capture_row_address_sql('o', p_stream, p_is_template, p_key),
         coalesce(current_row || streamld.capture_lookup_sql(p_table, p_key, 'o') || ')', 'NULL::text'),
-        streamld.capture_row_key_sql('n', p_key),
+        streamld.capture_row_address_sql('n', p_stream, p_is_template, p_key),
         coalesce(current_row || streamld.capture_lookup_sql(p_table, p_key, 'n') || ')', streamld.capture_row_payload_sql('n', p_columns)),
         streamld.capture_list_sql('o.%I', used),
         streamld.capture_list_sql('n.%I', used));
@@ -154,7 +154,9 @@ END
 $$;
 
 -- Returns the part of the trigger function that handles a whole statement.
-CREATE OR REPLACE FUNCTION streamld.capture_statement_body(p_table regclass, p_name text, p_capture streamld.capture_record)
+CREATE OR REPLACE FUNCTION streamld.capture_statement_body(
+    p_table regclass, p_name text, p_capture streamld.capture_record, p_is_template boolean
+)
 RETURNS text
 LANGUAGE sql STABLE
 AS $$
@@ -167,7 +169,8 @@ SELECT format($body$
         -- impossible while a statement only inserts, or only deletes.
         IF starts_with(current_setting(%1$L, true), this_statement) AND (TG_OP = 'UPDATE' OR current_setting(%1$L, true) <> marker) THEN
             marker := this_statement;
-            rereads := streamld.capture_can_read(TG_RELID) AND streamld.capture_primary_key(TG_RELID) = key_columns;
+            rereads := streamld.capture_can_read(TG_RELID)
+                AND streamld.capture_primary_key(TG_RELID) = key_columns[1:cardinality(key_columns) - is_template::int];
             BEGIN
                 IF rereads AND is_current THEN
                     PERFORM (SELECT 1 %3$s) FROM ONLY %2$s AS n WHERE false;
@@ -177,7 +180,8 @@ SELECT format($body$
             END;
         END IF;
         IF NOT is_current THEN
-            EXECUTE streamld.capture_enqueue_sql(target, '$1', streamld.capture_changes_sql(TG_RELID, key_columns, columns, TG_OP, rereads))
+            EXECUTE streamld.capture_enqueue_sql('$1',
+                streamld.capture_changes_sql(TG_RELID, target, is_template, key_columns, columns, TG_OP, rereads))
             USING next_serial;%4$s
         END IF;
         IF FOUND OR NOT is_current THEN
@@ -186,20 +190,20 @@ SELECT format($body$
     END;$body$,
     'streamld.' || p_name, p_table, streamld.capture_lookup_sql(p_table, p_capture.key_columns, 'n'),
     string_agg(format(E'\n        ELSIF TG_OP = %L AND rereads = %L THEN%s;', operation, rereads, streamld.capture_enqueue_sql(
-        p_capture.stream, 'next_serial',
-        streamld.capture_changes_sql(p_table, p_capture.key_columns, p_capture.columns, operation, rereads))), ''))
+        'next_serial',
+        streamld.capture_changes_sql(p_table, p_capture.stream, p_is_template, p_capture.key_columns, p_capture.columns, operation, rereads))), ''))
 FROM unnest('{UPDATE,INSERT,DELETE}'::text[]) AS operation, unnest('{f,t}'::boolean[]) AS rereads
 $$;
 
 -- Returns the part of the trigger function that handles one row.
-CREATE OR REPLACE FUNCTION streamld.capture_row_body(p_capture streamld.capture_record)
+CREATE OR REPLACE FUNCTION streamld.capture_row_body(p_capture streamld.capture_record, p_is_template boolean)
 RETURNS text
 LANGUAGE sql STABLE
 AS $$
 SELECT format($body$
     DECLARE
-        old_key text;
-        new_key text;
+        old_address text[]; -- The stream and the key.
+        new_address text[];
         new_row text;
         failure text;
         has_old boolean := TG_OP <> 'INSERT';
@@ -220,20 +224,22 @@ SELECT format($body$
                 IF TG_OP = 'UPDATE' AND NOT is_reread AND record_image_eq(ROW(%s), ROW(%s)) THEN
                     RETURN NULL;
                 END IF;
-                old_key := CASE WHEN has_old THEN %s END;
-                new_key := CASE WHEN has_new THEN %s END;
+                old_address := CASE WHEN has_old THEN ARRAY[%s] END;
+                new_address := CASE WHEN has_new THEN ARRAY[%s] END;
                 new_row := CASE WHEN has_new THEN %s END;
             END IF;
         EXCEPTION WHEN OTHERS THEN
             is_current := false; -- A column has a new type.
         END;
         IF NOT is_current THEN
-            EXECUTE format('SELECT %%s, CASE WHEN $3 THEN %%s END, %%s', streamld.capture_row_key_sql('($1)', key_columns),
-                streamld.capture_row_key_sql('($2)', key_columns), streamld.capture_row_payload_sql('($2)', columns))
-            INTO old_key, new_key, new_row
+            EXECUTE format('SELECT ARRAY[%%s], CASE WHEN $3 THEN ARRAY[%%s] END, %%s',
+                streamld.capture_row_address_sql('($1)', target, is_template, key_columns),
+                streamld.capture_row_address_sql('($2)', target, is_template, key_columns),
+                streamld.capture_row_payload_sql('($2)', columns))
+            INTO old_address, new_address, new_row
             USING OLD, NEW, has_new;
         END IF;
-        has_old := has_old AND old_key IS DISTINCT FROM new_key;
+        has_old := has_old AND old_address[1] IS NOT NULL AND old_address IS DISTINCT FROM new_address;
         IF has_old AND current_setting('streamld.capture_added', true) = this_statement THEN
             has_old := NOT EXISTS (SELECT FROM streamld.capture_reread(TG_RELID, key_columns, OLD));
         END IF;
@@ -242,25 +248,26 @@ SELECT format($body$
             this_statement := set_config('streamld.capture_removed', this_statement, true);
         END IF;
         IF has_old THEN
-            INSERT INTO streamld.capture_queue (serial, stream, key) VALUES (next_serial, target, old_key);
+            INSERT INTO streamld.capture_queue (serial, stream, key) VALUES (next_serial, old_address[1], old_address[2]);
         END IF;
-        IF has_new THEN
+        IF new_address[1] IS NOT NULL THEN
             this_statement := set_config('streamld.capture_added', this_statement, true);
             failure := streamld.capture_payload_problem(new_row);
             INSERT INTO streamld.capture_queue (serial, stream, key, payload, problem)
-            VALUES (next_serial + 1e-20, target, new_key, (CASE WHEN failure IS NULL THEN new_row END)::json, failure);
+            VALUES (next_serial + 1e-20, new_address[1], new_address[2], (CASE WHEN failure IS NULL THEN new_row END)::json, failure);
         END IF;
     END;$body$,
     streamld.capture_list_sql('OLD.%I', p_capture.key_columns || p_capture.columns),
     streamld.capture_list_sql('NEW.%I', p_capture.key_columns || p_capture.columns),
-    streamld.capture_row_key_sql('OLD', p_capture.key_columns), streamld.capture_row_key_sql('NEW', p_capture.key_columns),
+    streamld.capture_row_address_sql('OLD', p_capture.stream, p_is_template, p_capture.key_columns),
+    streamld.capture_row_address_sql('NEW', p_capture.stream, p_is_template, p_capture.key_columns),
     streamld.capture_row_payload_sql('NEW', p_capture.columns))
 $$;
 
 -- Returns the body of a capture's trigger function. `is_current` says whether the SQL that was generated into it still
 -- fits the table. If not, the function generates its SQL at each call.
 CREATE OR REPLACE FUNCTION streamld.capture_trigger_body(
-    p_table regclass, p_name text, p_capture streamld.capture_record, p_is_per_row boolean
+    p_table regclass, p_name text, p_capture streamld.capture_record, p_is_template boolean, p_is_per_row boolean
 )
 RETURNS text
 LANGUAGE sql STABLE
@@ -268,6 +275,7 @@ AS $$
 SELECT format($body$
 DECLARE
     target constant text := %1$L;
+    is_template constant boolean := %10$L;
     key_columns text[] := %3$L;
     columns text[] := %4$L;
     table_name text;
@@ -300,13 +308,14 @@ BEGIN
         RETURN NULL;
     ELSIF TG_OP = 'TRUNCATE' THEN
         IF TG_NARGS = 0 THEN
-            INSERT INTO streamld.capture_queue (stream, key, is_truncate) VALUES (target, '', true);
+            INSERT INTO streamld.capture_queue (stream, key, is_truncate)
+            VALUES (CASE WHEN is_template THEN split_part(target, '{', 1) ELSE target END, '', true);
             RETURN NULL;
         END IF;
         -- One partition is being truncated. That also removes the rows that an older snapshot does not show.
         IF streamld.capture_can_read(TG_RELID) THEN
-            EXECUTE streamld.capture_enqueue_sql(target, '$1', format('SELECT row_number() OVER (), %%s, NULL::text FROM %%s AS t',
-                streamld.capture_row_key_sql('t', key_columns), TG_RELID::regclass))
+            EXECUTE streamld.capture_enqueue_sql('$1', format('SELECT row_number() OVER (), %%s, NULL::text FROM %%s AS t',
+                streamld.capture_row_address_sql('t', target, is_template, key_columns), TG_RELID::regclass))
             USING next_serial;
         END IF;
         IF NOT streamld.capture_can_read(TG_RELID) OR current_setting('transaction_isolation') <> 'read committed' THEN
@@ -321,7 +330,11 @@ $body$,
     p_capture.stream, p_name, p_capture.key_columns, p_capture.columns, p_table, p_table::oid,
     'streamld.capture_serial'::regproc::oid,
     string_agg(format('streamld.capture_column_path(%s, %s) = %L', p_table::oid, attnum, streamld.capture_column_path(p_table, attnum)), ' AND '),
-    CASE WHEN p_is_per_row THEN streamld.capture_row_body(p_capture) ELSE streamld.capture_statement_body(p_table, p_name, p_capture) END)
+    CASE
+        WHEN p_is_per_row THEN streamld.capture_row_body(p_capture, p_is_template)
+        ELSE streamld.capture_statement_body(p_table, p_name, p_capture, p_is_template)
+    END,
+    p_is_template)
 FROM pg_attribute
 WHERE attrelid = p_table AND attname = ANY (p_capture.key_columns || p_capture.columns)
 $$;

@@ -10,7 +10,8 @@ DROP TABLE streamld_capture_guard;
 
 --   name         the prefix of the names of the capture's triggers
 --   selection    the value of --columns
---   definition   empty except for a legacy capture (docs/development/storage.md)
+--   definition   NULL if `stream` is a template, and otherwise empty except for a legacy capture
+--                (docs/development/storage.md)
 --   deletion     the journal position of the stream's last deletion before the load
 CREATE TABLE IF NOT EXISTS streamld_capture (
     stream TEXT PRIMARY KEY NOT NULL,
@@ -72,7 +73,7 @@ SELECT c.stream, coalesce(t.name, c.table_name) AS table_name, t.rootpage AS roo
         WHERE tbl_name = t.name AND (type = 'table' OR sql GLOB 'CREATE UNIQUE *')
         ORDER BY name)) AS definition,
     nullif(c.definition, '') AS legacy_definition,
-    (SELECT position FROM streamld_deleted WHERE name = c.stream) IS NOT c.deletion AS is_deleted,
+    (SELECT position FROM streamld_deleted WHERE name = c.stream) IS NOT c.deletion AND c.definition IS NOT NULL AS is_deleted,
     s.is_closed, coalesce(s.kept_after, s.horizon) AS floor
 FROM (
     SELECT *, (SELECT tbl_name FROM sqlite_master WHERE type = 'trigger' AND instr(name, a.name) = 1) AS followed
@@ -80,7 +81,7 @@ FROM (
     LIMIT -1
 ) AS c
 LEFT JOIN sqlite_master AS t ON t.type = 'table' AND t.name = coalesce(c.followed, c.table_name) COLLATE NOCASE
-LEFT JOIN streamld_stream AS s ON s.name = c.stream;
+LEFT JOIN streamld_stream AS s ON s.name = c.stream AND c.definition IS NOT NULL;
 
 -- The present problems with each capture's table and stream. A table that has both a new definition and a new root page
 -- was rebuilt by a tool that restores triggers. With a new unique index, REPLACE can delete rows unnoticed.

@@ -1,0 +1,272 @@
+-- Moving changes from the queue to their streams.
+
+-- Admits one transaction at a time to a capture's part of the queue. Take it before the locks of its streams.
+CREATE OR REPLACE FUNCTION streamld.capture_lock(p_capture text, p_wait boolean DEFAULT true)
+RETURNS boolean
+LANGUAGE plpgsql
+AS $$
+DECLARE
+    -- The keys of schema.sql are all higher.
+    lock_key constant int := -1024 - (hashtext(p_capture COLLATE "C") & 1073741823);
+BEGIN
+    PERFORM pg_advisory_xact_lock(1400130628, lock_key) WHERE p_wait;
+    RETURN pg_try_advisory_xact_lock(1400130628, lock_key);
+END
+$$;
+
+-- Returns the captures that have queued changes. Gateways poll it.
+CREATE OR REPLACE FUNCTION streamld.capture_backlog()
+RETURNS SETOF text
+LANGUAGE plpgsql STABLE SECURITY DEFINER SET search_path = pg_catalog, pg_temp
+SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off
+AS $$
+BEGIN
+    RETURN QUERY
+    SELECT s.capture
+    FROM streamld.capture_scope AS s
+    CROSS JOIN LATERAL (
+        SELECT 1 FROM streamld.capture_queue WHERE stream >= s.low AND stream < s.high ORDER BY stream DESC, serial DESC LIMIT 1
+    ) AS q;
+END
+$$;
+
+-- Returns the serial of a stream's newest queued change up to p_through, or NULL. NaN is greater than all numbers.
+CREATE OR REPLACE FUNCTION streamld.capture_newest_queued(p_stream text, p_through numeric)
+RETURNS numeric
+LANGUAGE plpgsql STABLE SECURITY DEFINER SET search_path = pg_catalog, pg_temp
+SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off
+AS $$
+BEGIN
+    RETURN (
+        SELECT max((SELECT max(serial) FROM streamld.capture_queue WHERE stream = name COLLATE "C" AND serial <= p_through))
+        FROM unnest(p_stream || ARRAY(SELECT prefix FROM streamld.capture_scope WHERE starts_with(p_stream, prefix))) AS name);
+END
+$$;
+
+CREATE OR REPLACE FUNCTION streamld.capture_count_failures(p_capture text, p_problem text, p_changes bigint, p_key text)
+RETURNS void
+LANGUAGE plpgsql
+AS $$
+BEGIN
+    INSERT INTO streamld.capture_failure AS f (stream, problem, changes, last_key)
+    SELECT p_capture, p_problem, p_changes, left(p_key, 512) WHERE p_changes > 0
+    ON CONFLICT (stream, problem) DO UPDATE
+    SET changes = f.changes + excluded.changes, last_key = excluded.last_key;
+END
+$$;
+
+-- Removes the entries under a template's bare prefix. Each TRUNCATE is copied to every stream that may have rows.
+CREATE OR REPLACE FUNCTION streamld.capture_distribute(p_scope streamld.capture_scope)
+RETURNS void
+LANGUAGE plpgsql
+AS $$
+DECLARE
+    removed record;
+BEGIN
+    WITH entry AS (DELETE FROM streamld.capture_queue WHERE stream = p_scope.prefix RETURNING *)
+    SELECT array_agg(serial) FILTER (WHERE is_truncate) AS truncates, count(payload) AS invalid_rows,
+        max(key) FILTER (WHERE payload IS NOT NULL) AS invalid_key
+    INTO removed
+    FROM entry;
+    PERFORM streamld.capture_count_failures(p_scope.capture, 'invalid-stream', removed.invalid_rows, removed.invalid_key);
+
+    INSERT INTO streamld.capture_queue (serial, stream, key, is_truncate)
+    SELECT unnest(removed.truncates), name, '', true
+    FROM (
+        SELECT name FROM streamld.stream_identity WHERE name > p_scope.low AND name < p_scope.high
+        UNION
+        SELECT stream FROM streamld.capture_queue WHERE stream > p_scope.low AND stream < p_scope.high
+    ) AS tenant
+    WHERE removed.truncates IS NOT NULL;
+END
+$$;
+
+-- Locks a stream, and creates it if necessary. Unless p_wait is set, it returns NULLs instead of waiting.
+CREATE OR REPLACE FUNCTION streamld.capture_lock_stream(p_stream text, p_wait boolean, OUT locked streamld.stream_head)
+LANGUAGE plpgsql
+AS $$
+DECLARE
+    locked_id bigint := (SELECT id FROM streamld.stream_identity WHERE name = p_stream);
+BEGIN
+    IF p_wait OR locked_id IS NULL AND pg_try_advisory_xact_lock(1400130628, hashtext(p_stream COLLATE "C") & 1023) THEN
+        locked_id := (streamld.lock_or_create(p_stream)).id;
+    END IF;
+    SELECT *
+    INTO locked
+    FROM streamld.stream_head
+    WHERE stream_id = locked_id
+    ORDER BY generation DESC
+    LIMIT 1
+    FOR NO KEY UPDATE SKIP LOCKED;
+END
+$$;
+
+-- Appends events to open streams that the caller has locked. A NULL payload is a tombstone. An event is omitted if it
+-- equals the previous event of its key.
+CREATE OR REPLACE FUNCTION streamld.capture_append_rows(
+    p_streams text[], p_ids bigint[], p_floors bigint[],       -- One element per stream.
+    p_stream_indexes int[], p_keys text[], p_payloads bytea[] -- One element per event.
+)
+RETURNS void
+LANGUAGE plpgsql
+AS $$
+DECLARE
+    tombstone constant text := 'application/vnd.streamld.tombstone+json';
+    all_indexes constant int[] := ARRAY(SELECT generate_subscripts(p_streams, 1));
+    events record;
+    appended record;
+BEGIN
+    SELECT count(*)::int AS count, array_agg(stream) AS streams, array_agg(ordinal) AS ordinals, array_agg(key) AS keys,
+        array_agg(coalesce(payload, 'null')) AS payloads,
+        array_agg(CASE WHEN payload IS NULL THEN tombstone END) AS types,
+        array_agg(length(payload) > 128 AND encode(payload, 'escape') ~ '^(?:[^[{]*[[{]){65}') AS may_be_deep
+    INTO events
+    FROM (
+        SELECT stream, key, payload, row_number() OVER (PARTITION BY stream ORDER BY place)::int AS ordinal
+        FROM (
+            SELECT u.*, lag(coalesce(payload, '')) OVER (PARTITION BY stream, key COLLATE "C" ORDER BY place) AS previous
+            FROM unnest(p_stream_indexes, p_keys, p_payloads) WITH ORDINALITY AS u (stream, key, payload, place)
+        ) AS c
+        WHERE coalesce(payload, '') IS DISTINCT FROM coalesce(previous, (
+            -- The range and the order make the planner use event_key, whatever the statistics say.
+            SELECT CASE
+                WHEN e.sequence <= p_floors[c.stream] THEN NULL
+                WHEN e.content_type = tombstone THEN ''
+                WHEN e.content_type IS NULL THEN e.payload
+            END
+            FROM streamld.event AS e
+            WHERE e.stream_id = p_ids[c.stream] AND e.key >= c.key AND e.key <= c.key
+            ORDER BY e.key DESC, e.sequence DESC
+            LIMIT 1))
+    ) AS changed;
+    IF events.count = 0 THEN
+        RETURN;
+    END IF;
+
+    SELECT max(status) AS status, array_agg(first) AS firsts, array_agg(head) AS heads
+    INTO appended
+    FROM streamld.append_events(
+        p_streams, all_indexes, ARRAY(SELECT count(*)::int - 1 FROM unnest(all_indexes || events.streams) AS n GROUP BY n ORDER BY n),
+        '{}', '{}', '{}', '{}', events.streams, events.ordinals, events.keys, array_fill(false, ARRAY[events.count]),
+        events.types, events.payloads, '{}', '{}', 0);
+    IF appended.status <> 0 THEN
+        RAISE EXCEPTION 'streamld: a stream rejected the captured changes with status %', appended.status;
+    END IF;
+
+    -- A JSON column can exceed the limit of 64 levels, so gateways must check a payload with more brackets than that.
+    UPDATE streamld.event
+    SET is_validated = false
+    FROM unnest(events.streams, events.ordinals, events.may_be_deep) AS u (stream, ordinal, may_be_deep)
+    WHERE u.may_be_deep AND ctid = (
+        SELECT ctid FROM streamld.event WHERE stream_id = p_ids[u.stream] AND sequence = appended.firsts[u.stream] + u.ordinal - 1);
+
+    -- A notification has room for 14 names of any length.
+    PERFORM streamld.notify_gateways(CASE WHEN count(*) <= 14 THEN string_agg(head || ' ' || name, E'\n') ELSE '*' END)
+    FROM unnest(appended.heads, p_streams) AS u (head, name);
+END
+$$;
+
+-- Moves up to 1,000 changes of a capture, or about 4 MiB, from the queue to its streams. The move is atomic, so each
+-- change is published exactly once. Unless p_wait is set, the function skips whatever another transaction has locked.
+--
+-- It visits the streams after p_after in the order of their names, so that a busy tenant cannot starve the others. It
+-- returns p_after for the next call, or NULL if it has finished all streams.
+CREATE OR REPLACE FUNCTION streamld.capture_publish(p_capture text, p_after text, p_wait boolean)
+RETURNS text
+LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp
+SET plan_cache_mode = force_generic_plan SET enable_seqscan = off SET enable_bitmapscan = off
+SET enable_sort = off SET enable_hashjoin = off SET enable_mergejoin = off SET jit = off
+AS $$
+DECLARE
+    scope streamld.capture_scope;
+    name text COLLATE "C";
+    locked streamld.stream_head;
+    entry record;
+    budget int := 1000;
+    is_finished boolean := p_after = '';
+    taken tid[] := '{}';
+    streams text[] := '{}';
+    ids bigint[] := '{}';
+    floors bigint[] := '{}';
+    stream_indexes int[] := '{}';
+    keys text[] := '{}';
+    payloads bytea[] := '{}';
+BEGIN
+    IF NOT streamld.capture_lock(p_capture, p_wait) THEN
+        RETURN NULL;
+    END IF;
+    SELECT * INTO scope FROM streamld.capture_scope WHERE capture = p_capture;
+    PERFORM streamld.capture_distribute(scope) WHERE scope.prefix IS NOT NULL;
+
+    name := greatest(p_after, scope.prefix);
+    WHILE budget > 0 LOOP
+        name := (SELECT stream FROM streamld.capture_queue WHERE stream > name AND stream >= scope.low AND stream < scope.high ORDER BY stream LIMIT 1);
+        EXIT WHEN name IS NULL;
+        locked := streamld.capture_lock_stream(name, p_wait);
+        CONTINUE WHEN locked.stream_id IS NULL;
+        streams := array_append(streams, name);
+        ids := array_append(ids, locked.stream_id);
+        floors := array_append(floors, locked.floor);
+
+        -- A change must not overtake a TRUNCATE that has committed since capture_distribute().
+        FOR entry IN
+            SELECT ctid, is_truncate, key, payload, problem
+            FROM streamld.capture_queue
+            WHERE stream = name
+                AND serial < coalesce((SELECT min(serial) FROM streamld.capture_queue WHERE stream = scope.prefix AND is_truncate), 'NaN')
+            ORDER BY serial
+        LOOP
+            IF locked.is_closed THEN
+                entry.problem := 'stream-closed';
+            ELSIF entry.is_truncate THEN
+                -- The keys come from the stream, so its earlier changes must be appended first.
+                IF stream_indexes[cardinality(keys)] = cardinality(streams) THEN
+                    is_finished := false;
+                    EXIT;
+                END IF;
+                WHILE budget > 0 LOOP
+                    entry.key := (SELECT key FROM streamld.event WHERE stream_id = locked.stream_id AND key > entry.key ORDER BY key LIMIT 1);
+                    EXIT WHEN entry.key IS NULL;
+                    stream_indexes := array_append(stream_indexes, cardinality(streams));
+                    keys := array_append(keys, entry.key);
+                    payloads := array_append(payloads, NULL);
+                    budget := budget - 1;
+                END LOOP;
+                UPDATE streamld.capture_queue SET key = entry.key WHERE ctid = entry.ctid AND entry.key IS NOT NULL;
+                EXIT WHEN FOUND;
+            ELSIF octet_length(entry.key) BETWEEN 1 AND 512 AND entry.key !~ E'[\\u0001-\\u001f\\u007f-\\u009f]' THEN
+                stream_indexes := array_append(stream_indexes, cardinality(streams));
+                keys := array_append(keys, entry.key);
+                payloads := array_append(payloads, convert_to(entry.payload::text, 'UTF8'));
+                budget := budget - coalesce(length(payloads[cardinality(keys)]), 0) / 4096;
+            ELSE
+                entry.problem := 'invalid-key';
+            END IF;
+            IF entry.problem IS NOT NULL THEN
+                PERFORM streamld.capture_count_failures(p_capture, entry.problem, 1, entry.key);
+            END IF;
+            taken := array_append(taken, entry.ctid);
+            budget := budget - 1;
+            EXIT WHEN budget <= 0;
+        END LOOP;
+    END LOOP;
+
+    PERFORM streamld.capture_append_rows(streams, ids, floors, stream_indexes, keys, payloads);
+    DELETE FROM streamld.capture_queue WHERE ctid = ANY (taken);
+    RETURN CASE WHEN name IS NULL AND is_finished THEN NULL WHEN name IS NULL OR scope.prefix IS NULL THEN '' ELSE name END;
+END
+$$;
+
+-- Publishes all queued changes of a capture whose table the caller has locked.
+CREATE OR REPLACE FUNCTION streamld.capture_publish_all(p_capture text)
+RETURNS void
+LANGUAGE plpgsql
+AS $$
+DECLARE
+    resume text := '';
+BEGIN
+    WHILE resume IS NOT NULL LOOP
+        resume := streamld.capture_publish(p_capture, resume, true);
+    END LOOP;
+END
+$$;

@@ -1,0 +1,45 @@
+-- The additional procedures for a capture with one stream per tenant; see publish.sql.
+
+-- The failures of a tenant's stream are listed under the capture's template. A stream that still does not exist has an
+-- invalid name.
+DROP VIEW IF EXISTS streamld_capture_tenant_failure;
+CREATE VIEW streamld_capture_tenant_failure (template, stream, key, is_invalid) AS SELECT NULL, NULL, NULL, NULL;
+
+CREATE TRIGGER streamld_capture_tenant_failure_insert INSTEAD OF INSERT ON streamld_capture_tenant_failure
+WHEN NEW.is_invalid OR NEW.stream <> NEW.template AND NEW.stream IN (SELECT stream FROM streamld_capture_failure)
+BEGIN
+    INSERT INTO streamld_capture_failure
+    VALUES (
+        NEW.template,
+        coalesce((SELECT problem FROM streamld_capture_failure WHERE stream = NEW.stream), 'invalid-stream'),
+        1,
+        substr(NEW.key, 1, 512))
+    ON CONFLICT DO UPDATE SET changes = changes + 1, last_key = excluded.last_key;
+
+    DELETE FROM streamld_capture_failure WHERE stream = NEW.stream;
+END;
+
+-- As streamld_capture_keyed_row, but it also checks the stream's name.
+DROP VIEW IF EXISTS streamld_capture_tenant_row;
+CREATE VIEW streamld_capture_tenant_row (template, stream, key, payload) AS SELECT NULL, NULL, NULL, NULL;
+
+CREATE TRIGGER streamld_capture_tenant_row_insert INSTEAD OF INSERT ON streamld_capture_tenant_row
+WHEN NEW.stream IS NOT NULL
+BEGIN
+    INSERT INTO streamld_capture_keyed_row
+    VALUES (
+        iif(length(CAST(NEW.stream AS BLOB)) > 512
+            OR instr(CAST(NEW.stream AS BLOB), x'00')
+            OR NEW.stream GLOB '*[^ -~]*' AND EXISTS (
+                SELECT 1
+                FROM (SELECT substr(NEW.stream, n, 1) AS c FROM streamld_position WHERE n <= length(NEW.stream))
+                WHERE unicode(c) < 32
+                    OR unicode(c) BETWEEN 127 AND 159
+                    OR CAST(c AS BLOB) NOT IN (CAST(char(unicode(c)) AS BLOB), x'EFBFBE', x'EFBFBF')),
+            NULL, NEW.stream),
+        NEW.key,
+        NEW.payload);
+
+    INSERT INTO streamld_capture_tenant_failure
+    VALUES (NEW.template, NEW.stream, NEW.key, NEW.payload IS NOT NULL AND NEW.stream NOT IN (SELECT name FROM streamld_stream));
+END;
