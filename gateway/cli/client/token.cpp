@@ -125,6 +125,7 @@ int run_sign(const invocation& call) {
     const bool has_grant = has_grant_options(call) || !(call.has("subject") || call.has("claim"));
     const std::string grant = has_grant ? read_grant_words(call) : "null";
     boost::json::object claims{{"exp", until}};
+    claims["iat"] = std::chrono::system_clock::to_time_t(std::chrono::system_clock::now());
     if (has_grant) claims["streamld"] = boost::json::parse(grant);
     if (call.has("claim"))
         for (const std::string& assignment : call.values.at("claim"))
