@@ -65,6 +65,9 @@ answer_t tell_readiness(exchange& request) {
         throw problem(kind::shutting_down, "the gateway is shutting down");
     if (request.shared.mirroring != nullptr && !request.shared.mirroring->has_copied)
         throw problem(kind::store_unavailable, "this mirror has not completed its first copy");
+    const auth::revocation_list* const revocations = request.shared.authenticator.revocations();
+    if (revocations != nullptr && revocations->state == auth::revocation_state::loading)
+        throw problem(kind::store_unavailable, "the gateway has not loaded the revocations yet");
     const auto deadline = std::chrono::steady_clock::now() + probe_timeout;
     co_await request.shared.engine.probe(deadline);
     const auto figures = request.shared.engine.figures();

@@ -109,6 +109,23 @@ void add_key_problem(status_problems& found, const auth::remote_keys& source) {
     });
 }
 
+void add_revocation_problem(status_problems& found, auth::revocation_state state) {
+    if (state == auth::revocation_state::loading)
+        found.push_back({
+            .type = "revocations-missing",
+            .description = "the gateway has not loaded the revocations, so it accepts neither JWTs "
+                           "nor proxy users",
+            .remedy = "read the gateway's log; a mirror must complete its first copy",
+        });
+    if (state == auth::revocation_state::outdated)
+        found.push_back({
+            .type = "revocations-outdated",
+            .severity = status_severity::warning,
+            .description = "the gateway cannot read the revocations, so new entries have no effect",
+            .remedy = "check the database's load and locks, and read the gateway's log",
+        });
+}
+
 status_problem describe_capture_problem(
     const store::capture_status& capture,
     const store::capture_problem& cause,
@@ -231,6 +248,8 @@ boost::asio::awaitable<gateway_status> check_status(shared_services& shared, con
     const auto credentials = shared.authenticator.current();
     for (const auto& source : credentials->key_sources())
         add_key_problem(found, *source);
+    if (const auto* const revocations = shared.authenticator.revocations())
+        add_revocation_problem(found, revocations->state);
     add_capture_problems(found, shared.fanout.captures(), rights);
     add_schema_problems(found, shared.schema_rules, rights);
 

@@ -1,13 +1,16 @@
 #include "auth/authenticator.hpp"
 
 #include "auth/digest.hpp"
+#include "auth/policy.hpp"
 
 #include <utility>
 
 namespace streamld::auth {
 
 authenticator::authenticator(const settings& given)
-    : is_open_(!given.are_given()), current_(std::make_shared<const credentials>(given)) {}
+    : is_open_(!given.are_given()),
+      revocations_(given.revocations.empty() ? nullptr : std::make_unique<revocation_list>()),
+      current_(std::make_shared<const credentials>(given)) {}
 
 template <class Verify>
 grant_ptr authenticator::find_or_verify(std::string cache_key, const Verify& verify) {
@@ -32,15 +35,41 @@ grant_ptr authenticator::find_or_verify(std::string cache_key, const Verify& ver
 
 grant_ptr authenticator::identify(std::string_view token, rejection* rejected) {
     return find_or_verify(sha256(token), [&](const credentials& known) {
-        return known.identify(token, rejected);
+        return check_revocations(known.identify(token, rejected), rejected);
     });
 }
 
-grant_ptr authenticator::identify_proxy_user(std::string_view name) {
+grant_ptr authenticator::identify_proxy_user(
+    std::string_view name, const grant* earlier, rejection& rejected
+) {
+    if (revocations_) {
+        // Each request has its own time of issue, so it cannot use a cached grant.
+        const std::chrono::duration<double> now = grant::clock::now().time_since_epoch();
+        const double arrival =
+            earlier != nullptr ? earlier->issued_at.value_or(now.count()) : now.count();
+        return check_revocations(current()->identify_proxy_user(name, arrival), &rejected);
+    }
     // The key is longer than a token's, so that a token cannot select a user's entry.
     return find_or_verify(sha256(name) + 'u', [name](const credentials& known) {
         return known.identify_proxy_user(name);
     });
+}
+
+grant_ptr authenticator::check_revocations(grant_ptr allowed, rejection* rejected) {
+    if (!revocations_ || !allowed || !allowed->issued_at) return allowed;
+    rejection result;
+    if (revocations_->state == revocation_state::loading) {
+        result.detail = "the gateway cannot verify credentials at the moment; retry later";
+        result.reason = "the revocations are not loaded yet";
+        result.is_temporary = true;
+    } else {
+        grant_ptr tracked = revocations_->track(std::move(allowed));
+        if (!tracked->is_revoked) return tracked;
+        result.detail = token_rejection(tracked.get());
+        result.reason = "--revocations has an entry for the user '" + tracked->subject + "'";
+    }
+    if (rejected != nullptr) *rejected = std::move(result);
+    return nullptr;
 }
 
 std::shared_ptr<const credentials> authenticator::current() const {

@@ -3,6 +3,7 @@
 // tokens. Shared by all shards; any thread, but only one thread may reload.
 
 #include "auth/credentials.hpp"
+#include "auth/revocation_list.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -26,8 +27,13 @@ public:
     /// Returns null if the token is not valid now.
     [[nodiscard]] grant_ptr identify(std::string_view token, rejection* rejected = nullptr);
 
-    /// The grant of a user whom a trusted proxy has authenticated.
-    [[nodiscard]] grant_ptr identify_proxy_user(std::string_view name);
+    /// The grant of a user whom a trusted proxy has authenticated, or null if the revocations
+    /// reject it. `earlier` is the grant that the same request had before a reload, or null.
+    [[nodiscard]] grant_ptr
+    identify_proxy_user(std::string_view name, const grant* earlier, rejection& rejected);
+
+    /// Null without --revocations. Constant.
+    [[nodiscard]] revocation_list* revocations() const noexcept { return revocations_.get(); }
 
     [[nodiscard]] std::shared_ptr<const credentials> current() const;
 
@@ -44,9 +50,11 @@ private:
 
     template <class Verify>
     grant_ptr find_or_verify(std::string cache_key, const Verify& verify);
+    grant_ptr check_revocations(grant_ptr allowed, rejection* rejected);
     void replace(std::shared_ptr<const credentials> newer);
 
     const bool is_open_;
+    const std::unique_ptr<revocation_list> revocations_; // Must outlive the cache.
     mutable std::mutex mutex_;
     std::shared_ptr<const credentials> current_;
     // By the token's digest, so that no token stays in memory. Emptied when it is full, and when

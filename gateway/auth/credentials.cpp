@@ -223,10 +223,12 @@ grant_ptr credentials::identify(
     return nullptr;
 }
 
-grant_ptr credentials::identify_proxy_user(std::string_view name) const {
+grant_ptr
+credentials::identify_proxy_user(std::string_view name, std::optional<double> issued_at) const {
     const boost::json::object claims{{"iss", proxy_issuer}, {"sub", name}};
     auto allowed = std::make_shared<grant>();
     allowed->subject = name;
+    allowed->issued_at = issued_at;
     allowed->identity = identity_of(sha256(name) + 'u');
     for (const grant_template& rule : settings_.claims.grants)
         if (auto part = rule.apply(claims)) allowed->parts.push_back(std::move(*part));

@@ -10,6 +10,7 @@
 #include <atomic>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <unordered_map>
@@ -22,7 +23,7 @@ struct rejection {
     std::string_view detail;   // For the client. It reveals nothing about keys or settings.
     std::string reason;        // For the operator. It never contains the token.
     pending_fetch fetch;       // The token may be accepted once this has finished.
-    bool is_temporary = false; // No fetch of its issuer's keys has succeeded yet.
+    bool is_temporary = false; // Its issuer's keys or the revocations are not loaded yet.
 };
 
 class credentials {
@@ -48,7 +49,8 @@ public:
     ) const;
 
     /// The grant of a user whom a trusted proxy has authenticated.
-    [[nodiscard]] grant_ptr identify_proxy_user(std::string_view name) const;
+    [[nodiscard]] grant_ptr
+    identify_proxy_user(std::string_view name, std::optional<double> issued_at = {}) const;
 
     /// Null without --anonymous-grant.
     [[nodiscard]] const grant_ptr& anonymous() const noexcept { return anonymous_; }

@@ -39,11 +39,14 @@ struct grant {
     // One part for each JSON grant that applies. They are never merged, because `admin` and
     // `consumers` apply only to the streams of their own part.
     std::vector<permissions> parts;
-    std::string subject;        // The `sub` claim or the proxy's user name, for display.
+    std::string subject;        // The `sub` claim or the proxy's user name.
     std::uint64_t identity = 0; // The same for every grant of one token or proxy user.
     bool is_anonymous = false;  // The client presented no credential.
     clock::time_point from = clock::time_point::min();  // Not before (`nbf`).
     clock::time_point until = clock::time_point::max(); // Not at or after (`exp`).
+    // In Unix seconds: a JWT's `iat` claim (minus infinity without one), or the arrival of a proxy
+    // user's request. Absent if revocations do not apply, as for a static token.
+    std::optional<double> issued_at;
     // Set when the operator takes a token away, while connections still hold its grant.
     mutable std::atomic<bool> is_revoked{false};
     // Set when a reload changes the settings that this grant was derived from. May be null.

@@ -9,6 +9,7 @@
 #include <boost/json/serialize.hpp>
 
 #include <algorithm>
+#include <limits>
 #include <stdexcept>
 #include <utility>
 
@@ -54,6 +55,23 @@ void read_date(
     else
         bound = grant::clock::time_point{
             std::chrono::duration_cast<grant::clock::duration>(since_1970)};
+}
+
+/// The result is below infinity, so that an entry without a time rejects every token.
+double read_issue_time(const json::object& claims) {
+    using range = std::numeric_limits<double>;
+    const json::value* const date = claims.if_contains("iat");
+    if (date == nullptr || !date->is_number()) return -range::infinity();
+    return std::min(range::max(), date->to_number<double>());
+}
+
+/// Returns an empty string unless the `sub` claim can be the key of a revocation.
+std::string read_subject(const json::object& claims) {
+    const json::value* const claim = claims.if_contains("sub");
+    if (claim != nullptr && (claim->is_int64() || claim->is_uint64()))
+        return json::serialize(*claim);
+    const std::string_view subject = string_claim(claims, "sub");
+    return store::is_valid_key(subject) ? std::string(subject) : std::string();
 }
 
 void require_audience(const json::object& claims, const audience_rule& rule) {
@@ -160,8 +178,8 @@ std::shared_ptr<grant> read_claims(
         refuse(why, fault.what());
         return nullptr;
     }
-    const std::string_view subject = string_claim(claims, "sub");
-    if (store::is_valid_name(subject)) allowed->subject = subject;
+    allowed->subject = read_subject(claims);
+    allowed->issued_at = read_issue_time(claims);
     return allowed;
 }
 

@@ -123,6 +123,10 @@ void check_settings(const settings& given, messages& errors, messages& warnings)
         errors.emplace_back("--jwt-grant requires --oidc-issuer, --jwt-keys or --user-header");
         return;
     }
+    if (!given.revocations.empty() && !given.accepts_jwts() && given.user_header.empty())
+        warnings.emplace_back(
+            "--revocations rejects nobody without --oidc-issuer, --jwt-keys or --user-header"
+        );
     check_audience(given, errors, warnings);
     check_issuers(given, errors);
     for (const grant_template& one : grants)

@@ -23,6 +23,7 @@ struct settings {
     claim_rules claims = {};                           // The other --jwt- settings.
     std::vector<grant_template> anonymous_grants = {}; // --anonymous-grant
     std::string user_header = {};                      // --user-header
+    std::string revocations = {};                      // --revocations
 
     [[nodiscard]] bool has_key_url() const noexcept;
 

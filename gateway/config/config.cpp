@@ -127,6 +127,13 @@ void check_mirror(const given_values& given, config_result& result) {
     for (const std::string name : {"mirror-stream", "mirror-token-file", "mirror-ca"})
         if (settings.upstream.empty() && given.contains(name))
             result.faults.push_back(place_of(given, name) + " requires --mirror");
+    const std::string& revocations = result.value.credentials.revocations;
+    if (!settings.upstream.empty() && !revocations.empty() &&
+        !result.value.hub.mirrored.has(revocations))
+        result.faults.push_back(
+            place_of(given, "revocations") +
+            " specifies a stream that this mirror does not copy; add it to --mirror-stream"
+        );
     if (!settings.ca_file.empty() && !std::ifstream(settings.ca_file))
         result.faults.push_back(
             place_of(given, "mirror-ca") + " specifies a file that cannot be read"

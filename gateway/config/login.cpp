@@ -4,6 +4,7 @@
 #include "base/ascii.hpp"
 #include "config/table.hpp"
 #include "http_client/secure_url.hpp"
+#include "store/event.hpp"
 
 #include <algorithm>
 #include <stdexcept>
@@ -139,6 +140,20 @@ setting user_header() {
     return turns_authentication_on(std::move(row));
 }
 
+setting revocation_stream() {
+    return text_setting(
+        {"revocations", "STREAM"},
+        "Reject the JWTs and proxy users that this live table lists, and end their connections. "
+        "The key of an entry is the `sub` claim or the user's name. See "
+        "docs/reference/authentication.md.",
+        [](auto& all) -> auto& { return all.credentials.revocations; },
+        [](const std::string& text, std::string& to) -> std::string {
+            to = text;
+            return store::is_valid_name(text) ? "" : "must be a stream name, such as revocations";
+        }
+    );
+}
+
 } // namespace
 
 setting_group login_settings() {
@@ -202,6 +217,7 @@ setting_group login_settings() {
                 &read_anonymous_grants
             )),
             user_header(),
+            revocation_stream(),
         }};
 }
 

@@ -66,6 +66,10 @@ gateway::gateway(
           main_loop, *engine_, fanout_, rules_, services_.leases, calls_for_retention(settings)
       ),
       expirer_(main_loop, *engine_, services_.leases, rules_, settings.retention.abandon_timeout) {
+    if (auth::revocation_list* const list = who_.revocations())
+        revocations_.emplace(
+            main_loop, *engine_, settings.credentials.revocations, *list, services_.mirroring
+        );
     for (std::size_t i = 0; i < settings.shards; ++i)
         shards_.push_back(std::make_unique<shard>(settings, services_, identity_.get()));
     set_limits(settings);
@@ -85,6 +89,7 @@ void gateway::listen(const open_addresses& at) {
 
 void gateway::start() {
     schema_watch_.start();
+    if (revocations_) revocations_->start();
     for (const auto& one : shards_)
         one->start();
     if (engine_->figures().replica) return;
@@ -136,6 +141,7 @@ gateway::end(open_addresses& addresses, std::chrono::milliseconds limit) {
     if (mirror_) mirror_->stop();
     co_await drain(shards_, addresses, limit);
     co_await expirer_.finish();
+    if (revocations_) co_await revocations_->close();
     co_await schema_watch_.join();
     co_await keeper_.join();
     if (mirror_) co_await mirror_->join();
@@ -161,7 +167,7 @@ std::string gateway::metrics_text() const {
         reloads.certificate_expires_at =
             std::chrono::system_clock::to_time_t(identity_->expires_at());
     return exposition(counters, engine_->figures(), process, STREAMLD_VERSION, reloads) +
-           keys_.metrics();
+           keys_.metrics() + (revocations_ ? revocations_->metrics() : "");
 }
 
 } // namespace streamld::app

@@ -15,6 +15,7 @@
 #include "server/drain.hpp"
 #include "server/key_refresher.hpp"
 #include "server/open_addresses.hpp"
+#include "server/revocation_follower.hpp"
 #include "server/shard.hpp"
 #include "store/engine.hpp"
 
@@ -24,6 +25,7 @@
 #include <cstddef>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -95,6 +97,7 @@ private:
     api::shared_services services_;
     retention::keeper keeper_;
     retention::expirer expirer_;
+    std::optional<revocation_follower> revocations_;
     shard_list shards_;
 };
 

@@ -66,7 +66,7 @@ problem token_required(bool is_anonymous, std::string_view stream) {
         .with_anonymous_access();
 }
 
-/// Throws if the token may turn out to be valid once the gateway has fetched its issuer's keys.
+/// Throws if the token may turn out to be valid once the gateway has loaded keys or revocations.
 void require_keys(const exchange& request, const auth::rejection& rejected) {
     if (rejected.fetch.source && !request.has_waited_for_keys) throw keys_pending(rejected.fetch);
     if (rejected.is_temporary)
@@ -98,6 +98,18 @@ access by_token(const exchange& request, const credential& shown, ticket_rule ru
         return access(nullptr);
     }
     throw invalid_token(rejected.detail).with_log_reason("token rejected: " + rejected.reason);
+}
+
+access by_proxy_user(const exchange& request, std::string_view name) {
+    auth::rejection rejected;
+    const auth::grant* const earlier = request.rights.allowed().get();
+    if (auto allowed = request.shared.authenticator.identify_proxy_user(name, earlier, rejected))
+        return access(std::move(allowed));
+    const std::string reason = "user rejected: " + rejected.reason;
+    if (rejected.is_temporary)
+        throw problem(kind::store_unavailable, std::string(rejected.detail))
+            .with_log_reason(reason);
+    throw invalid_token("the user's access was revoked").with_log_reason(reason);
 }
 
 access without_credential(exchange& request, const credential& shown) {
@@ -173,12 +185,11 @@ std::optional<ending> access::why_ended() const noexcept {
 
 access identify(exchange& request, ticket_rule tickets) {
     using place = credential::place;
-    auto& who = request.shared.authenticator;
-    if (who.is_open()) return {};
+    if (request.shared.authenticator.is_open()) return {};
     const credential shown = find_credential(request);
     if (shown.stands_in == place::nowhere || shown.stands_in == place::anonymous)
         return without_credential(request, shown);
-    if (shown.stands_in == place::proxy) return access(who.identify_proxy_user(shown.text));
+    if (shown.stands_in == place::proxy) return by_proxy_user(request, shown.text);
     if (shown.stands_in == place::ticket) return by_ticket(request, shown.text, tickets);
     return by_token(request, shown, tickets);
 }

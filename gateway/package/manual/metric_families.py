@@ -15,7 +15,7 @@ from pathlib import Path
 # With --tls-certificate, Unix sockets stay unencrypted. The upstream and the key server need not respond.
 SETTINGS = """--listen unix:{directory}/gateway --store sqlite:streamld.db --shards 1 --log-level error
     --tls-certificate certificate.pem --tls-key key.pem --metrics-stream orders --retention orders*?count=10
-    --mirror unix:{directory}/upstream --mirror-stream copied
+    --mirror unix:{directory}/upstream --mirror-stream copied --revocations copied
     --tokens tokens --jwt-keys http://127.0.0.1:{port}/keys"""
 TOKEN = "token-for-the-metrics"
 CREATE_CERTIFICATE = """openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=localhost

@@ -48,6 +48,7 @@ METRIC_SECTIONS = [
     ("Read replica", "replica", "These metrics are 0 except on a [read replica](../operations/replicas.md)."),
     ("Login providers", "jwks",
      "These metrics are present only with [keys from a URL](jwt.md#keys-from-a-url)."),
+    ("Revocations", "revocations", "These metrics are present only with [`--revocations`](settings.md#--revocations)."),
     ("Process and configuration", "", ""),
 ]
 OPEN_LABELS = {

@@ -1,0 +1,70 @@
+#pragma once
+// Copies the table of --revocations into the authenticator's list, and protects the stream with a
+// retention rule (docs/reference/authentication.md). It polls the store, so that the delay of a
+// revocation depends neither on notifications nor on --poll-interval. Main thread.
+
+#include "auth/revocation_list.hpp"
+#include "base/periodic_task.hpp"
+#include "store/engine.hpp"
+
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+
+namespace streamld::mirror {
+class status;
+}
+
+namespace streamld::app {
+
+class revocation_follower {
+public:
+    /// `mirroring` is null unless the gateway is a mirror.
+    revocation_follower(
+        boost::asio::io_context& loop,
+        store::engine& engine,
+        std::string stream,
+        auth::revocation_list& list,
+        const mirror::status* mirroring
+    );
+
+    /// Runs the loop for up to two seconds. Normally, the entries are therefore loaded before the
+    /// first request, and the rule exists before the first trim.
+    void start();
+
+    boost::asio::awaitable<void> close();
+
+    /// As Prometheus text. Any thread.
+    [[nodiscard]] std::string metrics() const;
+
+private:
+    boost::asio::awaitable<void> ensure_rule();
+    boost::asio::awaitable<void> refresh();
+    boost::asio::awaitable<bool> read_page();
+    [[nodiscard]] bool has_gap(const store::stream_bounds& now) const;
+    void restart();
+    [[nodiscard]] bool awaits_first_copy() const;
+    [[nodiscard]] bool is_copy_lagging() const;
+    void apply_changes();
+    void log_loaded() const;
+
+    boost::asio::io_context& loop_;
+    store::engine& engine_;
+    const std::string stream_;
+    auth::revocation_list& list_;
+    const mirror::status* mirroring_;
+    bool needs_rule_ = true;
+    store::offset_t position_ = 0;
+    store::stream_bounds bounds_; // Of the previous page.
+    // These are applied only at the head, so that a superseded event has no effect.
+    std::map<std::string, std::optional<double>> changes_;
+    // The entries from before a gap whose keys have not been read again.
+    std::set<std::string> unconfirmed_;
+    log::frequent_warning keyless_warning_;
+    // The tasks are separate, so that a store that rejects writes does not delay revocations.
+    periodic_task rule_task_;
+    periodic_task read_task_;
+};
+
+} // namespace streamld::app
