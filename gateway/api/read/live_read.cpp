@@ -81,11 +81,16 @@ std::unique_ptr<subscription>
 make_subscription(hub& shard_hub, const live_client& client, opened_read& opened, sink& output) {
     if (opened.request.pattern) {
         pattern_options options{opened.extent, client.by};
-        if (client.token) // Only an open gateway starts a read without one.
+        if (client.token) { // Only an open gateway starts a read without one.
             options.may_read = [&client](std::string_view stream) {
                 return auth::decide(client.token.get(), auth::right::subscribe, stream) ==
                        auth::decision::allowed;
             };
+            options.granted = [&client] {
+                return client.token ? client.token->patterns(&auth::permissions::subscribe)
+                                    : std::vector<std::string>();
+            };
+        }
         return std::make_unique<pattern_subscription>(
             shard_hub, std::move(opened.pattern), dynamic_cast<pattern_sink&>(output), options
         );

@@ -6,8 +6,8 @@
 #include "api/http/problem.hpp"
 #include "api/streams/rule_json.hpp"
 #include "api/streams/rule_requests.hpp"
-#include "auth/covered_names.hpp"
 #include "auth/policy.hpp"
+#include "base/covered_names.hpp"
 #include "base/json_string.hpp"
 #include "retention/preview.hpp"
 #include "retention/rule_page.hpp"
@@ -22,13 +22,13 @@ namespace {
 constexpr std::size_t rule_bytes_max = 4096;
 
 /// Returns the names that the token may administer, so that a list can skip all other rules.
-std::vector<auth::name_range> administered_names(const access& rights) {
+std::vector<name_range> administered_names(const access& rights) {
     if (!rights.allowed()) return {{"", true}};
-    return auth::covered_names(rights.allowed()->patterns(&auth::permissions::publish), "", "");
+    return covered_names(rights.allowed()->patterns(&auth::permissions::publish), "", "");
 }
 
 boost::asio::awaitable<void>
-collect_rules(exchange& request, bool of_prefixes, const auth::name_range& names, rule_list& list) {
+collect_rules(exchange& request, bool of_prefixes, const name_range& names, rule_list& list) {
     const auto is_within = [&names](const std::string& name) {
         return names.is_prefix ? name.starts_with(names.text) : name == names.text;
     };

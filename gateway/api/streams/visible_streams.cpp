@@ -1,6 +1,6 @@
 #include "api/streams/visible_streams.hpp"
 
-#include "auth/covered_names.hpp"
+#include "base/covered_names.hpp"
 
 #include <algorithm>
 #include <iterator>
@@ -11,7 +11,7 @@ namespace streamld::api {
 namespace {
 
 using stream_list = std::vector<store::stream_info>;
-using range_list = std::vector<auth::name_range>;
+using range_list = std::vector<name_range>;
 
 constexpr std::size_t looked_at_max = 4000; // At once, if most are hidden from the caller.
 constexpr std::size_t named_max = 1000;     // In one statement.
@@ -19,9 +19,7 @@ constexpr std::size_t named_max = 1000;     // In one statement.
 /// Where to look: everywhere on an open gateway.
 range_list places_of(const access& rights, const std::string& prefix, const std::string& after) {
     if (!rights.allowed()) return {{prefix, true}};
-    return auth::covered_names(
-        rights.allowed()->patterns(&auth::permissions::subscribe), prefix, after
-    );
+    return covered_names(rights.allowed()->patterns(&auth::permissions::subscribe), prefix, after);
 }
 
 /// The single names from `at` on, up to the next prefix; `at` then stands behind them.

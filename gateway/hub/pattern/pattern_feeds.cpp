@@ -291,10 +291,15 @@ pattern_feeds::read_page(feed_ptr feed, journal_position from, std::int64_t thro
     co_return encode_slice(feed->key, from, slice, hub_.limits());
 }
 
-boost::asio::awaitable<feed_page>
-pattern_feeds::load_table(feed_ptr feed, journal_position from, stream_predicate may_read) {
+boost::asio::awaitable<feed_page> pattern_feeds::load_table(
+    feed_ptr feed,
+    journal_position from,
+    stream_predicate may_read,
+    std::vector<std::string> granted
+) {
     slice_request wanted = request_for(feed->key, from, std::move(may_read));
     wanted.view = &feed->key.view;
+    wanted.granted = std::move(granted);
     const journal_slice slice =
         co_await read_table_slice(engine_, reads_, hub_.limits(), std::move(wanted));
     co_return encode_slice(feed->key, from, slice, hub_.limits());

@@ -86,8 +86,12 @@ public:
 
     /// Reads the next rows of a table. Its positions contain stream names, so readers with
     /// different permissions cannot share the page. Throws store::error.
-    boost::asio::awaitable<feed_page>
-    load_table(feed_ptr feed, journal_position from, stream_predicate may_read);
+    boost::asio::awaitable<feed_page> load_table(
+        feed_ptr feed,
+        journal_position from,
+        stream_predicate may_read,
+        std::vector<std::string> granted
+    );
 
     /// How far the follower has come.
     [[nodiscard]] const journal_position& position() const noexcept { return position_; }

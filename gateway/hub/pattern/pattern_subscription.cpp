@@ -1,5 +1,7 @@
 #include "hub/pattern/pattern_subscription.hpp"
 
+#include "base/covered_names.hpp"
+
 #include <algorithm>
 #include <utility>
 
@@ -64,10 +66,19 @@ step pattern_subscription::send_cached() {
     }
 }
 
+/// A template counts if the reader could read any of its streams, whether or not that one exists.
 bool pattern_subscription::reads_stale_stream() const {
-    return std::ranges::any_of(hub_.captures(), [this](const store::capture_status& capture) {
-        return capture.is_stale() && feed_->key.pattern.has(capture.stream) &&
-               (!options_.may_read || options_.may_read(capture.stream));
+    const auto& pattern = feed_->key.pattern;
+    const auto is_read = [&](const name_range& names) {
+        return names.is_prefix ||
+               (pattern.has(names.text) && (!options_.may_read || options_.may_read(names.text)));
+    };
+    return std::ranges::any_of(hub_.captures(), [&](const store::capture_status& capture) {
+        if (!capture.is_stale()) return false;
+        if (!capture.streams.is_prefix) return is_read({capture.stream});
+        const auto [shorter, longer] = std::minmax(pattern.prefix, capture.streams.low);
+        return longer.starts_with(shorter) &&
+               std::ranges::any_of(covered_names(options_.granted(), longer, ""), is_read);
     });
 }
 
@@ -182,9 +193,10 @@ boost::asio::awaitable<void> pattern_subscription::take_page() {
     feed_page page;
     std::optional<store::errc> fault;
     try {
-        auto reading = position_.place.table_stream
-                           ? feed_->owner->load_table(feed_, position_, options_.may_read)
-                           : feed_->owner->catch_up(feed_, position_, round_.end());
+        auto reading =
+            position_.place.table_stream
+                ? feed_->owner->load_table(feed_, position_, options_.may_read, options_.granted())
+                : feed_->owner->catch_up(feed_, position_, round_.end());
         page = co_await std::move(reading);
     } catch (const store::error& caught) {
         fault = caught.which();

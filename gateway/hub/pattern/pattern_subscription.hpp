@@ -35,6 +35,10 @@ struct pattern_options {
     read_extent extent = read_extent::endless;
     transport by = transport::websocket;
     stream_predicate may_read; // If empty, the reader can read all streams.
+    /// Returns patterns that cover at least the streams that `may_read` accepts.
+    std::function<std::vector<std::string>()> granted = [] {
+        return std::vector<std::string>{"*"};
+    };
 };
 
 class pattern_subscription final : public subscription {

@@ -1,5 +1,6 @@
 #include "hub/pattern/table_slice.hpp"
 
+#include "base/covered_names.hpp"
 #include "hub/pattern/past_heads.hpp"
 
 #include <algorithm>
@@ -20,13 +21,23 @@ boost::asio::awaitable<std::vector<store::stream_info>> next_table_streams(
         auto info = co_await log.info(after, read_deadline(limits));
         if (info) streams.push_back(std::move(*info));
     }
-    while (streams.empty()) {
+    const std::vector<name_range> ranges = covered_names(wanted.granted, wanted.prefix, after);
+    for (auto range = ranges.begin(); streams.empty() && range != ranges.end();) {
         timer.check();
-        streams = co_await log.streams(
-            wanted.prefix, after, limits.page_events_max, read_deadline(limits)
-        );
-        if (streams.empty()) break;
-        after = streams.back().stream;
+        if (range->is_prefix) {
+            streams = co_await log.streams(
+                range->text, after, limits.page_events_max, read_deadline(limits)
+            );
+            if (streams.empty()) ++range;
+        } else {
+            std::vector<std::string> names;
+            for (; range != ranges.end() && !range->is_prefix &&
+                   names.size() < limits.page_events_max;
+                 ++range)
+                names.push_back(range->text);
+            streams = co_await log.named_streams(std::move(names), read_deadline(limits));
+        }
+        if (!streams.empty()) after = streams.back().stream;
         std::erase_if(streams, [&](const auto& info) { return !wanted.is_wanted(info.stream); });
     }
     co_return streams;

@@ -1,10 +1,10 @@
-#include "auth/covered_names.hpp"
+#include "base/covered_names.hpp"
 
 #include <algorithm>
 #include <cstddef>
 #include <utility>
 
-namespace streamld::auth {
+namespace streamld {
 
 namespace {
 
@@ -39,4 +39,4 @@ std::vector<name_range> covered_names(
     return apart;
 }
 
-} // namespace streamld::auth
+} // namespace streamld

@@ -6,7 +6,7 @@
 #include <string_view>
 #include <vector>
 
-namespace streamld::auth {
+namespace streamld {
 
 /// One name, or all that begin so.
 struct name_range {
@@ -23,4 +23,4 @@ struct name_range {
     const std::vector<std::string>& patterns, std::string_view prefix, std::string_view after
 );
 
-} // namespace streamld::auth
+} // namespace streamld

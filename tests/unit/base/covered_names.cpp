@@ -1,4 +1,4 @@
-#include "auth/covered_names.hpp"
+#include "base/covered_names.hpp"
 
 #include <boost/test/unit_test.hpp>
 
@@ -14,14 +14,14 @@ std::string places(
     const std::string& after = {}
 ) {
     std::string text;
-    for (const auto& range : streamld::auth::covered_names(patterns, prefix, after))
+    for (const auto& range : streamld::covered_names(patterns, prefix, after))
         text += (text.empty() ? "" : " ") + range.text + (range.is_prefix ? "*" : "");
     return text;
 }
 
 } // namespace
 
-BOOST_AUTO_TEST_SUITE(auth_covered_names)
+BOOST_AUTO_TEST_SUITE(base_covered_names)
 
 BOOST_AUTO_TEST_CASE(a_name_is_one_place_and_a_star_all_that_begin_so) {
     BOOST_TEST(places({"b", "a.*", "c*z"}) == "a.* b c*");
