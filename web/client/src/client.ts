@@ -32,7 +32,7 @@ import type {
   SubscribeOptions,
   Subscription,
 } from "./types.js";
-import { deleteStream, listRules, ruleUrl } from "./upkeep.js";
+import { deleteStream, listRules, ruleUrl, streamUrl } from "./upkeep.js";
 import { type Answer, toJson } from "./wire.js";
 
 type Told<Type> = Extract<Answer, { readonly "@type": Type }>;
@@ -81,6 +81,13 @@ class StreamldClient implements Required<Client>, Carrier {
 
   readMatching<Payload = unknown>(match: string, options: PatternReadOptions = {}) {
     return this.#ask((http) => readMatching(http, match, options)) as Promise<PatternPage<Payload>>;
+  }
+
+  async sync(stream: string, { signal }: Pick<ReadOptions, "signal"> = {}): Promise<number> {
+    const info = await this.#ask((http) =>
+      http.ask<{ head: number }>(`${streamUrl(http, stream)}?sync=true`, signal),
+    );
+    return info.head;
   }
 
   async publish(

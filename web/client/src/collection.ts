@@ -14,9 +14,11 @@ import type {
   TableOptions,
   TableSource,
 } from "./types.js";
+import { locateWrite, type Written } from "./written.js";
 
 export { rowId } from "./row_id.js";
 export * from "./tanstack.js";
+export type { Written } from "./written.js";
 
 /** The state of a collection. A view is immutable: each change creates a new one. */
 export interface CollectionView<Row = unknown> {
@@ -49,6 +51,12 @@ export type ChangeOptions = Pick<PublishOptions, "signal">;
 /** Options of `set`. */
 export type SetOptions = Pick<PublishOptions, "signal" | "ttl" | "untilDisconnect">;
 
+/** Options of `set` and `remove` for a captured table. */
+export interface WriteOptions extends ChangeOptions {
+  /** Saves the change through your application. It must finish after the commit, and throw or reject if that fails. */
+  readonly write: () => unknown;
+}
+
 /** A table with one row per key of a stream. It works as a Svelte store and with `useSyncExternalStore`. */
 export interface StreamCollection<Row = unknown> {
   /** Returns the current view. */
@@ -60,10 +68,17 @@ export interface StreamCollection<Row = unknown> {
    */
   subscribe(listener: (view: CollectionView<Row>) => void): () => void;
   /**
+   * Updates the row immediately and calls `write` instead of publishing. Resolves when the subscription has whatever
+   * the application has stored. If `write` fails, the change is rolled back and the promise rejects with its error.
+   */
+  set(key: string, row: Row, options: WriteOptions): Promise<Written>;
+  /**
    * Updates the row immediately and publishes it. Resolves when the event has arrived through the subscription. If the
    * gateway rejects the event, the change is rolled back and the promise rejects.
    */
   set(key: string, row: Row, options?: SetOptions): Promise<Published>;
+  /** Removes the row immediately and calls `write`. Resolves and rejects as `set` does. */
+  remove(key: string, options: WriteOptions): Promise<Written>;
   /** Removes the row immediately and publishes a tombstone. Resolves and rejects as `set` does. */
   remove(key: string, options?: ChangeOptions): Promise<Published>;
 }
@@ -119,22 +134,37 @@ class Collection<Row> implements StreamCollection<Row> {
     };
   };
 
-  readonly set = async (id: string, row: Row, options?: SetOptions): Promise<Published> => {
+  readonly set = ((id: string, row: Row, options?: SetOptions) =>
+    this.#change(id, row, options, (stream, key) =>
+      this.#client.publish(stream, row, { ...options, key }),
+    )) as StreamCollection<Row>["set"];
+
+  readonly remove = ((id: string, options?: ChangeOptions) =>
+    this.#change(id, undefined, options, (stream, key) =>
+      this.#client.deleteKey(stream, key, options),
+    )) as StreamCollection<Row>["remove"];
+
+  async #change(
+    id: string,
+    row: Row | undefined,
+    { write, signal }: Partial<WriteOptions> = {},
+    publish: (stream: string, key: string) => Promise<Published>,
+  ): Promise<Written> {
     const [stream, key] = locateRow(this.#source, id);
-    return this.#change(id, row, this.#client.publish(stream, row, { ...options, key }));
-  };
-
-  readonly remove = async (id: string, options?: ChangeOptions): Promise<Published> =>
-    this.#change(id, undefined, this.#client.deleteKey(...locateRow(this.#source, id), options));
-
-  async #change(key: string, row: Row | undefined, answer: Promise<Published>) {
-    const change = { key, row };
+    // A listener may make another change, which must not be published before this one.
+    const published = write ? undefined : publish(stream, key);
+    if (write) signal?.throwIfAborted();
+    const change = { key: id, row };
     this.#changes.add(change);
     this.#tell();
     try {
-      const published = await answer;
-      await this.#mirror?.reach(published);
-      return published;
+      if (write) await write();
+      const written = await (published ?? locateWrite(this.#client, stream, signal));
+      await this.#mirror?.reach(written);
+      // An earlier change of the row can take longer, and must not become visible again.
+      for (const earlier of this.#changes)
+        if (this.#changes.has(change) && earlier.key === id) this.#changes.delete(earlier);
+      return written;
     } finally {
       this.#changes.delete(change);
       this.#tell();

@@ -6,7 +6,6 @@ import type {
   EndReason,
   Gap,
   PatternSubscription,
-  Published,
   StreamEvent,
   Subscription,
   SubscriptionState,
@@ -15,6 +14,7 @@ import type {
 } from "./types.js";
 import { isSparse, viewOf } from "./view.js";
 import type { View } from "./wire.js";
+import type { Written } from "./written.js";
 
 /** Undefined: there was no such row, or is none any more. */
 export interface Change<Row> {
@@ -91,7 +91,8 @@ export class Mirror<Row> {
   }
 
   /** Resolves when the rows reflect this write or a later one, or when nothing more will come. */
-  reach({ stream, sequence }: Published): Promise<void> {
+  async reach({ stream, sequence }: Written): Promise<void> {
+    if (sequence === 0) return;
     return new Promise((resolve) => {
       this.#waiters.add({ stream, sequence, resolve });
       this.#release();
@@ -163,7 +164,10 @@ export class Mirror<Row> {
   }
 
   #take({ stream, sequence, key, deleted, payload }: StreamEvent<Row>): void {
-    if (key === undefined) return;
+    if (key === undefined) {
+      this.#release(); // A waiter can wait for the head, whichever event that is.
+      return;
+    }
     if (typeof this.#source !== "string") {
       key = rowId(stream, key);
       this.#cursors.set(stream, sequence);

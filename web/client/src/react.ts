@@ -15,7 +15,7 @@ import {
 } from "./store.js";
 import type { TableSource } from "./types.js";
 
-export type { CollectionOptions, CollectionView } from "./collection.js";
+export type { CollectionOptions, CollectionView, WriteOptions, Written } from "./collection.js";
 export type { StoreOptions, StreamView } from "./store.js";
 
 /** The result of `useStream`. */

@@ -6,6 +6,7 @@ import { type Change, Mirror } from "./mirror.js";
 import { locateRow, nameOf } from "./row_id.js";
 import { pageClient } from "./store.js";
 import type { CollectionClient, TableOptions, TableSource } from "./types.js";
+import { locateWrite } from "./written.js";
 
 /** Options of `streamCollectionOptions`. */
 export interface TanStackOptions<Row, Key> extends TableOptions {
@@ -17,6 +18,11 @@ export interface TanStackOptions<Row, Key> extends TableOptions {
   readonly getKey: (row: Row) => Key;
   /** The client to use. The default client connects to the page's origin without a token, and is shared by all tabs. */
   readonly client?: CollectionClient;
+  /**
+   * For a captured table: saves a transaction through your application instead of publishing it. It must finish after
+   * the commit, and throw or reject if that fails.
+   */
+  write?(transaction: Transaction<Row>): unknown;
 }
 
 interface Mutation<Row> {
@@ -33,9 +39,11 @@ interface Sync<Row> {
   markError?(error: unknown): void;
 }
 
-type Persist<Row> = (asked: {
-  readonly transaction: { readonly mutations: readonly Mutation<Row>[] };
-}) => Promise<void>;
+interface Transaction<Row> {
+  readonly mutations: readonly Mutation<Row>[];
+}
+
+type Persist<Row> = (asked: { readonly transaction: Transaction<Row> }) => Promise<void>;
 
 /** The configuration object for `createCollection` of TanStack DB. */
 export interface TanStackConfig<Row, Key> {
@@ -47,8 +55,8 @@ export interface TanStackConfig<Row, Key> {
 }
 
 /**
- * Returns the configuration for a TanStack DB collection that is backed by a stream. Each changed row is published as a
- * separate event, so a transaction that changes several rows is not atomic.
+ * Returns the configuration for a TanStack DB collection that is backed by a stream. Without `write`, each changed row
+ * is published as a separate event, so a transaction that changes several rows is not atomic.
  */
 export function streamCollectionOptions<Row extends object, Key extends string | number = string>(
   options: TanStackOptions<Row, Key>,
@@ -81,8 +89,15 @@ export function streamCollectionOptions<Row extends object, Key extends string |
       : client().publish(name, modified, { key }));
     await mirror?.reach(published);
   };
+  const save = async (transaction: Transaction<Row>) => {
+    const names = new Set(transaction.mutations.map(({ key }) => locateRow(stream, `${key}`)[0]));
+    await options.write?.(transaction);
+    await Promise.all(
+      [...names].map(async (name) => mirror?.reach(await locateWrite(client(), name))),
+    );
+  };
   const persist: Persist<Row> = async ({ transaction }) => {
-    await Promise.all(transaction.mutations.map(store));
+    await (options.write ? save(transaction) : Promise.all(transaction.mutations.map(store)));
   };
   const handlers = { onInsert: persist, onUpdate: persist, onDelete: persist };
   return { getKey, sync: { sync, rowUpdateMode: "full" }, ...handlers };

@@ -518,6 +518,8 @@ export interface Client<Streams extends object = AnyStreams> {
     match: string,
     options?: PatternReadOptions,
   ): Promise<PatternPage<Payload>>;
+  /** Waits until the stream has all changes that its captured table has committed so far, and returns its head. */
+  sync?(stream: string, options?: Pick<ReadOptions, "signal">): Promise<number>;
   /**
    * Publishes an event, and resolves when the event is on disk. The client retries after temporary errors without
    * creating duplicates. The payload is serialized immediately, so later changes to the object have no effect.
@@ -576,7 +578,7 @@ export interface Client<Streams extends object = AnyStreams> {
 
 /** The client methods that a collection uses. */
 export type CollectionClient = Pick<Required<Client>, "subscribe" | "publish" | "deleteKey"> &
-  Pick<Client, "subscribeMatching">;
+  Pick<Client, "subscribeMatching" | "sync">;
 
 /** The name of a stream, or `{ match }` for all streams that match a pattern. */
 export type TableSource = string | { readonly match: string };

@@ -4,7 +4,7 @@ import type { StreamldError } from "./errors.js";
 import { type Http, queryOf } from "./http.js";
 import type { DeleteOptions, RetentionRule, RetentionTarget } from "./types.js";
 
-const streamUrl = ({ addresses }: Http, stream: string) =>
+export const streamUrl = ({ addresses }: Http, stream: string) =>
   `${addresses.base}streams/${segmentOf(stream)}`;
 
 /** A URL would drop these, and so name something else. */
