@@ -60,6 +60,15 @@ function problemItem(problem: Problem): HTMLElement {
 
 function linkTo({ type, stream, consumer }: Problem): HTMLElement | "" {
   if (stream === undefined) return "";
+  if (type.startsWith("capture-") && stream.endsWith("}")) {
+    const search = stream.replace(/{.*/, "");
+    return element(
+      "a",
+      "",
+      { href: formatRoute({ view: "streams", search, order: "name" }) },
+      "View streams",
+    );
+  }
   const view = consumer ? "consumers" : type === "schema-unusable" ? "schema" : undefined;
   const href = view ? formatRoute({ view, stream }) : linkToStream(stream);
   return element("a", "", { href }, `View ${view ?? "stream"}`);
