@@ -89,6 +89,7 @@ test("copies are read-only at each door, and all else is the mirror's own", asyn
   for (const request of ["POST /streams/b/events", "POST /streams/b/events?close=true", "PUT /streams/a.new", "POST /ds/b", "PUT /ds/a.new"])
     assertProblem(await call(edge, ...request.split(" ")), 403, "forbidden", request);
   await withWs(edge, "", async (client) => assert.match((await client.ask({ "@type": "Publish", stream: "b", payload: 1 })).detail, /read-only/));
+  assertProblem(await call(edge, "GET", at("b", "?sync=true")), 400, "invalid-parameter");
   assert.equal(await publish(edge, "other", 1), 1);
   await saveOffset(edge, "b", "billing", 2);
   await setRule(edge, "b", { count: 1 });

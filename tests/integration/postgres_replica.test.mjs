@@ -86,6 +86,7 @@ describe("a read replica", () => {
     await publish(writer, "table", 2, { query: "?key=a" });
     await call(writer, "DELETE", at("table", "/events?through=1&keep-latest=true"));
     await untilHead(replica, "table", 2);
+    assertProblem(await call(replica, "GET", at("table", "?sync=true")), 400, "invalid-parameter");
     const starts = ["after=0", "from=latest", "last=1", "since=1h", "key=a", "consumer=c"];
     const paths = [
       ...["/streams", "/overview", "/retention", "/schemas", "/consumers?prefix=t"],
