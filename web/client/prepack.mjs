@@ -22,6 +22,7 @@ for (const name of [
   "stream_name",
   "tanstack",
   "types",
+  "written",
 ])
   copyTypes(name);
 
