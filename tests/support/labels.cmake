@@ -9,6 +9,7 @@
 set(tool_patterns
     "chromium=support/browser[.]mjs"
     "debian=^packages[.]debian$"
+    "example=[.]multi_tenant$"
     "faketime=libfaketime"
     "git=^(packages|proxies)[.]"
     "iproute=\"(ss|ip)\"|^packages[.]"
