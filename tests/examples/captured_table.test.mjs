@@ -6,18 +6,23 @@ import { readFile } from "node:fs/promises";
 import { describe, test } from "node:test";
 import { sharedBrowser } from "../browser/support/browser.mjs";
 import { bundle } from "../client/support/bundle.mjs";
+import { assertWantsMoreRights, bearer, jwt, operatorFile } from "../integration/support/credentials.mjs";
 import { program, startGateway } from "../integration/support/gateway.mjs";
+import { call } from "../integration/support/http.mjs";
 import { run } from "../integration/support/process.mjs";
 import { until } from "../integration/support/wait.mjs";
 
 const readme = await readFile(new URL("../../README.md", import.meta.url), "utf8");
 const [, component, commands] = /^## Make any table live$.*?^```jsx.*?\n(.*?)^```$.*?^```sh\n(.*?)\n```$/ms.exec(readme);
 const [sqliteFunction, ...steps] = commands.split("\n");
+const [, grant] = /--jwt-grant '(.*?)'/.exec(readme);
+const secret = "a shared secret of at least 32 bytes";
+const token = jwt("HS256", secret, /Your backend signs (.*)\./.exec(component)[1]);
 
 function bundlePage(gateway) {
   const contents = `${component.replace("http://127.0.0.1:8080", gateway.base)}
     import { createRoot } from "react-dom/client";
-    createRoot(document.body.appendChild(document.createElement("main"))).render(<OpenOrders />);`;
+    createRoot(document.body.appendChild(document.createElement("main"))).render(<Orders />);`;
   return bundle("", { entryPoints: [], stdin: { contents, loader: "jsx", resolveDir: gateway.dir } });
 }
 
@@ -25,9 +30,10 @@ describe("the README's captured table", () => {
   const open = sharedBrowser();
 
   for (const [engine, sqlFunction] of Object.entries({ sqlite: sqliteFunction, postgres: 'sql() { psql -X data/streamld.db -c "$1"; }' })) {
-    test(`a filtered React list follows SQL on ${engine}`, async (t) => {
-      const gateway = await startGateway(t, { engine });
+    test(`a tenant's React list follows SQL on ${engine}`, async (t) => {
+      const gateway = await startGateway(t, { engine, args: ["--jwt-keys", operatorFile(secret, t), "--jwt-grant", grant] });
       const page = await open(t, `${gateway.base}/healthz`);
+      await page.route("**/token", (route) => route.fulfill({ body: token }));
       await page.addScriptTag({ content: await bundlePage(gateway) });
       const shows = (items) =>
         until(async () => `${(await page.locator("li").allTextContents()).sort()}` === `${items.sort()}`, `the items ${items}`);
@@ -44,8 +50,9 @@ describe("the README's captured table", () => {
         await shell(step);
         await shows(/# The page shows (.*)\.$/.exec(step)?.[1].split(" and ") ?? []);
       }
-      await shell(`sql "UPDATE orders SET status = 'open'; DELETE FROM orders WHERE id = 2"`);
-      await shows(["tea"]);
+      await shell(`sql "UPDATE orders SET tenant_id = 'south' WHERE id = 1"`);
+      await shows(["milk"]);
+      assertWantsMoreRights(await call(gateway, "GET", "/streams/orders.south/events", { headers: bearer(token) }));
     });
   }
 });
