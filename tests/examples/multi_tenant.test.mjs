@@ -1,5 +1,5 @@
 // engine: postgres
-// The application in examples/tenants/, started as `./dev example` starts it, and the excerpts in its guide.
+// The application in web/tenants-example/, started as `./dev example` starts it, and the excerpts in its guide.
 
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
@@ -14,7 +14,7 @@ import { shows } from "./support/web_page.mjs";
 
 const guide = "docs/guides/multi-tenant.md";
 const root = fileURLToPath(new URL("../../", import.meta.url));
-const example = `${root}examples/tenants`;
+const example = `${root}web/tenants-example`;
 const revoked = "Your access to this tenant was revoked.";
 
 const command = (url, store = "") => `exec env PORT=${new URL(url).port} '${example}/start' '${store}'`;

@@ -27,7 +27,7 @@ test("a change through the application", async (t) => {
     await save("old");
     await client.sync("t.a");
     const collection = createStreamCollection(source, { client, ...options });
-    const id = source.match ? rowId("t.a", 1) : "1";
+    const id = source === "t.a" ? "1" : rowId("t.a", 1);
     const shown = [];
     t.after(
       collection.subscribe(({ rows }) => {

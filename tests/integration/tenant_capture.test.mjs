@@ -126,7 +126,7 @@ describe("a template", () => {
     await tools.sql("DROP TABLE t");
     await until(async () => (await streamInfo(closed, "t.a")).stale, "the stale state");
 
-    const get = (role, path) => call(closed, "GET", path, { headers: as(role) });
+    const get = (role, path) => call(closed, "GET", path, { headers: { ...as(role), accept: "application/json" } });
     const firstEvent = (role) => withSse(closed, "/events?match=*&safe=true", { headers: as(role) }, async (reader) => (await reader.next()).event);
     assert.deepEqual([await firstEvent("tenant"), await firstEvent("guest")], ["staleness", "position"]);
     assert.deepEqual(Object.keys(tableFrom((await get("tenant", "/events?match=t.*&from=latest")).json.events)), ["1", "3"]);

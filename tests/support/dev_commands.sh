@@ -72,7 +72,6 @@ lint_text() {
     done
     (cd web && npm run --silent check) || status=1
     (cd tests && node ../web/lint.mjs) || status=1
-    (cd examples && node ../web/lint.mjs) || status=1
     return $status
 }
 
@@ -89,7 +88,7 @@ lint_cpp() { configure dev && python3 tests/lint/check_tidy.py "$@"; }
 lint_except_cpp() {
     stage "lint: set-up" setup_full_lint
     stage "lint: text" lint_text
-    stage "lint: the types of the example" examples/tenants/node_modules/.bin/tsc --project examples/tenants
+    stage "lint: the types of the example" web/tenants-example/node_modules/.bin/tsc --project web/tenants-example
     lint_workflow || failures+=("lint: the GitHub workflow")
 }
 
