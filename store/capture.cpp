@@ -205,6 +205,7 @@ capture_plan plan_repair(capture_database& db, const capture_status& status, boo
         .name = capture_name(record.stream),
         .selection = record.selection,
         .is_refresh = !reloads,
+        .restores_deleted = status.has_problem("loading"),
         .expected_version = status.version,
     };
     plan.tenant_column = find_tenant_column(plan, {{status}}, true);

@@ -75,6 +75,25 @@ bool names_all_columns(std::string text, const source_table& table) {
     });
 }
 
+/// Whether most of the table's rows are already in the streams that the plan gives them.
+bool has_published_routes(capture_database& db, const capture_plan& plan) {
+    const std::vector<row_pair> rows = db.sample_rows(plan);
+    const auto is_published = [](const row_pair& row) { return row.published.starts_with('{'); };
+    return 2 * std::ranges::count_if(rows, is_published) > std::ssize(rows);
+}
+
+/// A migration may add or move any number of rows, so only a better fit of another column is
+/// suspect.
+std::string find_former_tenant_column(capture_database& db, capture_plan plan) {
+    if (!plan.is_template() || has_published_routes(db, plan)) return {};
+    const std::string named = plan.tenant_column;
+    for (const std::string& column : plan.table.columns) {
+        plan.tenant_column = column;
+        if (column != named && has_published_routes(db, plan)) return column;
+    }
+    return {};
+}
+
 } // namespace
 
 void refuse_capture(const std::string& reason) {
@@ -132,7 +151,11 @@ remembered_columns(capture_database& db, const capture_record& record, const cap
 
 std::string
 find_swapped_column(capture_database& db, const capture_record& record, const capture_plan& plan) {
-    if (!record.is_restricted() || record.identity == column_identity::same) return {};
+    if (record.identity == column_identity::same) return {};
+    if (const std::string former = find_former_tenant_column(db, plan); !former.empty())
+        return "the streams match the column '" + former + "' instead of '" + plan.tenant_column +
+               "', so rows may go to the wrong tenants; confirm the change with --columns";
+    if (!record.is_restricted()) return {};
     const std::vector<row_pair> rows = db.sample_rows(plan);
     std::map<std::string, int> differences;
     std::map<std::string, int> equal_values; // Other than null and the empty text.

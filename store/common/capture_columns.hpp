@@ -21,8 +21,8 @@ select_columns(const source_table& table, const std::string& selection);
 [[nodiscard]] std::vector<std::string>
 remembered_columns(capture_database& db, const capture_record& record, const capture_plan& plan);
 
-/// Returns why the table's values suggest that a hidden column has taken a published name, or an
-/// empty string.
+/// Returns why the table's values suggest that a hidden column has taken a published name, or that
+/// another column has taken the name in the template. Otherwise returns an empty string.
 [[nodiscard]] std::string
 find_swapped_column(capture_database& db, const capture_record& record, const capture_plan& plan);
 

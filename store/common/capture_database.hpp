@@ -16,7 +16,7 @@
 namespace streamld::store {
 
 struct capture_options {
-    // A gateway leaves retention rules and deleted streams alone, and waits only briefly for a
+    // A gateway leaves the retention rule alone, and waits only briefly for a
     // lock.
     bool is_gateway = false;
     std::stop_token stop; // Makes the current call throw.
@@ -94,6 +94,7 @@ struct capture_plan {
     std::vector<std::string> columns;
     bool is_explicit = false;     // The selection was given, so it may widen the previous one.
     bool is_refresh = false;      // No load follows, so the problems with single rows remain.
+    bool restores_deleted = true; // The load recreates the deleted streams of tenants.
     std::string expected_version; // If set, install() fails unless capture_status has this one.
 
     [[nodiscard]] bool is_template() const noexcept { return !tenant_column.empty(); }

@@ -199,8 +199,9 @@ boost::asio::awaitable<bool> capture_relay::drain(connection& db, std::string st
     pipeline.emplace_back(queries::commit);
     const std::vector<result> results = co_await db.exchange(std::move(pipeline), until);
     const result& cursor = results.at(results.size() - 2);
+    if (cursor.is_null(0, 0)) co_return false;
     cursors_[stream] = cursor.text(0, 0);
-    co_return !cursor.is_null(0, 0);
+    co_return true;
 }
 
 void capture_relay::log_fault(const postgres_fault& fault) {

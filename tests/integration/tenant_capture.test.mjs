@@ -166,7 +166,10 @@ describe("the repair of a template", { concurrency: true }, () => {
 
   test("skips a deleted and a closed stream, and the command restores the deleted one", async () => {
     await captured("ended");
+    await sql("INSERT INTO ended VALUES (4, 'a', '')");
+    assert.equal(await history("ended.a"), "1 4");
     await deleteStream(gateway, "ended.a");
+    await sql("DELETE FROM ended WHERE id = 4");
     assert.equal(await problems("ended.{tenant}"), "");
     await sql(
       `${usesPostgres ? "SELECT streamld.close" : "INSERT INTO streamld_close VALUES "}('ended.b'); UPDATE ended SET note = 'x' WHERE id = 2`,
@@ -180,8 +183,17 @@ describe("the repair of a template", { concurrency: true }, () => {
     assert.equal(await history("ended.a"), "1");
   });
 
+  test("declines if a rebuild has given the tenant's name to another column", async () => {
+    await captured("swapped");
+    await sql(transaction(rebuild("swapped", columns, "SELECT id, 'a', tenant FROM swapped")));
+    await logged(/'swapped.{tenant}' is not repaired automatically: the streams match the column 'note'/);
+    assert.equal(await history("swapped.a"), "1");
+  });
+
   test("restores a tenant's trimmed rows once no rule would trim them again", async () => {
     await captured("trimmed");
+    assert.equal((await call(gateway, "DELETE", at("trimmed.b", "/events?through=1&keep-latest=true"))).status, 200);
+    assert.equal(await problems("trimmed.{tenant}"), "");
     await setRule(gateway, "trimmed.a", { count: 0 });
     await logged(/'trimmed.{tenant}' is not repaired automatically: .*keepLatest/);
     await setRule(gateway, "trimmed.a", { count: 9, keepLatest: true });

@@ -266,12 +266,6 @@ public:
     void install(const capture_plan& plan) override {
         require_ownership(plan.table.name);
         if (!is_prepared()) prepare();
-        // In its own transaction, this cannot deadlock with a writer of the table that also
-        // publishes.
-        if (plan.is_template())
-            in_transaction(begin_schema_change, [&] {
-                db_.run("SELECT streamld.capture_watch_trims()");
-            });
         in_transaction(begin_schema_change, [&] {
             static_cast<void>(db_.value(
                 "SELECT streamld.capture_lock($1), streamld.lock_stream($1)", {plan.stream}
@@ -293,7 +287,7 @@ public:
         }
         const auto generation = value_in_transaction(
             "SELECT streamld.capture_compare($1, $2)",
-            {plan.stream, boolean_literal(!options_.is_gateway)}
+            {plan.stream, boolean_literal(plan.restores_deleted)}
         );
         drain(plan.stream);
         value_in_transaction("SELECT streamld.capture_finish($1, $2)", {plan.stream, generation});
@@ -358,15 +352,25 @@ private:
         const std::string queued =
             " FROM streamld.capture_queue WHERE stream >= $1 AND stream < $2";
         bounds.push_back(db_.value("SELECT coalesce(max(serial), 0)" + queued, bounds));
-        std::string after;
-        while (!db_.value("SELECT 1" + queued + " AND serial <= $3 LIMIT 1", bounds).empty()) {
-            if (options_.is_gateway)
+        const std::string find_first = "SELECT stream" + queued + " AND serial <= $3 LIMIT 1";
+        for (std::string first, after; !(first = db_.value(find_first, bounds)).empty();)
+            if (options_.is_gateway || !publish_batch(stream, first, after))
                 std::this_thread::sleep_for(drain_poll_interval);
-            else
-                after = value_in_transaction(
-                    "SELECT streamld.capture_publish($1, $2, true)", {stream, after}
-                );
-        }
+    }
+
+    /// Returns false if a lock or the end of the queue stops it. It waits for one lock at a time
+    /// and holds no other meanwhile, so that the other tenants' changes keep flowing.
+    bool publish_batch(
+        const std::string& capture, const std::string& queued_stream, std::string& after
+    ) const {
+        constexpr const char* sql =
+            "SELECT '>' || streamld.capture_publish($1, $2, false) WHERE streamld.capture_lock($1)";
+        const std::string result = value_in_transaction(sql, {capture, after});
+        if (result.empty())
+            value_in_transaction("SELECT streamld.lock_stream($1)", {queued_stream});
+        else
+            after = result.substr(1);
+        return !result.empty();
     }
 
     silent_observer nobody_;

@@ -143,7 +143,7 @@ public:
         db_.execute("COMMIT");
     }
 
-    void load(const capture_plan& plan) override { load_capture(db_, plan, options_); }
+    void load(const capture_plan& plan) override { load_capture(db_, plan, options_.stop); }
 
     void remove(const capture_plan& plan) override {
         db_.execute(("BEGIN IMMEDIATE;" + remove_sql(plan) + "COMMIT").c_str());

@@ -107,8 +107,8 @@ constexpr const char* publish_current_row = R"(
 
 } // namespace
 
-void load_capture(connection& db, const capture_plan& plan, const capture_options& options) {
-    capture_loader loader(db, plan, options.stop);
+void load_capture(connection& db, const capture_plan& plan, const std::stop_token& stop) {
+    capture_loader loader(db, plan, stop);
     // A key's text cannot be looked up in the table, so a newer event shows that its row is back. A
     // row that comes back unchanged has no such event, and the second step restores it.
     loader.publish_each(
@@ -119,7 +119,7 @@ void load_capture(connection& db, const capture_plan& plan, const capture_option
         "SELECT {key_columns} FROM {table} AS t WHERE {row_stream} IS NOT NULL AND {payload} IS "
         "NOT " +
             newest_event_sql("e.payload", "{row_stream}", "{key}") +
-            (options.is_gateway ? skip_deleted_streams : ""),
+            (plan.restores_deleted ? "" : skip_deleted_streams),
         publish_current_row
     );
     loader.finish();

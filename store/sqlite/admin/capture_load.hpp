@@ -9,7 +9,7 @@ namespace streamld::store::sqlite {
 
 /// The triggers must be installed. This also ends the stale state. After an interruption, another
 /// call publishes only what is left.
-void load_capture(connection& db, const capture_plan& plan, const capture_options& options);
+void load_capture(connection& db, const capture_plan& plan, const std::stop_token& stop);
 
 [[nodiscard]] std::vector<row_pair> sample_capture(connection& db, const capture_plan& plan);
 

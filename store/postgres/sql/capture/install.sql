@@ -135,10 +135,11 @@ DECLARE
     is_per_row boolean;
 BEGIN
     PERFORM streamld.capture_lock(p_stream);
-    IF p_is_template THEN
-        PERFORM streamld.capture_watch_trims();
-    ELSE
+    IF NOT p_is_template THEN
         locked_id := (streamld.lock_or_create(p_stream)).id;
+    ELSIF NOT EXISTS (SELECT 1 FROM pg_trigger WHERE tgrelid = 'streamld.leftover'::regclass AND tgname = 'capture_record_trim') THEN
+        CREATE TRIGGER capture_record_trim AFTER INSERT ON streamld.leftover
+        FOR EACH ROW WHEN (pg_trigger_depth() > 0) EXECUTE FUNCTION streamld.capture_record_trim();
     END IF;
     EXECUTE format('LOCK TABLE %s IN SHARE ROW EXCLUSIVE MODE', p_table);
     SELECT * INTO previous FROM streamld.capture_state WHERE stream = p_stream AND is_active;

@@ -81,13 +81,21 @@ BEGIN
 END
 $$;
 
--- Locks a stream, and creates it if necessary. Unless p_wait is set, it returns NULLs instead of waiting.
+-- Locks a stream, and creates it if necessary. Unless p_wait is set, it returns NULLs instead of waiting. Tombstones
+-- alone do not bring back a deleted stream, so it discards them and returns NULLs too.
 CREATE OR REPLACE FUNCTION streamld.capture_lock_stream(p_stream text, p_wait boolean, OUT locked streamld.stream_head)
 LANGUAGE plpgsql
 AS $$
 DECLARE
     locked_id bigint := (SELECT id FROM streamld.stream_identity WHERE name = p_stream);
 BEGIN
+    IF locked_id IS NULL THEN
+        DELETE FROM streamld.capture_queue
+        WHERE stream = p_stream AND NOT EXISTS (SELECT 1 FROM streamld.capture_queue WHERE stream = p_stream AND num_nonnulls(payload, problem) > 0);
+        IF FOUND THEN
+            RETURN;
+        END IF;
+    END IF;
     IF p_wait OR locked_id IS NULL AND pg_try_advisory_xact_lock(1400130628, hashtext(p_stream COLLATE "C") & 1023) THEN
         locked_id := (streamld.lock_or_create(p_stream)).id;
     END IF;
@@ -170,7 +178,7 @@ $$;
 -- change is published exactly once. Unless p_wait is set, the function skips whatever another transaction has locked.
 --
 -- It visits the streams after p_after in the order of their names, so that a busy tenant cannot starve the others. It
--- returns p_after for the next call, or NULL if it has finished all streams.
+-- returns p_after for the next call, or NULL if it has nothing more to do now.
 CREATE OR REPLACE FUNCTION streamld.capture_publish(p_capture text, p_after text, p_wait boolean)
 RETURNS text
 LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp
@@ -253,7 +261,7 @@ BEGIN
 
     PERFORM streamld.capture_append_rows(streams, ids, floors, stream_indexes, keys, payloads);
     DELETE FROM streamld.capture_queue WHERE ctid = ANY (taken);
-    RETURN CASE WHEN name IS NULL AND is_finished THEN NULL WHEN name IS NULL OR scope.prefix IS NULL THEN '' ELSE name END;
+    RETURN CASE WHEN name IS NULL AND is_finished THEN NULL ELSE coalesce(name, '') END;
 END
 $$;
 

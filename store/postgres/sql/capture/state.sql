@@ -308,32 +308,25 @@ BEGIN
 END
 $$;
 
--- A template has too many streams to inspect, so a trigger records each trim that removes a tenant's rows.
+-- A template has too many streams to inspect, so a trigger records each trim that removes a tenant's rows. It fires for
+-- the trim's task for the sweeper, because creating a trigger on stream_head would block all publishers.
 CREATE OR REPLACE FUNCTION streamld.capture_record_trim()
 RETURNS trigger
-LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp
+LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET jit = off
 AS $$
 BEGIN
     INSERT INTO streamld.capture_stale (stream, problem)
     SELECT capture, 'rows-trimmed'
     FROM streamld.capture_scope
     WHERE starts_with((SELECT name FROM streamld.stream_identity WHERE id = NEW.stream_id), prefix)
+        AND EXISTS (
+            SELECT 1
+            FROM streamld.event
+            WHERE stream_id = NEW.stream_id
+                AND sequence <= (SELECT floor FROM streamld.stream_head WHERE stream_id = NEW.stream_id ORDER BY generation DESC LIMIT 1))
         -- The lock keeps a repair from starting before this trim has committed.
         AND NOT EXISTS (SELECT 1 FROM streamld.capture_stale WHERE stream = capture AND problem = 'rows-trimmed' AND NOT is_repairing FOR SHARE);
     RETURN NULL;
-END
-$$;
-
--- Creating the trigger blocks all publishers until the commit, so only a store with templates gets it.
-CREATE OR REPLACE FUNCTION streamld.capture_watch_trims()
-RETURNS void
-LANGUAGE plpgsql
-AS $$
-BEGIN
-    IF NOT EXISTS (SELECT 1 FROM pg_trigger WHERE tgrelid = 'streamld.stream_head'::regclass AND tgname = 'capture_record_trim') THEN
-        CREATE TRIGGER capture_record_trim AFTER UPDATE OF floor ON streamld.stream_head
-        FOR EACH ROW WHEN (NEW.floor > OLD.floor) EXECUTE FUNCTION streamld.capture_record_trim();
-    END IF;
 END
 $$;
 

@@ -19,12 +19,12 @@ BEGIN
     DELETE FROM streamld_capture_failure WHERE stream = NEW.stream;
 END;
 
--- As streamld_capture_keyed_row, but it also checks the stream's name.
+-- As streamld_capture_keyed_row, but it also checks the stream's name, and a tombstone creates no stream.
 DROP VIEW IF EXISTS streamld_capture_tenant_row;
 CREATE VIEW streamld_capture_tenant_row (template, stream, key, payload) AS SELECT NULL, NULL, NULL, NULL;
 
 CREATE TRIGGER streamld_capture_tenant_row_insert INSTEAD OF INSERT ON streamld_capture_tenant_row
-WHEN NEW.stream IS NOT NULL
+WHEN NEW.stream IS NOT NULL AND (NEW.payload IS NOT NULL OR NEW.stream IN (SELECT name FROM streamld_stream))
 BEGIN
     INSERT INTO streamld_capture_keyed_row
     VALUES (
@@ -41,5 +41,5 @@ BEGIN
         NEW.payload);
 
     INSERT INTO streamld_capture_tenant_failure
-    VALUES (NEW.template, NEW.stream, NEW.key, NEW.payload IS NOT NULL AND NEW.stream NOT IN (SELECT name FROM streamld_stream));
+    VALUES (NEW.template, NEW.stream, NEW.key, NEW.stream NOT IN (SELECT name FROM streamld_stream));
 END;
