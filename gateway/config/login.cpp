@@ -145,7 +145,7 @@ setting revocation_stream() {
         {"revocations", "STREAM"},
         "Reject the JWTs and proxy users that this live table lists, and end their connections. "
         "The key of an entry is the `sub` claim or the user's name. See "
-        "docs/reference/authentication.md.",
+        "docs/reference/revocation.md.",
         [](auto& all) -> auto& { return all.credentials.revocations; },
         [](const std::string& text, std::string& to) -> std::string {
             to = text;

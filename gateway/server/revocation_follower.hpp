@@ -1,6 +1,6 @@
 #pragma once
 // Copies the table of --revocations into the authenticator's list, and protects the stream with a
-// retention rule (docs/reference/authentication.md). It polls the store, so that the delay of a
+// retention rule (docs/reference/revocation.md). It polls the store, so that the delay of a
 // revocation depends neither on notifications nor on --poll-interval. Main thread.
 
 #include "auth/revocation_list.hpp"
