@@ -1,7 +1,7 @@
 // --revocations: which credentials an entry rejects, and how each kind of gateway follows the stream.
 
 import assert from "node:assert/strict";
-import { writeFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import { before, describe, test } from "node:test";
 import { captureTools } from "./support/capture.mjs";
 import { as, assertRefusesToken, bearer, dateIn, operatorFile } from "./support/credentials.mjs";
@@ -106,6 +106,14 @@ describe("an entry", () => {
     await rejects(gateway, asUser(7, 200));
 
     for (const [user, , iat, status] of cases) assert.equal(await statusOf(gateway, asUser(user, iat)), status, `${user}`);
+  });
+
+  test("from the manual's SQL rejects the tokens so far, but no later ones", async () => {
+    const page = readFileSync(new URL("../../docs/reference/revocation.md", import.meta.url), "utf8");
+    const earlier = asUser("user-7", Math.floor(Date.now() / 1000));
+    await captureTools(gateway).sql(page.split(`sql name=${gateway.engine}`)[1].split("```")[0]);
+    await rejects(gateway, earlier);
+    assert.equal(await statusOf(gateway, asUser("user-7", dateIn(1))), 200);
   });
 
   test("is lifted by a tombstone", async () => {
