@@ -278,6 +278,11 @@ capture_report remove_capture(const std::string& url, const capture_request& req
         report.stream = require_source_table(*db, request.table).plain_name;
     else
         report.stream = request.stream;
+    if (!existing && request.stream.empty())
+        report.warnings.push_back(
+            "the table has no capture yet, so this script is for the stream '" + report.stream +
+            "'; if the capture will have another name, repeat its --stream"
+        );
     const capture_plan plan{.stream = report.stream, .name = capture_name(report.stream)};
     report.sql = db->remove_sql(plan);
     if (!request.is_dry_run) db->remove(plan);

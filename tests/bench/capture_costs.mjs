@@ -49,7 +49,12 @@ export async function measureTriggerCosts() {
     const measure = usesPostgres ? postgresCosts : sqliteCosts;
     const plain = await measure(gateway);
     for (const table of tables) await capture(table);
-    return { plain, captured: await measure(gateway) };
+    const captured = await measure(gateway);
+    for (const table of tables) {
+      await capture(table, "--remove");
+      await capture(table, "--stream", `${table}.{status}`);
+    }
+    return { plain, captured, "with a template": await measure(gateway) };
   } finally {
     await gateway.discard();
   }

@@ -46,7 +46,8 @@ async function processorMs(gateway, work) {
 
 async function loadMs(gateway, path) {
   const total = await processorMs(gateway, async () => {
-    for (let n = 0; n < loads; n += 1) assert.equal((await call(gateway, "GET", path, { headers: { ...as("tenant"), accept: "application/json" } })).json.events.length, tenantRows);
+    for (let n = 0; n < loads; n += 1)
+      assert.equal((await call(gateway, "GET", path, { headers: { ...as("tenant"), accept: "application/json" } })).json.events.length, tenantRows);
   });
   return total / loads;
 }

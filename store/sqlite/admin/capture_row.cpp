@@ -1,5 +1,9 @@
 #include "store/sqlite/admin/capture_row.hpp"
 
+#include <boost/algorithm/hex.hpp>
+
+#include <algorithm>
+
 namespace streamld::store::sqlite {
 
 namespace {
@@ -57,9 +61,10 @@ std::string row_tenant_sql(const std::string& row, const capture_plan& plan) {
 std::string row_stream_sql(const std::string& row, const capture_plan& plan) {
     if (!plan.is_template()) return sql_literal(plan.stream);
     const std::string prefix = plan.streams().low;
-    const std::string separator = sql_literal(prefix.substr(prefix.size() - 1));
+    const std::string separator(1, prefix.back());
     return sql_literal(prefix) + " || replace(replace(replace(nullif(" + row_tenant_sql(row, plan) +
-           ", ''), '%', '%25'), '*', '%2A'), " + separator + ", '%' || hex(" + separator + "))";
+           ", ''), '%', '%25'), '*', '%2A'), " + sql_literal(separator) + ", '%" +
+           boost::algorithm::hex(separator) + "')";
 }
 
 std::string row_values_sql(const capture_plan& plan) {
@@ -73,7 +78,7 @@ std::string row_values_sql(const capture_plan& plan) {
         );
     }
     // This adds nothing to the payload, but gives the column the safeguards of a published one.
-    if (plan.is_template())
+    if (plan.is_template() && std::ranges::count(plan.columns, plan.tenant_column) == 0)
         rows.push_back(for_column("(NULL, $ IS NULL)", "t", plan.tenant_column));
     return sql_list(rows, ", ");
 }

@@ -73,6 +73,12 @@ constexpr std::string_view capture_new_template = R"(
         FROM {table} AS t
         WHERE {is_new}));)";
 
+constexpr std::string_view capture_first_template = R"(
+    INSERT INTO {procedure}
+    SELECT {template}{new_stream}, {new_key}, {payload}
+    FROM {table} AS t
+    WHERE {is_new} AND {new_stream} NOT IN (SELECT name FROM streamld_stream);)";
+
 // An update compiles only the triggers whose columns it sets. The newer trigger fires first. Its
 // condition matters after the removal script of a legacy capture, which does not drop it.
 constexpr std::string_view capture_install_template = R"(
@@ -116,12 +122,12 @@ BEGIN{publish_replaced}{publish_new}
 END;
 
 CREATE TRIGGER {name}_update AFTER UPDATE{of_published} ON {table}
-BEGIN{publish_new}
+BEGIN{publish_updated}
 END;
 
 CREATE TRIGGER {name}_update_key AFTER UPDATE{of_unique} ON {table}
 WHEN {stream} IN (SELECT stream FROM streamld_capture)
-BEGIN{publish_replaced}{publish_old}
+BEGIN{publish_replaced}{publish_old}{publish_first}
 END;
 
 CREATE TRIGGER {name}_delete AFTER DELETE ON {table}
@@ -249,6 +255,18 @@ void add_replace_handling(
     values["publish_replaced"] = fill_template(capture_replaced_template, values);
 }
 
+void add_tenant_handling(bool is_rowid, script_values& values) {
+    values["tenant_procedures"] = embedded_sql("sqlite/sql/capture/tenants.sql");
+    values["template"] =
+        values["stream"] + ", "; // The additional first argument of these procedures.
+    // Only an update that sets the tenant can need a new stream, so the others compile no check of
+    // its name.
+    values["procedure"] = is_rowid ? "streamld_capture_known_row" : "streamld_capture_tenant_row";
+    values["publish_updated"] = fill_template(capture_new_template, values);
+    values["procedure"] = "streamld_capture_tenant_row";
+    if (is_rowid) values["publish_first"] = fill_template(capture_first_template, values);
+}
+
 } // namespace
 
 capture_script::capture_script(connection& db, const capture_plan& plan) {
@@ -268,6 +286,8 @@ capture_script::capture_script(connection& db, const capture_plan& plan) {
         {"stream", sql_literal(plan.stream)},
         {"is_template", plan.is_template() ? "1" : "0"},
         {"template", ""},
+        {"tenant_procedures", ""},
+        {"publish_first", ""},
         {"low", low},
         // UTF-8 has no byte 0xFF.
         {"range", low + " AND " + low + (plan.is_template() ? " || x'FF'" : "")},
@@ -295,12 +315,8 @@ capture_script::capture_script(connection& db, const capture_plan& plan) {
         {"is_noted", same_address_sql(db, plan, "c")},
         {"of_published", update_columns_sql(db, table, row_values_sql(plan), "t")},
     };
-    values_["tenant_procedures"] = "";
-    if (plan.is_template()) {
-        values_["tenant_procedures"] = embedded_sql("sqlite/sql/capture/tenants.sql");
-        values_["procedure"] = "streamld_capture_tenant_row";
-        values_["template"] = fill("{stream}, "); // The procedure's additional first argument.
-    }
+    values_["publish_updated"] = fill(capture_new_template);
+    if (plan.is_template()) add_tenant_handling(is_rowid, values_);
     values_["removal"] =
         plan.is_refresh ? fill(capture_removal_template) : capture_remove_script(plan);
     values_["publish_old"] = fill(capture_old_template);

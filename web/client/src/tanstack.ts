@@ -22,7 +22,7 @@ export interface TanStackOptions<Row, Key> extends TableOptions {
    * For a captured table: saves a transaction through your application instead of publishing it. It must finish after
    * the commit, and throw or reject if that fails.
    */
-  write?(transaction: Transaction<Row>): unknown;
+  write?(transaction: Transaction<DetailedMutation<Row, Key>>): unknown;
 }
 
 interface Mutation<Row> {
@@ -39,11 +39,18 @@ interface Sync<Row> {
   markError?(error: unknown): void;
 }
 
-interface Transaction<Row> {
-  readonly mutations: readonly Mutation<Row>[];
+interface DetailedMutation<Row, Key> extends Mutation<Row> {
+  readonly key: Key;
+  /** Empty for an insert. */
+  readonly original: Partial<Row>;
+  readonly changes: Partial<Row>;
 }
 
-type Persist<Row> = (asked: { readonly transaction: Transaction<Row> }) => Promise<void>;
+interface Transaction<Item> {
+  readonly mutations: readonly Item[];
+}
+
+type Persist<Row> = (asked: { readonly transaction: Transaction<Mutation<Row>> }) => Promise<void>;
 
 /** The configuration object for `createCollection` of TanStack DB. */
 export interface TanStackConfig<Row, Key> {
@@ -89,9 +96,9 @@ export function streamCollectionOptions<Row extends object, Key extends string |
       : client().publish(name, modified, { key }));
     await mirror?.reach(published);
   };
-  const save = async (transaction: Transaction<Row>) => {
+  const save = async (transaction: Transaction<Mutation<Row>>) => {
     const names = new Set(transaction.mutations.map(({ key }) => locateRow(stream, `${key}`)[0]));
-    await options.write?.(transaction);
+    await options.write?.(transaction as Transaction<DetailedMutation<Row, Key>>);
     await Promise.all(
       [...names].map(async (name) => mirror?.reach(await locateWrite(client(), name))),
     );

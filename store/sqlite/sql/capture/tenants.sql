@@ -43,3 +43,14 @@ BEGIN
     INSERT INTO streamld_capture_tenant_failure
     VALUES (NEW.template, NEW.stream, NEW.key, NEW.stream NOT IN (SELECT name FROM streamld_stream));
 END;
+
+-- The same for an integer key and a stream that has existed before, which need no checks. It ignores any other stream.
+DROP VIEW IF EXISTS streamld_capture_known_row;
+CREATE VIEW streamld_capture_known_row (template, stream, key, payload) AS SELECT NULL, NULL, NULL, NULL;
+
+CREATE TRIGGER streamld_capture_known_row_insert INSTEAD OF INSERT ON streamld_capture_known_row
+WHEN NEW.stream IN (SELECT name FROM streamld_stream) OR NEW.stream IN (SELECT name FROM streamld_deleted)
+BEGIN
+    INSERT INTO streamld_capture_row VALUES (NEW.stream, NEW.key, NEW.payload, NULL);
+    INSERT INTO streamld_capture_tenant_failure VALUES (NEW.template, NEW.stream, NEW.key, 0);
+END;
