@@ -1,8 +1,7 @@
 #include "store/sqlite/admin/capture_row.hpp"
 
-#include <boost/algorithm/hex.hpp>
-
 #include <algorithm>
+#include <sstream>
 
 namespace streamld::store::sqlite {
 
@@ -61,10 +60,11 @@ std::string row_tenant_sql(const std::string& row, const capture_plan& plan) {
 std::string row_stream_sql(const std::string& row, const capture_plan& plan) {
     if (!plan.is_template()) return sql_literal(plan.stream);
     const std::string prefix = plan.streams().low;
-    const std::string separator(1, prefix.back());
-    return sql_literal(prefix) + " || replace(replace(replace(nullif(" + row_tenant_sql(row, plan) +
-           ", ''), '%', '%25'), '*', '%2A'), " + sql_literal(separator) + ", '%" +
-           boost::algorithm::hex(separator) + "')";
+    std::ostringstream sql;
+    sql << sql_literal(prefix) << " || replace(replace(replace(nullif(" << row_tenant_sql(row, plan)
+        << ", ''), '%', '%25'), '*', '%2A'), " << sql_literal({&prefix.back(), 1}) << ", '%"
+        << std::hex << std::uppercase << +prefix.back() << "')";
+    return sql.str();
 }
 
 std::string row_values_sql(const capture_plan& plan) {

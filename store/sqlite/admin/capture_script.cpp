@@ -257,8 +257,7 @@ void add_replace_handling(
 
 void add_tenant_handling(bool is_rowid, script_values& values) {
     values["tenant_procedures"] = embedded_sql("sqlite/sql/capture/tenants.sql");
-    values["template"] =
-        values["stream"] + ", "; // The additional first argument of these procedures.
+    values["template"] = values["stream"] + ", "; // Their additional first argument.
     // Only an update that sets the tenant can need a new stream, so the others compile no check of
     // its name.
     values["procedure"] = is_rowid ? "streamld_capture_known_row" : "streamld_capture_tenant_row";
