@@ -21,6 +21,6 @@ void operator delete(void* block) noexcept {
     thread_cache.deallocate(block);
 }
 
-void operator delete(void* block, std::size_t /*bytes*/) noexcept {
-    thread_cache.deallocate(block);
+void operator delete(void* block, std::size_t bytes) noexcept {
+    thread_cache.deallocate(block, bytes);
 }

@@ -21,10 +21,14 @@ constexpr char lower_case(char c) noexcept {
     return lower;
 }
 
-[[nodiscard]] constexpr bool
+/// Inlining reduces a comparison with a literal to a few instructions, unless only the case
+/// differs.
+[[nodiscard, gnu::always_inline]] constexpr bool
 equals_ignoring_case(std::string_view one, std::string_view other) noexcept {
-    return std::equal(one.begin(), one.end(), other.begin(), other.end(), [](char a, char b) {
-        return lower_case(a) == lower_case(b);
+    if (one.size() != other.size()) return false;
+    if (std::char_traits<char>::compare(one.data(), other.data(), other.size()) == 0) return true;
+    return std::equal(one.begin(), one.end(), other.begin(), [](char a, char b) {
+        return a == b || lower_case(a) == lower_case(b);
     });
 }
 
@@ -73,9 +77,22 @@ constexpr bool is_token(std::string_view text) noexcept {
     return !text.empty() && is_alphanumeric_or("!#$%&'*+-.^_`|~", text);
 }
 
-/// Without the spaces and tabs, or whatever `white` names, around it.
+constexpr bool is_space_or_tab(char c) noexcept {
+    return c == ' ' || c == '\t';
+}
+
+/// Removes spaces and tabs from both ends.
+[[nodiscard]] constexpr std::string_view trimmed(std::string_view text) noexcept {
+    while (!text.empty() && is_space_or_tab(text.front()))
+        text.remove_prefix(1);
+    while (!text.empty() && is_space_or_tab(text.back()))
+        text.remove_suffix(1);
+    return text;
+}
+
+/// Removes the characters of `white` from both ends.
 [[nodiscard]] constexpr std::string_view
-trimmed(std::string_view text, std::string_view white = " \t") noexcept {
+trimmed(std::string_view text, std::string_view white) noexcept {
     text.remove_prefix(std::min(text.find_first_not_of(white), text.size()));
     return text.substr(0, text.find_last_not_of(white) + 1);
 }

@@ -21,8 +21,7 @@ public:
 
     void* allocate(std::size_t bytes) noexcept {
         if (bytes > bytes_of_class(size_classes - 1)) return std::malloc(bytes);
-        const std::size_t size_class =
-            bytes <= smallest_block ? 0 : (bytes - smallest_block + size_step - 1) / size_step;
+        const std::size_t size_class = class_for(bytes);
         free_block*& first = free_lists_[size_class];
         if (first == nullptr) return std::malloc(bytes_of_class(size_class));
         room_ += bytes_of_class(size_class);
@@ -31,11 +30,12 @@ public:
 
     void deallocate(void* block) noexcept {
         // For a null pointer, the subtraction wraps around.
-        const std::size_t size_class = (::malloc_usable_size(block) - smallest_block) / size_step;
-        if (size_class >= size_classes || (room_ < bytes_of_class(size_class) && !make_room()))
-            return std::free(block);
-        room_ -= bytes_of_class(size_class);
-        free_lists_[size_class] = new (block) free_block{free_lists_[size_class]};
+        keep(block, (::malloc_usable_size(block) - smallest_block) / size_step);
+    }
+
+    /// A faster form for callers that know the size that they passed to allocate().
+    void deallocate(void* block, std::size_t bytes) noexcept {
+        if (block != nullptr) keep(block, class_for(bytes));
     }
 
 private:
@@ -46,6 +46,10 @@ private:
 
     static constexpr std::size_t bytes_of_class(std::size_t size_class) noexcept {
         return smallest_block + size_class * size_step;
+    }
+
+    static constexpr std::size_t class_for(std::size_t bytes) noexcept {
+        return bytes <= smallest_block ? 0 : (bytes - smallest_block + size_step - 1) / size_step;
     }
 
     struct free_block {
@@ -63,13 +67,20 @@ private:
         }
     };
 
+    void keep(void* block, std::size_t size_class) noexcept {
+        if (size_class >= size_classes) return std::free(block);
+        if (room_ < bytes_of_class(size_class)) return make_room_and_keep(block, size_class);
+        room_ -= bytes_of_class(size_class);
+        free_lists_[size_class] = new (block) free_block{free_lists_[size_class]};
+    }
+
     /// A full cache is emptied, so that sizes that are no longer in use do not occupy it.
-    [[gnu::noinline]] bool make_room() noexcept {
-        if (is_closed_) return false;
+    [[gnu::noinline]] void make_room_and_keep(void* block, std::size_t size_class) noexcept {
+        if (is_closed_) return std::free(block);
         thread_local const thread_exit at_exit{*this};
         clear();
         room_ = cached_bytes_max;
-        return true;
+        keep(block, size_class);
     }
 
     void clear() noexcept {

@@ -1,19 +1,24 @@
 #include "base/json_string.hpp"
 
+#include "base/char_set.hpp"
+
 #include <array>
 #include <charconv>
 
 namespace streamld {
 
-void append_json_string(std::string& out, std::string_view text) {
+[[gnu::flatten]] void append_json_string(std::string& out, std::string_view text) {
     static constexpr char hex[] = "0123456789abcdef";
+    static constexpr char_set unescaped([](unsigned char c) {
+        return c >= 0x20 && c != '"' && c != '\\';
+    });
     out += '"';
-    std::size_t plain = 0; // Start of the run that needs no escape.
-    for (std::size_t i = 0; i < text.size(); ++i) {
-        const auto c = static_cast<unsigned char>(text[i]);
-        if (c >= 0x20 && c != '"' && c != '\\') continue;
-        out.append(text, plain, i - plain);
-        plain = i + 1;
+    for (;;) {
+        const std::size_t plain = unescaped.count_leading(text);
+        out.append(text.data(), plain);
+        if (plain == text.size()) break;
+        const auto c = static_cast<unsigned char>(text[plain]);
+        text.remove_prefix(plain + 1);
         if (c == '"' || c == '\\') {
             out += '\\';
             out += static_cast<char>(c);
@@ -23,7 +28,6 @@ void append_json_string(std::string& out, std::string_view text) {
             out += hex[c & 15];
         }
     }
-    out.append(text, plain, text.size() - plain);
     out += '"';
 }
 

@@ -1,6 +1,7 @@
 #include "base/percent_encoding.hpp"
 
 #include "base/ascii.hpp"
+#include "base/char_set.hpp"
 
 namespace streamld {
 
@@ -27,6 +28,8 @@ std::string encode_but(std::string_view plain, std::string_view text) {
 } // namespace
 
 std::optional<std::string> percent_decode(std::string_view text, bool plus_is_space) {
+    if (!plus_is_space && text.find('%') == std::string_view::npos)
+        return std::make_optional<std::string>(text);
     std::string decoded;
     decoded.reserve(text.size());
     for (std::size_t i = 0; i < text.size(); ++i) {
@@ -45,7 +48,9 @@ std::optional<std::string> percent_decode(std::string_view text, bool plus_is_sp
 }
 
 std::string percent_encode(std::string_view text) {
-    return encode_but("-._~", text);
+    static constexpr std::string_view marks = "-._~";
+    static constexpr char_set unreserved([](char c) { return is_alphanumeric_or(marks, {&c, 1}); });
+    return unreserved.contains_all(text) ? std::string(text) : encode_but(marks, text);
 }
 
 std::string percent_encode_only(std::string_view text, std::string_view characters) {

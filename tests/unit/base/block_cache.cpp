@@ -75,4 +75,13 @@ BOOST_AUTO_TEST_CASE(a_thread_keeps_nothing_after_it_has_ended) {
     BOOST_TEST(bytes_from_malloc() <= before + malloc_slack);
 }
 
+BOOST_AUTO_TEST_CASE(a_block_that_is_freed_with_its_size_is_reused_only_where_it_fits) {
+    tested_cache.deallocate(nullptr, 1);
+    for (std::size_t bytes = 0; bytes < 5000; ++bytes) {
+        void* const block = tested_cache.allocate(bytes);
+        BOOST_REQUIRE(::malloc_usable_size(block) >= bytes);
+        tested_cache.deallocate(block, bytes);
+    }
+}
+
 BOOST_AUTO_TEST_SUITE_END()
