@@ -42,17 +42,28 @@ std::size_t utf8_length(const char* at, const char* end) noexcept {
     return is_outside ? 0 : 4;
 }
 
-// How many of the eight bytes at `at` continue a plain run of a JSON string (8: all of them).
-std::size_t plain_run(const char* at) noexcept {
-    const std::uint64_t word = load_word(at);
-    const std::uint64_t quotes = word ^ (ones * '"');
-    const std::uint64_t slashes = word ^ (ones * '\\');
-    // A borrow can only mark bytes above a true find, so the lowest mark is exact.
-    const std::uint64_t found =
-        ((word - ones * 0x20U) | (quotes - ones) | (slashes - ones) | word) & highs;
-    if constexpr (std::endian::native == std::endian::little)
-        return found == 0 ? 8 : static_cast<std::size_t>(std::countr_zero(found)) / 8;
-    return found == 0 ? 8 : 0;
+// A carry or borrow can only come from a byte that fails the test itself.
+bool is_printable_ascii(std::uint64_t word) noexcept {
+    return (((word - ones * 0x20U) | (word + ones) | word) & highs) == 0;
+}
+
+// Skips the ASCII characters that a JSON string can contain without an escape.
+const char* skip_unescaped(const char* at, const char* end) noexcept {
+    // The bytes are signed, so those outside ASCII are less than a space.
+    using block [[gnu::vector_size(16)]] = signed char;
+    const auto is_special = [](auto c) { return (c < ' ') | (c == '"') | (c == '\\'); };
+    for (auto blocks = static_cast<std::size_t>(end - at) / sizeof(block); blocks > 0;
+         --blocks, at += sizeof(block)) {
+        block bytes{};
+        std::memcpy(&bytes, at, sizeof bytes);
+        const auto [low, high] = std::bit_cast<std::array<std::uint64_t, 2>>(is_special(bytes));
+        if ((low | high) == 0) continue;
+        if constexpr (std::endian::native != std::endian::little) break;
+        return at + (low != 0 ? std::countr_zero(low) : 64 + std::countr_zero(high)) / 8;
+    }
+    while (at != end && is_special(static_cast<signed char>(*at)) == 0)
+        ++at;
+    return at;
 }
 
 bool is_digit(char c) noexcept {
@@ -103,7 +114,7 @@ private:
     }
 
     void skip_space() noexcept {
-        for (; at_ != end_; ++at_) {
+        for (; at_ != end_ && *at_ <= ' '; ++at_) {
             const char c = *at_;
             if (c == '\n' || c == '\r') {
                 has_line_breaks_ = true;
@@ -199,11 +210,7 @@ private:
     bool scan_string() noexcept {
         ++at_;
         for (;;) {
-            while (end_ - at_ >= 8) {
-                const std::size_t run = plain_run(at_);
-                at_ += run;
-                if (run != 8) break;
-            }
+            at_ = skip_unescaped(at_, end_);
             if (at_ == end_) return fail("unterminated string");
             const auto c = static_cast<byte>(*at_);
             if (c == '"') {
@@ -214,8 +221,6 @@ private:
                 if (!scan_escape()) return false;
             } else if (c < 0x20) {
                 return fail("control character inside a string");
-            } else if (c < 0x80) {
-                ++at_;
             } else {
                 const std::size_t length = utf8_length(at_, end_);
                 if (length == 0) return fail("not valid UTF-8");
@@ -303,6 +308,9 @@ bool is_utf8(std::string_view text) noexcept {
 bool is_plain_utf8(std::string_view text) noexcept {
     const char* at = text.data();
     const char* end = at + text.size();
+    while (end - at >= 8 && is_printable_ascii(load_word(at)))
+        at += 8;
+    if (end - at < 8 && text.size() >= 8 && is_printable_ascii(load_word(end - 8))) return true;
     while (at != end) {
         const auto c = static_cast<byte>(*at);
         if (c < 0x20 || c == 0x7F) return false;
@@ -315,7 +323,8 @@ bool is_plain_utf8(std::string_view text) noexcept {
     return true;
 }
 
-json_check check_json(std::string_view text, int depth_max) noexcept {
+// Flattening lets the compiler keep the position in a register.
+[[gnu::flatten]] json_check check_json(std::string_view text, int depth_max) noexcept {
     scanner walk(text, depth_max);
     return walk.run();
 }

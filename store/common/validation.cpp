@@ -106,7 +106,7 @@ void require_valid(const append_request& request) {
     require_stream_name(request.stream);
     if (request.events.empty() && !request.closes)
         throw error(errc::invalid_payload, "there is no event to publish");
-    const std::string& type = request.content_type;
+    const std::string_view type = request.content_type;
     if (type.empty() || type.size() > content_type_bytes_max || !is_plain_utf8(type))
         throw error(errc::invalid_payload, "the content type is not a valid media type");
     if (request.expected_head) require_offset(*request.expected_head);

@@ -147,4 +147,18 @@ BOOST_AUTO_TEST_CASE(random_mutations_get_the_verdict_of_another_parser) {
     }
 }
 
+BOOST_AUTO_TEST_CASE(every_byte_is_checked_at_every_position_of_a_block) {
+    for (int code = 0; code < 256; ++code) {
+        const bool is_unescaped = code >= ' ' && code < 0x80 && code != '"' && code != '\\';
+        for (std::size_t at = 0; at < 37; ++at) {
+            std::string text(37, 'x');
+            text[at] = static_cast<char>(code);
+            BOOST_REQUIRE(streamld::store::is_plain_utf8(text) == (code >= ' ' && code < 0x7f));
+            BOOST_REQUIRE(
+                static_cast<bool>(streamld::store::check_json('"' + text + '"', 1)) == is_unescaped
+            );
+        }
+    }
+}
+
 BOOST_AUTO_TEST_SUITE_END()
