@@ -18,11 +18,11 @@ constexpr std::chrono::milliseconds newcomer_wait_most{1};
 
 } // namespace
 
-checked_append check_append(append_request request) {
+checked_append check_append(append_request&& request) {
     require_valid(request);
-    checked_append publish;
-    if (!request.idempotency_key.empty()) publish.fingerprint = fingerprint_of(request);
-    publish.request = std::move(request);
+    checked_append publish{std::move(request), {}};
+    if (!publish.request.idempotency_key.empty())
+        publish.fingerprint = fingerprint_of(publish.request);
     return publish;
 }
 

@@ -18,7 +18,7 @@ struct checked_append {
 };
 
 /// Throws store::error where the request breaks a rule.
-[[nodiscard]] checked_append check_append(append_request request);
+[[nodiscard]] checked_append check_append(append_request&& request);
 
 /// A group's limit beside open_options::group_events_max. One write always fits.
 inline constexpr std::size_t group_bytes_max = std::size_t{32} << 20;

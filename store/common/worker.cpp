@@ -70,17 +70,17 @@ answers_together::~answers_together() {
 }
 
 void answers_together::give(std::unique_ptr<answer> next) {
-    auto where = next->where();
     if (batch_here == nullptr) {
+        auto where = next->where();
         post_to_caller(std::move(where), [next = std::move(next)] { next->deliver(); });
         return;
     }
+    const auto& where = next->where();
     auto& all = batch_here->destinations_;
     const auto at = std::find_if(all.begin(), all.end(), [&where](const destination& one) {
         return one.where == where;
     });
-    destination& to = at != all.end() ? *at : all.emplace_back();
-    to.where = std::move(where);
+    destination& to = at != all.end() ? *at : all.emplace_back(destination{where, {}});
     to.answers.push_back(std::move(next));
 }
 

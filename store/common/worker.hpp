@@ -8,11 +8,12 @@
 #include "store/errors.hpp"
 
 #include <boost/asio/any_io_executor.hpp>
-#include <boost/asio/associated_executor.hpp>
 #include <boost/asio/async_result.hpp>
 #include <boost/asio/awaitable.hpp>
+#include <boost/asio/deferred.hpp>
 #include <boost/asio/executor_work_guard.hpp>
 #include <boost/asio/post.hpp>
+#include <boost/asio/prefer.hpp>
 #include <boost/asio/use_awaitable.hpp>
 
 #include <condition_variable>
@@ -36,7 +37,7 @@ class answer {
 public:
     virtual ~answer() = default;
 
-    [[nodiscard]] virtual boost::asio::any_io_executor where() const = 0;
+    [[nodiscard]] virtual const boost::asio::any_io_executor& where() const = 0;
 
     /// The waiter goes on. On its executor, once.
     virtual void deliver() = 0;
@@ -64,76 +65,102 @@ private:
     std::vector<destination> destinations_; // As many as there are loops: a few.
 };
 
-/// Somebody waits for a T. Exactly one of succeed() and fail() is called, once, from any thread;
-/// the waiter goes on with its own executor, which counts the wait as outstanding work. (Boost 1.81
-/// has no any_completion_handler.)
+/// A suspended coroutine, whose executor counts the wait as outstanding work. It does not resume
+/// while `starting` is locked.
+template <class Handler>
+class suspended_caller final : public answer {
+public:
+    suspended_caller(Handler handler, std::mutex& starting)
+        : handler_(std::move(handler)), starting_(starting) {}
+
+    [[nodiscard]] const boost::asio::any_io_executor& where() const override { return executor_; }
+
+    void deliver() override {
+        { const std::lock_guard started(starting_); }
+        std::move(handler_)();
+    }
+
+private:
+    Handler handler_;
+    std::mutex& starting_;
+    boost::asio::any_io_executor executor_ = handler_.get_executor();
+    boost::asio::any_io_executor work_ =
+        boost::asio::prefer(executor_, boost::asio::execution::outstanding_work.tracked);
+};
+
+template <class T>
+class pending_result;
+
+/// Fills a pending_result, and resumes its coroutine on that coroutine's executor. Call either
+/// succeed() or fail() exactly once, from any thread.
 template <class T>
 class completion {
 public:
     completion() = default;
 
-    /// The waiter does not go on while `starting` is locked.
-    template <class Handler>
-    completion(Handler handler, std::shared_ptr<std::mutex> starting)
-        : waiter_(std::make_unique<model<Handler>>(std::move(handler))) {
-        waiter_->starting = std::move(starting);
+    completion(std::unique_ptr<answer> waiter, pending_result<T>& result) noexcept
+        : waiter_(std::move(waiter)), result_(&result) {}
+
+    void succeed(T value) {
+        result_->value_ = std::move(value);
+        answers_together::give(std::move(waiter_));
     }
 
-    void succeed(T value) { give(nullptr, std::move(value)); }
+    void fail(std::exception_ptr fault) {
+        result_->fault_ = std::move(fault);
+        answers_together::give(std::move(waiter_));
+    }
 
-    void fail(std::exception_ptr fault) { give(std::move(fault), T{}); }
+    [[nodiscard]] const boost::asio::any_io_executor& where() const { return waiter_->where(); }
 
     explicit operator bool() const noexcept { return waiter_ != nullptr; }
 
 private:
-    struct open_answer : answer {
-        std::shared_ptr<std::mutex> starting;
-        std::exception_ptr fault;
-        T value{};
-    };
-
-    template <class Handler>
-    struct model final : open_answer {
-        using executor = boost::asio::associated_executor_t<Handler>;
-
-        explicit model(Handler h)
-            : handler(std::move(h)), work(boost::asio::get_associated_executor(handler)) {}
-
-        boost::asio::any_io_executor where() const override { return work.get_executor(); }
-
-        void deliver() override {
-            { const std::lock_guard started(*this->starting); }
-            auto h = std::move(handler);
-            std::move(h)(std::move(this->fault), std::move(this->value));
-        }
-
-        Handler handler;
-        boost::asio::executor_work_guard<executor> work;
-    };
-
-    void give(std::exception_ptr fault, T value) {
-        waiter_->fault = std::move(fault);
-        waiter_->value = std::move(value);
-        answers_together::give(std::move(waiter_));
-    }
-
-    std::unique_ptr<open_answer> waiter_;
+    std::unique_ptr<answer> waiter_;
+    pending_result<T>* result_ = nullptr;
 };
 
-/// Awaits what `start(completion<T>)` has set going. The caller goes on only when `start` has
-/// returned: on a pool, another thread could else free what `start` still uses, even the store.
+/// A local variable through which a coroutine receives a result from another thread.
+template <class T>
+class pending_result {
+public:
+    /// Returns an operation that calls `start(completion<T>)` when it is awaited. The coroutine
+    /// resumes only after `start` has returned. On a pool, another thread could otherwise free what
+    /// `start` still uses, even the store.
+    template <class Start>
+    auto wait(Start& start) {
+        auto initiate = [this, &start]<class Handler>(Handler handler) {
+            const std::lock_guard lock(starting_);
+            auto waiter =
+                std::make_unique<suspended_caller<Handler>>(std::move(handler), starting_);
+            start(completion<T>(std::move(waiter), *this));
+        };
+        return boost::asio::async_initiate<const boost::asio::deferred_t&, void()>(
+            std::move(initiate), boost::asio::deferred
+        );
+    }
+
+    /// Call this after the wait. It throws the error of completion::fail().
+    T&& take() {
+        if (fault_) std::rethrow_exception(fault_);
+        return std::move(value_);
+    }
+
+private:
+    friend class completion<T>;
+
+    std::mutex starting_;
+    std::exception_ptr fault_;
+    T value_{};
+};
+
+/// Calls `start(completion<T>)` and awaits the result.
 template <class T, class Start>
 boost::asio::awaitable<T> await_completion(Start start) {
-    // Not a coroutine itself: a closure made inside a co_await expression is destroyed twice by
-    // GCC 12.
-    auto initiate = [start = std::move(start)](auto handler) mutable {
-        const auto starting = std::make_shared<std::mutex>();
-        const std::lock_guard lock(*starting);
-        start(completion<T>(std::move(handler), starting));
-    };
-    return boost::asio::async_initiate<
-        const boost::asio::use_awaitable_t<>,
-        void(std::exception_ptr, T)>(std::move(initiate), boost::asio::use_awaitable);
+    pending_result<T> result;
+    auto waiting = result.wait(start);
+    co_await std::move(waiting);
+    co_return result.take();
 }
 
 /// A job somebody waits for, without its types.

@@ -1,6 +1,5 @@
 #include "store/sqlite/write_queue.hpp"
 
-#include <optional>
 #include <utility>
 
 namespace streamld::store::sqlite {
@@ -19,23 +18,23 @@ bool write_queue::is_full(std::size_t more_bytes) const noexcept {
            (!writes_.empty() && bytes_ + more_bytes > limits_.waiting_bytes_max);
 }
 
-void write_queue::push(std::unique_ptr<pending_write> next) {
-    std::optional<error> refusal;
+void write_queue::push(pending_write& next) {
+    std::exception_ptr refusal;
     bool is_awaited = false;
     {
         const std::lock_guard lock(mutex_);
         if (is_closed_) {
-            refusal.emplace(errc::closed);
-        } else if (is_full(next->bytes())) {
-            refusal.emplace(too_many_waiting());
+            refusal = std::make_exception_ptr(error(errc::closed));
+        } else if (is_full(next.bytes())) {
+            refusal = std::make_exception_ptr(too_many_waiting());
         } else {
-            bytes_ += next->bytes();
-            writes_.push_back(std::move(next));
+            bytes_ += next.bytes();
+            writes_.push_back(&next);
             note_size();
             is_awaited = writes_.size() >= awaited_;
         }
     }
-    if (refusal) next->settle(std::make_exception_ptr(*refusal));
+    if (refusal) next.settle(refusal);
     if (is_awaited) changed_.notify_one();
 }
 
@@ -99,13 +98,13 @@ write_group write_queue::take_group(std::size_t writes_max) {
     std::size_t bytes = 0;
     const std::lock_guard lock(mutex_);
     while (!writes_.empty() && taken.size() < writes_max) {
-        auto& next = writes_.front();
+        pending_write* const next = writes_.front();
         events += next->events();
         bytes += next->bytes();
         const bool is_too_much = events > limits_.group_events_max || bytes > group_bytes_max;
         if (is_too_much && !taken.empty()) break;
         bytes_ -= next->bytes();
-        taken.push_back(std::move(next));
+        taken.push_back(next);
         writes_.pop_front();
     }
     note_size();
@@ -131,7 +130,7 @@ void write_queue::refuse_late() {
         for (auto& next : writes_) {
             if (next->deadline() > now) continue;
             bytes_ -= next->bytes();
-            late_writes.push_back(std::move(next));
+            late_writes.push_back(std::exchange(next, nullptr));
         }
         std::erase(writes_, nullptr);
         note_size();

@@ -19,6 +19,7 @@
 namespace streamld::store::sqlite {
 
 /// A write somebody waits for, without its types. Applied and settled on the writer's thread.
+/// The waiting coroutine owns it, so the thread that allocates its memory also frees it.
 class pending_write {
 public:
     pending_write(deadline_t deadline, std::size_t events, std::size_t bytes) noexcept
@@ -32,7 +33,8 @@ public:
     /// Its turn came too late: settle() will say so.
     virtual void expire() noexcept = 0;
 
-    /// Answers the waiter. `fault`: the whole group failed with it.
+    /// Answers the waiter. `fault`: the whole group failed with it. The waiter can then destroy
+    /// this object at any time.
     virtual void settle(const std::exception_ptr& fault) noexcept = 0;
 
     [[nodiscard]] deadline_t deadline() const noexcept { return deadline_; }
@@ -52,14 +54,11 @@ class pending_write_of final : public pending_write {
 public:
     using result = std::invoke_result_t<Work&, write_transaction&>;
 
-    pending_write_of(
-        Work work,
-        completion<result> done,
-        deadline_t deadline,
-        std::size_t events,
-        std::size_t bytes
-    )
-        : pending_write(deadline, events, bytes), work_(std::move(work)), done_(std::move(done)) {}
+    pending_write_of(Work work, deadline_t deadline, std::size_t events, std::size_t bytes)
+        : pending_write(deadline, events, bytes), work_(std::move(work)) {}
+
+    /// Call this before the write is queued.
+    void set_waiter(completion<result> done) noexcept { done_ = std::move(done); }
 
     void apply(write_transaction& transaction) override {
         try {
@@ -88,7 +87,7 @@ private:
     std::exception_ptr fault_;
 };
 
-using write_group = std::vector<std::unique_ptr<pending_write>>;
+using write_group = std::vector<pending_write*>;
 
 class write_queue {
 public:
@@ -96,7 +95,7 @@ public:
 
     // ---- Any thread. What is not taken in is answered at once.
 
-    void push(std::unique_ptr<pending_write> next);
+    void push(pending_write& next);
     void push(std::shared_ptr<session> own);
 
     /// Takes nothing new; what waits keeps its turn.
@@ -144,7 +143,7 @@ private:
     const open_options limits_;
     mutable std::mutex mutex_;
     std::condition_variable changed_;
-    std::deque<std::unique_ptr<pending_write>> writes_;
+    std::deque<pending_write*> writes_;
     std::deque<std::shared_ptr<session>> sessions_;
     std::size_t bytes_ = 0;
     std::size_t awaited_ = 1; // The writer is woken when so many writes are there.

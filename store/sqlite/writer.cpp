@@ -1,7 +1,5 @@
 #include "store/sqlite/writer.hpp"
 
-#include <boost/asio/this_coro.hpp>
-
 #include <algorithm>
 
 namespace streamld::store::sqlite {
@@ -21,7 +19,7 @@ constexpr std::size_t commits_before_inline = 8;
 constexpr std::size_t inline_bytes_max = 16384;
 constexpr std::size_t inline_events_max = 16;
 
-/// Nobody waits for it.
+/// No coroutine waits for this write, so it owns itself.
 class empty_turn final : public pending_write {
 public:
     explicit empty_turn(deadline_t deadline) noexcept : pending_write(deadline, 0, 0) {}
@@ -30,7 +28,7 @@ public:
 
     void expire() noexcept override {}
 
-    void settle(const std::exception_ptr& /*fault*/) noexcept override {}
+    void settle(const std::exception_ptr& /*fault*/) noexcept override { delete this; }
 };
 
 } // namespace
@@ -62,14 +60,14 @@ void writer::stop() {
 
 // The coroutine owns the publish, so the thread that allocated the payloads also frees them.
 boost::asio::awaitable<append_outcome> writer::append(checked_append publish, deadline_t deadline) {
-    const auto caller = co_await boost::asio::this_coro::executor;
+    const std::size_t events = publish.request.events.size();
+    const std::size_t bytes = bytes_of(publish.request);
+    auto work = [&publish](write_transaction& open) { return open.append(publish); };
+    pending_write_of<decltype(work)> write(work, deadline, events, bytes);
     const auto start = [&](completion<append_outcome> done) {
-        const std::size_t events = publish.request.events.size();
-        const std::size_t bytes = bytes_of(publish.request);
-        auto work = [&publish](write_transaction& open) { return open.append(publish); };
-        queue_.push(std::make_unique<pending_write_of<decltype(work)>>(
-            work, std::move(done), deadline, events, bytes
-        ));
+        const auto& caller = done.where(); // The waiter cannot resume before this function returns.
+        write.set_waiter(std::move(done));
+        queue_.push(write);
         const bool is_inline = publish.request.may_commit_inline && loan_->is_offered() &&
                                events <= inline_events_max && bytes <= inline_bytes_max;
         if (!is_inline) return loan_->recall();
@@ -78,8 +76,10 @@ boost::asio::awaitable<append_outcome> writer::append(checked_append publish, de
             loan->borrow([this] { return commit_inline(); });
         });
     };
-    auto committing = await_completion<append_outcome>(start);
-    co_return co_await std::move(committing);
+    pending_result<append_outcome> outcome;
+    auto committing = outcome.wait(start);
+    co_await std::move(committing);
+    co_return outcome.take();
 }
 
 bool writer::commit_inline() noexcept {
@@ -101,7 +101,7 @@ boost::asio::awaitable<nothing> writer::enter(std::shared_ptr<session> own) {
 }
 
 void writer::look_again() {
-    queue_.push(std::make_unique<empty_turn>(clock::now() + settings_.busy_timeout));
+    queue_.push(*new empty_turn(clock::now() + settings_.busy_timeout));
     loan_->recall();
 }
 

@@ -44,14 +44,16 @@ public:
     boost::asio::awaitable<std::invoke_result_t<Work&, write_transaction&>>
     run(Work work, deadline_t deadline, std::size_t events, std::size_t bytes) {
         using result = std::invoke_result_t<Work&, write_transaction&>;
-        auto start = [this, work = std::move(work), deadline, events, bytes](completion<result> done
-                     ) mutable {
-            queue_.push(std::make_unique<pending_write_of<Work>>(
-                std::move(work), std::move(done), deadline, events, bytes
-            ));
+        pending_write_of<Work> write(std::move(work), deadline, events, bytes);
+        const auto start = [&](completion<result> done) {
+            write.set_waiter(std::move(done));
+            queue_.push(write);
             loan_->recall();
         };
-        return await_completion<result>(std::move(start));
+        pending_result<result> outcome;
+        auto committing = outcome.wait(start);
+        co_await std::move(committing);
+        co_return outcome.take();
     }
 
     boost::asio::awaitable<append_outcome> append(checked_append publish, deadline_t deadline);

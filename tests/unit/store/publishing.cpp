@@ -31,10 +31,10 @@ BOOST_AUTO_TEST_SUITE(store_publishing)
 
 BOOST_AUTO_TEST_CASE(only_a_publish_with_an_idempotency_key_has_a_fingerprint) {
     append_request request("a", new_event("1"));
-    BOOST_TEST(check_append(request).fingerprint.empty());
+    BOOST_TEST(check_append(streamld::store::append_request(request)).fingerprint.empty());
 
     request.idempotency_key = "k";
-    BOOST_TEST(check_append(request).fingerprint.size() == 32U);
+    BOOST_TEST(check_append(streamld::store::append_request(request)).fingerprint.size() == 32U);
 }
 
 BOOST_AUTO_TEST_CASE(payload_key_and_name_count_for_the_limit_of_bytes) {

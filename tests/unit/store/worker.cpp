@@ -69,12 +69,12 @@ class empty_answer final : public store::answer {
 public:
     explicit empty_answer(lingering_executor where) : where_(where) {}
 
-    [[nodiscard]] asio::any_io_executor where() const override { return where_; }
+    [[nodiscard]] const asio::any_io_executor& where() const override { return where_; }
 
     void deliver() override {}
 
 private:
-    lingering_executor where_;
+    asio::any_io_executor where_;
 };
 
 /// Another thread answers with `give`, and the loop is destroyed as soon as the answer has come.
