@@ -1,39 +1,34 @@
 #include "net/head_parser.hpp"
 
 #include "base/ascii.hpp"
+#include "base/char_set.hpp"
 #include "base/percent_encoding.hpp"
 #include "base/split.hpp"
-#include "net/detail/beast.hpp"
-
-#include <boost/asio/buffer.hpp>
-#include <boost/version.hpp>
+#include "net/head_grammar.hpp"
 
 #include <algorithm>
 #include <arpa/inet.h>
 #include <cstring>
-#include <limits>
 #include <utility>
 
 namespace streamld::net {
 
-namespace http = boost::beast::http;
-using boost::system::error_code;
-
 namespace {
 
-// A browser sends some 15.
-constexpr std::size_t headers_expected = 16;
-
-refusal invalid(int status, std::string detail) {
-    return refusal{status, std::move(detail)};
+[[gnu::cold, gnu::noinline]] refusal invalid(int status, const char* detail) {
+    return refusal{status, detail};
 }
 
-std::string_view view_of(boost::beast::string_view text) {
-    return {text.data(), text.size()};
+/// Empty elements are allowed (RFC 9110, 5.6.1).
+bool is_token_list(std::string_view list) {
+    while (!list.empty()) {
+        const auto element = trimmed(take_part(list, ','));
+        if (!element.empty() && !is_token(element)) return false;
+    }
+    return true;
 }
 
-/// The headers that say how the request itself is to be read. Beast knows them by their name, so no
-/// search is needed.
+/// The headers that determine how the request itself is read.
 struct framing_headers {
     struct header {
         std::string_view value; // The first one's.
@@ -45,105 +40,43 @@ struct framing_headers {
     };
 
     header content_length, transfer_encoding, host, expect, connection;
+    bool has_valid_options = true; // In Connection and Proxy-Connection.
 
-    void add(http::field name, std::string_view value) noexcept {
-        switch (name) {
-        case http::field::content_length:
-            return content_length.add(value);
-        case http::field::transfer_encoding:
-            return transfer_encoding.add(value);
-        case http::field::host:
-            return host.add(value);
-        case http::field::expect:
-            return expect.add(value);
-        case http::field::connection:
-            return connection.add(value);
-        default:
-            return;
+    explicit framing_headers(const request& head) {
+        for (const auto& [name, value] : head.headers) {
+            if (equals_ignoring_case(name, "Host")) {
+                host.add(value);
+            } else if (equals_ignoring_case(name, "Content-Length")) {
+                content_length.add(value);
+            } else if (equals_ignoring_case(name, "Transfer-Encoding")) {
+                transfer_encoding.add(value);
+            } else if (equals_ignoring_case(name, "Expect")) {
+                expect.add(value);
+            } else if (equals_ignoring_case(name, "Connection")) {
+                connection.add(value);
+                has_valid_options &= is_token_list(value);
+            } else if (equals_ignoring_case(name, "Proxy-Connection")) {
+                has_valid_options &= is_token_list(value);
+            }
         }
     }
 };
 
-// Hands on views into the parsed bytes; Beast's own message would copy each field.
-class field_collector final : public http::basic_parser<true> {
-public:
-    framing_headers framing;
-
-    explicit field_collector(request& out) : out_(out) {
-        out_.headers.reserve(headers_expected);
-        header_limit(std::numeric_limits<std::uint32_t>::max());
-        body_limit(boost::none);
-    }
-
-private:
-    using text = boost::beast::string_view;
-
-    void on_request_impl(http::verb, text method, text target, int version, error_code&) override {
-        out_.method = view_of(method);
-        out_.target = view_of(target);
-        out_.version = version;
-    }
-
-    void on_field_impl(http::field known, text name, text value, error_code&) override {
-        framing.add(known, view_of(value));
-        out_.headers.push_back(header_field{view_of(name), view_of(value)});
-    }
-
-#if BOOST_VERSION >= 109000
-    void on_trailer_field_impl(http::field, text, text, error_code&) override {}
-#endif
-
-    void on_response_impl(int, text, int, error_code&) override {}
-
-    void on_header_impl(error_code&) override {}
-
-    void on_body_init_impl(const boost::optional<std::uint64_t>&, error_code&) override {}
-
-    std::size_t on_body_impl(text, error_code&) override {
-        return 0;
-    }
-
-    void on_chunk_header_impl(std::uint64_t, text, error_code&) override {}
-
-    std::size_t on_chunk_body_impl(std::uint64_t, text, error_code&) override {
-        return 0;
-    }
-
-    void on_finish_impl(error_code&) override {}
-
-    request& out_;
-};
-
-std::optional<refusal> line_fault(std::string_view head) {
-    for (std::size_t at = 0; (at = head.find('\n', at)) != std::string_view::npos; ++at) {
-        if (at == 0 || head[at - 1] != '\r') return invalid(400, "End each line with CR LF.");
-        const bool is_folded =
-            at + 1 < head.size() && (head[at + 1] == ' ' || head[at + 1] == '\t');
-        if (is_folded)
-            return invalid(400, "Write each header on one line; folding is not allowed.");
-    }
-    return std::nullopt;
+refusal ambiguous_length() {
+    return invalid(
+        400, "Send either one Content-Length header or Transfer-Encoding: chunked, not both."
+    );
 }
 
-std::optional<refusal> grammar_fault(const std::string& head, field_collector& parser) {
-    error_code ec;
-    parser.put(boost::asio::buffer(head), ec);
-    if (ec == http::error::bad_version) {
-        return invalid(400, "Only HTTP/1.1 and HTTP/1.0 are supported.");
-    }
-    if (ec == http::error::bad_transfer_encoding || ec == http::error::bad_content_length ||
-        ec == http::error::multiple_content_length) {
-        return invalid(
-            400, "Send either one Content-Length header or Transfer-Encoding: chunked, not both."
-        );
-    }
-    if (ec == http::error::bad_target) {
-        return invalid(400, "Percent-encode the request target.");
-    }
-    if (ec || !parser.is_header_done()) {
-        return invalid(400, "The request line or a header is malformed: " + ec.message() + ".");
-    }
-    return std::nullopt;
+/// A list that repeats one number, such as "5, 5", is invalid but not ambiguous.
+refusal invalid_length(std::string_view list) {
+    if (list.ends_with(',')) return ambiguous_length();
+    const auto first = parse_integer<std::uint64_t>(take_until(list, ','));
+    bool is_repeated = first.has_value();
+    while (is_repeated && !list.empty())
+        is_repeated = parse_integer<std::uint64_t>(take_until(list, ',')) == first;
+    return is_repeated ? invalid(400, "Content-Length must be a single decimal number.")
+                       : ambiguous_length();
 }
 
 // Unless chunked is the last, the body has no end (RFC 9112, 6.3); other codings are unknown (6.1).
@@ -161,11 +94,7 @@ std::optional<refusal> coding_fault(std::string_view codings) {
 std::optional<refusal> length_fault(const framing_headers& given, request& out) {
     const auto lengths = given.content_length.count;
     const auto codings = given.transfer_encoding.count;
-    if (lengths > 1 || codings > 1 || (lengths > 0 && codings > 0)) {
-        return invalid(
-            400, "Send either one Content-Length header or Transfer-Encoding: chunked, not both."
-        );
-    }
+    if (lengths + codings > 1) return ambiguous_length();
     if (codings > 0) {
         if (out.version < 11) return invalid(400, "HTTP/1.0 does not support Transfer-Encoding.");
         if (auto fault = coding_fault(given.transfer_encoding.value)) return fault;
@@ -173,7 +102,7 @@ std::optional<refusal> length_fault(const framing_headers& given, request& out) 
     }
     if (lengths > 0) {
         const auto length = parse_integer<std::uint64_t>(given.content_length.value);
-        if (!length) return invalid(400, "Content-Length must be a single decimal number.");
+        if (!length) return invalid_length(given.content_length.value);
         out.content_length = *length;
         out.has_body = *length > 0;
     }
@@ -208,7 +137,10 @@ std::optional<refusal> host_fault(const framing_headers::header& host, int versi
         return invalid(400, "Send exactly one Host header.");
     }
     // Not the whole grammar: clients also send a port alone, or an IPv6 address without brackets.
-    if (host.value.find_first_of(" \t,/@?#\\\"") != std::string_view::npos) {
+    static constexpr char_set host_bytes([](char c) {
+        return std::string_view(" \t,/@?#\\\"").find(c) == std::string_view::npos;
+    });
+    if (!host_bytes.contains_all(host.value)) {
         return invalid(400, "The Host header must contain one host and an optional port.");
     }
     return std::nullopt;
@@ -276,24 +208,28 @@ void read_connection_options(const framing_headers::header& connection, request&
 std::size_t find_head_end(const std::string& bytes, std::size_t from) noexcept {
     // An empty line begun before `from` is three bytes long at most.
     from = from > 3 ? from - 3 : 0;
-    for (auto at = bytes.find('\n', from); at != std::string::npos; at = bytes.find('\n', at + 1)) {
-        if (bytes.compare(at + 1, 1, "\n") == 0) return at + 2;
-        if (bytes.compare(at + 1, 2, "\r\n") == 0) return at + 3;
+    const std::string_view text = bytes;
+    for (auto at = text.find('\n', from); at != std::string::npos; at = text.find('\n', at + 1)) {
+        // The string's terminating null character keeps these reads within bounds.
+        if (bytes[at + 1] == '\n') return at + 2;
+        if (bytes[at + 1] == '\r' && bytes[at + 2] == '\n') return at + 3;
     }
     return std::string::npos;
 }
 
-std::optional<refusal> parse_head(std::string& head, std::size_t target_bytes_max, request& out) {
-    if (auto fault = line_fault(head)) return fault;
-    field_collector parser{out};
-    if (auto fault = grammar_fault(head, parser)) return fault;
-    const framing_headers& given = parser.framing;
+[[gnu::flatten]] std::optional<refusal>
+parse_head(std::string& head, std::size_t target_bytes_max, request& out) {
+    if (auto fault = split_head(head, out)) return fault;
+    const framing_headers given(out);
+    if (!given.has_valid_options) return malformed_head("bad value");
     if (out.target.size() > target_bytes_max) {
         return invalid(414, "The URL is too long. Shorten the path or query.");
     }
     if (auto fault = length_fault(given, out)) return fault;
     if (auto fault = host_fault(given.host, out.version)) return fault;
     if (auto fault = target_fault(head, out)) return fault;
+    out.query = out.target;
+    out.path = take_part(out.query, '?');
     read_connection_options(given.connection, out);
     return expectation_fault(given.expect, out);
 }

@@ -1,7 +1,7 @@
 #pragma once
-// From the bytes of a request's head to a request, or the reason why not. Beast knows the grammar;
-// on top of it stands what keeps two parsers from disagreeing (RFC 9112, 6.3 and 11.2): one length,
-// one host, no folding, no control bytes. Pure.
+// Converts the bytes of a request head to a request or a refusal. In addition to the grammar
+// (head_grammar.hpp), it requires one length and one host, so that a proxy cannot read the request
+// differently (RFC 9112, 6.3 and 11.2). Pure.
 
 #include "net/refusal.hpp"
 #include "net/request.hpp"

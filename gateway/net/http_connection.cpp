@@ -1,5 +1,6 @@
 #include "net/http_connection.hpp"
 
+#include "base/ascii.hpp"
 #include "net/chunked_decoder.hpp"
 #include "net/head_parser.hpp"
 #include "net/response_head.hpp"
@@ -99,11 +100,7 @@ asio::awaitable<head_state> http_connection::read_head() {
 std::optional<head_state> http_connection::look_for_head(std::size_t from) {
     drop_leading_line_breaks();
     if (input_.empty()) return std::nullopt;
-    if (phase_ == phase::between) {
-        waits_since_ = wire::clock::now();
-        link_->set_deadline(waits_since_ + limits().head_timeout);
-    }
-    phase_ = phase::in_head;
+    const bool is_first_part = std::exchange(phase_, phase::in_head) == phase::between;
     if (link_->lacks_tls())
         return refuse(400, "This port requires TLS. Use an https:// or wss:// URL.");
     if (!has_been_asked_ && starts_http2()) return head_state::http2;
@@ -115,6 +112,10 @@ std::optional<head_state> http_connection::look_for_head(std::size_t from) {
         );
     const auto end = find_head_end(input_, from);
     if (end != std::string::npos && end <= limits().head_bytes_max) return take_head(end);
+    if (is_first_part) {
+        waits_since_ = wire::clock::now();
+        link_->set_deadline(waits_since_ + limits().head_timeout);
+    }
     if (input_.size() <= limits().head_bytes_max) return std::nullopt;
     const bool is_target = input_.find('\n') > limits().target_bytes_max;
     return is_target
@@ -124,7 +125,7 @@ std::optional<head_state> http_connection::look_for_head(std::size_t from) {
 
 // A line break in front of a request line is to be ignored (RFC 9112, 2.2).
 void http_connection::drop_leading_line_breaks() {
-    if (phase_ == phase::between)
+    if (phase_ == phase::between && !input_.empty() && is_control(input_.front()))
         input_.erase(0, std::min(input_.find_first_not_of("\r\n"), input_.size()));
 }
 
@@ -143,7 +144,7 @@ head_state http_connection::take_head(std::size_t head_bytes) {
     link_->clear_deadline();
     has_been_asked_ = true;
     phase_ = phase::in_request;
-    heard_->head_text.assign(input_, 0, head_bytes);
+    heard_->head_text.append(input_.data(), head_bytes);
     input_.erase(0, head_bytes);
     auto fault = parse_head(heard_->head_text, limits().target_bytes_max, heard_->head);
     return fault ? refuse(fault->status, std::move(fault->detail)) : head_state::ready;
@@ -162,7 +163,7 @@ head_state http_connection::refuse(int status, std::string detail) {
 bool http_connection::take_arrived_body(std::size_t bytes_max) {
     const auto bytes = heard_->head.has_body ? heard_->head.content_length : 0;
     if (!bytes || *bytes > std::min(bytes_max, input_.size())) return false;
-    heard_->body.assign(input_, 0, static_cast<std::size_t>(*bytes));
+    heard_->body = std::string(input_.data(), static_cast<std::size_t>(*bytes));
     input_.erase(0, heard_->body.size());
     has_read_body_ = true;
     return true;
@@ -280,7 +281,7 @@ bool http_connection::can_read_on() {
     return owes_body_;
 }
 
-void http_connection::respond(response answer) {
+void http_connection::respond(response&& answer) {
     response_framing framing;
     framing.keeps_alive = outlook_ == outlook::keeps_alive && heard_->head.keep_alive &&
                           !answer.must_close && can_read_on();
@@ -290,8 +291,7 @@ void http_connection::respond(response answer) {
     const bool is_length_known = heard_->head.method != "HEAD" || !answer.body.empty();
     if (may_have_body(answer.status) && is_length_known)
         framing.content_length = answer.body.size();
-    std::string text = response_head(answer, framing);
-    if (has_body) text += answer.body;
+    std::string text = response_head(answer, framing, has_body ? answer.body : std::string_view());
     link_->context.shard_probes.request_answered(answer.status);
     // It leaves at the end of the turn, with those of other connections, but not behind a crowd.
     link_->out.push(make_piece(std::move(text)));

@@ -41,8 +41,7 @@ public:
     boost::asio::awaitable<head_state> read_head();
 
     [[nodiscard]] const request& current() const noexcept override {
-        static const request none;
-        return heard_ ? heard_->head : none;
+        return heard_ ? heard_->head : no_request;
     }
 
     [[nodiscard]] const refusal& why_refused() const noexcept { return heard_->why_refused; }
@@ -60,7 +59,7 @@ public:
     [[nodiscard]] std::string& body() noexcept override { return heard_->body; }
 
     /// An unread request body closes the connection, unless it is small. Call read_head() next.
-    void respond(response answer) override;
+    void respond(response&& answer) override;
 
     /// The body is chunked, except over HTTP/1.0, where closing the connection ends it.
     void begin_stream(response head, bool is_finite) override;
@@ -150,6 +149,8 @@ private:
         std::optional<partial_body> parts; // Set by read_body_part().
         refusal why_refused;
     };
+
+    static inline const request no_request{};
 
     std::unique_ptr<wire> link_;
     phase phase_ = phase::between;

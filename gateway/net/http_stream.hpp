@@ -38,7 +38,7 @@ public:
     virtual boost::asio::awaitable<void> reserve(std::size_t /*bytes*/) { co_return; }
 
     /// Queues a complete response. The body is omitted for HEAD, 204 and 304.
-    virtual void respond(response answer) = 0;
+    virtual void respond(response&& answer) = 0;
 
     /// Starts a response of unknown length, whose body goes to out(). It frees the request, and
     /// must not be used for HEAD. Unless `is_finite`, a client that half-closes counts as gone.

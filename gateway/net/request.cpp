@@ -19,19 +19,6 @@ bool list_has(std::string_view list, std::string_view token) noexcept {
 
 } // namespace
 
-std::optional<std::string_view> request::find(std::string_view name) const noexcept {
-    for (const auto& each : headers)
-        if (equals_ignoring_case(each.name, name)) return each.value;
-    return std::nullopt;
-}
-
-std::size_t request::count(std::string_view name) const noexcept {
-    const auto is_named = [name](const header_field& each) {
-        return equals_ignoring_case(each.name, name);
-    };
-    return static_cast<std::size_t>(std::count_if(headers.begin(), headers.end(), is_named));
-}
-
 bool request::lists(std::string_view name, std::string_view token) const noexcept {
     return std::any_of(headers.begin(), headers.end(), [=](const header_field& each) {
         return equals_ignoring_case(each.name, name) && list_has(each.value, token);

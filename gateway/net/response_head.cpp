@@ -1,5 +1,7 @@
 #include "net/response_head.hpp"
 
+#include "base/concat.hpp"
+
 #include <boost/beast/http/status.hpp>
 
 #include <ctime>
@@ -31,23 +33,13 @@ std::string_view reason_phrase(int status) {
     return {phrase.data(), phrase.size()};
 }
 
-void append_header(std::string& out, std::string_view name, std::string_view value) {
-    out += name;
-    out += ": ";
-    out += value;
-    out += "\r\n";
-}
-
-void append_connection(std::string& out, const response_framing& framing, bool offers_upgrade) {
-    std::string options;
-    if (!framing.keeps_alive) {
-        options = "close";
-    } else if (framing.says_keep_alive) {
-        options = "keep-alive";
-    }
-    // An Upgrade header is hop by hop (RFC 9110, 7.8).
-    if (offers_upgrade) options += options.empty() ? "Upgrade" : ", Upgrade";
-    if (!options.empty()) append_header(out, "Connection", options);
+// Connection must name an Upgrade header, because that is hop by hop (RFC 9110, 7.8).
+std::string_view connection_line(const response_framing& framing, bool has_upgrade) {
+    if (!framing.keeps_alive)
+        return has_upgrade ? "Connection: close, Upgrade\r\n" : "Connection: close\r\n";
+    if (framing.says_keep_alive)
+        return has_upgrade ? "Connection: keep-alive, Upgrade\r\n" : "Connection: keep-alive\r\n";
+    return has_upgrade ? "Connection: Upgrade\r\n" : std::string_view();
 }
 
 } // namespace
@@ -56,23 +48,27 @@ bool may_have_body(int status) noexcept {
     return status >= 200 && status != 204 && status != 304;
 }
 
-std::string response_head(const response& answer, const response_framing& framing) {
-    std::string out;
-    out.reserve(256 + answer.headers.size() + answer.body.size());
-    out += "HTTP/1.1 ";
-    out += std::to_string(answer.status);
-    out += ' ';
-    out += reason_phrase(answer.status);
-    out += "\r\n";
-    out += answer.headers;
-    append_header(out, "Date", http_date());
-    if (framing.is_chunked) append_header(out, "Transfer-Encoding", "chunked");
-    if (framing.content_length) {
-        append_header(out, "Content-Length", std::to_string(*framing.content_length));
-    }
-    append_connection(out, framing, answer.has_upgrade);
-    out += "\r\n";
-    return out;
+[[gnu::flatten]] std::string
+response_head(const response& answer, const response_framing& framing, std::string_view body) {
+    const std::string_view none;
+    const decimal length(framing.content_length.value_or(0));
+    return concat(
+        "HTTP/1.1 ",
+        decimal(answer.status),
+        " ",
+        reason_phrase(answer.status),
+        "\r\n",
+        answer.headers,
+        "Date: ",
+        http_date(),
+        framing.is_chunked ? "\r\nTransfer-Encoding: chunked" : none,
+        framing.content_length ? "\r\nContent-Length: " : none,
+        framing.content_length ? std::string_view(length) : none,
+        "\r\n",
+        connection_line(framing, answer.has_upgrade),
+        "\r\n",
+        body
+    );
 }
 
 } // namespace streamld::net

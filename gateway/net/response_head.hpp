@@ -7,6 +7,7 @@
 #include <cstddef>
 #include <optional>
 #include <string>
+#include <string_view>
 
 namespace streamld::net {
 
@@ -18,7 +19,9 @@ struct response_framing {
     bool says_keep_alive = false; // HTTP/1.0 has to be told.
 };
 
-[[nodiscard]] std::string response_head(const response& answer, const response_framing& framing);
+/// Returns the head, followed by `body`.
+[[nodiscard]] std::string
+response_head(const response& answer, const response_framing& framing, std::string_view body = {});
 
 /// The value of the Date header. It is valid until the thread's next call.
 [[nodiscard]] std::string_view http_date();

@@ -3,6 +3,8 @@
 #include "base/nothrow.hpp"
 #include "net/tls_stream.hpp"
 
+#include <boost/asio/deferred.hpp>
+
 #include <algorithm>
 #include <cerrno>
 #include <netinet/in.h>
@@ -68,7 +70,9 @@ asio::awaitable<wire::received> wire::receive_bytes(std::string& into, std::size
     const auto room = std::min(bytes_max, waiting_bytes);
     into.resize(used + room);
     const auto buffer = asio::buffer(into.data() + used, room);
-    const auto [ec, read] = co_await socket.async_read_some(buffer, nothrow);
+    // Unlike `nothrow`, this token needs no coroutine frame of its own.
+    auto reading = socket.async_read_some(buffer, asio::as_tuple(asio::deferred));
+    const auto [ec, read] = co_await std::move(reading);
     into.resize(used + read);
     // What has arrived by now counts, also where the deadline came first: a request that met the
     // end of its connection's idle time, or of the gateway's, is answered.

@@ -95,7 +95,7 @@ boost::asio::awaitable<void> stream::reserve(std::size_t bytes) {
     wanted_bytes_ = 0;
 }
 
-void stream::respond(response answer) {
+void stream::respond(response&& answer) {
     if (answer.body.size() <= NGHTTP2_INITIAL_WINDOW_SIZE) stop_counting();
     const bool is_head = input_->parsed.method == "HEAD";
     const bool allows_body = may_have_body(answer.status);

@@ -35,7 +35,7 @@ public:
     boost::asio::awaitable<void> reserve(std::size_t bytes) override;
 
     /// Await closed() afterwards.
-    void respond(response answer) override;
+    void respond(response&& answer) override;
     void begin_stream(response head, bool is_finite) override;
 
     [[nodiscard]] bool is_streaming() const noexcept override { return !input_; }

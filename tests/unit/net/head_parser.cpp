@@ -156,4 +156,36 @@ BOOST_AUTO_TEST_CASE(connections_persist_as_the_version_says) {
     BOOST_TEST(keeps("1.0", "Connection: Keep-Alive\r\n"));
 }
 
+BOOST_AUTO_TEST_CASE(the_target_is_split_at_its_first_question_mark) {
+    const parsed it{"GET http://h/a?b?c HTTP/1.0\r\n\r\n"};
+
+    BOOST_TEST(it.head.path == "/a");
+    BOOST_TEST(it.head.query == "b?c");
+}
+
+BOOST_AUTO_TEST_CASE(connection_options_must_be_tokens) {
+    BOOST_TEST(status_of("Host: h\r\nConnection: , a ,b,\r\n") == 0);
+    BOOST_TEST(status_of("Host: h\r\nConnection: a b\r\n") == 400);
+    BOOST_TEST(status_of("Host: h\r\nProxy-Connection: a;b\r\n") == 400);
+}
+
+BOOST_AUTO_TEST_CASE(each_part_of_a_head_accepts_only_its_own_bytes) {
+    for (int code = 0; code < 256; ++code) {
+        const std::string text{'a', static_cast<char>(code), 'b'};
+        const bool is_visible = code > ' ' && code != 0x7f;
+        const bool is_delimiter = R"("(),/:;<=>?@[\]{})"s.find(text[1]) != std::string::npos;
+        const bool is_token = is_visible && code < 0x80 && !is_delimiter;
+        BOOST_TEST((status_of("", text + " / HTTP/1.0") == 0) == is_token, code);
+        BOOST_TEST((status_of("", "GET /" + text + " HTTP/1.0") == 0) == is_visible, code);
+        BOOST_TEST(
+            (status_of("Host: h\r\n" + text + ": x\r\n") == 0) == (is_token || code == ':'), code
+        );
+        BOOST_TEST(
+            (status_of("Host: h\r\nX: " + text + "\r\n") == 0) ==
+                (is_visible || code == ' ' || code == '\t'),
+            code
+        );
+    }
+}
+
 BOOST_AUTO_TEST_SUITE_END()
