@@ -13,7 +13,7 @@ authenticator::authenticator(const settings& given)
       current_(std::make_shared<const credentials>(given)) {}
 
 template <class Verify>
-grant_ptr authenticator::find_or_verify(std::string cache_key, const Verify& verify) {
+grant_ptr authenticator::find_or_verify(const std::string& cache_key, const Verify& verify) {
     std::unique_lock lock(mutex_);
     const std::uint64_t key_version = current_->key_version();
     if (std::exchange(cached_key_version_, key_version) != key_version) cache_.clear();
@@ -28,15 +28,17 @@ grant_ptr authenticator::find_or_verify(std::string cache_key, const Verify& ver
     lock.lock();
     if (used == current_ && key_version == cached_key_version_) {
         if (cache_.size() >= cache_entries_max) cache_.clear();
-        cache_.emplace(std::move(cache_key), allowed);
+        cache_.emplace(cache_key, allowed);
     }
     return allowed;
 }
 
-grant_ptr authenticator::identify(std::string_view token, rejection* rejected) {
-    return find_or_verify(sha256(token), [&](const credentials& known) {
+grant_ptr authenticator::identify(std::string_view token, rejection* rejected, digest_memo* memo) {
+    const auto verify = [&](const credentials& known) {
         return check_revocations(known.identify(token, rejected), rejected);
-    });
+    };
+    if (memo != nullptr) return find_or_verify(memo->digest_of(token), verify);
+    return find_or_verify(sha256(token), verify);
 }
 
 grant_ptr authenticator::identify_proxy_user(

@@ -3,6 +3,7 @@
 // tokens. Shared by all shards; any thread, but only one thread may reload.
 
 #include "auth/credentials.hpp"
+#include "auth/digest.hpp"
 #include "auth/revocation_list.hpp"
 
 #include <cstddef>
@@ -25,7 +26,8 @@ public:
     [[nodiscard]] bool is_open() const noexcept { return is_open_; }
 
     /// Returns null if the token is not valid now.
-    [[nodiscard]] grant_ptr identify(std::string_view token, rejection* rejected = nullptr);
+    [[nodiscard]] grant_ptr
+    identify(std::string_view token, rejection* rejected = nullptr, digest_memo* memo = nullptr);
 
     /// The grant of a user whom a trusted proxy has authenticated, or null if the revocations
     /// reject it. `earlier` is the grant that the same request had before a reload, or null.
@@ -49,7 +51,7 @@ private:
     static constexpr std::size_t cache_entries_max = 10'000;
 
     template <class Verify>
-    grant_ptr find_or_verify(std::string cache_key, const Verify& verify);
+    grant_ptr find_or_verify(const std::string& cache_key, const Verify& verify);
     grant_ptr check_revocations(grant_ptr allowed, rejection* rejected);
     void replace(std::shared_ptr<const credentials> newer);
 

@@ -36,4 +36,13 @@ bool is_same_secret(std::string_view guess, std::string_view right) {
            CRYPTO_memcmp(guess.data(), right.data(), right.size()) == 0;
 }
 
+const std::string& digest_memo::digest_of(std::string_view token) {
+    // A proxy can send the tokens of different users over one connection.
+    if (is_same_secret(token, token_)) return digest_;
+    token_.clear(); // An exception must not leave the old token with the new digest.
+    digest_ = sha256(token);
+    token_ = token;
+    return digest_;
+}
+
 } // namespace streamld::auth

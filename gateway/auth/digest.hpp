@@ -17,4 +17,16 @@ namespace streamld::auth {
 /// text is never right.
 [[nodiscard]] bool is_same_secret(std::string_view guess, std::string_view right);
 
+/// Saves hashing a token that a connection repeats. It remembers no decision, so it needs no
+/// invalidation. It keeps a copy of the token, and must not outlive the connection. Single thread.
+class digest_memo {
+public:
+    /// Returns sha256(token), which is valid until the next call.
+    [[nodiscard]] const std::string& digest_of(std::string_view token);
+
+private:
+    std::string token_;
+    std::string digest_;
+};
+
 } // namespace streamld::auth

@@ -34,6 +34,26 @@ struct access_rules {
 /// without a dot, and any name where no public URL says which is the right one.
 [[nodiscard]] bool is_host_allowed(std::optional<std::string_view> host, const access_rules& rules);
 
+/// Calls is_host_allowed() only if its inputs differ from the last allowed ones. Single thread.
+class host_memo {
+public:
+    [[nodiscard]] bool is_allowed(std::string_view host, const access_rules& rules) {
+        if (host == host_ && rules.public_url == public_url_ && rules.is_loopback == is_loopback_)
+            return true;
+        if (!is_host_allowed(host, rules)) return false;
+        host_.clear(); // All rules allow an empty host, so an exception leaves a valid state.
+        public_url_ = rules.public_url;
+        is_loopback_ = rules.is_loopback;
+        host_ = host;
+        return true;
+    }
+
+private:
+    std::string host_;
+    std::string public_url_;
+    bool is_loopback_ = true;
+};
+
 enum class origin_verdict {
     absent,      // No browser, or a plain same-origin GET.
     same_origin, // The page came from this server: Host's or the public URL's.

@@ -181,4 +181,35 @@ BOOST_FIXTURE_TEST_CASE(a_reload_may_name_other_files, gateways_files) {
     BOOST_TEST(before->is_revoked.load());
 }
 
+BOOST_FIXTURE_TEST_CASE(a_connection_can_change_its_token_with_each_request, gateways_files) {
+    write(files.tokens, first + " {}\n" + second + " {}\n");
+    authenticator who{files};
+    streamld::auth::digest_memo memo;
+    const std::vector<std::string> tokens{
+        "",
+        first,
+        first,
+        second,
+        "first-token-0002",
+        "first-token-0002",
+        first,
+        "first",
+        "",
+        first};
+
+    for (const auto& token : tokens)
+        BOOST_TEST((who.identify(token, nullptr, &memo) == who.identify(token)), token);
+}
+
+BOOST_FIXTURE_TEST_CASE(a_reload_removes_a_token_that_a_connection_repeats, gateways_files) {
+    authenticator who{files};
+    streamld::auth::digest_memo memo;
+    BOOST_REQUIRE(who.identify(first, nullptr, &memo));
+
+    write(files.tokens, second + " {}\n");
+    BOOST_REQUIRE(who.reload(files).empty());
+
+    BOOST_TEST(!who.identify(first, nullptr, &memo));
+}
+
 BOOST_AUTO_TEST_SUITE_END()

@@ -300,4 +300,18 @@ BOOST_AUTO_TEST_CASE(a_preflight_is_answered_with_what_it_asks_for) {
     BOOST_TEST(allows_private_network);
 }
 
+BOOST_AUTO_TEST_CASE(a_remembered_host_is_checked_again_when_any_input_changes) {
+    streamld::auth::host_memo memo;
+    const auto passes = [&memo](std::string_view host, const std::string& url, bool is_loopback) {
+        return memo.is_allowed(host, {url, {}, is_loopback});
+    };
+
+    BOOST_TEST(passes("a.example", "https://a.example", true));
+    BOOST_TEST(!passes("b.example", "https://a.example", true));
+    BOOST_TEST(!passes("b.example", "https://a.example", true));
+    BOOST_TEST(!passes("a.example", "https://b.example", true));
+    BOOST_TEST(passes("a.example", "", false));
+    BOOST_TEST(!passes("a.example", "", true));
+}
+
 BOOST_AUTO_TEST_SUITE_END()
