@@ -17,9 +17,13 @@ public:
             members_[byte] = is_member(static_cast<char>(byte));
     }
 
+    [[nodiscard]] constexpr bool contains(char c) const noexcept {
+        return members_[static_cast<unsigned char>(c)];
+    }
+
     /// The number of bytes at the start of `text` that are in the set.
     [[nodiscard]] std::size_t count_leading(std::string_view text) const noexcept {
-        const auto is_member = [this](unsigned char byte) { return members_[byte]; };
+        const auto is_member = [this](char c) { return contains(c); };
         return static_cast<std::size_t>(
             std::find_if_not(text.begin(), text.end(), is_member) - text.begin()
         );

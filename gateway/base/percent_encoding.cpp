@@ -47,7 +47,7 @@ std::optional<std::string> percent_decode(std::string_view text, bool plus_is_sp
     return decoded;
 }
 
-std::string percent_encode(std::string_view text) {
+[[gnu::flatten]] std::string percent_encode(std::string_view text) {
     static constexpr std::string_view marks = "-._~";
     static constexpr char_set unreserved([](char c) { return is_alphanumeric_or(marks, {&c, 1}); });
     return unreserved.contains_all(text) ? std::string(text) : encode_but(marks, text);

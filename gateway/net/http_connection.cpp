@@ -36,7 +36,7 @@ http_connection::~http_connection() {
     if (watching_) *watching_ = nullptr;
 }
 
-void http_connection::forget_request() {
+[[gnu::flatten]] void http_connection::forget_request() {
     auto headers = std::move(heard_->head.headers); // Room for the next ones.
     headers.clear();
     heard_->head = request{};
@@ -88,7 +88,14 @@ asio::awaitable<head_state> http_connection::read_head() {
         const std::optional<head_state> found = look_for_head(looked_at);
         if (found) co_return *found;
         looked_at = input_.size();
-        const auto outcome = co_await link_->receive(input_, head_read_bytes);
+        wire::received outcome{};
+        if (is_secure() || link_->has_timed_out()) {
+            outcome = co_await link_->receive(input_, head_read_bytes);
+        } else {
+            auto reading = link_->begin_read(input_, head_read_bytes);
+            const auto result = co_await std::move(reading);
+            outcome = link_->end_read(input_, head_read_bytes, result);
+        }
         if (outcome == wire::received::more) continue;
         const bool is_slow = outcome == wire::received::timed_out && phase_ == phase::in_head;
         co_return is_slow ? refuse(408, "The request headers did not arrive in time.")
@@ -160,7 +167,7 @@ head_state http_connection::refuse(int status, std::string detail) {
     return head_state::refused;
 }
 
-bool http_connection::take_arrived_body(std::size_t bytes_max) {
+[[gnu::flatten]] bool http_connection::take_arrived_body(std::size_t bytes_max) {
     const auto bytes = heard_->head.has_body ? heard_->head.content_length : 0;
     if (!bytes || *bytes > std::min(bytes_max, input_.size())) return false;
     heard_->body = std::string(input_.data(), static_cast<std::size_t>(*bytes));
@@ -286,9 +293,10 @@ void http_connection::respond(response&& answer) {
     framing.keeps_alive = outlook_ == outlook::keeps_alive && heard_->head.keep_alive &&
                           !answer.must_close && can_read_on();
     framing.says_keep_alive = heard_->head.version < 11;
-    const bool has_body = may_have_body(answer.status) && heard_->head.method != "HEAD";
+    const bool is_head = heard_->head.method == "HEAD";
+    const bool has_body = may_have_body(answer.status) && !is_head;
     // HEAD of a body without an end, or of unknown length, says no length (RFC 9110, 8.6).
-    const bool is_length_known = heard_->head.method != "HEAD" || !answer.body.empty();
+    const bool is_length_known = !is_head || !answer.body.empty();
     if (may_have_body(answer.status) && is_length_known)
         framing.content_length = answer.body.size();
     std::string text = response_head(answer, framing, has_body ? answer.body : std::string_view());

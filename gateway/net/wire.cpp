@@ -3,8 +3,6 @@
 #include "base/nothrow.hpp"
 #include "net/tls_stream.hpp"
 
-#include <boost/asio/deferred.hpp>
-
 #include <algorithm>
 #include <cerrno>
 #include <netinet/in.h>
@@ -64,26 +62,36 @@ asio::awaitable<wire::received> wire::receive(std::string& into, std::size_t byt
 
 asio::awaitable<wire::received> wire::receive_bytes(std::string& into, std::size_t bytes_max) {
     if (has_timed_out_) co_return received::timed_out;
+    auto reading = begin_read(into, bytes_max);
+    const auto result = co_await std::move(reading);
+    co_return end_read(into, bytes_max, result);
+}
+
+asio::mutable_buffer wire::extend(std::string& into, std::size_t bytes_max) {
     // A read with a little room costs one system call a request, where waiting and then reading
     // costs three; a connection that waits holds no more than that.
     const auto used = into.size();
+    into.resize(std::min(used + bytes_max, used + waiting_bytes));
+    return asio::buffer(into) + used;
+}
+
+wire::received wire::end_read(
+    std::string& into, std::size_t bytes_max, const std::tuple<error_code, std::size_t>& result
+) {
+    const auto& [ec, read] = result;
     const auto room = std::min(bytes_max, waiting_bytes);
-    into.resize(used + room);
-    const auto buffer = asio::buffer(into.data() + used, room);
-    // Unlike `nothrow`, this token needs no coroutine frame of its own.
-    auto reading = socket.async_read_some(buffer, asio::as_tuple(asio::deferred));
-    const auto [ec, read] = co_await std::move(reading);
-    into.resize(used + read);
+    const auto used = into.size() - room;
+    into.erase(used + read);
     // What has arrived by now counts, also where the deadline came first: a request that met the
     // end of its connection's idle time, or of the gateway's, is answered.
     const bool may_hold_more = has_timed_out_ ? read == 0 : read == room && room < bytes_max;
-    if (ec && !has_timed_out_) co_return received::left;
+    if (ec && !has_timed_out_) return received::left;
     if (may_hold_more) {
         const auto more =
             receive_now(socket.native_handle(), std::min(bytes_max - read, scratch::bytes));
         if (more > 0) into.append(scratch::get(), static_cast<std::size_t>(more));
     }
-    co_return into.size() > used ? received::more : received::timed_out;
+    return into.size() > used ? received::more : received::timed_out;
 }
 
 asio::awaitable<wire::received> wire::wait_readable() {

@@ -9,7 +9,9 @@
 #include "net/outbox.hpp"
 #include "net/peer_life.hpp"
 
+#include <boost/asio/as_tuple.hpp>
 #include <boost/asio/awaitable.hpp>
+#include <boost/asio/deferred.hpp>
 #include <boost/asio/ip/tcp.hpp>
 
 #include <chrono>
@@ -18,6 +20,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <tuple>
 
 namespace streamld::net {
 
@@ -54,6 +57,20 @@ public:
 
     /// Waits for bytes and appends at most `bytes_max` of them. Bounded by the deadline.
     boost::asio::awaitable<received> receive(std::string& into, std::size_t bytes_max);
+
+    /// receive() in two steps, which saves a coroutine frame. Await the returned operation, and
+    /// pass its result to end_read(). They do not decrypt, and the deadline must not have passed.
+    auto begin_read(std::string& into, std::size_t bytes_max) {
+        return socket.async_read_some(
+            extend(into, bytes_max), boost::asio::as_tuple(boost::asio::deferred)
+        );
+    }
+
+    received end_read(
+        std::string& into,
+        std::size_t bytes_max,
+        const std::tuple<boost::system::error_code, std::size_t>& result
+    );
 
     struct arrival {
         std::string_view bytes; // In the thread's scratch: until the next read of any connection.
@@ -112,6 +129,7 @@ public:
     address_counts::place client_place;
 
 private:
+    static boost::asio::mutable_buffer extend(std::string& into, std::size_t bytes_max);
     void tick(clock::time_point now);
     boost::asio::awaitable<received> receive_bytes(std::string& into, std::size_t bytes_max);
     boost::asio::awaitable<received> wait_readable();
