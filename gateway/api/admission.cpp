@@ -33,11 +33,11 @@ void allow_reading(exchange& request, std::string_view origin, const auth::acces
 auth::origin_verdict guard(exchange& request) {
     const auto& limits = request.shard.settings;
     const auto rules = limits.access_rules();
-    const auto host = request.header("Host");
-    auto origin = request.header("Origin");
-    if (origin && request.request().count("Origin") == 1 && has_broker_origin(request.request()))
-        origin.reset();
-    const bool is_for_anyone = is_operation(request.path());
+    const auto& head = request.request();
+    const auto host = head.find("Host");
+    auto origin = head.find("Origin");
+    if (origin && head.count("Origin") == 1 && has_broker_origin(head)) origin.reset();
+    const bool is_for_anyone = is_operation(head.path);
     if (!limits.allowed_origins.empty()) request.common_headers.emplace_back("Vary", "Origin");
     const auto verdict = auth::judge_origin(origin, host, rules);
     request.asked_by = verdict;
@@ -51,7 +51,7 @@ auth::origin_verdict guard(exchange& request) {
                 " is not allowed; without tokens, the gateway accepts only localhost and the host "
                 "of --public-url, to prevent DNS rebinding"
         );
-    if (origin && request.request().count("Origin") > 1)
+    if (origin && head.count("Origin") > 1)
         throw problem(kind::invalid_request, "the request has more than one Origin header");
     if (verdict == auth::origin_verdict::refused && !is_for_anyone)
         throw problem(
@@ -177,7 +177,7 @@ auth::header_list cors_of_unread(std::string_view head, const settings& limits) 
     return auth::cors_headers(*origin, rules);
 }
 
-admission admit(exchange& request) {
+[[gnu::flatten]] admission admit(exchange& request) {
     const auto& head = request.request();
     request.is_for_one_caller = is_for_one_caller(request);
     const auto verdict = guard(request);
@@ -187,7 +187,7 @@ admission admit(exchange& request) {
         request.header("Access-Control-Request-Method"))
         return {nullptr, preflight_answer(request)};
     const auto& mount = request.shard.settings.durable_path;
-    const bool is_durable = is_below(request.path(), mount);
+    const bool is_durable = is_below(head.path, mount);
     if (is_durable) durable::add_common_headers(request);
     auto found = is_durable ? find_durable_route(head.method, request.path(), mount)
                             : find_api_route(request);
@@ -209,6 +209,7 @@ admission admit(exchange& request) {
     if (row.needed == auth::right::publish) refuse_mirrored(request.shard, request.names.front());
     check_room(request);
     if (row.is_new_work) refuse_while_draining(request, "work");
+    if (head.query.empty()) return {&row, std::nullopt};
     request.query = is_durable ? known_parameters(request.raw_query(), row)
                                : parameters(request.raw_query(), row.query_names);
     // The handler checks again for the streams that the query names.

@@ -7,12 +7,14 @@
 #include "api/http/parameters.hpp"
 #include "api/http/problem.hpp"
 #include "api/read/subscribe_request.hpp"
+#include "base/char_set.hpp"
 #include "base/percent_encoding.hpp"
 #include "store/event.hpp"
 
 #include <algorithm>
 #include <array>
 #include <cstddef>
+#include <optional>
 
 namespace streamld::api {
 
@@ -237,13 +239,23 @@ std::string methods_of(const segments& path) {
     return allow + "OPTIONS";
 }
 
-} // namespace
+const route& publish_row = *std::ranges::find(table, &publish_events, &route::answer);
 
-std::span<const route> all_routes() noexcept {
-    return table;
+/// The name in `/streams/{s}/events`, if it is valid and needs no decoding.
+std::optional<std::string_view> plain_stream_in(std::string_view path) noexcept {
+    constexpr std::string_view before = "/streams/";
+    constexpr std::string_view after = "/events";
+    static constexpr char_set plain([](char c) { return c != '/' && c != '%'; });
+    if (path.size() < before.size() + after.size() || !path.starts_with(before) ||
+        !path.ends_with(after))
+        return std::nullopt;
+    path.remove_prefix(before.size());
+    path.remove_suffix(after.size());
+    if (!plain.contains_all(path) || !store::is_valid_name(path)) return std::nullopt;
+    return path;
 }
 
-route_match find_route(std::string_view method, std::string_view path) {
+[[gnu::noinline]] route_match search_routes(std::string_view method, std::string_view path) {
     const segments given(path);
     route_match found;
     found.row = find_row(method == "HEAD" ? "GET" : method, given);
@@ -256,6 +268,24 @@ route_match find_route(std::string_view method, std::string_view path) {
         );
     if (found.row == nullptr) found.allow = methods_of(given);
     found.names = names_of(of_path->pattern, given);
+    return found;
+}
+
+} // namespace
+
+std::span<const route> all_routes() noexcept {
+    return table;
+}
+
+// A publish is by far the most frequent request, so it skips the search.
+[[gnu::flatten]] route_match find_route(std::string_view method, std::string_view path) {
+    route_match found;
+    if (const auto stream = method == "POST" ? plain_stream_in(path) : std::nullopt) {
+        found.row = &publish_row;
+        found.names.emplace_back(*stream);
+    } else {
+        found = search_routes(method, path);
+    }
     return found;
 }
 

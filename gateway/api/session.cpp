@@ -30,43 +30,41 @@ void end_line(net::response& answer) {
     if (!answer.is_exact && !body.empty() && body.back() != '\n') body += '\n';
 }
 
-/// From the head that was read to its answer. True: go on with the next head.
-boost::asio::awaitable<bool> answer_request(exchange& request) {
-    std::optional<net::response> answer;
-    auth::pending_fetch fetch;
-    try {
-        auto admitted = admit(request);
-        answer = std::move(admitted.answer);
-        if (admitted.row != nullptr) {
-            if (request.method == "DELETE")
-                co_await require_empty_body(request, "pass the options as query parameters");
-            auto given = co_await admitted.row->answer(request);
-            answer = std::move(given);
-        }
-    } catch (const keys_pending& pending) {
-        fetch = pending.fetch;
-    } catch (...) {
-        answer = answer_to(request, std::current_exception());
-    }
-    if (fetch.source) {
-        co_await wait_for_keys(request.shard, std::move(fetch));
-        request.has_waited_for_keys = true;
-        request.common_headers.clear();
-        co_return co_await answer_request(request);
-    }
-    // A stream or a WebSocket has taken the connection, or the stream was the whole answer.
-    if (!answer || !request.http) co_return false;
+/// Returns true if the connection can read another request.
+bool send_response(exchange& request, net::response&& answer) {
+    if (!request.http) return false; // An SSE or WebSocket session has taken the connection.
     if (request.http->is_streaming()) {
         // It failed after its stream had begun: a second head must not land in the body.
         request.http->abort();
-        co_return false;
+        return false;
     }
-    if (!answer->problem.empty()) log_rejection(request, *answer);
-    request.add_common_headers(*answer);
-    end_line(*answer);
-    if (request.shared.is_draining) answer->must_close = true;
-    request.http->respond(std::move(*answer));
-    co_return true;
+    if (!answer.problem.empty()) log_rejection(request, answer);
+    request.add_common_headers(answer);
+    end_line(answer);
+    if (request.shared.is_draining) answer.must_close = true;
+    request.http->respond(std::move(answer));
+    return true;
+}
+
+/// From the head that was read to its answer. True: go on with the next head.
+boost::asio::awaitable<bool> answer_request(exchange& request) {
+    auth::pending_fetch fetch;
+    try {
+        auto admitted = admit(request);
+        if (admitted.answer) co_return send_response(request, std::move(*admitted.answer));
+        if (request.method == "DELETE")
+            co_await require_empty_body(request, "pass the options as query parameters");
+        auto answer = co_await admitted.row->answer(request);
+        co_return answer.has_value() && send_response(request, std::move(*answer));
+    } catch (const keys_pending& pending) {
+        fetch = pending.fetch;
+    } catch (...) {
+        co_return send_response(request, answer_to(request, std::current_exception()));
+    }
+    co_await wait_for_keys(request.shard, std::move(fetch));
+    request.has_waited_for_keys = true;
+    request.common_headers.clear();
+    co_return co_await answer_request(request);
 }
 
 /// What the requests of one connection have in common.
@@ -166,6 +164,7 @@ boost::asio::awaitable<void> run_session(
     shard.connections.add(*connection);
     info.is_surplus = shard.shared.limits.gate.is_crowded();
     if (shard.shared.is_draining) connection->serve_one_request();
+    auth::digest_memo last_token;
     for (bool goes_on = true; goes_on;) {
         const auto state = co_await connection->read_head();
         if (state == net::head_state::closed) break;
@@ -184,6 +183,7 @@ boost::asio::awaitable<void> run_session(
             continue;
         }
         exchange request = begin_exchange(shard, http, info);
+        request.last_token = &last_token;
         goes_on = co_await answer_request(request);
     }
 }

@@ -85,7 +85,9 @@ access by_ticket(const exchange& request, const std::string& ticket, ticket_rule
 
 access by_token(const exchange& request, const credential& shown, ticket_rule rule) {
     auth::rejection rejected;
-    if (auto allowed = request.shared.authenticator.identify(shown.text, &rejected))
+    // For a waiting subscriber, a copy of the token would only cost memory.
+    auto* const memo = request.needed == auth::right::publish ? request.last_token : nullptr;
+    if (auto allowed = request.shared.authenticator.identify(shown.text, &rejected, memo))
         return access(std::move(allowed));
     require_keys(request, rejected);
     const bool is_websocket =

@@ -25,7 +25,7 @@ std::string capture_source_json(const store::capture_status& capture) {
 
 } // namespace
 
-net::response json_answer(int status) {
+const std::string& json_headers() {
     static const std::string always = [] {
         net::response lines;
         lines.set("Content-Type", "application/json");
@@ -33,9 +33,13 @@ net::response json_answer(int status) {
         lines.set("Link", context_link);
         return lines.headers;
     }();
+    return always;
+}
+
+net::response json_answer(int status) {
     net::response answer(status);
-    answer.headers.reserve(2 * always.size()); // Room for what an answer adds.
-    answer.headers = always;
+    answer.headers.reserve(2 * json_headers().size()); // Room for what an answer adds.
+    answer.headers = json_headers();
     return answer;
 }
 

@@ -15,6 +15,9 @@ namespace streamld::api {
 inline constexpr std::string_view context_link =
     "</streamld/context.jsonld>; rel=\"http://www.w3.org/ns/json-ld#context\"";
 
+/// The header lines of json_answer().
+[[nodiscard]] const std::string& json_headers();
+
 /// application/json with the link to the context, and no caching.
 [[nodiscard]] net::response json_answer(int status);
 

@@ -109,6 +109,7 @@ bool is_known_to_client(const net::request& head, std::string_view tag) {
 }
 
 head_condition read_head_condition(const net::request& head) {
+    if (!head.find("If-Match") && !head.find("If-None-Match")) return {};
     const auto wanted = read_tags(head, "If-Match");
     const auto unwanted = read_tags(head, "If-None-Match");
     if (wanted && unwanted)

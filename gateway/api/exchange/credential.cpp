@@ -105,7 +105,9 @@ credential find_ambient_credential(const exchange& request) {
 } // namespace
 
 bool has_allowed_host(const exchange& request) {
-    return auth::is_host_allowed(request.header("Host"), request.shard.settings.access_rules());
+    return request.shard.hosts.is_allowed(
+        request.header("Host").value_or(std::string_view()), request.shard.settings.access_rules()
+    );
 }
 
 std::optional<std::string> find_in_query(std::string_view query, std::string_view name) {
@@ -147,7 +149,7 @@ bool is_for_one_caller(const exchange& request) {
         if (name == "access_token" || name == "ticket") return true;
     }
     const settings& limits = request.shard.settings;
-    return find_cookie(request, limits.token_cookie) ||
+    return (!limits.token_cookie.empty() && find_cookie(request, limits.token_cookie)) ||
            (!limits.user_header.empty() && request.header(limits.user_header));
 }
 

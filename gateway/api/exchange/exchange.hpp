@@ -39,6 +39,7 @@ struct exchange {
     parameters query = {}; // Decoded, checked against the row's known names.
     access rights = {};    // What its credential grants; read by admission, if the row asks.
     auth::right needed = auth::right::by_handler; // What the route requires for stream().
+    auth::digest_memo* last_token = nullptr;      // Null unless the connection is HTTP/1.x.
     bool has_waited_for_keys = false;
     std::string_view ignored_credential = {}; // Why one was ignored, for the log. A literal.
     // A signed publish, whose signature is judged with its body: the secrets that there are.
@@ -66,10 +67,7 @@ struct exchange {
     }
 
     /// The target without its query, still encoded.
-    [[nodiscard]] std::string_view path() const noexcept {
-        const auto target = http->current().target;
-        return target.substr(0, target.find('?'));
-    }
+    [[nodiscard]] std::string_view path() const noexcept { return request().path; }
 
     /// "http://host:port" of this server as the client sees it, or --public-url. Perhaps with a
     /// path; never with a slash at its end.
@@ -80,13 +78,10 @@ struct exchange {
     [[nodiscard]] net::peer client() const;
 
     /// What stands behind the `?` of the target, still encoded.
-    [[nodiscard]] std::string_view raw_query() const noexcept {
-        const auto target = http->current().target;
-        const auto mark = target.find('?');
-        return mark == std::string_view::npos ? std::string_view{} : target.substr(mark + 1);
-    }
+    [[nodiscard]] std::string_view raw_query() const noexcept { return request().query; }
 
-    [[nodiscard]] std::optional<std::string_view> header(std::string_view name) const noexcept {
+    [[nodiscard, gnu::always_inline]] std::optional<std::string_view> header(std::string_view name
+    ) const noexcept {
         return http->current().find(name);
     }
 

@@ -27,6 +27,8 @@ public:
     explicit parameters(std::vector<std::pair<std::string, std::string>> pairs)
         : pairs_(std::move(pairs)) {}
 
+    [[nodiscard]] bool empty() const noexcept { return pairs_.empty(); }
+
     [[nodiscard]] const std::string* find(std::string_view name) const noexcept;
     [[nodiscard]] std::vector<std::string> all(std::string_view name) const;
 

@@ -65,7 +65,7 @@ struct problem_page {
 class problem : public std::exception {
 public:
     /// `detail` says what to do.
-    problem(kind which, std::string detail);
+    [[gnu::cold, gnu::noinline]] problem(kind which, std::string detail);
     /// Another status than the usual one of its kind (408 for an invalid request that is late).
     problem(kind which, int status, std::string detail);
     /// What the store threw, translated.

@@ -10,6 +10,7 @@
 #include "api/publish/streaming_publish.hpp"
 #include "api/publish/validate_and_publish.hpp"
 #include "api/publish/webhook.hpp"
+#include "base/concat.hpp"
 #include "base/json_string.hpp"
 #include "base/percent_encoding.hpp"
 
@@ -30,34 +31,52 @@ struct publish_form {
     bool is_abandoned = false; // The request came too late to close the stream as complete.
 };
 
-net::response accepted_without_body(bool is_replay) {
+net::response replayed_without_body() {
     net::response answer(202);
-    if (is_replay) answer.set("Idempotency-Replayed", "true");
+    answer.set("Idempotency-Replayed", "true");
+    return answer;
+}
+
+/// The most frequent response, which is therefore built from constant pieces.
+[[gnu::flatten]] net::response
+published_event(const std::string& stream, store::offset_t offset, bool closes) {
+    const decimal sequence(offset);
+    const std::string segment = percent_encode(stream);
+    // A name that needs no percent-encoding needs no JSON escapes either.
+    std::string quoted;
+    if (segment.size() != stream.size()) append_json_string(quoted, stream);
+    const std::string_view name =
+        quoted.empty() ? stream : std::string_view(quoted).substr(1, quoted.size() - 2);
+    const std::string_view closed = closes ? R"(,"closed":true)" : std::string_view();
+    net::response answer(201);
+    answer.headers =
+        concat(json_headers(), "Location: /streams/", segment, "/events/", sequence, "\r\n");
+    answer.body = concat(R"({"stream":")", name, R"(","sequence":)", sequence, closed, "}\n");
+    return answer;
+}
+
+net::response published_batch_or_close(
+    const std::string& stream, publish_form form, const store::append_outcome& outcome
+) {
+    auto answer = json_answer(form.has_events ? 201 : 200);
+    json_object body(answer.body);
+    body.text("stream", stream);
+    if (form.has_events)
+        body.number("first", outcome.first).number("last", outcome.last);
+    else
+        body.number("head", outcome.last);
+    if (form.closes) body.boolean("closed", true);
+    if (form.is_abandoned) body.text("reason", "abandoned");
+    body.close();
     return answer;
 }
 
 net::response
 published(const std::string& stream, publish_form form, const store::append_outcome& outcome) {
-    if (form.omits_body) return accepted_without_body(outcome.replayed);
-    auto answer = json_answer(form.has_events ? 201 : 200);
-    answer.body.reserve(64 + stream.size());
-    json_object body(answer.body);
-    body.text("stream", stream);
-    if (!form.has_events) {
-        body.number("head", outcome.last);
-    } else if (form.is_batch) {
-        body.number("first", outcome.first).number("last", outcome.last);
-    } else {
-        body.number("sequence", outcome.first);
-        std::string place;
-        place.reserve(64 + stream.size());
-        place.append("/streams/").append(percent_encode(stream)).append("/events/");
-        append_integer(place, outcome.first);
-        answer.set("Location", place);
-    }
-    if (form.closes) body.boolean("closed", true);
-    if (form.is_abandoned) body.text("reason", "abandoned");
-    body.close();
+    auto answer = form.omits_body ? net::response(202)
+                  : form.has_events && !form.is_batch
+                      ? published_event(stream, outcome.first, form.closes)
+                      : published_batch_or_close(stream, form, outcome);
     if (outcome.replayed) answer.set("Idempotency-Replayed", "true");
     return answer;
 }
@@ -110,7 +129,7 @@ answer_t publish_whole_body(exchange& request) {
     } catch (const store::error& fault) {
         // The delivery is stored already, and an error would only make the sender retry for days.
         if (!may_retry_differ || fault.which() != store::errc::idempotency_conflict) throw;
-        co_return accepted_without_body(true);
+        co_return replayed_without_body();
     }
 }
 

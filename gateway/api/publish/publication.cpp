@@ -106,6 +106,44 @@ read_key(std::optional<std::string_view> header, const std::string* query) {
     return key;
 }
 
+/// True if read_publish_options() would find nothing to do. It must name each header that is read
+/// there.
+[[gnu::flatten]] bool has_default_options(const net::request& head, const parameters& query) {
+    std::size_t types = 0;
+    for (const auto& [name, value] : head.headers) {
+        if (equals_ignoring_case(name, "Content-Type") &&
+            (++types > 1 || value != store::default_content_type))
+            return false;
+        if (equals_ignoring_case(name, "Content-Encoding") ||
+            equals_ignoring_case(name, "StreamLD-Key") ||
+            equals_ignoring_case(name, "Idempotency-Key") ||
+            equals_ignoring_case(name, "If-Match") || equals_ignoring_case(name, "If-None-Match"))
+            return false;
+    }
+    return query.empty();
+}
+
+void read_publish_options(const net::request& head, const parameters& query, publication& wanted) {
+    wanted.request.closes = query.flag("close");
+    const bool is_tombstone = query.flag("tombstone");
+    try {
+        check_encoding(single_header(head, "Content-Encoding").value_or(std::string_view{}));
+        read_content_type(announced_type(head), wanted);
+    } catch (const problem&) {
+        // These headers describe the body, so they cannot invalidate a request that needs none.
+        if (head.has_body || !(wanted.request.closes || is_tombstone)) throw;
+    }
+    wanted.key = read_key(single_header(head, "StreamLD-Key"), query.find("key"));
+    wanted.is_snapshot = query.flag("snapshot");
+    if (const auto* ttl = query.find("ttl")) wanted.request.ttl = read_ttl(*ttl);
+    wanted.wants_cloud_events = query.flag("cloudevents");
+    if (wanted.wants_cloud_events && wanted.request.content_type == cloud_batch_type)
+        wanted.request.is_batch = true;
+    if (is_tombstone) wanted.body = body_kind::tombstone;
+    wanted.request.idempotency_key = read_idempotency_key(single_header(head, "Idempotency-Key"));
+    wanted.condition = read_head_condition(head);
+}
+
 /// Pages that publish with fetch() or sendBeacon(), and many a webhook, call their JSON text.
 bool is_json_in_text(std::string_view text) {
     const auto begin = trimmed(text, " \t\r\n").substr(0, 1);
@@ -177,27 +215,10 @@ media_type read_media_type(std::string_view text) {
 }
 
 publication
-read_publication(const net::request& head, const parameters& query, std::string stream) {
+read_publication(const net::request& head, const parameters& query, std::string_view stream) {
     publication wanted;
-    wanted.request.closes = query.flag("close");
-    const bool is_tombstone = query.flag("tombstone");
-    try {
-        check_encoding(single_header(head, "Content-Encoding").value_or(std::string_view{}));
-        read_content_type(announced_type(head), wanted);
-    } catch (const problem&) {
-        // These headers describe the body, so they cannot invalidate a request that needs none.
-        if (head.has_body || !(wanted.request.closes || is_tombstone)) throw;
-    }
-    wanted.key = read_key(single_header(head, "StreamLD-Key"), query.find("key"));
-    wanted.is_snapshot = query.flag("snapshot");
-    if (const auto* ttl = query.find("ttl")) wanted.request.ttl = read_ttl(*ttl);
-    wanted.wants_cloud_events = query.flag("cloudevents");
-    if (wanted.wants_cloud_events && wanted.request.content_type == cloud_batch_type)
-        wanted.request.is_batch = true;
-    if (is_tombstone) wanted.body = body_kind::tombstone;
-    wanted.request.stream = std::move(stream);
-    wanted.request.idempotency_key = read_idempotency_key(single_header(head, "Idempotency-Key"));
-    wanted.condition = read_head_condition(head);
+    wanted.request.stream.append(stream);
+    if (!has_default_options(head, query)) read_publish_options(head, query, wanted);
     return wanted;
 }
 
@@ -222,7 +243,7 @@ void add_tombstone(
     request.events.emplace_back("null", std::move(key));
 }
 
-void add_events(publication& wanted, std::string body, const settings& limits) {
+[[gnu::flatten]] void add_events(publication& wanted, std::string body, const settings& limits) {
     if (wanted.body == body_kind::tombstone)
         return add_tombstone(wanted.request, wanted.key, !body.empty() || wanted.is_snapshot);
     if (body.empty() && wanted.request.closes) return check_close(wanted);

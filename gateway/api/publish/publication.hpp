@@ -43,7 +43,7 @@ struct publication {
 
 /// What the head says of it: judged before the body is read.
 [[nodiscard]] publication
-read_publication(const net::request& head, const parameters& query, std::string stream);
+read_publication(const net::request& head, const parameters& query, std::string_view stream);
 
 /// The most bytes that the body may have.
 [[nodiscard]] std::size_t longest_body(const publication& wanted, const settings& limits);

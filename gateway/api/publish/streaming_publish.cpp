@@ -27,6 +27,7 @@ constexpr std::chrono::milliseconds silent_writer_interval{250};
 
 bool has_event_stream_body(const exchange& request) {
     const std::string_view type = request.header("Content-Type").value_or("");
+    if (type == store::default_content_type) return false;
     return equals_ignoring_case(trimmed(type.substr(0, type.find(';'))), "text/event-stream");
 }
 
@@ -154,7 +155,7 @@ private:
 
 } // namespace
 
-bool is_streaming_publish(const exchange& request) {
+[[gnu::flatten]] bool is_streaming_publish(const exchange& request) {
     if (const auto each = find_in_query(request.raw_query(), "each")) return *each != "body";
     return has_event_stream_body(request) && request.request().has_body &&
            !needs_whole_body(request);

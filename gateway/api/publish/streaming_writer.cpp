@@ -153,7 +153,8 @@ boost::asio::awaitable<bool> streaming_writer::store_batch(store::append_request
     for (;;) {
         reauthorize(request_);
         try {
-            auto publishing = request_.shard.publisher.publish(batch);
+            auto attempt = batch;
+            auto publishing = request_.shard.publisher.publish(std::move(attempt));
             const auto outcome = co_await std::move(publishing);
             if (!batch.events.empty()) mark_stored(outcome.first, outcome.last, outcome.replayed);
             co_return true;

@@ -21,6 +21,7 @@ namespace streamld::api {
 
 /// Completes when the events are durable. Both the call and the wait can throw problem or
 /// store::error. `last_lines` gives the line numbers for errors in a batch; see publication.
+/// `publish` must live until the result is awaited.
 boost::asio::awaitable<store::append_outcome> validate_and_publish(
     shard_services& shard,
     store::append_request&& publish,

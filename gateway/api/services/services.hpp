@@ -91,6 +91,7 @@ struct shard_services {
     live_readers readers{shared.last_reader_id};
     nursery sessions{turn, log::failed_jobs_of("app")};
     api::client_log client_log{watchdog};
+    auth::host_memo hosts;
 };
 
 } // namespace streamld::api

@@ -5,6 +5,7 @@
 #include <boost/test/unit_test.hpp>
 
 #include <string>
+#include <vector>
 
 using streamld::api::find_route;
 using streamld::api::problem;
@@ -74,6 +75,27 @@ BOOST_AUTO_TEST_CASE(only_the_probes_take_any_host) {
     BOOST_TEST(streamld::api::is_operation("/readyz"));
     BOOST_TEST(!streamld::api::is_operation("/streams"));
     BOOST_TEST(!streamld::api::is_operation("/"));
+}
+
+BOOST_AUTO_TEST_CASE(the_publish_shortcut_agrees_with_the_search) {
+    const auto outcome_of = [](const std::string& path) {
+        try {
+            const auto found = find_route("POST", path);
+            return (found.row != nullptr ? std::string(found.row->pattern) : found.allow) +
+                   found.names.at(0);
+        } catch (const problem& fault) {
+            return std::string(fault.slug());
+        }
+    };
+    std::vector<std::string> rests{
+        "events", "/events", "../events", std::string(513, 'x') + "/events"};
+    for (int code = 0; code < 256; ++code)
+        for (const char* const end : {"/events", "41/events", "events"})
+            rests.push_back(static_cast<char>(code) + std::string(end));
+
+    // The shortcut does not recognize a segment with an encoded letter.
+    for (const auto& rest : rests)
+        BOOST_TEST(outcome_of("/streams/" + rest) == outcome_of("/%73treams/" + rest), rest);
 }
 
 BOOST_AUTO_TEST_SUITE_END()
