@@ -57,8 +57,9 @@ public:
           publish_timeout_(publish_timeout) {}
 
     /// Takes a slot, and returns when the events are durable. Throws store::error, including
-    /// `closed` during shutdown and `busy` if too many publishes are waiting.
-    boost::asio::awaitable<store::append_outcome> publish(store::append_request request);
+    /// `closed` during shutdown and `busy` if too many publishes are waiting. `request` must live
+    /// until the result is awaited.
+    boost::asio::awaitable<store::append_outcome> publish(store::append_request&& request);
 
     /// These store and count events without taking a slot. Durable Streams combines requests into
     /// one write and retries it, so its POST requests hold their own slots. A PUT has none. They
