@@ -3,21 +3,26 @@
 #include "store/attributed.hpp"
 #include "store/sqlite/bulk_insert.hpp"
 
+#include <sqlite3.h>
+
 namespace streamld::store::sqlite {
 
 namespace {
 
 constexpr std::size_t buffered_events_max = 4096;
 
-constexpr int event_column_count = 8;
-constexpr const char* event_columns =
-    "id, created_at, millisecond, is_snapshot, content_type, key, attributes, payload";
-
 std::optional<std::string_view> null_if(std::string_view text, std::string_view absent = {}) {
     return text == absent ? std::nullopt : std::optional(text);
 }
 
-void bind_event(statement& insert, int first, std::int64_t id, const event_view& event) {
+/// A plain event has the default in every optional column, so a shorter statement can insert it.
+bool is_plain_event(const event_view& event) noexcept {
+    return event.key.empty() && !event.is_snapshot && event.is_checked &&
+           event.content_type == default_content_type;
+}
+
+/// Binds content_type, key, attributes and payload.
+void bind_content(statement& insert, int first, const event_view& event) {
     // The payload's storage class also records which form of the wrapper it had.
     const bool is_json = is_json_type(event.content_type);
     published_content content = as_published(event.content_type, event.payload);
@@ -26,13 +31,18 @@ void bind_event(statement& insert, int first, std::int64_t id, const event_view&
         if (again.content_type != event.content_type || again.payload != event.payload)
             content = {event.content_type, event.payload};
     }
-    insert.bind_from(first, id, event.created_at, event.millisecond, event.is_snapshot);
-    insert.bind_from(first + 4, null_if(content.content_type, default_content_type));
-    insert.bind_from(first + 5, null_if(event.key), null_if(content.attributes));
+    insert.bind_from(first, null_if(content.content_type, default_content_type));
+    insert.bind_from(first + 1, null_if(event.key), null_if(content.attributes));
     if (is_json)
-        insert.bind_text(first + 7, content.payload);
+        insert.bind_text(first + 3, content.payload);
     else
-        insert.bind_blob(first + 7, content.payload);
+        insert.bind_blob(first + 3, content.payload);
+}
+
+/// SQLite appends without a search if it chooses the row ids. Other rows already link to the ids
+/// that it is expected to choose.
+void require_last_row_id(connection& db, std::int64_t expected) {
+    if (sqlite3_last_insert_rowid(db.raw()) != expected) db.fail(SQLITE_CONSTRAINT_ROWID);
 }
 
 } // namespace
@@ -46,75 +56,125 @@ void event_inserter::add(
 
 void event_inserter::stage(stream_row& stream, const event_view& event, const publish_key& key) {
     constexpr const char* sql = "SELECT max(slot) FROM streamld_staged_event";
-    const auto slot = 1 + (staged_.empty() ? db_.integer(sql).value_or(0) : staged_.back().slot);
-    staged_.push_back({stream.event_id(event.offset), event, key, slot, stream.last_staged});
-    stream.last_staged = slot;
+    if (staged_.empty()) last_slot_ = db_.integer(sql).value_or(0);
+    staged_.push_back({stream.event_id(event.offset), event, key, stream.last_staged});
+    stream.last_staged = ++last_slot_;
     ++stream.staged_count;
 }
 
 void event_inserter::add_entry(stream_row& stream, journal_kind kind, offset_t after) {
     constexpr const char* sql = "SELECT max(position) FROM streamld_journal";
-    const auto last = entries_.empty() ? db_.integer(sql).value_or(0) : entries_.back().position;
-    const auto previous = std::exchange(stream.last_position, last + 1);
+    if (!last_position_) last_position_ = db_.integer(sql).value_or(0);
+    const auto previous = std::exchange(stream.last_position, ++*last_position_);
     const stream_info& info = stream.info;
-    entries_.push_back(
-        {last + 1, info.stream, after, info.bounds.head, static_cast<int>(kind), previous}
-    );
+    entries_.push_back({info.stream, after, info.bounds.head, static_cast<int>(kind), previous});
 }
 
 void event_inserter::flush() {
-    insert_events();
-    insert_staged();
-    insert_entries();
-    clear();
+    if (!events_.empty()) {
+        insert_events();
+        insert_keys();
+    }
+    if (!staged_.empty()) insert_staged();
+    if (!entries_.empty()) insert_entries();
+    events_.clear();
+    staged_.clear();
+    entries_.clear();
 }
 
 void event_inserter::clear() noexcept {
     events_.clear();
     staged_.clear();
     entries_.clear();
+    last_position_.reset();
 }
 
 void event_inserter::insert_events() {
-    static const bulk_insert events(
-        "streamld_event", event_columns + std::string(", is_validated")
+    constexpr const char* plain_target = "streamld_event (created_at, millisecond, id, payload)";
+    static const bulk_insert simultaneous(plain_target, "(?1, ?2, ?, ?)");
+    static const bulk_insert plain(plain_target, "(?, ?, ?, ?)");
+    static const bulk_insert general(
+        "streamld_event (id, created_at, millisecond, is_snapshot, is_validated, content_type, "
+        "key, attributes, payload)",
+        "(?, ?, ?, ?, ?, ?, ?, ?, ?)"
     );
-    events.run<event_row>(db_, events_, [](statement& insert, int first, const event_row& row) {
-        bind_event(insert, first, row.id, row.event);
-        insert.bind_from(first + event_column_count, row.event.is_checked);
-    });
+    const event_view& front = events_.front().event;
+    const auto is_plain = [](const event_row& row) { return is_plain_event(row.event); };
+    const auto is_simultaneous = [&front](const event_row& row) {
+        return row.event.created_at == front.created_at &&
+               row.event.millisecond == front.millisecond;
+    };
+    if (!std::all_of(events_.begin(), events_.end(), is_plain)) {
+        general.run(db_, events_, [](statement& insert, int first, const event_row& row) {
+            insert.bind_from(first, row.id, row.event.created_at, row.event.millisecond);
+            insert.bind_from(first + 3, row.event.is_snapshot, row.event.is_checked);
+            bind_content(insert, first + 5, row.event);
+        });
+    } else if (std::all_of(events_.begin(), events_.end(), is_simultaneous)) {
+        const auto bind = [](statement& insert, int first, const event_row& row) {
+            insert.bind_from(first, row.id, row.event.payload);
+        };
+        simultaneous.run(db_, events_, bind, front.created_at, front.millisecond);
+    } else {
+        plain.run(db_, events_, [](statement& insert, int first, const event_row& row) {
+            const event_view& event = row.event;
+            insert.bind_from(first, event.created_at, event.millisecond, row.id, event.payload);
+        });
+    }
+}
+
+void event_inserter::insert_keys() {
     static const bulk_insert keys(
-        "streamld_idempotency", "stream, token, fingerprint, first, last, created_at"
+        "streamld_idempotency (stream, token, fingerprint, first, last, created_at)",
+        "(?, ?, ?, ?, ?, ?)"
     );
     std::erase_if(events_, [](const event_row& row) { return row.key.token.empty(); });
-    keys.run<event_row>(db_, events_, [](statement& insert, int first, const event_row& row) {
+    keys.run(db_, events_, [](statement& insert, int first, const event_row& row) {
         insert.bind_from(first, row.id >> offset_bits, row.key.token, blob{row.key.fingerprint});
         insert.bind_from(first + 3, row.key.first, row.event.offset, row.event.created_at);
     });
 }
 
 void event_inserter::insert_staged() {
-    static const bulk_insert staged(
-        "streamld_staged_event",
-        event_columns + std::string(", slot, previous_slot, token, fingerprint, first")
+    static const bulk_insert plain(
+        "streamld_staged_event (created_at, millisecond, previous_slot, id, is_snapshot, payload)",
+        "(?1, ?2, ?, ?, 0, ?)"
     );
-    staged.run<event_row>(db_, staged_, [](statement& insert, int first, const event_row& row) {
-        bind_event(insert, first, row.id, row.event);
-        first += event_column_count;
-        insert.bind_from(first, row.slot, row.previous_slot, null_if(row.key.token));
-        insert.bind_from(first + 3, blob{row.key.fingerprint}, row.key.first);
-    });
+    static const bulk_insert general(
+        "streamld_staged_event (created_at, millisecond, previous_slot, id, is_snapshot, token, "
+        "fingerprint, first, content_type, key, attributes, payload)",
+        "(?1, ?2, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)"
+    );
+    const auto is_plain = [](const event_row& row) {
+        return row.key.token.empty() && is_plain_event(row.event);
+    };
+    const auto bind_plain = [](statement& insert, int first, const event_row& row) {
+        insert.bind_from(first, row.previous_slot, row.id, row.event.payload);
+    };
+    const auto bind_general = [](statement& insert, int first, const event_row& row) {
+        const publish_key& key = row.key;
+        insert.bind_from(first, row.previous_slot, row.id, row.event.is_snapshot);
+        insert.bind_from(first + 3, null_if(key.token), blob{key.fingerprint}, key.first);
+        bind_content(insert, first + 6, row.event);
+    };
+    const event_view& front = staged_.front().event;
+    if (std::all_of(staged_.begin(), staged_.end(), is_plain))
+        plain.run(db_, staged_, bind_plain, front.created_at, front.millisecond);
+    else
+        general.run(db_, staged_, bind_general, front.created_at, front.millisecond);
+    require_last_row_id(db_, last_slot_);
 }
 
 void event_inserter::insert_entries() {
     static const bulk_insert entries(
-        "streamld_journal", "position, stream, previous, head, kind, previous_position"
+        "streamld_journal (stream, previous, head, kind, previous_position)", "(?, ?, ?, ?, ?)"
     );
-    entries.run<entry_row>(db_, entries_, [](statement& insert, int first, const entry_row& row) {
+    entries.run(db_, entries_, [](statement& insert, int first, const entry_row& row) {
         insert.bind_from(
-            first, row.position, row.stream, row.after, row.through, row.kind, row.previous_position
+            first, row.stream, row.after, row.through, row.kind, row.previous_position
         );
     });
+    require_last_row_id(db_, *last_position_);
 }
 
 } // namespace streamld::store::sqlite

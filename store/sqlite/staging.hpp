@@ -5,7 +5,7 @@
 // because deleting them would dirty one page each; they are deleted from the front of the table.
 // The functions run in the caller's transaction, on the connection's thread.
 
-#include "store/sqlite/stream_table.hpp"
+#include "store/sqlite/staged_copies.hpp"
 
 namespace streamld::store::sqlite {
 
@@ -16,6 +16,7 @@ inline constexpr std::int64_t staged_stream_events_max = 128;
 inline constexpr std::size_t staged_payload_bytes_max = 2048;
 inline constexpr std::int64_t staged_rows_target = 65536;
 inline constexpr std::int64_t staged_seconds_max = 10;
+inline constexpr std::size_t staged_copies_bytes_max = std::size_t{32} << 20; // Of all streams.
 
 /// The stream's staged events in the given range, in ascending order.
 [[nodiscard]] event_page staged_events(
@@ -25,8 +26,9 @@ inline constexpr std::int64_t staged_seconds_max = 10;
 /// The std::hash values of the idempotency keys of the stream's staged events.
 [[nodiscard]] std::vector<std::size_t> staged_key_hashes(connection& db, const stream_row& stream);
 
-/// Moves the stream's staged events and their idempotency keys to their tables.
-void merge_staged(connection& db, stream_row& stream);
+/// Moves the stream's staged events and their idempotency keys to their tables. It reads the
+/// staging table unless `copies` has all of them.
+void merge_staged(connection& db, stream_row& stream, const staged_copies& copies = {});
 
 /// Deletes rows from the front of the table while it is too long or they are too old, until about
 /// `events` events have been merged. `merge` must call merge_staged() for the named stream. Returns

@@ -20,6 +20,7 @@ void stream_cache::clear() noexcept {
     if (!streams_.empty()) retired_.push_back(std::exchange(streams_, {}));
     last_published_ = nullptr;
     last_change_.reset();
+    staged_copies_bytes_ = 0;
 }
 
 cached_stream* stream_cache::find(const std::string& name) {
@@ -37,6 +38,8 @@ void stream_cache::delete_stream(const std::string& name) {
     flush();
     take_change(); // The trigger takes the same number.
     sqlite::delete_stream(db_, name);
+    inserter_.clear(); // The trigger has added to the journal.
+    take_staged_copies(streams_.at(name));
     if (last_published_ != nullptr && last_published_->info.stream == name)
         last_published_ = nullptr;
     retired_.emplace_back().insert(streams_.extract(name));
@@ -91,7 +94,7 @@ void stream_cache::load_key_filter(cached_stream& stream) {
 
 void stream_cache::merge(cached_stream& stream) {
     if (!stream.pending.empty()) flush();
-    merge_staged(db_, stream.row);
+    merge_staged(db_, stream.row, take_staged_copies(stream));
     stream.recent_keys.reset();
 }
 
@@ -144,7 +147,7 @@ void stream_cache::write_events(cached_stream& stream) {
     const bool stages = should_stage(stream);
     has_staged_ |= stages;
     if (!stages) {
-        merge_staged(db_, row);
+        merge_staged(db_, row, take_staged_copies(stream));
         stream.recent_keys.reset();
     }
     event_view view{.offset = row.info.bounds.head, .created_at = now_ms_ / 1000};
@@ -160,7 +163,7 @@ void stream_cache::write_events(cached_stream& stream) {
             view.is_snapshot = event.is_snapshot;
             const publish_key own_key = &event == &request.events.back() ? key : publish_key{};
             if (stages)
-                inserter_.stage(row, view, own_key);
+                stage(stream, view, own_key);
             else
                 inserter_.add(row, view, own_key);
         }
@@ -168,6 +171,21 @@ void stream_cache::write_events(cached_stream& stream) {
     row.info.bounds.head = view.offset;
     row.info.last_event_at = view.created_at;
     last_published_ = &row;
+}
+
+void stream_cache::stage(cached_stream& stream, const event_view& event, const publish_key& key) {
+    if (stream.staged.count() == stream.row.staged_count) {
+        const std::size_t before = stream.staged.allocated_bytes();
+        stream.staged.add(event, key);
+        staged_copies_bytes_ += stream.staged.allocated_bytes() - before;
+        if (staged_copies_bytes_ > staged_copies_bytes_max) take_staged_copies(stream);
+    }
+    inserter_.stage(stream.row, event, key);
+}
+
+staged_copies stream_cache::take_staged_copies(cached_stream& stream) noexcept {
+    staged_copies_bytes_ -= stream.staged.allocated_bytes();
+    return std::exchange(stream.staged, {});
 }
 
 } // namespace streamld::store::sqlite

@@ -6,6 +6,7 @@
 #include "store/common/publishing.hpp"
 #include "store/sqlite/event_inserter.hpp"
 #include "store/sqlite/key_filter.hpp"
+#include "store/sqlite/staged_copies.hpp"
 
 #include <unordered_map>
 
@@ -22,6 +23,7 @@ struct cached_stream {
     std::optional<std::vector<std::size_t>> recent_keys;
     std::unique_ptr<key_filter> all_keys; // Null unless the stream is short and often uses keys.
     std::int64_t key_lookups = 0;         // Those made without all_keys.
+    staged_copies staged;                 // Either all of the staged events, or none.
 
     [[nodiscard]] offset_t head() const noexcept { return row.info.bounds.head + pending_events; }
 
@@ -78,6 +80,8 @@ private:
     void load_key_filter(cached_stream& stream);
     [[nodiscard]] bool should_stage(cached_stream& stream) const;
     void write_events(cached_stream& stream);
+    void stage(cached_stream& stream, const event_view& event, const publish_key& key);
+    staged_copies take_staged_copies(cached_stream& stream) noexcept;
 
     connection& db_;
     event_inserter inserter_;
@@ -88,6 +92,7 @@ private:
     std::optional<std::int64_t> last_change_;
     std::int64_t changes_ = 0;
     std::int64_t now_ms_ = 0;
+    std::size_t staged_copies_bytes_ = 0;
     bool has_staged_ = false; // In this transaction.
 };
 

@@ -139,13 +139,14 @@ std::optional<std::int64_t> write_transaction::change() const noexcept {
 }
 
 void write_transaction::sweep(sweep_piece piece) {
-    streams_.flush();
     const auto merge = [this](const std::string& name) {
         bypass_cache_for_user_triggers();
         streams_.merge(existing(name));
     };
     // The drain must be faster than the publishers, and it both merges and deletes each row.
     if (plan_.drain_at) schedule_drain(drain_staging(*db_, piece.rows * 3 / 2, now(), merge));
+    // The new rows reuse the pages that the drain has freed, which this commit writes anyway.
+    streams_.flush();
     sweeper_.sweep(piece, now());
 }
 
