@@ -97,7 +97,9 @@ struct staged_file : streamld::tests::life_file {
 
 BOOST_FIXTURE_TEST_SUITE(contract_sqlite_staging, staged_file)
 
-BOOST_DATA_TEST_CASE(merge_changes_no_read, boost::unit_test::data::make({false, true}), by_sql) {
+BOOST_DATA_TEST_CASE(
+    merge_changes_no_read, boost::unit_test::data::make({"sql", "table", "memory"}), source
+) {
     std::mt19937 random(34);
     publish_by_sql("s0");
     publish_random(random, 15);
@@ -106,13 +108,34 @@ BOOST_DATA_TEST_CASE(merge_changes_no_read, boost::unit_test::data::make({false,
     BOOST_TEST(rows_in("streamld_staged WHERE name = 's0'") > 15);
     const std::string staged = describe();
 
-    if (by_sql)
+    if (source == std::string("table")) store.reopen();
+    if (source == std::string("sql"))
         client.run("INSERT INTO streamld_merge VALUES ('s0')");
     else
         store.trim({.stream = "s0", .through = 1000, .dry_run = true});
 
     BOOST_TEST(rows_in("streamld_staged WHERE name = 's0'") == 0);
     BOOST_TEST(describe() == staged);
+}
+
+BOOST_AUTO_TEST_CASE(merge_ignores_copies_of_events_that_another_engine_has_merged) {
+    streamld::tests::store_fixture other(path);
+    publish_by_sql("s0");
+    other.transact([](auto& transaction) { return publish_to_each(transaction, 4, 1); });
+    client.run("UPDATE streamld_staged_event SET payload = '4'");
+
+    store.trim({.stream = "s0", .through = 1000, .dry_run = true});
+
+    BOOST_TEST(store.read_all("s0").events.back().payload == "4");
+}
+
+BOOST_AUTO_TEST_CASE(publish_survives_a_drain_of_its_stream_in_the_same_commit) {
+    client.run("UPDATE streamld_staged_event SET created_at = created_at - 60");
+
+    store.publish("s1", "3");
+
+    BOOST_TEST(rows_in("streamld_event") == 9);
+    BOOST_TEST(is_whole());
 }
 
 BOOST_AUTO_TEST_CASE(another_engine_finds_a_staged_idempotency_key) {

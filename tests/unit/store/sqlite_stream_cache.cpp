@@ -1,0 +1,121 @@
+// What the writer keeps in memory instead of reading it back, and how it drains the staging table.
+
+#include "store/sqlite/schema.hpp"
+#include "store/sqlite/staging.hpp"
+#include "store/sqlite/stream_cache.hpp"
+
+#include <boost/test/unit_test.hpp>
+
+namespace sqlite = streamld::store::sqlite;
+
+namespace {
+
+/// Streams s0 to s3 have one merged and one staged event each.
+struct cached_database {
+    static constexpr std::int64_t now = 1000;
+    sqlite::connection db{":memory:", {}, true};
+    sqlite::stream_cache cache{db};
+
+    cached_database() {
+        BOOST_TEST_REQUIRE(sqlite::prepare_schema(db, "memory").empty());
+        db.execute("BEGIN");
+        cache.begin(now * 1000);
+        publish(4);
+        publish(4);
+    }
+
+    void publish(int streams, std::size_t events = 1, const std::string& payload = "1") {
+        streamld::store::checked_append append;
+        append.request.events.assign(events, streamld::store::new_event(payload));
+        for (int n = 0; n < streams; ++n) {
+            const std::string name = "s" + std::to_string(n);
+            sqlite::cached_stream* const found = cache.find(name);
+            cache.add(found == nullptr ? cache.create(name) : *found, append);
+        }
+        cache.flush();
+    }
+
+    /// Marks the stream's newest staged row, to see where the merge takes the event from.
+    bool merges_from_memory(const std::string& name) {
+        sqlite::cached_stream& stream = *cache.find(name);
+        constexpr const char* mark =
+            "UPDATE streamld_staged_event SET payload = '0' WHERE slot = ?1";
+        BOOST_TEST_REQUIRE(db.run(mark, stream.row.last_staged) == 1);
+        cache.merge(stream);
+        const std::int64_t id = stream.row.event_id(stream.head());
+        return db.text("SELECT payload FROM streamld_event WHERE id = ?1", id).value() != "0";
+    }
+
+    bool drain_leaves_rows(std::int64_t events, std::int64_t at) {
+        const auto merge = [this](const std::string& name) { cache.merge(*cache.find(name)); };
+        return sqlite::drain_staging(db, events, at, merge).has_value();
+    }
+
+    std::int64_t rows_in(const std::string& table) {
+        return db.integer_of("SELECT count(*) FROM " + table);
+    }
+};
+
+} // namespace
+
+BOOST_FIXTURE_TEST_SUITE(store_sqlite_stream_cache, cached_database)
+
+BOOST_AUTO_TEST_CASE(only_the_first_merge_after_a_clear_reads_the_table) {
+    BOOST_TEST(merges_from_memory("s0"));
+
+    cache.clear();
+    publish(4);
+    BOOST_TEST(!merges_from_memory("s1"));
+
+    publish(4);
+    BOOST_TEST(merges_from_memory("s1"));
+}
+
+BOOST_AUTO_TEST_CASE(streams_beyond_the_memory_limit_read_the_table_until_others_are_merged) {
+    constexpr std::size_t events = sqlite::staged_commit_events_max;
+    constexpr std::size_t bytes = sqlite::staged_payload_bytes_max;
+    constexpr int streams = sqlite::staged_copies_bytes_max / events / bytes;
+    const std::string last = "s" + std::to_string(streams - 1);
+    publish(streams);
+
+    publish(streams, events, std::string(bytes, '1'));
+    BOOST_TEST(!merges_from_memory(last));
+    for (int n = 0; n < 5; ++n)
+        BOOST_TEST(merges_from_memory("s" + std::to_string(n)));
+
+    publish(4, events, std::string(bytes, '1'));
+    BOOST_TEST(merges_from_memory("s3"));
+}
+
+BOOST_AUTO_TEST_CASE(journal_positions_continue_after_a_deletion_and_after_a_rollback) {
+    cache.delete_stream("s3");
+    publish(1);
+    BOOST_TEST(cache.find("s0")->row.last_position == 10);
+
+    db.execute("ROLLBACK");
+    cache.clear();
+    publish(1);
+    BOOST_TEST(cache.find("s0")->row.last_position == 1);
+}
+
+BOOST_AUTO_TEST_CASE(unexpected_journal_row_fails_the_transaction) {
+    db.execute("INSERT INTO streamld_publish (stream, payload) VALUES ('other', '1')");
+
+    BOOST_CHECK_THROW(publish(1), sqlite::storage_fault);
+}
+
+BOOST_AUTO_TEST_CASE(drain_removes_the_excess_rows_in_steps_and_the_others_when_they_are_old) {
+    for (int round = 0; round < 5; ++round)
+        publish(1030, 16);
+    const std::int64_t events = 8 + 5 * 1030 * 16;
+
+    BOOST_TEST(drain_leaves_rows(10, now));
+    BOOST_TEST(rows_in("streamld_staged_event") > sqlite::staged_rows_target);
+    BOOST_TEST(drain_leaves_rows(events, now));
+    BOOST_TEST(rows_in("streamld_staged_event") == sqlite::staged_rows_target);
+    BOOST_TEST(!drain_leaves_rows(2 * events, now + sqlite::staged_seconds_max));
+    BOOST_TEST(rows_in("streamld_staged_event") == 0);
+    BOOST_TEST(rows_in("streamld_event") == events);
+}
+
+BOOST_AUTO_TEST_SUITE_END()
