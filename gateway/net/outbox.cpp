@@ -36,12 +36,12 @@ outbox::outbox(asio::ip::tcp::socket& socket, sender& owner, std::size_t high_wa
 
 outbox::~outbox() {
     if (waiting_) *waiting_ = nullptr;
-    if (slice_entry_ != nullptr) *slice_entry_ = nullptr;
+    if (backlog_entry_ != nullptr) *backlog_entry_ = nullptr;
 }
 
 void outbox::push(piece whole) {
     if (is_closed() || whole.bytes.empty()) return;
-    if (!is_linked()) last_push_ = sender_.shard_turn().now();
+    if (!is_linked()) last_push_ = sender_.push_time();
     if (pending_bytes_ == 0) last_progress_ = last_push_;
     if (is_chunked_ && !is_in_chunk_) open_chunk();
     pending_bytes_ += whole.bytes.size();
@@ -116,8 +116,12 @@ std::size_t outbox::gather(std::span<iovec> into) noexcept {
 void outbox::sent(int outcome) {
     const bool was_ready = is_ready();
     sender_.shard_probes().bytes_sent(outcome > 0 ? static_cast<std::size_t>(outcome) : 0, 0);
-    take(outcome, -outcome);
-    send_rest();
+    if (tls_ == nullptr && std::cmp_equal(outcome, pending_bytes_)) {
+        drop_all();
+    } else {
+        take(outcome, -outcome);
+        send_rest();
+    }
     tell_watchers(was_ready);
 }
 
@@ -166,6 +170,7 @@ void outbox::tell_watchers(bool was_ready) noexcept {
 }
 
 void outbox::drop_sent(std::size_t bytes) noexcept {
+    if (bytes == pending_bytes_) return drop_all();
     pending_bytes_ -= bytes;
     last_progress_ = sender_.shard_turn().now();
     front_sent_ += bytes;
@@ -173,18 +178,20 @@ void outbox::drop_sent(std::size_t bytes) noexcept {
         front_sent_ -= pieces_[front_].bytes.size();
         pieces_[front_++] = {};
     }
-    if (front_ == pieces_.size()) {
-        // Idle connections hold next to nothing.
-        if (pieces_.capacity() <= kept_pieces_max) {
-            pieces_.clear();
-        } else {
-            release_pieces();
-        }
-        front_ = 0;
-    } else if (front_ >= sent_pieces_max) {
+    if (front_ >= sent_pieces_max) {
         pieces_.erase(pieces_.begin(), pieces_.begin() + static_cast<std::ptrdiff_t>(front_));
         front_ = 0;
     }
+}
+
+void outbox::drop_all() noexcept {
+    pending_bytes_ = 0;
+    front_ = 0;
+    front_sent_ = 0;
+    if (pieces_.capacity() <= kept_pieces_max)
+        pieces_.clear();
+    else
+        release_pieces();
 }
 
 // No member function returns a small_vector to its internal storage.

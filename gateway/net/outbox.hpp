@@ -105,13 +105,14 @@ private:
     void take_records(std::size_t bytes);
     void tell_watchers(bool was_ready) noexcept;
     void drop_sent(std::size_t bytes) noexcept;
+    void drop_all() noexcept;
     void release_pieces() noexcept;
     void wait_for_socket();
     void notify_watchers() noexcept;
 
     boost::asio::ip::tcp::socket& socket_;
     sender& sender_;
-    outbox** slice_entry_ = nullptr; // In the sender's queue for slices.
+    outbox** backlog_entry_ = nullptr; // In the sender's backlog.
     tls_stream* tls_ = nullptr;
     std::size_t high_water_;
     std::size_t pending_bytes_ = 0;

@@ -16,10 +16,8 @@ namespace streamld::net {
 namespace {
 
 constexpr unsigned batch_max = 256;
-// After so many outboxes the loop looks for news, so that no request waits for a crowd. Until the
-// rest is served it looks more often, since a publish needs several turns.
+// A turn sends at most this many outboxes at once, so that new requests do not wait long.
 constexpr unsigned turn_max = 1024;
-constexpr unsigned turn_max_while_behind = 64;
 // An estimate, from which the number of sends in one step of a slice follows.
 constexpr std::chrono::microseconds time_per_send{7};
 // Fewer are sent without the ring, whose call costs more than one send.
@@ -42,9 +40,11 @@ public:
         std::array<iovec, batched_pieces_max>& pieces = pieces_[count_];
         const std::size_t found = from.gather(pieces);
         if (found > batched_pieces_max) return false;
-        messages_[count_] = {};
-        messages_[count_].msg_iov = pieces.data();
-        messages_[count_].msg_iovlen = found;
+        if (found > 1) {
+            messages_[count_] = {};
+            messages_[count_].msg_iov = pieces.data();
+            messages_[count_].msg_iovlen = found;
+        }
         entries_[count_++] = {&from, from.socket(), -EAGAIN, found == 1, pieces.front()};
         return true;
     }
@@ -166,52 +166,50 @@ sender::sender(turn& owner, probes& counters, bool is_batching)
       is_batching_(is_batching), batch_(std::make_unique<batch>()) {}
 
 sender::~sender() {
-    for (outbox* const each : sliced_)
-        if (each != nullptr) each->slice_entry_ = nullptr;
+    for (outbox* const each : backlog_)
+        if (each != nullptr) each->backlog_entry_ = nullptr;
 }
 
 void sender::add(outbox& from) {
     if (from.is_linked()) return;
-    if (!turn_.is_in_slice()) {
-        waiting_.push_back(from);
-        turn_.at_end(task_);
-    } else if (from.slice_entry_ == nullptr) {
-        from.slice_entry_ = &sliced_.emplace_back(&from);
-        turn_.at_slice_end(slice_task_);
-    }
+    if (turn_.is_in_slice()) return add_to_backlog(from);
+    waiting_.push_back(from);
+    if (!task_.is_queued()) turn_.at_end(task_);
+}
+
+void sender::add_to_backlog(outbox& from) {
+    if (from.backlog_entry_ != nullptr) return;
+    from.backlog_entry_ = &backlog_.emplace_back(&from);
+    turn_.at_slice_end(slice_task_);
 }
 
 void sender::send_all() {
     // What flushing adds waits for the next turn.
     line now;
     now.swap(waiting_);
-    unsigned left = is_behind_ ? turn_max_while_behind : turn_max;
-    for (; left > 0 && !now.empty(); --left) {
+    for (unsigned left = turn_max; left > 0 && !now.empty(); --left) {
         outbox& next = now.front();
         now.pop_front();
         if (!now.empty()) fetch_ahead(now.front());
         add_to_batch(next);
     }
     send_batch();
-    is_behind_ = !now.empty();
-    if (!is_behind_) return;
-    waiting_.splice(waiting_.begin(), now);
-    turn_.at_end(task_);
+    now.clear_and_dispose([this](outbox* rest) { add_to_backlog(*rest); });
 }
 
 void sender::send_slice() {
-    const auto count = std::min<std::size_t>(turn_.slice_time() / time_per_send, sliced_.size());
+    const auto count = std::min<std::size_t>(turn_.slice_time() / time_per_send, backlog_.size());
     for (std::size_t i = 0; i < count; ++i)
-        if (sliced_[i] != nullptr) fetch_ahead(*sliced_[i]);
+        if (backlog_[i] != nullptr) fetch_ahead(*backlog_[i]);
     for (std::size_t i = 0; i < count; ++i) {
-        outbox* const next = sliced_.front();
-        sliced_.pop_front();
+        outbox* const next = backlog_.front();
+        backlog_.pop_front();
         if (next == nullptr) continue;
-        next->slice_entry_ = nullptr;
+        next->backlog_entry_ = nullptr;
         add_to_batch(*next);
     }
     send_batch();
-    if (!sliced_.empty()) turn_.at_slice_end(slice_task_);
+    if (!backlog_.empty()) turn_.at_slice_end(slice_task_);
 }
 
 void sender::add_to_batch(outbox& from) {

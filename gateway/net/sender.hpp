@@ -9,6 +9,7 @@
 
 #include <boost/intrusive/list.hpp>
 
+#include <chrono>
 #include <cstddef>
 #include <deque>
 #include <memory>
@@ -35,13 +36,19 @@ public:
     sender(const sender&) = delete;
     sender& operator=(const sender&) = delete;
 
-    /// `from` is told to flush at the end of this turn, or of a following one where more than 1,024
-    /// wait before it. Once is enough. An outbox that is added within a slice of the turn is also
-    /// sent in one, unless it is added again from outside.
+    /// Sends `from` at the end of this turn. Within a slice, or behind 1,024 other outboxes, it
+    /// joins the backlog instead, which is sent in slices. If it is added again outside a slice, it
+    /// overtakes the backlog.
     void add(outbox& from);
 
-    /// Did the last turn leave some waiting? What is urgent should then flush by itself.
-    [[nodiscard]] bool is_behind() const noexcept { return is_behind_; }
+    /// Always false: a response overtakes the backlog without a flush.
+    [[nodiscard]] bool is_behind() const noexcept { return false; }
+
+    /// The time of a push. The outboxes that leave in one turn share one reading of the clock.
+    [[nodiscard]] std::chrono::steady_clock::time_point push_time() noexcept {
+        if (waiting_.empty()) push_time_ = turn_.now();
+        return push_time_;
+    }
 
     [[nodiscard]] turn& shard_turn() noexcept { return turn_; }
 
@@ -57,6 +64,7 @@ private:
     class batch;
     class ring;
 
+    void add_to_backlog(outbox& from);
     void send_all();
     void send_slice();
     void add_to_batch(outbox& from);
@@ -68,11 +76,11 @@ private:
     turn::task task_;
     turn::task slice_task_;
     line waiting_;
+    std::chrono::steady_clock::time_point push_time_;
     // Unlike a list, this allows prefetching. A destroyed outbox leaves a null pointer.
-    std::deque<outbox*> sliced_;
+    std::deque<outbox*> backlog_;
     shared_chunks chunks_;
     bool is_batching_;
-    bool is_behind_ = false;
     std::unique_ptr<batch> batch_; // About 100 KB.
     std::unique_ptr<ring> ring_;   // Made by the shard's own thread, which alone may use it.
 };

@@ -85,12 +85,12 @@ BOOST_DATA_TEST_CASE(everybody_gets_everything_in_order, both_ways, is_batching)
     BOOST_TEST(here.calls() == (is_batching && sender::can_batch() ? 4U : 2U * many));
 }
 
-BOOST_DATA_TEST_CASE(other_work_is_done_before_a_crowd_has_all, both_ways, is_batching) {
+BOOST_DATA_TEST_CASE(a_response_overtakes_what_exceeds_a_turn, both_ways, is_batching) {
     crowd here{is_batching};
     loopback peers{here.shard};
     std::deque<outbox> boxes; // On one socket, which shows their order.
     std::string expected;
-    for (int i = 0; i < 1500; ++i) {
+    for (int i = 0; i < 3000; ++i) {
         const std::string text = std::to_string(i) + ',';
         boxes.emplace_back(peers.server, here.ways_out, 1024).push_copy(text);
         expected += text;
@@ -98,14 +98,14 @@ BOOST_DATA_TEST_CASE(other_work_is_done_before_a_crowd_has_all, both_ways, is_ba
     std::size_t unsent_then = 0;
     boost::asio::post(here.shard.loop, [&] {
         unsent_then = boxes.back().pending_bytes();
-        BOOST_TEST(here.ways_out.is_behind());
         boxes.front().push_copy(";");
     });
 
-    BOOST_TEST(peers.until_received(";"));
+    BOOST_TEST(peers.until_received_bytes(expected.size() + 1));
     BOOST_TEST(unsent_then > 0U);
-    BOOST_TEST(!here.ways_out.is_behind());
-    BOOST_TEST(peers.received == expected + ';');
+    BOOST_TEST(peers.received.back() != ';');
+    BOOST_TEST(std::erase(peers.received, ';') == 1U);
+    BOOST_TEST(peers.received == expected);
 }
 
 BOOST_DATA_TEST_CASE(a_response_overtakes_a_sliced_fan_out, both_ways, is_batching) {
@@ -205,6 +205,19 @@ BOOST_DATA_TEST_CASE(they_may_go_while_they_wait_for_the_end_of_the_turn, both_w
     for (std::size_t i : {1, 2, 3, 4, 7, 8, 9})
         BOOST_TEST(here.all[i].peers.until_received(";"));
     BOOST_TEST(here.all[6].peers.received.empty());
+}
+
+BOOST_AUTO_TEST_CASE(each_turn_reads_the_clock_once_for_its_pushes) {
+    crowd here{false};
+    here.add_many(2);
+    for (int turn = 0; turn < 2; ++turn) {
+        const auto before = std::chrono::steady_clock::now();
+        here.push_to_all(";");
+        here.shard.settle();
+
+        BOOST_CHECK(here.all[0].box->last_push() >= before);
+        BOOST_CHECK(here.all[1].box->last_push() == here.all[0].box->last_push());
+    }
 }
 
 BOOST_AUTO_TEST_SUITE_END()
