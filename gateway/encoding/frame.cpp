@@ -12,8 +12,13 @@
 #include "store/attributed.hpp"
 #include "store/common/json_text.hpp"
 
+#include <boost/assert.hpp>
+
 #include <algorithm>
 #include <cstring>
+#include <new>
+#include <type_traits>
+#include <utility>
 
 namespace streamld {
 
@@ -23,6 +28,9 @@ std::string context_url;
 
 // Less is hardly made shorter, and each reader would have to inflate it.
 constexpr std::size_t deflated_bytes_least = 256;
+
+// A block's reference counts, and the entries that a cache needs for it.
+constexpr std::size_t block_overhead_bytes = 10 * sizeof(void*);
 
 std::string_view type_of(const store::event_view& event) {
     return event.content_type.empty() ? store::default_content_type : event.content_type;
@@ -76,6 +84,28 @@ std::string event_name_line(std::string_view key) {
     return (needs_prefix ? "event: key:" : "event: ") + std::string(key) + '\n';
 }
 
+/// A ReplicationFrame up to its envelope. Flattening turns the appends of literals into plain
+/// stores.
+[[gnu::flatten]] void
+append_frame_start(std::string& out, offset_t cursor, std::string_view members, bool is_jsonld) {
+    out += '{';
+    if (is_jsonld) {
+        out += R"("@context":)";
+        append_json_string(out, context_url);
+        out += ',';
+    }
+    out += R"("@type":"ReplicationFrame","cursor":)";
+    append_integer(out, cursor);
+    if (!members.empty()) out += members;
+    out += R"(,"event":)";
+}
+
+[[gnu::flatten]] void
+append_text_frame(std::string& out, std::string_view payload, bool is_deflated) {
+    append_text_frame_header(out, payload.size(), is_deflated);
+    out += payload;
+}
+
 } // namespace
 
 void append_event_id(
@@ -104,7 +134,7 @@ const std::string& jsonld_context_url() noexcept {
 
 std::string_view frame_block::bytes(std::size_t from, std::size_t to) const noexcept {
     const std::size_t begin = from == 0 ? 0 : entries_[from - 1].end;
-    return std::string_view{bytes_}.substr(begin, entries_[to - 1].end - begin);
+    return bytes_.substr(begin, entries_[to - 1].end - begin);
 }
 
 store::event_view frame_block::event(std::size_t i) const noexcept {
@@ -117,24 +147,14 @@ store::event_view frame_block::event(std::size_t i) const noexcept {
     return stored;
 }
 
-std::size_t frame_block::memory() const noexcept {
-    return cached_object_bytes<frame_block>() + heap_bytes(bytes_) + heap_bytes(keys_) +
-           heap_bytes(epoch_) + heap_bytes(entries_);
-}
-
-block_builder::block_builder(std::string_view stream, std::string_view epoch, wire_format format)
-    : format_(format), block_(std::make_unique<frame_block>()) {
-    block_->epoch_ = epoch;
+void block_builder::start(std::string_view stream, std::string_view epoch, wire_format format) {
+    BOOST_ASSERT(entries_.empty());
+    format_ = format;
+    latest_through_ = 0;
+    stream_ = stream;
+    epoch_ = epoch;
+    stream_json_.clear();
     append_json_string(stream_json_, stream);
-    if (format.is_cloud_event()) stream_ = stream;
-}
-
-std::size_t block_builder::bytes() const noexcept {
-    return block_->bytes_.size();
-}
-
-std::size_t block_builder::size() const noexcept {
-    return block_->entries_.size();
 }
 
 void block_builder::encode(
@@ -190,15 +210,15 @@ std::size_t block_builder::estimated_bytes(const store::event_view& event) const
 
 void block_builder::add(const store::event_view& event) {
     // Most live blocks have one event, which would otherwise grow the string several times.
-    if (block_->empty()) block_->bytes_.reserve(estimated_bytes(event));
-    encode(block_->bytes_, event, {});
+    if (entries_.empty()) bytes_.reserve(estimated_bytes(event));
+    encode(bytes_, event, {});
     frame_block::entry entry;
     entry.sequence = event.offset;
-    entry.end = static_cast<std::uint32_t>(block_->bytes_.size());
-    entry.key_begin = static_cast<std::uint32_t>(block_->keys_.size());
+    entry.end = static_cast<std::uint32_t>(bytes_.size());
+    entry.key_begin = static_cast<std::uint32_t>(keys_.size());
     entry.key_bytes = static_cast<std::uint16_t>(event.key.size());
-    block_->keys_ += event.key;
-    block_->entries_.push_back(entry);
+    if (!event.key.empty()) keys_ += event.key;
+    entries_.push_back(entry);
 }
 
 void block_builder::append_id(std::string& out, offset_t sequence) const {
@@ -245,29 +265,15 @@ void block_builder::append_data(
 void block_builder::append_message(std::string& out, std::string_view text) const {
     if (format_.how == framing::websocket_deflate && text.size() >= deflated_bytes_least) {
         const std::string shorter = deflate_message(text);
-        if (shorter.size() < text.size()) {
-            append_text_frame_header(out, shorter.size(), true);
-            out += shorter;
-            return;
-        }
+        if (shorter.size() < text.size()) return append_text_frame(out, shorter, true);
     }
-    append_text_frame_header(out, text.size());
-    out += text;
+    append_text_frame(out, text, false);
 }
 
 void block_builder::append_frame(
     std::string& out, const store::event_view& event, std::string_view members
 ) {
-    out += '{';
-    if (format_.is_jsonld()) {
-        out += R"("@context":)";
-        append_json_string(out, context_url);
-        out += ',';
-    }
-    out += R"("@type":"ReplicationFrame","cursor":)";
-    append_integer(out, event.offset);
-    out += members;
-    out += R"(,"event":)";
+    append_frame_start(out, event.offset, members, format_.is_jsonld());
     append_envelope(out, event, true);
     out += '}';
 }
@@ -275,19 +281,30 @@ void block_builder::append_frame(
 void block_builder::append_envelope(
     std::string& out, const store::event_view& event, bool is_typed
 ) {
-    out += is_typed ? R"({"@type":"EventEnvelope","streamId":)" : R"({"streamId":)";
+    append_metadata(out, event, is_typed);
+    append_payload(out, event);
+    out += '}';
+}
+
+/// An envelope up to its payload.
+[[gnu::flatten]] void
+block_builder::append_metadata(std::string& out, const store::event_view& event, bool is_typed) {
+    if (is_typed)
+        out += R"({"@type":"EventEnvelope","streamId":)";
+    else
+        out += R"({"streamId":)";
     out += stream_json_;
     out += R"(,"sequence":)";
     append_integer(out, event.offset);
-    out += event.is_snapshot ? R"(,"isSnapshot":true)" : R"(,"isSnapshot":false)";
+    if (event.is_snapshot)
+        out += R"(,"isSnapshot":true)";
+    else
+        out += R"(,"isSnapshot":false)";
     if (!event.key.empty()) {
         out += R"(,"key":)";
         append_json_string(out, event.key);
     }
-    out += R"(,"createdAt":)";
-    append_integer(out, event.created_at);
-    out += R"(,"createdAtMs":)";
-    append_integer(out, event.created_at_ms());
+    append_times(out, event);
     if (type_of(event) == store::tombstone_content_type) {
         out += R"(,"deleted":true)";
     } else if (type_of(event) != store::default_content_type) {
@@ -295,8 +312,20 @@ void block_builder::append_envelope(
         append_json_string(out, event.content_type);
     }
     out += R"(,"payload":)";
-    append_payload(out, event);
-    out += '}';
+}
+
+/// The events of a commit have the same time, so its digits are computed only once.
+void block_builder::append_times(std::string& out, const store::event_view& event) {
+    const std::pair time(event.created_at, event.millisecond);
+    if (time_ != time) {
+        time_ = time;
+        times_json_.clear();
+        times_json_ += R"(,"createdAt":)";
+        append_integer(times_json_, event.created_at);
+        times_json_ += R"(,"createdAtMs":)";
+        append_integer(times_json_, event.created_at_ms());
+    }
+    out += times_json_;
 }
 
 void block_builder::append_payload(std::string& out, const store::event_view& event) {
@@ -312,13 +341,50 @@ void block_builder::append_payload(std::string& out, const store::event_view& ev
     if (is_wrapped) out += '}';
 }
 
-block_ptr block_builder::finish(std::chrono::steady_clock::time_point noticed_at) {
-    block_->noticed_at_ = noticed_at;
-    release_spare_room(block_->bytes_);
-    block_ptr whole = std::move(block_);
-    block_ = std::make_unique<frame_block>();
-    block_->epoch_ = whole->epoch();
-    return whole;
+frame_block block_builder::frames() const noexcept {
+    frame_block view;
+    view.entries_ = entries_;
+    view.bytes_ = bytes_;
+    view.epoch_ = epoch_;
+    view.keys_ = keys_;
+    view.stream_ = stream_;
+    view.format_ = format_;
+    return view;
+}
+
+/// The allocation holds the frame_block, then its entries, and then its texts.
+[[gnu::flatten]] block_ptr block_builder::finish(std::chrono::steady_clock::time_point noticed_at) {
+    using word = std::uint64_t;
+    static_assert(std::is_trivially_destructible_v<frame_block>);
+    static_assert(
+        alignof(frame_block) == alignof(word) && alignof(frame_block::entry) == alignof(word)
+    );
+    const std::size_t total = sizeof(frame_block) + std::span(entries_).size_bytes() +
+                              epoch_.size() + bytes_.size() + keys_.size() + stream_.size();
+    auto storage =
+        std::make_shared_for_overwrite<word[]>((total + sizeof(word) - 1) / sizeof(word));
+
+    auto* const block = new (storage.get()) frame_block;
+    auto* const entries = reinterpret_cast<frame_block::entry*>(block + 1);
+    auto* const entries_end = std::uninitialized_copy(entries_.begin(), entries_.end(), entries);
+    auto place = [end = reinterpret_cast<char*>(entries_end)](std::string_view text) mutable {
+        const std::string_view copy(end, text.size());
+        end += text.copy(end, text.size());
+        return copy;
+    };
+    block->entries_ = {entries, entries_end};
+    block->epoch_ = place(epoch_);
+    block->bytes_ = place(bytes_);
+    block->keys_ = place(keys_);
+    block->stream_ = place(stream_);
+    block->format_ = format_;
+    block->noticed_at_ = noticed_at;
+    block->memory_ = allocation_bytes(total + block_overhead_bytes);
+
+    entries_.clear();
+    bytes_.clear();
+    keys_.clear();
+    return {std::move(storage), block};
 }
 
 std::string envelope_json(std::string_view stream, const store::event_view& event, bool is_jsonld) {

@@ -10,9 +10,11 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 namespace streamld {
@@ -55,6 +57,8 @@ struct wire_format {
     friend constexpr auto operator<=>(const wire_format&, const wire_format&) = default;
 };
 
+/// A view of frames. Behind a block_ptr, it shares one allocation with everything that it refers
+/// to, because memory that one thread allocates and another frees is expensive.
 class frame_block {
 public:
     struct entry {
@@ -76,7 +80,7 @@ public:
     [[nodiscard]] offset_t sequence(std::size_t i) const noexcept { return entries_[i].sequence; }
 
     [[nodiscard]] std::string_view key(std::size_t i) const noexcept {
-        return std::string_view{keys_}.substr(entries_[i].key_begin, entries_[i].key_bytes);
+        return keys_.substr(entries_[i].key_begin, entries_[i].key_bytes);
     }
 
     /// Only for framing::stored. The result refers to this block.
@@ -84,10 +88,14 @@ public:
 
     /// Frames [from, to) as one piece.
     [[nodiscard]] std::string_view bytes(std::size_t from, std::size_t to) const noexcept;
-    [[nodiscard]] std::size_t memory() const noexcept;
 
-    /// The stream's epoch.
-    [[nodiscard]] const std::string& epoch() const noexcept { return epoch_; }
+    [[nodiscard]] std::size_t memory() const noexcept { return memory_; }
+
+    [[nodiscard]] std::string_view stream() const noexcept { return stream_; }
+
+    [[nodiscard]] std::string_view epoch() const noexcept { return epoch_; }
+
+    [[nodiscard]] wire_format format() const noexcept { return format_; }
 
     /// When this process committed or noticed the events; the epoch of the clock for pages of
     /// history.
@@ -97,11 +105,14 @@ public:
 
 private:
     friend class block_builder;
-    std::string bytes_;
-    std::string keys_;
-    std::string epoch_;
-    std::vector<entry> entries_;
+    std::span<const entry> entries_;
+    std::string_view bytes_;
+    std::string_view epoch_;
     std::chrono::steady_clock::time_point noticed_at_{};
+    std::string_view keys_;
+    std::string_view stream_;
+    std::size_t memory_ = 0;
+    wire_format format_;
 };
 
 using block_ptr = std::shared_ptr<const frame_block>;
@@ -119,10 +130,19 @@ struct frame_slice {
     [[nodiscard]] offset_t last() const noexcept { return block->sequence(to - 1); }
 };
 
-/// Encodes events of one stream in one format.
+/// Encodes events of one stream in one format. The stream's name and epoch must stay valid while
+/// the builder is in use.
 class block_builder {
 public:
-    block_builder(std::string_view stream, std::string_view epoch, wire_format format);
+    /// Call start() before adding events.
+    block_builder() = default;
+
+    block_builder(std::string_view stream, std::string_view epoch, wire_format format) {
+        start(stream, epoch, format);
+    }
+
+    /// Reuses an empty builder's buffers for another stream or format.
+    void start(std::string_view stream, std::string_view epoch, wire_format format);
 
     /// The events are the newest of their keys as of this one, and their SSE ids say so.
     void set_latest_through(offset_t through) noexcept { latest_through_ = through; }
@@ -131,15 +151,16 @@ public:
     /// The same bytes, elsewhere. `members`: more for the ReplicationFrame, each behind a comma.
     void encode(std::string& out, const store::event_view& stored, std::string_view members);
 
-    [[nodiscard]] const std::string& epoch() const noexcept { return block_->epoch(); }
+    [[nodiscard]] std::string_view epoch() const noexcept { return epoch_; }
 
-    [[nodiscard]] std::size_t bytes() const noexcept;
-    [[nodiscard]] std::size_t size() const noexcept;
+    [[nodiscard]] std::size_t bytes() const noexcept { return bytes_.size(); }
+
+    [[nodiscard]] std::size_t size() const noexcept { return entries_.size(); }
 
     /// The frames so far, for a caller that keeps none of them. Valid until add() or finish().
-    [[nodiscard]] const frame_block& frames() const noexcept { return *block_; }
+    [[nodiscard]] frame_block frames() const noexcept;
 
-    /// The frames to be kept and shared, which may copy them. The builder begins a new block.
+    /// Copies the frames into a block that can be kept and shared, and empties the builder.
     [[nodiscard]] block_ptr finish(std::chrono::steady_clock::time_point noticed_at);
 
 private:
@@ -150,13 +171,20 @@ private:
     void append_data(std::string& out, const store::event_view& event, std::string_view members);
     void append_frame(std::string& out, const store::event_view& event, std::string_view members);
     void append_envelope(std::string& out, const store::event_view& event, bool is_typed);
+    void append_metadata(std::string& out, const store::event_view& event, bool is_typed);
+    void append_times(std::string& out, const store::event_view& event);
     void append_payload(std::string& out, const store::event_view& event);
 
     wire_format format_;
     offset_t latest_through_ = 0;
     std::string stream_json_; // The name as a JSON string, escaped once.
-    std::string stream_;      // For CloudEvents only.
-    std::unique_ptr<frame_block> block_;
+    std::string_view stream_;
+    std::string_view epoch_;
+    std::string bytes_;
+    std::string keys_;
+    std::vector<frame_block::entry> entries_;
+    std::string times_json_; // The members createdAt and createdAtMs for time_.
+    std::optional<std::pair<std::int64_t, std::int16_t>> time_; // Second and millisecond.
     std::string scratch_; // One WebSocket message, whose length goes first.
 };
 

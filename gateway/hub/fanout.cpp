@@ -6,7 +6,6 @@
 #include <boost/asio/post.hpp>
 
 #include <algorithm>
-#include <map>
 #include <memory>
 #include <set>
 #include <utility>
@@ -15,89 +14,8 @@ namespace streamld {
 
 namespace {
 
-constexpr std::size_t block_bytes_max = 128 * 1024;
 // Feeds pass over so many changes of other streams at a time, so that they are never far behind.
 constexpr std::size_t passed_changes_max = 256;
-
-struct delivery {
-    std::string stream;
-    wire_format format;
-    block_ptr block;
-};
-
-/// One followed (stream, format) within one commit: its events run on from block to block.
-struct encoding_run {
-    wire_format format;
-    shard_set shards;
-    block_builder builder;
-
-    encoding_run(
-        std::string_view stream, std::string_view epoch, const wire_format& how, shard_set who
-    )
-        : format(how), shards(who), builder(stream, epoch, how) {}
-};
-
-store::event_view view_of(const store::store_observer::committed_append& append, std::size_t i) {
-    const store::new_event& event = append.events[i];
-    store::event_view view;
-    view.offset = append.first + static_cast<offset_t>(i);
-    view.created_at = append.created_at;
-    view.millisecond = append.millisecond;
-    view.payload = event.payload;
-    if (event.key) view.key = *event.key;
-    view.content_type = append.content_type;
-    view.is_snapshot = event.is_snapshot;
-    return view;
-}
-
-/// Collects what each shard is to get from one commit.
-class commit_encoder {
-public:
-    explicit commit_encoder(std::size_t shards) : deliveries_(shards) {}
-
-    std::vector<encoding_run>* runs_of(std::string_view stream) {
-        const auto at = runs_.find(stream);
-        return at == runs_.end() ? nullptr : &at->second;
-    }
-
-    std::vector<encoding_run>& begin(std::string_view stream) {
-        return runs_.try_emplace(stream).first->second;
-    }
-
-    void
-    add(const store::store_observer::committed_append& append, std::vector<encoding_run>& runs) {
-        for (encoding_run& run : runs) {
-            if (run.builder.epoch() != append.epoch) { // Deleted and made again in this commit.
-                finish(append.stream, run);
-                run.builder = block_builder{append.stream, append.epoch, run.format};
-            }
-            for (std::size_t i = 0; i < append.events.size(); ++i) {
-                run.builder.add(view_of(append, i));
-                if (run.builder.bytes() >= block_bytes_max) finish(append.stream, run);
-            }
-        }
-    }
-
-    std::vector<std::vector<delivery>> finish_all() {
-        for (auto& [stream, runs] : runs_)
-            for (encoding_run& run : runs)
-                finish(stream, run);
-        return std::move(deliveries_);
-    }
-
-private:
-    void finish(std::string_view stream, encoding_run& run) {
-        if (run.builder.size() == 0) return;
-        const block_ptr block = run.builder.finish(noticed_at_);
-        for (std::size_t shard = 0; shard < deliveries_.size(); ++shard)
-            if (run.shards[shard])
-                deliveries_[shard].push_back({std::string{stream}, run.format, block});
-    }
-
-    std::chrono::steady_clock::time_point noticed_at_ = std::chrono::steady_clock::now();
-    std::map<std::string_view, std::vector<encoding_run>> runs_;
-    std::vector<std::vector<delivery>> deliveries_;
-};
 
 } // namespace
 
@@ -115,8 +33,8 @@ void fanout::close() {
 
 void fanout::follow(std::size_t shard, const std::string& stream, wire_format format) {
     const std::lock_guard lock{mutex_};
-    followed_formats& formats = followed_[stream];
-    auto at = std::find_if(formats.begin(), formats.end(), [&](const followed& one) {
+    auto& formats = followed_[stream].formats;
+    auto at = std::find_if(formats.begin(), formats.end(), [&](const followed_format& one) {
         return one.format == format;
     });
     if (at == formats.end()) {
@@ -130,10 +48,10 @@ void fanout::forget(std::size_t shard, const std::string& stream, wire_format fo
     const std::lock_guard lock{mutex_};
     const auto of_stream = followed_.find(stream);
     if (of_stream == followed_.end()) return;
-    followed_formats& formats = of_stream->second;
-    for (followed& one : formats)
+    auto& formats = of_stream->second.formats;
+    for (followed_format& one : formats)
         if (one.format == format) one.shards[shard] = false;
-    const auto is_unused = [](const followed& one) { return one.shards.none(); };
+    const auto is_unused = [](const followed_format& one) { return one.shards.none(); };
     formats.erase(std::remove_if(formats.begin(), formats.end(), is_unused), formats.end());
     if (formats.empty()) followed_.erase(of_stream);
 }
@@ -163,42 +81,42 @@ void fanout::wake_feeds(std::span<const Change> changes) {
             boost::asio::post(shard->shard_turn().loop(), [shard] { shard->look_at_journal(); });
 }
 
-fanout::followed_formats fanout::followers_of(std::string_view stream) {
+/// Returns no encoder if nobody follows any of the streams.
+std::optional<commit_encoder> fanout::select_followed(std::span<const committed_append> appends) {
+    std::optional<commit_encoder> encoder;
     const std::lock_guard lock{mutex_};
-    const auto at = followed_.find(stream);
-    return at == followed_.end() ? followed_formats{} : at->second;
-}
-
-std::vector<hub*> fanout::shards() {
-    const std::lock_guard lock{mutex_};
-    return shards_;
+    if (followed_.empty()) return encoder;
+    for (std::size_t i = 0; i < appends.size(); ++i) {
+        const auto found = followed_.find(appends[i].stream);
+        if (found == followed_.end()) continue;
+        if (!encoder) encoder.emplace(appends, shards_.size());
+        // An index from an earlier commit cannot pass the test below, because this loop would have
+        // replaced it when it visited that append.
+        const std::size_t previous = std::exchange(found->second.last_append, i);
+        if (previous < i && appends[previous].stream == appends[i].stream) {
+            encoder->link(previous, i);
+        } else {
+            for (const followed_format& followers : found->second.formats)
+                encoder->select(i, followers);
+        }
+    }
+    return encoder;
 }
 
 void fanout::committed(std::span<const committed_append> appends) noexcept {
     wake_feeds(appends);
-    const std::vector<hub*> shards = this->shards();
-    commit_encoder encoder{shards.size()};
-    for (const committed_append& append : appends) {
-        std::vector<encoding_run>* runs = encoder.runs_of(append.stream);
-        if (runs == nullptr) {
-            const followed_formats formats = followers_of(append.stream);
-            if (formats.empty()) continue;
-            runs = &encoder.begin(append.stream);
-            for (const followed& one : formats)
-                runs->emplace_back(append.stream, append.epoch, one.format, one.shards);
-        }
-        encoder.add(append, *runs);
-    }
-    std::vector<std::vector<delivery>> deliveries = encoder.finish_all();
+    auto encoder = select_followed(appends);
+    if (!encoder) return;
+    auto by_shard = std::move(*encoder).encode();
     const std::lock_guard lock{mutex_};
     if (shards_.empty()) return; // Closed meanwhile: their loops may be gone.
-    for (std::size_t i = 0; i < shards.size(); ++i) {
-        if (deliveries[i].empty()) continue;
+    for (std::size_t i = 0; i < by_shard.size(); ++i) {
+        if (by_shard[i].empty()) continue;
         boost::asio::post(
-            shards[i]->shard_turn().loop(),
-            [shard = shards[i], blocks = std::move(deliveries[i])] {
-                for (const delivery& one : blocks)
-                    shard->take_block(one.stream, one.format, one.block);
+            shards_[i]->shard_turn().loop(),
+            [shard = shards_[i], blocks = std::move(by_shard[i])] {
+                for (const block_ptr& block : blocks)
+                    shard->take_block(block);
             }
         );
     }

@@ -7,24 +7,22 @@
 #include "base/pattern_index.hpp"
 #include "encoding/frame.hpp"
 #include "hub/capture_registry.hpp"
+#include "hub/commit_encoder.hpp"
+#include "hub/name_map.hpp"
 #include "store/engine.hpp"
 
 #include <boost/container/small_vector.hpp>
 
-#include <bitset>
 #include <cstddef>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <string_view>
-#include <unordered_map>
 #include <vector>
 
 namespace streamld {
 
 class hub;
-
-inline constexpr std::size_t shards_max = 64;
-using shard_set = std::bitset<shards_max>;
 
 class fanout final : public store::store_observer {
 public:
@@ -60,25 +58,19 @@ public:
     [[nodiscard]] capture_registry& captures() noexcept { return captures_; }
 
 private:
-    struct followed {
-        wire_format format;
-        shard_set shards;
+    struct followed_stream {
+        boost::container::small_vector<followed_format, 1> formats;
+        std::size_t last_append = 0; // An index into the last commit that included the stream.
     };
 
-    using followed_formats = boost::container::small_vector<followed, 1>;
-
-    struct name_hash : std::hash<std::string_view> {
-        using is_transparent = void;
-    };
-
-    [[nodiscard]] followed_formats followers_of(std::string_view stream);
-    [[nodiscard]] std::vector<hub*> shards();
+    [[nodiscard]] std::optional<commit_encoder>
+    select_followed(std::span<const committed_append> appends);
     template <class Change>
     void wake_feeds(std::span<const Change> changes);
 
     capture_registry captures_;
-    std::mutex mutex_; // Guards what follows; held for a look-up only.
-    std::unordered_map<std::string, followed_formats, name_hash, std::equal_to<>> followed_;
+    std::mutex mutex_; // Guards the members below. It is not held during encoding.
+    name_map<followed_stream> followed_;
     pattern_index<hub*> patterns_;
     std::size_t changes_since_all_looked_ = 0;
     std::vector<hub*> shards_;

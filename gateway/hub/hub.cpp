@@ -71,13 +71,14 @@ void hub::refresh_captures() {
     };
     if (std::ranges::equal(*previous, *captures_, is_same)) return;
     ++captures_version_;
-    for (const auto& [key, tail] : tails_)
-        if (is_stale(key.stream) != is_stale_in(*previous, key.stream)) tail->notify_all();
+    for (const auto& [stream, tails] : tails_)
+        for (const auto& [format, tail] : tails)
+            if (is_stale(stream) != is_stale_in(*previous, stream)) tail->notify_all();
     if (journal_ != nullptr) journal_->notify_all();
 }
 
 tail_lease hub::attach(const std::string& stream, const tail_format& format) {
-    std::shared_ptr<stream_tail>& tail = tails_[tail_key{stream, format}];
+    std::shared_ptr<stream_tail>& tail = tails_[stream][format];
     if (!tail || tail->is_abandoned()) {
         tail = std::make_shared<stream_tail>(stream, format);
         // Before any reading: what commits from now on is posted here, what committed before is in
@@ -92,31 +93,35 @@ tail_lease hub::attach(const std::string& stream, const tail_format& format) {
     return tail_lease{*this, tail};
 }
 
-boost::iterator_range<hub::tail_map::const_iterator> hub::tails_of(const std::string& stream
-) const {
-    const wire_format lowest{framing::sse};
-    return {tails_.lower_bound({stream, lowest}), tails_.lower_bound({stream + '\0', lowest})};
+const hub::tail_map& hub::tails_of(std::string_view stream) const {
+    static const tail_map none;
+    const auto found = tails_.find(stream);
+    return found == tails_.end() ? none : found->second;
 }
 
 void hub::detach(stream_tail& tail) noexcept {
-    const auto at = tails_.find(tail_key{tail.stream(), tail.format()});
-    // One that was abandoned may have a successor, or have had one.
-    if (at == tails_.end() || at->second.get() != &tail) return;
+    // An abandoned tail may have been replaced, and its successor may already be gone.
+    const auto of_stream = tails_.find(tail.stream());
+    if (of_stream == tails_.end()) return;
+    tail_map& tails = of_stream->second;
+    const auto at = tails.find(tail.format());
+    if (at == tails.end() || at->second.get() != &tail) return;
     if (tail.has_blocks()) by_age_.erase(tail.by_age);
     tail_bytes_ -= tail.memory();
     probes_.tail_holds(tail_bytes_);
     const auto has_same_input = [&tail](const auto& other) {
-        return other.second.get() != &tail && other.first.format.input() == tail.format().input();
+        return other.second.get() != &tail && other.first.input() == tail.format().input();
     };
-    if (std::ranges::none_of(tails_of(tail.stream()), has_same_input))
+    if (std::ranges::none_of(tails, has_same_input))
         fanout_.forget(shard_index_, tail.stream(), tail.format().input());
-    tails_.erase(at);
+    tails.erase(at);
+    if (tails.empty()) tails_.erase(of_stream);
 }
 
 /// A tail holds one log's frames, and its readers have no others from it. So with another epoch the
 /// stream's tails are left: each reader looks into the store, which says whether it has a gap, and
 /// goes on in a new tail if not. That is right even for what was read too early to be true now.
-bool hub::is_same_log(const stream_tail& tail, const std::string& epoch) {
+bool hub::is_same_log(const stream_tail& tail, std::string_view epoch) {
     if (tail.is_abandoned()) return false;
     if (tail.bounds.epoch.empty() || tail.bounds.epoch == epoch) return true;
     abandon(tail.stream());
@@ -125,7 +130,7 @@ bool hub::is_same_log(const stream_tail& tail, const std::string& epoch) {
 
 void hub::abandon(const std::string& stream) {
     reads_.share_none_begun();
-    for (const auto& [key, tail] : tails_of(stream))
+    for (const auto& [format, tail] : tails_of(stream))
         abandon(*tail);
 }
 
@@ -139,8 +144,9 @@ void hub::abandon(stream_tail& tail) noexcept {
 void hub::restored() {
     look_at_journal();
     reads_.share_none_begun();
-    for (const auto& [key, tail] : tails_)
-        abandon(*tail);
+    for (const auto& [stream, tails] : tails_)
+        for (const auto& [format, tail] : tails)
+            abandon(*tail);
 }
 
 /// The newest frames may be ahead of the last reading of the bounds.
@@ -174,7 +180,7 @@ bool hub::learn(stream_tail& tail, const store::stream_bounds& bounds) {
 
 std::size_t hub::readers_of(const std::string& stream) const {
     std::size_t readers = 0;
-    for (const auto& [key, tail] : tails_of(stream))
+    for (const auto& [format, tail] : tails_of(stream))
         readers += tail->subscribers.size();
     return readers;
 }
@@ -277,8 +283,9 @@ boost::asio::awaitable<void> hub::pause(std::chrono::milliseconds time) {
 void hub::begin_drain() {
     is_draining_ = true;
     if (journal_ != nullptr) journal_->notify_all();
-    for (const auto& [key, tail] : tails_)
-        tail->close();
+    for (const auto& [stream, tails] : tails_)
+        for (const auto& [format, tail] : tails)
+            tail->close();
     for (boost::asio::steady_timer* const timer : pauses_)
         timer->cancel();
 }

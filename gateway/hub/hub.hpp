@@ -5,6 +5,7 @@
 #include "base/nursery.hpp"
 #include "hub/gap.hpp"
 #include "hub/hub_limits.hpp"
+#include "hub/name_map.hpp"
 #include "hub/row_numbers.hpp"
 #include "hub/shared_reads.hpp"
 #include "hub/stream_tail.hpp"
@@ -14,7 +15,6 @@
 
 #include <boost/asio/awaitable.hpp>
 #include <boost/asio/steady_timer.hpp>
-#include <boost/range/iterator_range_core.hpp>
 
 #include <chrono>
 #include <cstddef>
@@ -162,7 +162,7 @@ public:
     [[nodiscard]] bool is_stale(std::string_view stream) const noexcept;
 
     /// What fanout posts here.
-    void take_block(const std::string& stream, wire_format format, const block_ptr& block);
+    void take_block(const block_ptr& block);
     void take_hint(const store::store_observer::grown_stream& grown);
     void look_at_all();
     void refresh_captures();
@@ -198,10 +198,9 @@ private:
     struct lagging_tail;
     struct view_input;
 
-    using tail_map = std::map<tail_key, std::shared_ptr<stream_tail>>;
+    using tail_map = std::map<tail_format, std::shared_ptr<stream_tail>>;
 
-    [[nodiscard]] boost::iterator_range<tail_map::const_iterator> tails_of(const std::string& stream
-    ) const;
+    [[nodiscard]] const tail_map& tails_of(std::string_view stream) const;
     void refuse_diverged(const std::string& stream) const;
     boost::asio::awaitable<void> locate(opening& found, const open_request& request);
     boost::asio::awaitable<void> read_first_page(opening& found, const open_request& request);
@@ -209,7 +208,7 @@ private:
     [[nodiscard]] static page_request
     next_page(const stream_tail& tail, const cursor& reader, std::string key, offset_t round_end);
     void detach(stream_tail& tail) noexcept;
-    [[nodiscard]] bool is_same_log(const stream_tail& tail, const std::string& epoch);
+    [[nodiscard]] bool is_same_log(const stream_tail& tail, std::string_view epoch);
     void abandon(const std::string& stream);
     void abandon(stream_tail& tail) noexcept;
     bool learn(stream_tail& tail, const store::stream_bounds& bounds);
@@ -238,7 +237,7 @@ private:
     journal_follower* journal_ = nullptr;
     nursery jobs_; // The followers of tails.
     std::size_t shard_index_ = 0;
-    tail_map tails_;                 // Each as long as it has leases.
+    name_map<tail_map> tails_;       // Each as long as it has leases.
     std::list<stream_tail*> by_age_; // Tails that hold frames, the one that grew longest ago first.
     std::size_t tail_bytes_ = 0;
     std::list<boost::asio::steady_timer*> pauses_;

@@ -53,12 +53,15 @@ void hub::hint(stream_tail& tail, offset_t head, bool is_closed) {
     if (followers_.insert(input).second) jobs_.spawn("follow", follow(input));
 }
 
-void hub::take_block(const std::string& stream, wire_format format, const block_ptr& block) {
-    if (format.how == framing::stored) {
+void hub::take_block(const block_ptr& block) {
+    const auto of_stream = tails_.find(block->stream());
+    if (of_stream == tails_.end()) return;
+    const auto& [stream, tails] = *of_stream;
+    if (block->format().how == framing::stored) {
         filter_batch events({rows_, stream}, *block);
-        for (const auto& [key, tail] : tails_of(stream))
-            if (key.format.view) extend_tail(*tail, block, &events);
-    } else if (const auto at = tails_.find(tail_key{stream, format}); at != tails_.end()) {
+        for (const auto& [format, tail] : tails)
+            if (format.view) extend_tail(*tail, block, &events);
+    } else if (const auto at = tails.find(block->format()); at != tails.end()) {
         extend_tail(*at->second, block, nullptr);
     }
 }
@@ -86,7 +89,7 @@ void hub::extend_tail(stream_tail& tail, const block_ptr& block, filter_batch* e
 void hub::take_hint(const store::store_observer::grown_stream& grown) {
     if (grown.is_deleted) return abandon(grown.stream);
     view_input for_views;
-    for (const auto& [key, kept] : tails_of(grown.stream)) {
+    for (const auto& [format, kept] : tails_of(grown.stream)) {
         stream_tail& tail = *kept;
         if (grown.page && !is_same_log(tail, grown.page->bounds.epoch)) continue;
         const bool has_news = !tail.view().is_placed || grown.head > tail.view().last ||
@@ -124,20 +127,21 @@ bool hub::take_page(stream_tail& tail, const store::event_page& page, view_input
 void hub::look_at_all() {
     look_at_journal();
     // The head may be anywhere: only a reading that begins from now on can tell.
-    for (const auto& [key, tail] : tails_)
-        hint(*tail, store::offset_max);
+    for (const auto& [stream, tails] : tails_)
+        for (const auto& [format, tail] : tails)
+            hint(*tail, store::offset_max);
 }
 
 void hub::take_horizon(const std::string& stream, offset_t horizon) {
-    for (const auto& [key, tail] : tails_of(stream))
+    for (const auto& [format, tail] : tails_of(stream))
         tail->bounds.horizon = std::max(tail->bounds.horizon, horizon);
 }
 
 /// Returns the tails with this stream and input format that lack events, the furthest behind first.
 std::vector<hub::lagging_tail> hub::lagging_tails(const tail_key& input) const {
     std::vector<lagging_tail> lagging;
-    for (const auto& [key, tail] : tails_of(input.stream))
-        if (key.format.input() == input.format.input() && !tail->is_abandoned() && is_behind(*tail))
+    for (const auto& [format, tail] : tails_of(input.stream))
+        if (format.input() == input.format.input() && !tail->is_abandoned() && is_behind(*tail))
             lagging.push_back({tail, tail->view().last, tail->hints});
     std::ranges::stable_sort(lagging, {}, &lagging_tail::last);
     return lagging;

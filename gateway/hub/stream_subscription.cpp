@@ -62,7 +62,7 @@ void stream_subscription::skip_unmatched() {
 
 /// A filtered tail does not repeat a removal. Compaction may have hidden the first one from a table
 /// reader, which therefore stays with the store until its table is complete.
-step stream_subscription::next_step() const noexcept {
+[[gnu::flatten]] step stream_subscription::next_step() const noexcept {
     tail_view seen = tail_->view();
     if (tail_->format().view) seen.first = std::max(seen.first, cursor_.complete_at() + 1);
     return cursor_.next(seen);

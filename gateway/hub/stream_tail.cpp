@@ -89,22 +89,12 @@ void stream_tail::abandon() noexcept {
     notify_all();
 }
 
-tail_view stream_tail::view() const noexcept {
-    tail_view seen;
-    seen.is_placed = is_placed_;
-    seen.last = last_;
-    seen.first = blocks_.empty() ? last_ + 1 : blocks_.front()->first();
-    if (filter_) seen.first = dropped_through_ + 1;
-    // A gap is told in a drain, too: elsewhere the reader would go on as if there were none.
-    seen.is_closing = is_closing_ && !is_abandoned_;
-    seen.is_ended = bounds.is_closed && last_ >= bounds.head;
-    return seen;
-}
-
-std::pair<const block_ptr*, std::size_t> stream_tail::find(offset_t sequence) const noexcept {
-    // Readers near the end are the rule: look there first.
-    if (blocks_.back()->first() <= sequence)
-        return {&blocks_.back(), static_cast<std::size_t>(sequence - blocks_.back()->first())};
+[[gnu::flatten]] std::pair<const block_ptr*, std::size_t> stream_tail::find(offset_t sequence
+) const noexcept {
+    // Most readers are near the end. The deque's back() is much slower than rbegin().
+    const block_ptr& newest = *blocks_.rbegin();
+    if (newest->first() <= sequence)
+        return {&newest, static_cast<std::size_t>(sequence - newest->first())};
     const auto behind = std::upper_bound(
         blocks_.begin(),
         blocks_.end(),
@@ -115,8 +105,11 @@ std::pair<const block_ptr*, std::size_t> stream_tail::find(offset_t sequence) co
     return {&block, static_cast<std::size_t>(sequence - block->first())};
 }
 
-std::pair<const block_ptr*, std::size_t> stream_tail::find_after(offset_t position) const noexcept {
-    if (blocks_.empty() || blocks_.back()->last() <= position) return {};
+[[gnu::flatten]] std::pair<const block_ptr*, std::size_t> stream_tail::find_after(offset_t position
+) const noexcept {
+    if (blocks_.empty() || (*blocks_.rbegin())->last() <= position) return {};
+    const block_ptr& newest = *blocks_.rbegin();
+    if (newest->first() == position + 1) return {&newest, 0};
     const block_ptr& block = *std::ranges::upper_bound(blocks_, position, {}, &frame_block::last);
     std::size_t index = 0;
     while (block->sequence(index) <= position)

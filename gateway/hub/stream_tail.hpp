@@ -13,8 +13,9 @@
 #include "hub/tail_format.hpp"
 #include "store/cursor_verdict.hpp"
 
+#include <boost/container/deque.hpp>
+
 #include <cstddef>
-#include <deque>
 #include <list>
 #include <memory>
 #include <string>
@@ -55,7 +56,17 @@ public:
     /// Forgets the oldest block (there must be one); returns its bytes.
     std::size_t drop_oldest();
 
-    [[nodiscard]] tail_view view() const noexcept;
+    [[nodiscard]] tail_view view() const noexcept {
+        tail_view seen;
+        seen.is_placed = is_placed_;
+        seen.last = last_;
+        seen.first = blocks_.empty() ? last_ + 1 : blocks_.front()->first();
+        if (filter_) seen.first = dropped_through_ + 1;
+        // A gap is told in a drain, too: elsewhere the reader would go on as if there were none.
+        seen.is_closing = is_closing_ && !is_abandoned_;
+        seen.is_ended = bounds.is_closed && last_ >= bounds.head;
+        return seen;
+    }
 
     /// The newest event that has had a frame here.
     [[nodiscard]] offset_t last_frame() const noexcept { return last_frame_; }
@@ -103,6 +114,10 @@ public:
     std::list<stream_tail*>::iterator by_age;
 
 private:
+    // A std::deque would allocate 600 bytes for every idle tail.
+    using block_queue = boost::container::
+        deque<block_ptr, void, boost::container::deque_options_t<boost::container::block_size<16>>>;
+
     [[nodiscard]] block_ptr
     apply_view(const frame_block& stored, filter_batch& events, offset_t after);
 
@@ -110,7 +125,7 @@ private:
     tail_format format_;
     std::unique_ptr<event_filter> filter_; // Only for a view.
     offset_t dropped_through_ = 0;         // A view has all its frames after this event.
-    std::deque<block_ptr> blocks_;
+    block_queue blocks_;
     std::size_t memory_ = 0;
     offset_t last_ = 0;
     offset_t last_frame_ = 0;

@@ -100,7 +100,7 @@ void stream_reader::frames(const frame_slice& slice) {
         trace_.note(
             is_latest ? sight::latest_event : sight::event, name_, number, slice.block->epoch()
         );
-        account_.take_epoch(slice.block->epoch());
+        account_.take_epoch(std::string(slice.block->epoch()));
         account_.take_event(number, member_of(frame, "payload"));
     }
     is_answer_due_ = !connection_.is_endless;

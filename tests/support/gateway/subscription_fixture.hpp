@@ -46,7 +46,7 @@ public:
         BOOST_TEST(!ended_at);
         for (std::size_t i = slice.from; i < slice.to; ++i)
             got.push_back(slice.block->sequence(i));
-        epochs.insert(slice.block->epoch());
+        epochs.emplace(slice.block->epoch());
         largest_batch = std::max(largest_batch, slice.size());
         is_full_ = is_slow;
     }

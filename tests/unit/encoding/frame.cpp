@@ -221,6 +221,45 @@ BOOST_AUTO_TEST_CASE(a_block_keeps_little_room_that_it_does_not_use) {
     }
 }
 
+BOOST_AUTO_TEST_CASE(each_event_of_a_block_has_its_own_time) {
+    block_builder builder{"orders", "", wire_format{}};
+    event_view event = json_event(7, "1");
+    std::string expected;
+    for (const int ms : {0, 0, 1, 1001, 1001, 1}) {
+        event.created_at = ms / 1000;
+        event.millisecond = static_cast<std::int16_t>(ms % 1000);
+        builder.add(event);
+        expected += encode(wire_format{}, event);
+    }
+
+    BOOST_TEST(builder.frames().bytes(0, builder.size()) == expected);
+}
+
+BOOST_AUTO_TEST_CASE(the_blocks_of_a_reused_builder_are_independent) {
+    std::string stream = "first";
+    std::string epoch = "aa";
+    block_builder builder{stream, epoch, format_of(framing::payload)};
+    builder.set_latest_through(900);
+    event_view event = json_event(7, "1");
+    event.key = "k";
+    builder.add(event);
+    const block_ptr first = builder.finish({});
+
+    stream = "orders";
+    epoch = "0123456789abcdef";
+    event.key = "other";
+    builder.start(stream, epoch, format_of(framing::sse_with_epoch));
+    builder.add(event);
+    const block_ptr second = builder.finish({});
+
+    BOOST_TEST(first->stream() == "first");
+    BOOST_TEST(first->epoch() == "aa");
+    BOOST_TEST(first->key(0) == "k");
+    BOOST_TEST(first->bytes(0, 1) == "1");
+    BOOST_TEST(second->key(0) == "other");
+    BOOST_TEST(second->bytes(0, 1) == encode(format_of(framing::sse_with_epoch), event));
+}
+
 // Sanitizers bring an allocator of their own.
 #if !defined(__SANITIZE_ADDRESS__) && !defined(__SANITIZE_THREAD__)
 BOOST_AUTO_TEST_CASE(blocks_of_one_small_event_take_no_more_than_they_count) {

@@ -410,7 +410,7 @@ BOOST_AUTO_TEST_CASE(tails_stay_within_the_total_of_bytes) {
             const std::string payload(500, '1');
             event.payload = payload;
             builder.add(event);
-            tight.take_block("s", wire_format{}, builder.finish({}));
+            tight.take_block(builder.finish({}));
             BOOST_TEST(found.tail->memory() <= limits.tail_bytes_max);
         }
         BOOST_TEST(found.tail->view().last == 200);
