@@ -140,7 +140,7 @@ export const bareAppend = {
   start: () => start("append", (dir, port) => [load, "append", "--port", String(port), "--file", join(dir, "log")]),
 };
 
-export const bunWith = (security) => ({
+export const bunWith = (security, ...flags) => ({
   name: "Bun",
   start: () =>
     start("bun", async (dir, port) => [
@@ -148,6 +148,7 @@ export const bunWith = (security) => ({
       join(here, "peers/bun_server.mjs"),
       String(port),
       ...(await securityFlags(dir, security)),
+      ...flags,
     ]),
 });
 
@@ -274,6 +275,21 @@ export const redisAlways = redisStart(
   "always",
   ...withoutRewrites,
 );
+
+/** Both processes share the servers' core, and the processor time of both is counted. */
+export const bunWithRedis = {
+  name: "Bun with Redis",
+  start: async () => {
+    const store = await redisAlways.start();
+    try {
+      const server = await bunWith({}, "--redis", `redis://127.0.0.1:${store.port}`).start();
+      return { ...server, pidsNow: () => `${server.pidsNow()},${store.pidsNow()}`, stop: () => server.stop().finally(store.stop) };
+    } catch (error) {
+      await store.stop();
+      throw error;
+    }
+  },
+};
 
 export const nats = {
   name: "nats",

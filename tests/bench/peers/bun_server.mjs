@@ -1,6 +1,6 @@
-// What one writes in Bun: its own WebSocket server and topics, under the paths of streamld. Nothing is stored.
+// What one writes in Bun: its own WebSocket server and topics, under the paths of streamld. It stores events only with --redis.
 //
-//   bun bun_server.mjs PORT [--tls-certificate FILE --tls-key FILE] [--jwt-keys FILE]
+//   bun bun_server.mjs PORT [--tls-certificate FILE --tls-key FILE] [--jwt-keys FILE] [--redis URL]
 
 import { createHmac, timingSafeEqual } from "node:crypto";
 import { readFileSync } from "node:fs";
@@ -8,7 +8,7 @@ import { parseArgs } from "node:util";
 
 const { values: flags, positionals } = parseArgs({
   allowPositionals: true,
-  options: { "tls-certificate": { type: "string" }, "tls-key": { type: "string" }, "jwt-keys": { type: "string" } },
+  options: { "tls-certificate": { type: "string" }, "tls-key": { type: "string" }, "jwt-keys": { type: "string" }, redis: { type: "string" } },
 });
 const secret = flags["jwt-keys"] && readFileSync(flags["jwt-keys"]);
 const tls = flags["tls-key"] && { cert: readFileSync(flags["tls-certificate"]), key: readFileSync(flags["tls-key"]) };
@@ -39,6 +39,21 @@ function isAllowed(request, action, stream) {
   return claims.streamld[action]?.some((pattern) => (pattern.endsWith("*") ? stream.startsWith(pattern.slice(0, -1)) : stream === pattern));
 }
 
+// The client pipelines the commands of concurrent requests on one connection, so that they share a sync.
+const redis = flags.redis && new globalThis.Bun.RedisClient(flags.redis, { enableAutoPipelining: true });
+await redis?.connect();
+
+async function publishDurably(server, stream, payload) {
+  try {
+    JSON.parse(payload);
+  } catch {
+    return new Response(null, { status: 400 });
+  }
+  const id = await redis.send("XADD", [stream, "*", "payload", payload]);
+  server.publish(stream, payload);
+  return Response.json({ id }, { status: 201 });
+}
+
 globalThis.Bun.serve({
   hostname: "127.0.0.1",
   port: Number(positionals[0]),
@@ -48,7 +63,9 @@ globalThis.Bun.serve({
     "/streams/:stream/events": async (request, server) => {
       const { stream } = request.params;
       if (!isAllowed(request, "publish", stream)) return new Response(null, { status: 403 });
-      server.publish(stream, await request.text());
+      const payload = await request.text();
+      if (redis) return publishDurably(server, stream, payload);
+      server.publish(stream, payload);
       return new Response("{}", { status: 201 });
     },
     "/replication": (request, server) => {

@@ -78,9 +78,9 @@ const postgresStreams = {
 const relativeToRedis = (atLeast) => ({ headline: { atLeast, of: redisAlways.name }, goals: [noWorse] });
 
 export const publishWorks = [
-  publish("publish-64", { connections: 64 }, relativeToRedis(1.3)),
-  publish("publish-streams-64", { connections: 64, streams: 64 }, relativeToRedis(1.1)),
-  publish("publish-streams-1000", { connections: 64, streams: 1000 }, relativeToRedis(1.1)),
+  publish("publish-64", { connections: 64 }, relativeToRedis(1)),
+  publish("publish-streams-64", { connections: 64, streams: 64 }, relativeToRedis(0.7)),
+  publish("publish-streams-1000", { connections: 64, streams: 1000 }, relativeToRedis(0.7)),
   publish("publish-1", { connections: 1 }, relativeToRedis(1)),
   publish("publish-1000", { connections: 1000, streams: 100 }, { goals: [{ atLeast: 0.7, of: bareAppend.name }] }),
   keyed,

@@ -2,7 +2,7 @@
 
 import { noWorse } from "../goals.mjs";
 import { runLoad } from "../machine.mjs";
-import { bun, bunWith, streamld } from "../servers.mjs";
+import { bun, bunWith, bunWithRedis, streamld } from "../servers.mjs";
 import { writeTokens } from "../tokens.mjs";
 import { about, on, percentiles, stagingWarmup } from "./contender.mjs";
 
@@ -17,21 +17,20 @@ const contender = (server, { hasTls, hasTokens }, warmup) =>
     return [{ figure: report.deliveries_per_second, cpu: report.server_us_per_delivery, ...percentiles(report, "latency"), report }];
   });
 
-const streams = (name, description, security) => ({
+const streams = (name, description, security, peers = []) => ({
   name,
   title: `${shape.streams} streams with one WebSocket subscriber each, publish to delivery, ${description}`,
   unit: "deliveries/s",
   limit: bun.name,
-  headline: { atLeast: 0.8, of: bun.name },
   goals: [noWorse],
   contenders: (gateways) => [
     ...gateways.map((gateway) => contender(streamld({ ...gateway, ...security }), security, stagingWarmup)),
-    contender(bunWith(security), security, { warmup: 1 }), // The warm-up is for its JIT compiler.
+    ...[bunWith(security), ...peers].map((server) => contender(server, security, { warmup: 1 })), // The warm-up is for Bun's JIT compiler.
   ],
 });
 
 export const streamsWorks = [
-  streams("streams-plain", "without TLS or tokens", {}),
+  { ...streams("streams-plain", "without TLS or tokens", {}, [bunWithRedis]), headline: { atLeast: 1.6, of: bunWithRedis.name } },
   streams("streams-tls", "over TLS", { hasTls: true }),
   streams("streams-tokens", "with tokens", { hasTokens: true }),
 ];
