@@ -309,7 +309,9 @@ set(mostly_waiting
     integration.sse_waits integration.start integration.tickets proxies.doctor proxies.doctor_paths
     proxies.reconnect soak.short wire.http2_limits
 )
-set(long_running examples.pages integration.format_1 integration.migration integration.recovery integration.replica)
+set(long_running
+    bench.instructions examples.pages integration.format_1 integration.migration integration.recovery integration.replica
+)
 get_directory_property(all_tests TESTS)
 foreach(test IN LISTS all_tests)
   string(REPLACE ".postgres." "." name "${test}")

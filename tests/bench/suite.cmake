@@ -7,3 +7,19 @@ target_link_libraries(
   streamld_bench PRIVATE streamld_options streamld_sqlite PkgConfig::libpq OpenSSL::SSL nghttp2
                          $<$<BOOL:${LIBURING}>:${LIBURING}>
 )
+
+# The instruction counter. Its recorded counts are valid only for the default release build.
+find_path(VALGRIND_INCLUDE_DIR valgrind/callgrind.h)
+add_library(lockstep MODULE "${CMAKE_CURRENT_LIST_DIR}/instructions/lockstep.cpp")
+target_link_libraries(lockstep PRIVATE streamld_options ${CMAKE_DL_LIBS})
+if(NOT VALGRIND_INCLUDE_DIR)
+  set_target_properties(lockstep PROPERTIES EXCLUDE_FROM_ALL ON)
+endif()
+if(CMAKE_BUILD_TYPE STREQUAL "Release" AND is_grouped AND STREAMLD_UNITY_SIZE EQUAL 1000
+   AND NOT (STREAMLD_SANITIZE OR STREAMLD_STATIC OR STREAMLD_SYSTEM_SQLITE)
+)
+  streamld_node_test(
+    bench.instructions bench "${CMAKE_CURRENT_LIST_DIR}/instructions/short.test.mjs" sqlite
+    "LOCKSTEP_LIBRARY=$<TARGET_FILE:lockstep>"
+  )
+endif()

@@ -9,8 +9,9 @@ export const secretFile = (dir) => join(dir, "jwt.key");
 
 const encode = (value) => Buffer.from(JSON.stringify(value)).toString("base64url");
 
-function sign(secret, sub, grant) {
-  const exp = Math.floor(Date.now() / 1000) + 24 * 3600;
+const exp = Math.floor(Date.now() / 1000) + 24 * 3600;
+
+export function sign(secret, sub, grant) {
   const content = `${encode({ alg: "HS256", typ: "JWT" })}.${encode({ sub, exp, streamld: grant })}`;
   return `${content}.${createHmac("sha256", secret).update(content).digest("base64url")}`;
 }

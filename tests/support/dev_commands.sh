@@ -245,8 +245,8 @@ report_omissions() {
     say "not run"
     cat <<'END'
 The quick suite leaves out clang-tidy, the sanitizers, all tests that need Postgres, a browser or a proxy, the manual's
-examples, the packages, the simulation, crash, failover, fuzz and soak tests, and a few slow integration tests (not_quick
-in tests/support/labels.cmake). Its load tests use smaller counts.
+examples, the packages, the simulation, crash, failover, fuzz and soak tests, the instruction counts, and a few slow
+integration tests (not_quick in tests/support/labels.cmake). Its load tests use smaller counts.
 ./dev test --all runs everything.
 END
 }

@@ -25,10 +25,12 @@ set(tool_patterns
     "schemas=json-schema-test-suite"
     "strace=underStrace"
     "traefik=Traefik"
+    "valgrind=^bench[.]"
 )
 
 # The targets that the tests of each kind run. The default is the program.
 set(targets_allocator allocator_tests)
+set(targets_bench streamld lockstep)
 set(targets_contract contract_tests)
 set(targets_crashes streamld crash_points)
 set(targets_fuzz streamld_fuzz)

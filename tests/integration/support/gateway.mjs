@@ -31,6 +31,7 @@ export class Gateway {
   /**
    * options: command; args; dir, kept if given; engine, "sqlite" or "postgres"; store, an existing one, by path or URL; shell, commands of bash that come before the program in the same
    * process; before, a command that bash itself is run by. Both find the folder in STREAMLD_DIR. unixSocket: it also listens at `socketPath`.
+   * under: a command that runs the program in its own process, such as valgrind.
    */
   constructor(options = {}) {
     this.#options = options;
@@ -63,8 +64,8 @@ export class Gateway {
     this.stderr = "";
     this.#wasKilled = false;
     const args = [this.#options.command ?? "serve", ...this.#settings(given)];
-    const { shell, before: wrapper = [] } = this.#options;
-    const command = [program, ...args];
+    const { shell, before: wrapper = [], under = [] } = this.#options;
+    const command = [...under, program, ...args];
     if (shell) command.unshift(...wrapper, "bash", "-c", `${shell} exec "$0" "$@"`);
     const child = spawn(command[0], command.slice(1), {
       stdio: ["ignore", "pipe", "pipe"],
