@@ -303,7 +303,6 @@ void http_connection::respond(response&& answer) {
     link_->context.shard_probes.request_answered(answer.status);
     // It leaves at the end of the turn, with those of other connections, but not behind a crowd.
     link_->out.push(make_piece(std::move(text)));
-    if (link_->context.shard_sender.is_behind()) link_->out.flush();
     if (framing.keeps_alive) return;
     phase_ = phase::ending;
     waits_since_ = wire::clock::now();

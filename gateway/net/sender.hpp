@@ -41,9 +41,6 @@ public:
     /// overtakes the backlog.
     void add(outbox& from);
 
-    /// Always false: a response overtakes the backlog without a flush.
-    [[nodiscard]] bool is_behind() const noexcept { return false; }
-
     /// The time of a push. The outboxes that leave in one turn share one reading of the clock.
     [[nodiscard]] std::chrono::steady_clock::time_point push_time() noexcept {
         if (waiting_.empty()) push_time_ = turn_.now();

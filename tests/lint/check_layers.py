@@ -62,7 +62,7 @@ BOOST = {
 
 # header: the files that may include it
 FENCED = {
-    r"<boost/beast": r"gateway/net/[^/]+\.cpp|gateway/net/detail/.*",
+    r"<boost/beast": r"gateway/net/[^/]+\.cpp",
     r"<sqlite3\.h>": r"store/sqlite/.+\.cpp",
     r"<openssl/": r"gateway/auth/(detail/.*|digest\.cpp|jwt_key(_file)?\.cpp)"
                   r"|gateway/net/(websocket_handshake|tls_identity|tls_stream)\.cpp|store/common/encoding\.cpp"
@@ -160,7 +160,7 @@ def self_check():
     ]
     good = [
         ("store/open_store.cpp", '"store/sqlite/engine.hpp"'), ("store/sqlite/a.cpp", "<sqlite3.h>"),
-        ("store/sqlite/a.cpp", '"store/event.hpp"'), ("gateway/net/detail/beast.hpp", "<boost/beast/http.hpp>"),
+        ("store/sqlite/a.cpp", '"store/event.hpp"'), 
         ("gateway/hub/hub.cpp", '"store/event.hpp"'), ("gateway/hub/hub.cpp", '"hub/cursor.hpp"'),
         ("gateway/delivery/a.cpp", '"net/response.hpp"'), ("gateway/main.cpp", '"cli/commands.hpp"'),
         ("gateway/api/a.cpp", "<boost/json.hpp>"), ("store/event.hpp", "<boost/json/value.hpp>"),

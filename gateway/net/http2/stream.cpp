@@ -110,7 +110,6 @@ void stream::respond(response&& answer) {
     submit_response(answer, has_body);
     if (has_body) out_.push(make_piece(std::move(answer.body)));
     out_.complete();
-    if (connection_->context().shard_sender.is_behind()) out_.flush();
 }
 
 void stream::begin_stream(response head, bool /*is_finite*/) {
