@@ -160,7 +160,7 @@ def self_check():
     ]
     good = [
         ("store/open_store.cpp", '"store/sqlite/engine.hpp"'), ("store/sqlite/a.cpp", "<sqlite3.h>"),
-        ("store/sqlite/a.cpp", '"store/event.hpp"'), 
+        ("store/sqlite/a.cpp", '"store/event.hpp"'),
         ("gateway/hub/hub.cpp", '"store/event.hpp"'), ("gateway/hub/hub.cpp", '"hub/cursor.hpp"'),
         ("gateway/delivery/a.cpp", '"net/response.hpp"'), ("gateway/main.cpp", '"cli/commands.hpp"'),
         ("gateway/api/a.cpp", "<boost/json.hpp>"), ("store/event.hpp", "<boost/json/value.hpp>"),
