@@ -12,9 +12,7 @@ constinit thread_local streamld::block_cache thread_cache;
 } // namespace
 
 void* operator new(std::size_t bytes) {
-    void* const block = thread_cache.allocate(bytes);
-    if (block == nullptr) throw std::bad_alloc();
-    return block;
+    return thread_cache.allocate(bytes);
 }
 
 void operator delete(void* block) noexcept {

@@ -19,12 +19,13 @@ class block_cache {
 public:
     static constexpr std::size_t cached_bytes_max = std::size_t{1} << 20;
 
-    void* allocate(std::size_t bytes) noexcept {
-        if (bytes > bytes_of_class(size_classes - 1)) return std::malloc(bytes);
+    /// Throws std::bad_alloc.
+    void* allocate(std::size_t bytes) {
+        if (bytes > bytes_of_class(size_classes - 1)) return allocate_new(bytes);
         const std::size_t size_class = class_for(bytes);
         free_block*& first = free_lists_[size_class];
-        if (first == nullptr) return std::malloc(bytes_of_class(size_class));
-        room_ += bytes_of_class(size_class);
+        if (first == nullptr) return allocate_new(bytes_of_class(size_class));
+        room_ += steps_of_class(size_class);
         return std::exchange(first, first->next);
     }
 
@@ -39,8 +40,8 @@ public:
     }
 
 private:
-    // These are glibc's own block sizes, so rounding up to them wastes nothing.
-    static constexpr std::size_t smallest_block = 24;
+    // From 24 bytes on, these are glibc's own block sizes, so rounding up to them wastes nothing.
+    static constexpr std::size_t smallest_block = 8;
     static constexpr std::size_t size_step = 16;
     static constexpr std::size_t size_classes = 256;
 
@@ -49,7 +50,18 @@ private:
     }
 
     static constexpr std::size_t class_for(std::size_t bytes) noexcept {
-        return bytes <= smallest_block ? 0 : (bytes - smallest_block + size_step - 1) / size_step;
+        return (bytes + size_step - 1 - smallest_block) / size_step;
+    }
+
+    /// An upper bound on the memory that a block occupies, in units of size_step.
+    static constexpr std::size_t steps_of_class(std::size_t size_class) noexcept {
+        return size_class + 2;
+    }
+
+    [[gnu::noinline]] static void* allocate_new(std::size_t bytes) {
+        void* const block = std::malloc(bytes);
+        if (block == nullptr) throw std::bad_alloc();
+        return block;
     }
 
     struct free_block {
@@ -69,8 +81,8 @@ private:
 
     void keep(void* block, std::size_t size_class) noexcept {
         if (size_class >= size_classes) return std::free(block);
-        if (room_ < bytes_of_class(size_class)) return make_room_and_keep(block, size_class);
-        room_ -= bytes_of_class(size_class);
+        if (room_ < steps_of_class(size_class)) return make_room_and_keep(block, size_class);
+        room_ -= steps_of_class(size_class);
         free_lists_[size_class] = new (block) free_block{free_lists_[size_class]};
     }
 
@@ -79,7 +91,7 @@ private:
         if (is_closed_) return std::free(block);
         thread_local const thread_exit at_exit{*this};
         clear();
-        room_ = cached_bytes_max;
+        room_ = cached_bytes_max / size_step;
         keep(block, size_class);
     }
 
@@ -90,7 +102,7 @@ private:
     }
 
     std::array<free_block*, size_classes> free_lists_{};
-    std::size_t room_ = 0;
+    std::size_t room_ = 0; // In units of size_step.
     bool is_closed_ = false;
 };
 
