@@ -16,6 +16,7 @@
 #include <boost/asio/prefer.hpp>
 #include <boost/asio/use_awaitable.hpp>
 
+#include <atomic>
 #include <condition_variable>
 #include <cstddef>
 #include <deque>
@@ -65,24 +66,42 @@ private:
     std::vector<destination> destinations_; // As many as there are loops: a few.
 };
 
+/// Marks a short section that one thread runs once. It is cheaper than a mutex, and another thread
+/// rarely has to wait for it.
+class start_section {
+public:
+    void lock() noexcept { is_running_.store(true, std::memory_order_relaxed); }
+
+    void unlock() noexcept { is_running_.store(false, std::memory_order_release); }
+
+    /// It spins, because a notification could touch this object after the waiter has destroyed it.
+    void wait_for_end() const noexcept {
+        while (is_running_.load(std::memory_order_acquire))
+            std::this_thread::yield();
+    }
+
+private:
+    std::atomic<bool> is_running_{false};
+};
+
 /// A suspended coroutine, whose executor counts the wait as outstanding work. It does not resume
 /// while `starting` is locked.
 template <class Handler>
 class suspended_caller final : public answer {
 public:
-    suspended_caller(Handler handler, std::mutex& starting)
+    suspended_caller(Handler handler, const start_section& starting)
         : handler_(std::move(handler)), starting_(starting) {}
 
     [[nodiscard]] const boost::asio::any_io_executor& where() const override { return executor_; }
 
     void deliver() override {
-        { const std::lock_guard started(starting_); }
+        starting_.wait_for_end();
         std::move(handler_)();
     }
 
 private:
     Handler handler_;
-    std::mutex& starting_;
+    const start_section& starting_;
     boost::asio::any_io_executor executor_ = handler_.get_executor();
     boost::asio::any_io_executor work_ =
         boost::asio::prefer(executor_, boost::asio::execution::outstanding_work.tracked);
@@ -149,7 +168,7 @@ public:
 private:
     friend class completion<T>;
 
-    std::mutex starting_;
+    start_section starting_;
     std::exception_ptr fault_;
     T value_{};
 };
