@@ -177,7 +177,7 @@ auth::header_list cors_of_unread(std::string_view head, const settings& limits) 
     return auth::cors_headers(*origin, rules);
 }
 
-[[gnu::flatten]] admission admit(exchange& request) {
+[[gnu::flatten, gnu::noinline]] admission admit(exchange& request) {
     const auto& head = request.request();
     request.is_for_one_caller = is_for_one_caller(request);
     const auto verdict = guard(request);
@@ -200,7 +200,10 @@ auth::header_list cors_of_unread(std::string_view head, const settings& limits) 
     request.method = row.method;
     request.pattern = row.pattern;
     request.is_head = head.method == "HEAD";
-    request.names = std::move(found.names);
+    // This is cheaper than the move assignment of a small_vector.
+    request.names.clear();
+    for (std::string& name : found.names)
+        request.names.push_back(std::move(name));
     if (!row.offers.empty())
         request.accepted =
             negotiate(joined_header(head, "Accept"), offers_of(row, request.raw_query()));

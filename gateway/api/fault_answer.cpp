@@ -61,7 +61,8 @@ net::response come_back_later(const problem& told) {
 
 } // namespace
 
-net::response answer_to(const exchange& request, const std::exception_ptr& fault) {
+[[gnu::noinline]] net::response
+answer_to(const exchange& request, const std::exception_ptr& fault) {
     problem told = problem_of(request, fault);
     if (is_to_pass_on(request, told)) return told.with_status(425).to_response();
     const bool will_pass = told.status() == 503 || told.status() == 429;

@@ -31,7 +31,7 @@ void end_line(net::response& answer) {
 }
 
 /// Returns true if the connection can read another request.
-bool send_response(exchange& request, net::response&& answer) {
+[[gnu::noinline]] bool send_response(exchange& request, net::response&& answer) {
     if (!request.http) return false; // An SSE or WebSocket session has taken the connection.
     if (request.http->is_streaming()) {
         // It failed after its stream had begun: a second head must not land in the body.
@@ -47,7 +47,7 @@ bool send_response(exchange& request, net::response&& answer) {
 }
 
 /// From the head that was read to its answer. True: go on with the next head.
-boost::asio::awaitable<bool> answer_request(exchange& request) {
+[[gnu::flatten]] boost::asio::awaitable<bool> answer_request(exchange& request) {
     auth::pending_fetch fetch;
     try {
         auto admitted = admit(request);

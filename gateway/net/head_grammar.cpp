@@ -2,6 +2,7 @@
 
 #include "base/ascii.hpp"
 #include "base/char_set.hpp"
+#include "store/common/byte_search.hpp"
 
 #include <cstddef>
 #include <cstring>
@@ -15,11 +16,21 @@ namespace {
 constexpr std::size_t headers_expected = 16;
 
 constexpr char_set token_bytes([](char c) { return is_token({&c, 1}); });
-constexpr char_set target_bytes([](char c) { return c != ' ' && !is_control(c); });
-constexpr char_set field_value_bytes([](char c) { return c == '\t' || !is_control(c); });
+constexpr auto ends_target = [](auto c) { return ((c >= 0) & (c <= ' ')) | (c == 0x7f); };
+constexpr auto ends_field_value = [](auto c) {
+    return ((c >= 0) & (c < ' ') & (c != '\t')) | (c == 0x7f);
+};
 
-std::string_view take_leading(std::string_view& rest, const char_set& allowed) noexcept {
-    const std::string_view taken(rest.data(), allowed.count_leading(rest));
+std::string_view take_token(std::string_view& rest) noexcept {
+    const std::string_view taken(rest.data(), token_bytes.count_leading(rest));
+    rest.remove_prefix(taken.size());
+    return taken;
+}
+
+/// `rest` must be a suffix of `whole`.
+std::string_view take_before(std::string_view whole, std::string_view& rest, auto is_end) noexcept {
+    const char* const end = store::find_byte(whole, rest.data(), is_end);
+    const std::string_view taken(rest.data(), end);
     rest.remove_prefix(taken.size());
     return taken;
 }
@@ -33,10 +44,11 @@ bool skip_literal(std::string_view& rest, std::string_view literal) noexcept {
 }
 
 std::optional<refusal> split_request_line(std::string_view& rest, request& out) {
-    const auto method = take_leading(rest, token_bytes);
+    const std::string_view head = rest;
+    const auto method = take_token(rest);
     if (method.empty() || !skip_literal(rest, " ")) return malformed_head("bad method");
     out.method = method;
-    out.target = take_leading(rest, target_bytes);
+    out.target = take_before(head, rest, ends_target);
     if (out.target.empty() || !skip_literal(rest, " "))
         return refusal{400, "Percent-encode the request target."};
     if (skip_literal(rest, "HTTP/1.1\r\n"))
@@ -50,13 +62,14 @@ std::optional<refusal> split_request_line(std::string_view& rest, request& out) 
     return std::nullopt;
 }
 
-std::optional<refusal> split_fields(std::string_view rest, request& out) {
+std::optional<refusal> split_fields(std::string_view fields, request& out) {
+    std::string_view rest = fields;
     out.headers.reserve(headers_expected);
     while (!skip_literal(rest, "\r\n")) {
-        const auto name = take_leading(rest, token_bytes);
+        const auto name = take_token(rest);
         if (name.empty() && rest.starts_with('\r')) return malformed_head("bad line ending");
         if (name.empty() || !skip_literal(rest, ":")) return malformed_head("bad field");
-        const auto value = take_leading(rest, field_value_bytes);
+        const auto value = take_before(fields, rest, ends_field_value);
         if (!skip_literal(rest, "\r\n"))
             return malformed_head(rest.starts_with('\r') ? "bad line ending" : "bad value");
         out.headers.push_back({name, trimmed(value)});
@@ -65,7 +78,7 @@ std::optional<refusal> split_fields(std::string_view rest, request& out) {
 }
 
 /// Finds the two mistakes that deserve better advice than the grammar gives.
-std::optional<refusal> line_fault(std::string_view head) {
+[[gnu::cold, gnu::noinline]] std::optional<refusal> line_fault(std::string_view head) {
     for (std::size_t at = 0; (at = head.find('\n', at)) != std::string_view::npos; ++at) {
         if (at == 0 || head[at - 1] != '\r') return refusal{400, "End each line with CR LF."};
         if (at + 1 < head.size() && is_space_or_tab(head[at + 1]))

@@ -5,6 +5,7 @@
 #include "base/percent_encoding.hpp"
 #include "base/split.hpp"
 #include "net/head_grammar.hpp"
+#include "store/common/byte_search.hpp"
 
 #include <algorithm>
 #include <arpa/inet.h>
@@ -20,7 +21,7 @@ namespace {
 }
 
 /// Empty elements are allowed (RFC 9110, 5.6.1).
-bool is_token_list(std::string_view list) {
+[[gnu::noinline]] bool is_token_list(std::string_view list) {
     while (!list.empty()) {
         const auto element = trimmed(take_part(list, ','));
         if (!element.empty() && !is_token(element)) return false;
@@ -69,7 +70,7 @@ refusal ambiguous_length() {
 }
 
 /// A list that repeats one number, such as "5, 5", is invalid but not ambiguous.
-refusal invalid_length(std::string_view list) {
+[[gnu::noinline]] refusal invalid_length(std::string_view list) {
     if (list.ends_with(',')) return ambiguous_length();
     const auto first = parse_integer<std::uint64_t>(take_until(list, ','));
     bool is_repeated = first.has_value();
@@ -123,7 +124,7 @@ bool is_ipv6_address(std::string_view text) {
 }
 
 /// A host that is not empty, perhaps with a port (RFC 9110, 4.2.1 and 7.2).
-bool is_authority(std::string_view text) {
+[[gnu::noinline]] bool is_authority(std::string_view text) {
     const auto before_digits = text.find_last_not_of("0123456789");
     const bool has_port = before_digits != std::string_view::npos && text[before_digits] == ':';
     const auto host = has_port ? text.substr(0, before_digits) : text;
@@ -208,16 +209,19 @@ void read_connection_options(const framing_headers::header& connection, request&
 std::size_t find_head_end(const std::string& bytes, std::size_t from) noexcept {
     // An empty line begun before `from` is three bytes long at most.
     from = from > 3 ? from - 3 : 0;
-    const std::string_view text = bytes;
-    for (auto at = text.find('\n', from); at != std::string::npos; at = text.find('\n', at + 1)) {
+    for (std::size_t at = from; at < bytes.size(); ++at) {
+        const char* const found =
+            store::find_byte(bytes, &bytes[at], [](auto c) { return c == '\n'; });
+        at = static_cast<std::size_t>(found - bytes.data());
+        if (at == bytes.size()) break;
         // The string's terminating null character keeps these reads within bounds.
-        if (bytes[at + 1] == '\n') return at + 2;
-        if (bytes[at + 1] == '\r' && bytes[at + 2] == '\n') return at + 3;
+        if (found[1] == '\n') return at + 2;
+        if (found[1] == '\r' && found[2] == '\n') return at + 3;
     }
     return std::string::npos;
 }
 
-[[gnu::flatten]] std::optional<refusal>
+[[gnu::flatten, gnu::noinline]] std::optional<refusal>
 parse_head(std::string& head, std::size_t target_bytes_max, request& out) {
     if (auto fault = split_head(head, out)) return fault;
     const framing_headers given(out);

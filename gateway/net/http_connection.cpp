@@ -67,7 +67,7 @@ asio::awaitable<bool> http_connection::settle() {
     co_return all_sent && !is_last;
 }
 
-asio::awaitable<head_state> http_connection::read_head() {
+[[gnu::flatten]] asio::awaitable<head_state> http_connection::read_head() {
     if (std::exchange(owes_body_, false)) {
         const body_state rest = co_await read_body(unwanted_bytes_max);
         if (rest != body_state::ready) phase_ = phase::ending;
@@ -157,7 +157,7 @@ head_state http_connection::take_head(std::size_t head_bytes) {
     return fault ? refuse(fault->status, std::move(fault->detail)) : head_state::ready;
 }
 
-head_state http_connection::refuse(int status, std::string detail) {
+[[gnu::cold, gnu::noinline]] head_state http_connection::refuse(int status, std::string detail) {
     link_->clear_deadline();
     phase_ = phase::in_request;
     outlook_ = outlook::refused;
@@ -288,7 +288,7 @@ bool http_connection::can_read_on() {
     return owes_body_;
 }
 
-void http_connection::respond(response&& answer) {
+[[gnu::flatten]] void http_connection::respond(response&& answer) {
     response_framing framing;
     framing.keeps_alive = outlook_ == outlook::keeps_alive && heard_->head.keep_alive &&
                           !answer.must_close && can_read_on();

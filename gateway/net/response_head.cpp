@@ -27,10 +27,21 @@ std::string_view http_date() {
 
 namespace {
 
-std::string_view reason_phrase(int status) {
+[[gnu::noinline]] std::string_view reason_phrase(int status) {
     if (status == 425) return "Too Early"; // Which Beast knows from Boost 1.85 on.
     const auto phrase = http::obsolete_reason(static_cast<http::status>(status));
     return {phrase.data(), phrase.size()};
+}
+
+/// Successive responses usually have the same status, so the last line is kept.
+std::string_view status_line(int status) {
+    static thread_local int last_status = 0;
+    static thread_local std::string line;
+    if (status != last_status) {
+        line = concat("HTTP/1.1 ", decimal(status), " ", reason_phrase(status), "\r\n");
+        last_status = status;
+    }
+    return line;
 }
 
 // Connection must name an Upgrade header, because that is hop by hop (RFC 9110, 7.8).
@@ -53,11 +64,7 @@ response_head(const response& answer, const response_framing& framing, std::stri
     const std::string_view none;
     const decimal length(framing.content_length.value_or(0));
     return concat(
-        "HTTP/1.1 ",
-        decimal(answer.status),
-        " ",
-        reason_phrase(answer.status),
-        "\r\n",
+        status_line(answer.status),
         answer.headers,
         "Date: ",
         http_date(),

@@ -1,7 +1,8 @@
 #include "store/common/json_text.hpp"
 
+#include "store/common/byte_search.hpp"
+
 #include <array>
-#include <bit>
 #include <cstdint>
 #include <cstring>
 
@@ -48,22 +49,10 @@ bool is_printable_ascii(std::uint64_t word) noexcept {
 }
 
 // Skips the ASCII characters that a JSON string can contain without an escape.
-const char* skip_unescaped(const char* at, const char* end) noexcept {
-    // The bytes are signed, so those outside ASCII are less than a space.
-    using block [[gnu::vector_size(16)]] = signed char;
-    const auto is_special = [](auto c) { return (c < ' ') | (c == '"') | (c == '\\'); };
-    for (auto blocks = static_cast<std::size_t>(end - at) / sizeof(block); blocks > 0;
-         --blocks, at += sizeof(block)) {
-        block bytes{};
-        std::memcpy(&bytes, at, sizeof bytes);
-        const auto [low, high] = std::bit_cast<std::array<std::uint64_t, 2>>(is_special(bytes));
-        if ((low | high) == 0) continue;
-        if constexpr (std::endian::native != std::endian::little) break;
-        return at + (low != 0 ? std::countr_zero(low) : 64 + std::countr_zero(high)) / 8;
-    }
-    while (at != end && is_special(static_cast<signed char>(*at)) == 0)
-        ++at;
-    return at;
+const char* skip_unescaped(std::string_view text, const char* at) noexcept {
+    // Flipping bit 1 swaps the quote and the space, so one comparison finds quotes, control
+    // characters and bytes outside ASCII.
+    return find_byte(text, at, [](auto c) { return ((c ^ 2) <= ' ') | (c == '\\'); });
 }
 
 bool is_digit(char c) noexcept {
@@ -78,8 +67,12 @@ bool is_hex(char c) noexcept {
 // allocation.
 class scanner {
 public:
-    scanner(std::string_view text, int depth_max) noexcept
-        : begin_(text.data()), at_(begin_), end_(begin_ + text.size()), depth_max_(depth_max) {
+    static constexpr std::size_t levels_max = 1024;
+    using level_bits = std::array<std::uint64_t, levels_max / 64>;
+
+    scanner(std::string_view text, int depth_max, level_bits& levels) noexcept
+        : begin_(text.data()), at_(begin_), end_(begin_ + text.size()), depth_max_(depth_max),
+          levels_(levels) {
         if (depth_max_ > static_cast<int>(levels_max)) depth_max_ = levels_max;
     }
 
@@ -99,8 +92,6 @@ public:
     }
 
 private:
-    static constexpr std::size_t levels_max = 1024;
-
     json_check failed(const char* fault) const noexcept {
         json_check result;
         result.fault = fault;
@@ -114,14 +105,15 @@ private:
     }
 
     void skip_space() noexcept {
-        for (; at_ != end_ && *at_ <= ' '; ++at_) {
-            const char c = *at_;
-            if (c == '\n' || c == '\r') {
-                has_line_breaks_ = true;
-            } else if (c != ' ' && c != '\t') {
-                return;
+        for (; at_ != end_ && *at_ <= ' '; ++at_)
+            [[unlikely]] {
+                const char c = *at_;
+                if (c == '\n' || c == '\r') {
+                    has_line_breaks_ = true;
+                } else if (c != ' ' && c != '\t') {
+                    return;
+                }
             }
-        }
     }
 
     // One value with everything inside it.
@@ -210,7 +202,7 @@ private:
     bool scan_string() noexcept {
         ++at_;
         for (;;) {
-            at_ = skip_unescaped(at_, end_);
+            at_ = skip_unescaped({begin_, end_}, at_);
             if (at_ == end_) return fail("unterminated string");
             const auto c = static_cast<byte>(*at_);
             if (c == '"') {
@@ -253,8 +245,7 @@ private:
 
     bool scan_digits() noexcept {
         const char* start = at_;
-        while (at_ != end_ && is_digit(*at_))
-            ++at_;
+        at_ = find_byte({begin_, end_}, at_, [](auto c) { return (c < '0') | (c > '9'); });
         return at_ != start;
     }
 
@@ -285,7 +276,7 @@ private:
     int depth_ = 0;
     bool has_line_breaks_ = false;
     const char* fault_ = "not a JSON value";
-    std::array<std::uint64_t, levels_max / 64> levels_{};
+    level_bits& levels_; // An array member would keep the other members out of registers.
 };
 
 } // namespace
@@ -325,7 +316,8 @@ bool is_plain_utf8(std::string_view text) noexcept {
 
 // Flattening lets the compiler keep the position in a register.
 [[gnu::flatten]] json_check check_json(std::string_view text, int depth_max) noexcept {
-    scanner walk(text, depth_max);
+    scanner::level_bits levels{};
+    scanner walk(text, depth_max, levels);
     return walk.run();
 }
 

@@ -19,7 +19,8 @@ class validating_engine final : public engine {
 public:
     explicit validating_engine(std::unique_ptr<engine> inner) : inner_(std::move(inner)) {}
 
-    awaitable<append_outcome> append(append_request request, deadline_t deadline) override {
+    [[gnu::flatten]] awaitable<append_outcome>
+    append(append_request request, deadline_t deadline) override {
         return inner_->append(std::move(request), deadline);
     }
 

@@ -102,15 +102,17 @@ void require_offset(offset_t offset) {
     throw error(errc::invalid_cursor, "an offset must be a number from 0 to 2^53-1");
 }
 
-void require_valid(const append_request& request) {
+[[gnu::noinline]] void require_valid(const append_request& request) {
     require_stream_name(request.stream);
     if (request.events.empty() && !request.closes)
         throw error(errc::invalid_payload, "there is no event to publish");
     const std::string_view type = request.content_type;
-    if (type.empty() || type.size() > content_type_bytes_max || !is_plain_utf8(type))
+    const bool is_default = type == default_content_type;
+    if (!is_default &&
+        (type.empty() || type.size() > content_type_bytes_max || !is_plain_utf8(type)))
         throw error(errc::invalid_payload, "the content type is not a valid media type");
     if (request.expected_head) require_offset(*request.expected_head);
-    const bool is_json = is_json_type(type);
+    const bool is_json = is_default || is_json_type(type);
     const bool is_object = type == "application/ld+json";
     for (const auto& event : request.events) {
         if (event.key) require_key(*event.key);

@@ -69,7 +69,7 @@ answers_together::~answers_together() {
     }
 }
 
-void answers_together::give(std::unique_ptr<answer> next) {
+[[gnu::flatten]] void answers_together::give(std::unique_ptr<answer> next) {
     if (batch_here == nullptr) {
         auto where = next->where();
         post_to_caller(std::move(where), [next = std::move(next)] { next->deliver(); });

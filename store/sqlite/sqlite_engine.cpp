@@ -60,7 +60,8 @@ public:
 
     ~sqlite_engine() override { stop(); }
 
-    awaitable<append_outcome> append(append_request request, deadline_t deadline) override {
+    [[gnu::flatten]] awaitable<append_outcome>
+    append(append_request request, deadline_t deadline) override {
         space_.check();
         return writer_.append(check_append(std::move(request)), deadline);
     }

@@ -18,7 +18,7 @@ bool write_queue::is_full(std::size_t more_bytes) const noexcept {
            (!writes_.empty() && bytes_ + more_bytes > limits_.waiting_bytes_max);
 }
 
-void write_queue::push(pending_write& next) {
+[[gnu::flatten]] void write_queue::push(pending_write& next) {
     std::exception_ptr refusal;
     bool is_awaited = false;
     {

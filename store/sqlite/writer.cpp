@@ -59,7 +59,8 @@ void writer::stop() {
 }
 
 // The coroutine owns the publish, so the thread that allocated the payloads also frees them.
-boost::asio::awaitable<append_outcome> writer::append(checked_append publish, deadline_t deadline) {
+[[gnu::flatten]] boost::asio::awaitable<append_outcome>
+writer::append(checked_append publish, deadline_t deadline) {
     const std::size_t events = publish.request.events.size();
     const std::size_t bytes = bytes_of(publish.request);
     auto work = [&publish](write_transaction& open) { return open.append(publish); };

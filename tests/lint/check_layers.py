@@ -80,7 +80,7 @@ FENCED = {
 ABOVE_ENGINES = {"store/capture.hpp", "store/open_store.hpp", "store/maintenance.hpp", "store/store.hpp"}
 
 # Pure text functions, which every layer may include.
-SHARED_TEXT = {"store/common/encoding.hpp", "store/common/json_text.hpp"}
+SHARED_TEXT = {"store/common/byte_search.hpp", "store/common/encoding.hpp", "store/common/json_text.hpp"}
 
 # The only ones that name a concrete engine.
 NAME_ENGINES = {"store/capture.cpp", "store/open_store.cpp", "store/maintenance.cpp"}
