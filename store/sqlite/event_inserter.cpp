@@ -166,14 +166,22 @@ void event_inserter::insert_staged() {
 }
 
 void event_inserter::insert_entries() {
-    static const bulk_insert entries(
-        "streamld_journal (stream, previous, head, kind, previous_position)", "(?, ?, ?, ?, ?)"
-    );
-    entries.run(db_, entries_, [](statement& insert, int first, const entry_row& row) {
-        insert.bind_from(
-            first, row.stream, row.after, row.through, row.kind, row.previous_position
-        );
-    });
+    constexpr const char* target =
+        "streamld_journal (stream, previous, head, previous_position, kind)";
+    static const bulk_insert plain(target, "(?, ?, ?, ?, 0)");
+    static const bulk_insert general(target, "(?, ?, ?, ?, ?)");
+    const auto is_plain = [](const entry_row& row) { return row.kind == 0; };
+    const auto bind_plain = [](statement& insert, int first, const entry_row& row) {
+        insert.bind_from(first, row.stream, row.after, row.through, row.previous_position);
+    };
+    const auto bind_general = [&](statement& insert, int first, const entry_row& row) {
+        bind_plain(insert, first, row);
+        insert.bind(first + 4, row.kind);
+    };
+    if (std::all_of(entries_.begin(), entries_.end(), is_plain))
+        plain.run(db_, entries_, bind_plain);
+    else
+        general.run(db_, entries_, bind_general);
     require_last_row_id(db_, *last_position_);
 }
 

@@ -117,8 +117,9 @@ void stream_cache::flush() {
         stream->pending.clear();
     }
     inserter_.flush();
+    head_writer heads(db_);
     for (const cached_stream* stream : dirty_)
-        save_head(db_, stream->row);
+        heads.save(stream->row);
     dirty_.clear();
 }
 

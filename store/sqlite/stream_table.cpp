@@ -104,25 +104,20 @@ stream_row create_stream(
     return find_stream(db, name).value();
 }
 
-void save_head(connection& db, const stream_row& stream) {
+void head_writer::save(const stream_row& stream) {
     // OR FAIL: see bulk_insert.hpp.
     constexpr const char* sql = R"(
         UPDATE OR FAIL streamld_stream
-        SET head = ?2, is_closed = ?3, last_published_at = ?4, change_number = ?5,
-            last_position = ?6, staged_count = ?7, last_staged = ?8
+        SET head = ?2, last_position = ?3, staged_count = ?4, last_staged = ?5,
+            is_closed = ?6, last_published_at = ?7, change_number = ?8
         WHERE id = ?1)";
     const auto& [id, info, change, position, staged, slot] = stream;
-    db.run(
-        sql,
-        id,
-        info.bounds.head,
-        info.bounds.is_closed,
-        info.last_event_at,
-        change,
-        position,
-        staged,
-        slot
-    );
+    const shared_values shared{info.bounds.is_closed, info.last_event_at, change};
+    if (update_ == nullptr || shared != bound_) {
+        update_ = &db_.prepared(sql).bind_from(6, shared.is_closed, shared.time, shared.change);
+        bound_ = shared;
+    }
+    update_->bind_from(1, id, info.bounds.head, position, staged, slot).run();
 }
 
 void save_horizon(connection& db, const stream_row& stream) {

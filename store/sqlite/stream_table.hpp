@@ -60,8 +60,27 @@ stream_row create_stream(
     connection& db, const std::string& name, std::int64_t created_at, const std::string& epoch = {}
 );
 
-/// Writes the members that a publish or a close changes.
-void save_head(connection& db, const stream_row& stream);
+/// Writes the members that a publish or a close changes. Values that consecutive streams share are
+/// bound only once, so a connection must have only one head_writer at a time.
+class head_writer {
+public:
+    explicit head_writer(connection& db) noexcept : db_(db) {}
+
+    void save(const stream_row& stream);
+
+private:
+    struct shared_values {
+        bool is_closed = false;
+        std::optional<std::int64_t> time;
+        std::int64_t change = 0;
+
+        bool operator==(const shared_values&) const = default;
+    };
+
+    connection& db_;
+    statement* update_ = nullptr;
+    shared_values bound_;
+};
 
 /// Writes the members that a trim changes. The horizon must not pass a staged event.
 void save_horizon(connection& db, const stream_row& stream);

@@ -147,7 +147,7 @@ private:
 
         if (changed) row->info = *changed;
         row->change_number = newest_change(*db_) + 1;
-        save_head(*db_, *row);
+        head_writer(*db_).save(*row);
         if (row->info.bounds.is_abandoned) mark_abandoned(*db_, *row);
         if (row->info.bounds.horizon > 0) save_horizon(*db_, *row);
         constexpr const char* set_epoch =

@@ -98,6 +98,26 @@ BOOST_AUTO_TEST_CASE(journal_positions_continue_after_a_deletion_and_after_a_rol
     BOOST_TEST(cache.find("s0")->row.last_position == 1);
 }
 
+BOOST_AUTO_TEST_CASE(streams_of_one_flush_keep_their_own_time_and_closed_state) {
+    streamld::store::checked_append event;
+    event.request.events.emplace_back("1");
+    streamld::store::checked_append close;
+    close.request.closes = true;
+    cache.begin((now + 1) * 1000);
+
+    for (const char* name : {"s0", "s1"})
+        cache.add(*cache.find(name), event);
+    for (const char* name : {"s1", "s2"})
+        cache.add(*cache.find(name), close);
+    cache.add(*cache.find("s3"), event);
+    cache.flush();
+
+    constexpr const char* states =
+        "SELECT group_concat(last_published_at || ':' || is_closed) FROM streamld_stream";
+    BOOST_TEST(db.text_of(states) == "1001:0,1001:1,1000:1,1001:0");
+    BOOST_TEST(rows_in("streamld_journal WHERE kind = 1") == 2);
+}
+
 BOOST_AUTO_TEST_CASE(unexpected_journal_row_fails_the_transaction) {
     db.execute("INSERT INTO streamld_publish (stream, payload) VALUES ('other', '1')");
 
