@@ -48,6 +48,8 @@ target_compile_definitions(
           SQLITE_THREADSAFE=2
           SQLITE_DEFAULT_MEMSTATUS=0
           SQLITE_OMIT_SHARED_CACHE
+          SQLITE_UNTESTABLE
+          SQLITE_DISABLE_PAGECACHE_OVERFLOW_STATS
           SQLITE_USE_ALLOCA
           HAVE_USLEEP=1
           HAVE_FDATASYNC=1
@@ -64,4 +66,8 @@ target_compile_definitions(
 # With the same flags in each preset, ccache compiles it once for all of them.
 set(CMAKE_C_FLAGS_DEBUG "${CMAKE_C_FLAGS_RELEASE}")
 set_property(TARGET streamld_sqlite PROPERTY COMPILE_OPTIONS -w -O2 -fno-sanitize=all)
+# SQLite spends its time in short functions and in the dispatch of its bytecode. These options remove calls and jumps there.
+if(CMAKE_C_COMPILER_ID STREQUAL "GNU")
+  target_compile_options(streamld_sqlite PRIVATE --param=max-inline-insns-auto=80 -ftracer -fno-plt)
+endif()
 target_link_libraries(streamld_sqlite PUBLIC Threads::Threads ${CMAKE_DL_LIBS} m)
