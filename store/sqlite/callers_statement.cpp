@@ -131,6 +131,10 @@ callers_result run_callers_statement(
     }
 }
 
+bool has_temporary_triggers(connection& db) {
+    return db.integer("SELECT 1 FROM sqlite_temp_schema WHERE type = 'trigger'").has_value();
+}
+
 void drop_temporary_objects(connection& db) {
     // Virtual tables (rootpage 0) before the tables that they keep their content in.
     statement query(

@@ -24,4 +24,6 @@ struct callers_result {
 /// next. Call it inside the transaction.
 void drop_temporary_objects(connection& db);
 
+[[nodiscard]] bool has_temporary_triggers(connection& db);
+
 } // namespace streamld::store::sqlite

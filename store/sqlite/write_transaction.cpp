@@ -92,7 +92,8 @@ void write_transaction::bypass_cache_for_user_triggers() {
         WHERE type = 'trigger' AND lower(tbl_name) IN (
             SELECT name FROM sqlite_schema WHERE type = 'table' AND name GLOB 'streamld_*'))";
     if (!has_user_triggers_) has_user_triggers_ = db_->integer(sql).has_value();
-    if (!*has_user_triggers_) return;
+    // A temporary trigger exists only in the transaction whose caller created it.
+    if (!*has_user_triggers_ && !(has_run_users_write_ && has_temporary_triggers(*db_))) return;
     streams_.flush();
     streams_.clear();
     has_run_users_write_ = true;

@@ -24,6 +24,20 @@ publish_to_each(streamld::store::tx_handle& transaction, int streams, int events
     }
 }
 
+boost::asio::awaitable<void> publish_with_temporary_trigger(streamld::store::tx_handle& transaction
+) {
+    const std::string create = R"(
+        CREATE TEMP TRIGGER audit AFTER INSERT ON streamld_event WHEN NEW.payload = '0'
+        BEGIN INSERT INTO streamld_publish (stream, payload) VALUES ('audit', '1'); END)";
+    const std::string flush = "SELECT 1";
+    const std::vector<streamld::store::tx_handle::sql_value> none;
+    co_await transaction.execute(create, none);
+    for (int n = 0; n < 2; ++n) {
+        co_await transaction.publish_tx("audited", "0");
+        co_await transaction.execute(flush, none);
+    }
+}
+
 append_request once(const std::string& key, const std::string& payload) {
     append_request request("s0", streamld::store::new_event(payload));
     request.idempotency_key = key;
@@ -233,6 +247,13 @@ BOOST_AUTO_TEST_CASE(stream_has_a_bounded_number_of_staged_events) {
         );
     }
     BOOST_TEST(store.read_all("s3").events.size() == 302U);
+}
+
+BOOST_AUTO_TEST_CASE(temporary_trigger_can_publish_between_two_flushes) {
+    store.transact([](auto& transaction) { return publish_with_temporary_trigger(transaction); });
+
+    BOOST_TEST(store.read_all("audit").events.size() == 2U);
+    BOOST_TEST(is_whole());
 }
 
 BOOST_AUTO_TEST_CASE(links_of_the_journal_give_the_same_entries_as_a_scan) {
