@@ -60,10 +60,8 @@ struct append_request {
     // If positive, the key of each event gets a tombstone after this time, unless the key has a
     // newer event by then. All events must have keys. See engine::expire_due().
     std::chrono::milliseconds ttl{0};
-    std::int64_t lease_owner = 0; // Lets engine::renew_leases() change that time.
-    // Lets SQLite commit on the caller's executor, which is then blocked during the disk sync. It
-    // does so only for a lone publisher, and while commits are fast.
-    bool may_commit_inline = false;
+    std::int64_t lease_owner = 0;   // Lets engine::renew_leases() change that time.
+    bool may_commit_inline = false; // Has no effect.
 
     append_request() = default;
 

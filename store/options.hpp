@@ -31,9 +31,8 @@ struct open_options {
     // Opening a store in an older format migrates it, provided that no other gateway can be using
     // it. Otherwise, or if this is false, the open fails with errc::foreign.
     bool may_migrate = true;
-    job_watch migration_watch; // See migrate() in maintenance.hpp.
-    // See append_request::may_commit_inline. A slower commit suspends inline commits.
-    std::chrono::milliseconds fast_commit_max{1};
+    job_watch migration_watch;                    // See migrate() in maintenance.hpp.
+    std::chrono::milliseconds fast_commit_max{1}; // Has no effect.
 };
 
 } // namespace streamld::store

@@ -63,9 +63,7 @@ setting_group running_settings() {
             io_uring(),
             reloadable(on_off_setting(
                 "inline-commit",
-                "Whether a shard commits to SQLite itself while a single client publishes without "
-                "pause and commits take less than 1 ms. This speeds up that client, but a sudden "
-                "disk stall then also pauses the shard's other connections.",
+                "Has no effect. It is accepted so that existing configurations keep working.",
                 [](auto& all) -> auto& { return all.api.may_commit_inline; }
             )),
             reloadable(duration_setting(

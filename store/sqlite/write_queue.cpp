@@ -92,12 +92,12 @@ void write_queue::grow(deadline_t::duration time) {
     if (!writes_.empty()) changed_.wait_for(lock, time, [this] { return is_closed_; });
 }
 
-write_group write_queue::take_group(std::size_t writes_max) {
+write_group write_queue::take_group() {
     write_group taken;
     std::size_t events = 0;
     std::size_t bytes = 0;
     const std::lock_guard lock(mutex_);
-    while (!writes_.empty() && taken.size() < writes_max) {
+    while (!writes_.empty()) {
         pending_write* const next = writes_.front();
         events += next->events();
         bytes += next->bytes();
@@ -143,11 +143,6 @@ void write_queue::refuse_late() {
         next->settle(fault);
     for (const auto& own : late_sessions)
         own->entered.fail(fault);
-}
-
-bool write_queue::is_idle() const {
-    const std::lock_guard lock(mutex_);
-    return !has_work();
 }
 
 bool write_queue::is_finished() const {

@@ -118,16 +118,13 @@ public:
     void grow(deadline_t::duration time);
 
     /// Within the limits of a group; one write always fits.
-    [[nodiscard]] write_group take_group(std::size_t writes_max = SIZE_MAX);
+    [[nodiscard]] write_group take_group();
 
     /// The next transaction, or null.
     [[nodiscard]] std::shared_ptr<session> take_session();
 
     /// Answers those whose deadline has passed. Cheap enough to be asked in every wait.
     void refuse_late();
-
-    /// Open, and nothing is waiting.
-    [[nodiscard]] bool is_idle() const;
 
     /// Closed, and nothing is left.
     [[nodiscard]] bool is_finished() const;

@@ -14,11 +14,6 @@ constexpr std::chrono::milliseconds give_way_max{2};
 // So long without work is a rest: publishers that wait for each answer are back by then.
 constexpr std::chrono::milliseconds rest_after{2};
 
-// An inline commit blocks the publisher's thread, so it must be small and very likely fast.
-constexpr std::size_t commits_before_inline = 8;
-constexpr std::size_t inline_bytes_max = 16384;
-constexpr std::size_t inline_events_max = 16;
-
 /// No coroutine waits for this write, so it owns itself.
 class empty_turn final : public pending_write {
 public:
@@ -42,8 +37,7 @@ writer::writer(
     signals tell
 )
     : settings_(settings), observer_(observer), files_(files), board_(board),
-      tell_(std::move(tell)), fast_commit_max_(options.fast_commit_max), queue_(options),
-      health_(observer) {
+      tell_(std::move(tell)), queue_(options), health_(observer) {
     transaction(); // Opening the connection finds the work that an earlier run has left.
     thread_ = std::thread([this] { serve(); });
 }
@@ -54,7 +48,6 @@ writer::~writer() {
 
 void writer::stop() {
     queue_.close();
-    loan_->recall();
     if (thread_.joinable()) thread_.join();
 }
 
@@ -66,16 +59,8 @@ writer::append(checked_append publish, deadline_t deadline) {
     auto work = [&publish](write_transaction& open) { return open.append(publish); };
     pending_write_of<decltype(work)> write(work, deadline, events, bytes);
     const auto start = [&](completion<append_outcome> done) {
-        const auto& caller = done.where(); // The waiter cannot resume before this function returns.
         write.set_waiter(std::move(done));
         queue_.push(write);
-        const bool is_inline = publish.request.may_commit_inline && loan_->is_offered() &&
-                               events <= inline_events_max && bytes <= inline_bytes_max;
-        if (!is_inline) return loan_->recall();
-        // Requests that are ready run first. If one of them publishes, both share a normal commit.
-        boost::asio::post(caller, [this, loan = loan_] {
-            loan->borrow([this] { return commit_inline(); });
-        });
     };
     pending_result<append_outcome> outcome;
     auto committing = outcome.wait(start);
@@ -83,27 +68,16 @@ writer::append(checked_append publish, deadline_t deadline) {
     co_return outcome.take();
 }
 
-bool writer::commit_inline() noexcept {
-    if (queue_.size() != 1 || files_.would_sync_block()) {
-        fast_lone_commits_ = 0;
-        return false;
-    }
-    commit_group(true);
-    return fast_lone_commits_ > 0;
-}
-
 boost::asio::awaitable<nothing> writer::enter(std::shared_ptr<session> own) {
     auto start = [this, own = std::move(own)](completion<nothing> done) mutable {
         own->entered = std::move(done);
         queue_.push(std::move(own));
-        loan_->recall();
     };
     return await_completion<nothing>(std::move(start));
 }
 
 void writer::look_again() {
     queue_.push(*new empty_turn(clock::now() + settings_.busy_timeout));
-    loan_->recall();
 }
 
 // ---------------------------------------------------------------- the thread
@@ -113,13 +87,11 @@ void writer::serve() {
         // Each kind of work gets its turn, so none can starve another.
         const auto own = queue_.take_session();
         if (queue_.size() > 0) {
-            commit_group(false);
+            commit_group();
             give_way(last_group_.time);
         }
         if (own) serve_session(own);
         if (is_sweep_due()) sweep_alone();
-        if (fast_lone_commits_ >= commits_before_inline)
-            loan_->offer(rest_after, [this] { return !queue_.is_idle(); });
     }
 }
 
@@ -134,7 +106,6 @@ bool writer::wait_for_work() {
 
 /// Others' commits are the watcher's business again, until the next turn.
 void writer::rest() {
-    fast_lone_commits_ = 0;
     if (!board_.is_resting() && transaction_ && !transaction_->is_in_transaction())
         transaction_->record_newest_publish();
     if (board_.begin_rest()) tell_.rests();
@@ -166,20 +137,6 @@ void writer::begin() {
     files_.sync_checkpoint(has_foreign);
 }
 
-bool writer::begin_unless_locked() {
-    connection& db = transaction().database();
-    const auto timeout = db.be_patient({});
-    try {
-        begin();
-    } catch (const error& fault) {
-        db.be_patient(timeout);
-        if (fault.which() != errc::busy || db.is_in_transaction()) throw;
-        return false;
-    }
-    db.be_patient(timeout);
-    return true;
-}
-
 void writer::commit() {
     transaction_->commit();
     files_.confirm_commit();
@@ -197,20 +154,15 @@ void writer::finish_commit() {
     health_.good();
 }
 
-void writer::commit_group(bool is_inline) {
+void writer::commit_group() {
     const auto began = clock::now();
     const bool sweeps = sweep_.goes_with_groups();
     write_group members;
     std::exception_ptr fault;
     try {
-        if (!is_inline) {
-            begin();
-        } else if (!begin_unless_locked()) {
-            fast_lone_commits_ = 0;
-            return;
-        }
+        begin();
         // Taken under the lock: what came in while we waited for it joins this group.
-        members = is_inline ? queue_.take_group(1) : queue_.take_group();
+        members = queue_.take_group();
         apply_group(members);
         if (sweeps) sweep_beside(members);
         commit();
@@ -230,10 +182,6 @@ void writer::commit_group(bool is_inline) {
     }
     last_group_.size = members.size();
     last_group_.time = clock::now() - began;
-    const bool is_lone = members.size() == 1 && began - foreign_at_ > shared_interval;
-    const bool is_fast =
-        !fault && transaction_->has_written() && last_group_.time <= fast_commit_max_;
-    fast_lone_commits_ = is_lone && is_fast ? fast_lone_commits_ + 1 : 0;
 }
 
 // Whoever waits for SQLite's lock looks for it now and then, and would hardly ever find it between

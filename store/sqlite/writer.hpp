@@ -2,14 +2,12 @@
 // The one thread that writes. What waits is taken together and made durable by one commit (group
 // commit); each waiter is answered after it. A request that fails its own check fails alone; if the
 // storage fails, all of the group do, and the connection is opened anew by itself. Between groups
-// it runs the callers' transactions. It deletes hidden rows as its sweep_plan says. For a lone
-// publisher, it can lend its role to the publisher's thread (an inline commit).
+// it runs the callers' transactions. It deletes hidden rows as its sweep_plan says.
 
 #include "store/common/write_health.hpp"
 #include "store/sqlite/change_board.hpp"
 #include "store/sqlite/file/held_files.hpp"
 #include "store/sqlite/write_queue.hpp"
-#include "store/sqlite/writer_loan.hpp"
 
 #include <functional>
 #include <memory>
@@ -48,7 +46,6 @@ public:
         const auto start = [&](completion<result> done) {
             write.set_waiter(std::move(done));
             queue_.push(write);
-            loan_->recall();
         };
         pending_result<result> outcome;
         auto committing = outcome.wait(start);
@@ -79,9 +76,7 @@ private:
     void begin();
     void commit();
     void finish_commit();
-    void commit_group(bool is_inline);
-    bool begin_unless_locked();
-    bool commit_inline() noexcept;
+    void commit_group();
     void give_way(deadline_t::duration group_time);
     void apply_group(const write_group& members);
     void serve_session(const std::shared_ptr<session>& own);
@@ -97,18 +92,14 @@ private:
     held_files& files_;
     change_board& board_;
     const signals tell_;
-    const std::chrono::milliseconds fast_commit_max_;
     write_queue queue_;
     write_health health_;
-    // Shared with the tasks that borrow it, which can outlive the writer.
-    const std::shared_ptr<writer_loan> loan_ = std::make_shared<writer_loan>();
 
-    // Only for the writer's thread, or for the borrower of loan_.
+    // Only for the writer's thread.
     sweep_plan sweep_;
     std::unique_ptr<write_transaction> transaction_;
     past_group last_group_;
-    std::size_t fast_lone_commits_ = 0; // In a row, without a rest.
-    deadline_t foreign_at_{};           // When another program's commit was last met.
+    deadline_t foreign_at_{}; // When another program's commit was last met.
 
     std::thread thread_;
 };

@@ -101,7 +101,6 @@ boost::asio::awaitable<store::append_outcome> validate_and_publish(
 ) {
     if (const auto rejection = check_publish(shard, publish, last_lines))
         return replay_or_reject(shard, std::move(publish), *rejection);
-    publish.may_commit_inline = shard.settings.may_commit_inline && !shard.turn.has_deferred_work();
     return shard.publisher.publish(std::move(publish));
 }
 

@@ -149,13 +149,6 @@ void held_files::make_durable(std::int64_t change) {
     note_durable(change);
 }
 
-bool held_files::would_sync_block() noexcept {
-    const std::unique_lock lock(mutex_, std::try_to_lock);
-    if (!lock || !holder_) return true;
-    const log_pages log = pages_in_log(*holder_);
-    return log.are_copied() && synced_at_ != log;
-}
-
 void held_files::sync_checkpoint(bool has_foreign_commit) {
     const std::lock_guard lock(mutex_);
     if (!holder_) return;

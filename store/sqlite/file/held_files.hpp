@@ -47,9 +47,6 @@ public:
     /// may have restarted the log already, and that is a reason to sync, too.
     void sync_checkpoint(bool has_foreign_commit);
 
-    /// True if sync_checkpoint(false) would have to sync, or to wait for another thread.
-    [[nodiscard]] bool would_sync_block() noexcept;
-
     /// The last one who needs the files is gone.
     void release() noexcept;
 
