@@ -256,7 +256,7 @@ test("commands close a stream, read it to its end, and show which have ended", a
   const rows = (await command(["streams", "typed"])).split("\n").slice(1, -1);
 
   assert.deepEqual(
-    rows.map((row) => row.endsWith("ended")),
+    rows.map((row) => row.endsWith("closed")),
     [true, true, true, false],
   );
 });
