@@ -253,6 +253,10 @@ streamld_sources(streamld_gateway -O2 gateway/api . http services exchange publi
 streamld_sources(streamld_gateway -O1 gateway api/streams api/durable auth mirror schemas schemas/checker)
 streamld_sources(streamld_gateway -Og gateway config server retention http_client api/site)
 streamld_sources(streamld_gateway -Og gateway/cli . common client doctor store)
+if(STREAMLD_SANITIZE)
+  # Sanitizers need minutes to instrument the functions that have gnu::flatten, so it becomes an attribute without effect.
+  target_compile_definitions(streamld_gateway PRIVATE flatten=unused)
+endif()
 streamld_list_bundled_libraries(streamld_gateway)
 streamld_files(streamld_gateway document_files gateway/api/site/documents)
 # What web/build.mjs has made. Without npm there is nothing, and the table is empty.
