@@ -5,6 +5,8 @@
 #include "net/head_parser.hpp"
 #include "net/response_head.hpp"
 
+#include <boost/asio/post.hpp>
+
 #include <algorithm>
 #include <utility>
 
@@ -25,6 +27,15 @@ constexpr std::size_t unwanted_bytes_max = 64 * 1024;
 
 void free_text(std::string& text) {
     std::string{}.swap(text);
+}
+
+/// Returns an operation that lets the loop's queued handlers run first. The lambda hides the
+/// coroutine's type-erased executor, through which a post is slower.
+auto yield_to(asio::io_context& loop) {
+    const auto initiate = [&loop](auto handler) {
+        asio::post(loop, [resume = std::move(handler)]() mutable { std::move(resume)(); });
+    };
+    return asio::async_initiate<const asio::deferred_t&, void()>(initiate, asio::deferred);
 }
 
 } // namespace
@@ -75,6 +86,11 @@ asio::awaitable<bool> http_connection::settle() {
     if (phase_ == phase::ending || !link_->out.is_ready()) {
         const bool goes_on = co_await settle();
         if (!goes_on) co_return head_state::closed;
+    } else if (input_.empty() && link_->out.pending_bytes() > 0) {
+        // Asio starts each read with a system call, which finds nothing while the response is still
+        // queued. After this turn's sends, a nearby client has often sent its next request.
+        auto sent = yield_to(link_->context.shard_turn.loop());
+        co_await std::move(sent);
     }
     forget_request();
     phase_ = phase::between;
