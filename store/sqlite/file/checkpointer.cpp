@@ -7,6 +7,7 @@
 #include <sqlite3.h>
 
 #include <algorithm>
+#include <utility>
 
 namespace streamld::store::sqlite {
 
@@ -14,7 +15,8 @@ namespace {
 
 using clock = std::chrono::steady_clock;
 
-constexpr int pages_between = 1024; // 4 MiB of the usual pages.
+constexpr int usual_page_bytes = 4096;
+constexpr int small_log_pages = 1024;
 constexpr std::chrono::milliseconds tick{1000};
 // Publishes wait this long at most for somebody's old read.
 constexpr std::chrono::milliseconds restart_patience{250};
@@ -25,6 +27,14 @@ constexpr std::chrono::milliseconds next_commit_patience{20};
 int mode_of(checkpoint_kind kind) noexcept {
     if (kind == checkpoint_kind::truncate) return SQLITE_CHECKPOINT_TRUNCATE;
     return kind == checkpoint_kind::restart ? SQLITE_CHECKPOINT_RESTART : SQLITE_CHECKPOINT_PASSIVE;
+}
+
+// Each checkpoint writes the frequently changed pages again, so a longer interval saves work. But
+// a commit's sync can wait for all of a checkpoint's writes.
+int checkpoint_interval(const database_settings& settings) noexcept {
+    const std::int64_t half_log = settings.wal_bytes_kept / usual_page_bytes / 2;
+    constexpr int longest = 2 * small_log_pages;
+    return half_log >= longest ? longest : small_log_pages;
 }
 
 } // namespace
@@ -60,24 +70,23 @@ void checkpointer::log_has_pages(int pages) noexcept {
         const std::lock_guard lock(mutex_);
         if (pages < pages_) pages_done_ = 0; // The log began anew.
         pages_ = pages;
-        is_due = pages_ - pages_done_ >= pages_between;
+        is_due = pages_ - pages_done_ >= checkpoint_interval(settings_);
     }
     if (is_due) changed_.notify_one();
 }
 
-// True if the writer asked, false at the tick.
+// Returns whether the writer has been busy since the previous call.
 bool checkpointer::wait(std::chrono::milliseconds at_most) {
     std::unique_lock lock(mutex_);
-    const bool is_due = changed_.wait_for(lock, at_most, [this] {
-        return is_closed_ || pages_ - pages_done_ >= pages_between;
+    changed_.wait_for(lock, at_most, [this] {
+        return is_closed_ || pages_ - pages_done_ >= checkpoint_interval(settings_);
     });
-    pages_done_ = pages_;
-    return is_due;
+    return pages_ - std::exchange(pages_done_, pages_) >= small_log_pages;
 }
 
 void checkpointer::serve() {
     for (;;) {
-        const bool is_due = wait(tick);
+        const bool is_busy = wait(tick);
         bool is_closed = false;
         {
             const std::lock_guard lock(mutex_);
@@ -92,7 +101,7 @@ void checkpointer::serve() {
                 db_.reset();
                 return;
             }
-            look_after_log(!is_due);
+            look_after_log(!is_busy);
             files_.sync_checkpoint(false); // So that the next publish need not do it.
             look_after_space();
             check_statistics();
@@ -108,7 +117,7 @@ void checkpointer::serve() {
 
 void checkpointer::look_after_log(bool is_idle) {
     log_limits limits;
-    limits.small = pages_between * page_bytes_;
+    limits.small = small_log_pages * page_bytes_;
     limits.kept = static_cast<std::uint64_t>(settings_.wal_bytes_kept);
     limits.longest = wal_bytes_max_;
     log_state log;

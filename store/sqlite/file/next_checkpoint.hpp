@@ -23,7 +23,7 @@ struct log_limits {
 struct log_state {
     std::uint64_t size = 0;         // Of the file, in bytes.
     std::uint64_t settled_size = 0; // The same when there was nothing left to do.
-    bool is_idle = false;           // Our own writer has not asked for a checkpoint.
+    bool is_idle = false;           // The writer has added little or nothing to the log.
     // Bytes in use behind the passive checkpoint of this turn; absent before it.
     std::optional<std::uint64_t> used;
 };
