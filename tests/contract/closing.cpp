@@ -44,7 +44,7 @@ awaitable<void> publish_until_the_end(streamld::store::engine& engine, offset_t&
             ++accepted;
         }
     } catch (const streamld::store::error& fault) {
-        BOOST_TEST((fault.which() == errc::stream_closed));
+        if (fault.which() != errc::stream_closed) throw; // Boost.Test is not thread-safe.
     }
 }
 

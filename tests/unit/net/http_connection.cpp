@@ -323,6 +323,7 @@ BOOST_AUTO_TEST_CASE(where_there_is_no_room_a_wait_for_a_request_ends_sooner) {
     between_two.connection.make_room(later);
     between_two.peers.send("GET /b HTTP/1.1\r\nHost: h\r\n\r\n");
     BOOST_TEST(between_two.peers.until_received("GET /b []"));
+    between_two.shard.settle();
     between_two.connection.make_room(later + std::chrono::seconds{10});
     BOOST_TEST(between_two.peers.until_ended());
 }
