@@ -209,7 +209,8 @@ auth::header_list cors_of_unread(std::string_view head, const settings& limits) 
             negotiate(joined_header(head, "Accept"), offers_of(row, request.raw_query()));
     check_right(request, row);
     if (row.is_write()) refuse_on_replica(request.shard);
-    if (row.needed == auth::right::publish) refuse_mirrored(request.shard, request.names.front());
+    if (row.needed == auth::right::publish && !request.names.empty())
+        refuse_mirrored(request.shard, request.names.front());
     check_room(request);
     if (row.is_new_work) refuse_while_draining(request, "work");
     if (head.query.empty()) return {&row, std::nullopt};

@@ -122,6 +122,7 @@ const route table[] = {
     {"PUT", "/consumers/{c}", right::subscribe, pattern_names, save_pattern_consumer, work},
     {"DELETE", "/consumers/{c}", right::admin, pattern_names, forget_pattern_consumer, work},
     {"GET", "/events", right::subscribe, follow_names, follow_streams, work, follow_forms},
+    {"POST", "/events", right::publish, {}, publish_to_many, work},
     {"GET", "/subscriptions", right::admin, subscription_names, list_subscriptions},
     {"GET", "/replication", right::by_handler, replication_names, answer_replication, work},
     {"GET", "/retention", right::admin, rule_list_names, list_rules},

@@ -115,6 +115,8 @@ describe("the gateway's descriptions", () => {
       [415, "POST", events, "", { "content-type": "nonsense" }, "1"],
       [200, "POST", ended, "?close=true"],
       [409, "POST", ended, "", {}, "1"],
+      [201, "POST", ["/events", "/events"], "", lines, '{"streamId":"t","payload":1}'],
+      [409, "POST", ["/events", "/events"], "", lines, '{"streamId":"t","payload":1}\n{"streamId":"made","payload":1}'],
       [200, "GET", ended],
       [204, "GET", ended, "", { accept: "text/event-stream", "last-event-id": "0" }],
       [200, "GET", events, "?limit=1"],

@@ -5,6 +5,7 @@ import { test } from "node:test";
 import { startGateway } from "./support/gateway.mjs";
 import { assertProblem, assertSequences, at, call, fill, publish, readAll } from "./support/http.mjs";
 import { exported, level, onceSurveyed, ready, shows, startMirror } from "./support/mirrors.mjs";
+import { eventsFor, publishMany } from "./support/publish_many.mjs";
 import { bySql, deleteStream, saveOffset, setRule, trimmedTo } from "./support/retention.mjs";
 import { openSse } from "./support/sse.mjs";
 import { withWs } from "./support/websocket.mjs";
@@ -88,6 +89,7 @@ test("copies are read-only at each door, and all else is the mirror's own", asyn
 
   for (const request of ["POST /streams/b/events", "POST /streams/b/events?close=true", "PUT /streams/a.new", "POST /ds/b", "PUT /ds/a.new"])
     assertProblem(await call(edge, ...request.split(" ")), 403, "forbidden", request);
+  assert.match(assertProblem(await publishMany(edge, eventsFor(["local", "b"])), 403, "forbidden").detail, /^line 2: `b` is read-only/);
   await withWs(edge, "", async (client) => assert.match((await client.ask({ "@type": "Publish", stream: "b", payload: 1 })).detail, /read-only/));
   assertProblem(await call(edge, "GET", at("b", "?sync=true")), 400, "invalid-parameter");
   assert.equal(await publish(edge, "other", 1), 1);

@@ -88,7 +88,7 @@ describe("problems", () => {
       ["DELETE", at("m", "/events/1"), "get"],
       ["POST", at("m", "/consumers"), "get"],
       ["POST", at("m", "/consumers/c"), "put"],
-      ["POST", "/events", "get"],
+      ["PUT", "/events", "post"],
       ["POST", "/replication", "get"],
       ["POST", "/healthz", "get"],
       ["PROPFIND", "/streams", "get"],

@@ -106,6 +106,13 @@ std::string challenge(std::string_view error, std::string description) {
     return text.append(description).append("\"");
 }
 
+/// The store's errors describe one batch, but a request may have stored other batches.
+void replace_nothing_stored(std::string& detail, std::string_view replacement) {
+    constexpr std::string_view claim = "nothing was stored";
+    if (const auto at = detail.find(claim); at != std::string::npos)
+        detail.replace(at, claim.size(), replacement);
+}
+
 } // namespace
 
 problem::problem(kind which, std::string detail)
@@ -156,11 +163,19 @@ problem& problem::with_errors(std::string json) {
 }
 
 problem& problem::with_stored(std::string json) {
-    // The store's errors describe only the last batch.
-    constexpr std::string_view claim = "nothing was stored";
-    if (const auto at = detail_.find(claim); at != std::string::npos)
-        detail_.replace(at, claim.size(), "nothing more was stored");
+    replace_nothing_stored(detail_, "nothing more was stored");
     stored_ = std::move(json);
+    return *this;
+}
+
+problem& problem::with_results(std::string json) {
+    replace_nothing_stored(detail_, "not all events were stored");
+    results_ = std::move(json);
+    return *this;
+}
+
+problem& problem::with_line(std::size_t line) {
+    detail_.insert(0, "line " + std::to_string(line) + ": ");
     return *this;
 }
 
@@ -184,6 +199,7 @@ net::response problem::to_response() const {
     if (has_anonymous_access_) body.boolean("anonymous", true);
     if (!errors_.empty()) body.raw("errors", errors_);
     if (!stored_.empty()) body.raw("stored", stored_);
+    if (!results_.empty()) body.raw("results", results_);
     body.close();
 
     answer.set("Content-Type", "application/problem+json");
@@ -208,7 +224,7 @@ std::string problem::to_message(std::string_view ref_json) const {
 }
 
 problem line_problem(kind which, std::size_t line, std::string_view detail) {
-    return {which, "line " + std::to_string(line) + ": " + std::string(detail)};
+    return problem(which, std::string(detail)).with_line(line);
 }
 
 std::string quote_input(std::string_view text) {

@@ -95,6 +95,10 @@ public:
     problem& with_errors(std::string json);
     /// The events that a streaming publish stored before it failed, as a JSON object.
     problem& with_stored(std::string json);
+    /// The result for each stream of POST /events, as a JSON array.
+    problem& with_results(std::string json);
+    /// Puts the number of a line of the request body before the detail.
+    problem& with_line(std::size_t line);
     /// The same with another status.
     problem& with_status(int status);
 
@@ -111,6 +115,7 @@ private:
     std::string allow_;
     std::string errors_;
     std::string stored_;
+    std::string results_;
     std::string log_reason_;
     std::string_view bearer_error_;
     bool has_anonymous_access_ = false;

@@ -69,6 +69,31 @@ read_lines(std::string_view body, publication& wanted, const settings& limits);
     std::string_view line, std::size_t number, const publication& wanted, const settings& limits
 );
 
+/// An envelope that names its stream.
+struct addressed_event {
+    std::string stream;
+    store::new_event event;
+    std::size_t line = 0;
+};
+
+/// Reads the body of POST /events one line at a time. Both arguments must outlive the reader.
+class addressed_event_reader {
+public:
+    addressed_event_reader(std::string_view body, const settings& limits) noexcept
+        : rest_(body), limits_(limits) {}
+
+    [[nodiscard]] bool is_done() const noexcept { return rest_.empty() && events_ > 0; }
+
+    /// Returns nothing for a blank line. Throws problem if the body ends without any event.
+    [[nodiscard]] std::optional<addressed_event> next();
+
+private:
+    std::string_view rest_;
+    const settings& limits_;
+    std::size_t line_ = 0;
+    std::size_t events_ = 0;
+};
+
 [[nodiscard]] std::string read_idempotency_key(std::optional<std::string_view> text);
 
 /// Parses the value of `ttl`, which is a whole number of seconds from one second to one year.

@@ -45,6 +45,27 @@ private:
     );
 }
 
+[[noreturn]] void refuse_empty_batch() {
+    throw problem(
+        kind::invalid_payload, "the batch contains no events; send one JSON value on each line"
+    );
+}
+
+[[noreturn]] void refuse_long_batch(const settings& limits, const line_place& place) {
+    throw place.fault(
+        kind::payload_too_large,
+        "the batch exceeds the limit of " + std::to_string(limits.batch_events_max) + " events"
+    );
+}
+
+/// Removes the first line from `body` and returns it. A blank line is returned empty.
+std::string_view take_ndjson_line(std::string_view& body) {
+    // Concatenated files can each have a byte-order mark.
+    auto line = without_byte_order_mark(take_part(body, '\n'));
+    if (line.ends_with('\r')) line.remove_suffix(1);
+    return line.find_first_not_of(" \t\r") == std::string_view::npos ? std::string_view() : line;
+}
+
 void check_value(std::string_view json, int depth_max, const line_place& place) {
     const auto check = store::check_json(json, depth_max);
     if (check) return;
@@ -80,12 +101,13 @@ bool flag_of(std::string_view literal, const line_place& place) {
 /// What an envelope that was read from a log has besides; so a range can be published elsewhere as
 /// it was read.
 bool is_of_the_log(std::string_view member) {
-    return member == "@type" || member == "streamId" || member == "sequence" ||
-           member == "createdAt" || member == "createdAtMs";
+    return member == "@type" || member == "sequence" || member == "createdAt" ||
+           member == "createdAtMs";
 }
 
-/// Puts the line's own parts into `event`, which has the batch's.
-void read_envelope(
+/// Puts the line's own parts into `event`, which has the batch's. Returns the JSON text of
+/// `streamId`, which is empty if the line has none.
+std::string_view read_envelope(
     std::string_view line, const settings& limits, const line_place& place, store::new_event& event
 ) {
     check_value(line, store::json_depth_max + 1, place);
@@ -94,6 +116,7 @@ void read_envelope(
     std::optional<std::string_view> payload;
     std::optional<std::string_view> key;
     std::optional<std::string_view> snapshot;
+    std::string_view stream;
     // More than an envelope can have, so a longer object has an unknown member among these.
     constexpr std::size_t members_max = 32;
     const auto members = read_members(line, members_max);
@@ -105,6 +128,8 @@ void read_envelope(
             key = member.raw;
         else if (member.name == "isSnapshot")
             snapshot = member.raw;
+        else if (member.name == "streamId")
+            stream = member.raw;
         else if (member.name == "deleted")
             throw place.fault(
                 "a batch cannot contain tombstones; publish each one with ?tombstone=true"
@@ -118,6 +143,20 @@ void read_envelope(
     event.payload = *payload;
     if (key) event.key = key_of(*key, place);
     if (snapshot) event.is_snapshot = flag_of(*snapshot, place);
+    return stream;
+}
+
+std::string stream_id_of(std::string_view literal, const line_place& place) {
+    if (literal.empty()) throw place.fault("`streamId` is missing");
+    if (!literal.starts_with('"')) throw place.fault("`streamId` must be a string");
+    auto name = string_value(literal);
+    if (!name || !store::is_valid_name(*name))
+        throw place.fault(
+            kind::invalid_name,
+            "`streamId` must be 1 to 512 bytes of UTF-8 without control characters, and not `.` or "
+            "`..`"
+        );
+    return std::move(*name);
 }
 
 /// A program that names its publishes knows what it sends: lists are good events, also one alone.
@@ -163,27 +202,32 @@ read_lines(std::string_view body, publication& wanted, const settings& limits) {
     std::vector<store::new_event> events;
     const auto whole = without_byte_order_mark(body);
     for (std::size_t number = 1; !body.empty(); ++number) {
-        // Concatenated files can each have a byte-order mark.
-        auto line = without_byte_order_mark(take_part(body, '\n'));
-        if (line.ends_with('\r')) line.remove_suffix(1);
-        if (line.find_first_not_of(" \t\r") == std::string_view::npos) continue;
+        const auto line = take_ndjson_line(body);
+        if (line.empty()) continue;
         const line_place place(number, whole);
-        if (events.size() == limits.batch_events_max)
-            throw place.fault(
-                kind::payload_too_large,
-                "the batch exceeds the limit of " + std::to_string(limits.batch_events_max) +
-                    " events"
-            );
+        if (events.size() == limits.batch_events_max) refuse_long_batch(limits, place);
         events.push_back(event_of_line(line, wanted, limits, place));
         if (number != events.size()) wanted.last_lines.push_back(number);
     }
-    if (events.empty())
-        throw problem(
-            kind::invalid_payload, "the batch contains no events; send one JSON value on each line"
-        );
+    if (events.empty()) refuse_empty_batch();
     if (is_by_hand(wanted) && events.size() == 1 && is_list_of_objects(events.front().payload))
         refuse_document();
     return events;
+}
+
+std::optional<addressed_event> addressed_event_reader::next() {
+    if (rest_.empty()) refuse_empty_batch();
+    const line_place place(++line_, "");
+    const auto line = take_ndjson_line(rest_);
+    if (line.empty()) return std::nullopt;
+    if (++events_ > limits_.batch_events_max) refuse_long_batch(limits_, place);
+    if (line.starts_with('[') || line == "{")
+        throw place.fault("each line must be one whole envelope; split an array with jq -c '.[]', "
+                          "or remove indentation with jq -c");
+    addressed_event found{.line = line_};
+    found.stream = stream_id_of(read_envelope(line, limits_, place, found.event), place);
+    found.event.is_checked = true;
+    return found;
 }
 
 } // namespace streamld::api

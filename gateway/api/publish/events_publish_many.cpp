@@ -1,0 +1,148 @@
+// POST /events publishes to many streams. Every line is validated before any batch is stored.
+
+#include "api/exchange/answers.hpp"
+#include "api/exchange/client.hpp"
+#include "api/exchange/handlers.hpp"
+#include "api/publish/publication.hpp"
+#include "api/publish/stream_batches.hpp"
+#include "api/publish/time_slice.hpp"
+#include "api/publish/validate_and_publish.hpp"
+#include "base/json_string.hpp"
+
+#include <algorithm>
+#include <unordered_map>
+#include <utility>
+
+namespace streamld::api {
+
+namespace {
+
+/// Checks the headers, and returns what all batches have in common.
+store::append_request read_batch_options(const exchange& request) {
+    refuse_conditions(request.request());
+    auto wanted = read_publication(request.request(), request.query, "");
+    if (!wanted.request.is_batch)
+        throw problem(
+            kind::unsupported_media_type,
+            "POST /events requires Content-Type: application/x-ndjson, with `streamId` and "
+            "`payload` on each line; publish a single event to /streams/{name}/events"
+        );
+    if (wanted.key)
+        throw problem(
+            kind::invalid_parameter,
+            "POST /events does not accept StreamLD-Key; set `key` on each line"
+        );
+    return std::move(wanted.request);
+}
+
+void require_writable(const exchange& request, const addressed_event& found) {
+    try {
+        request.rights.require(auth::right::publish, found.stream);
+        refuse_mirrored(request.shard, found.stream);
+    } catch (problem& denial) {
+        denial.with_line(found.line);
+        throw;
+    }
+}
+
+/// Returns the batches in the order of their first lines.
+boost::asio::awaitable<std::vector<stream_batch>>
+read_batches(exchange& request, const store::append_request& options) {
+    const std::string body = std::move(request.http->body());
+    std::vector<stream_batch> batches;
+    std::unordered_map<std::string, std::size_t> indexes;
+    time_slice slice;
+    for (addressed_event_reader reader(body, request.shard.settings); !reader.is_done();) {
+        if (slice.is_over()) co_await slice.yield();
+        auto found = reader.next();
+        if (!found) continue;
+        const std::size_t index = indexes.try_emplace(found->stream, batches.size()).first->second;
+        if (index == batches.size()) {
+            require_writable(request, *found);
+            batches.push_back({.stream = found->stream, .publish = options});
+            batches.back().publish.stream = std::move(found->stream);
+        }
+        batches[index].publish.events.push_back(std::move(found->event));
+        batches[index].lines.push_back(found->line);
+    }
+    co_return batches;
+}
+
+boost::asio::awaitable<void>
+check_batch_schemas(exchange& request, std::span<stream_batch> batches) {
+    time_slice slice;
+    for (stream_batch& batch : batches) {
+        if (slice.is_over()) co_await slice.yield();
+        const auto rejection = check_publish(request.shard, batch.publish, batch.lines);
+        if (!rejection) continue;
+        // A batch that was stored before the schema changed must get its original outcome.
+        if (const std::string& key = batch.publish.idempotency_key; !key.empty()) {
+            auto lookup = request.shared.engine.find_publish(batch.stream, key, request.deadline());
+            const auto earlier = co_await std::move(lookup);
+            // With this head, the store can replay the batch but cannot store it.
+            batch.publish.expected_head = store::offset_max;
+            if (earlier) continue;
+        }
+        request.shard.counters.publish_refused();
+        if (rejection->which() != kind::schema_violation) rejection->with_line(batch.lines.front());
+        throw problem(*rejection);
+    }
+}
+
+boost::asio::awaitable<std::string> encode_results(std::span<const stream_batch> batches) {
+    std::string results;
+    time_slice slice;
+    for (const stream_batch& batch : batches) {
+        if (slice.is_over()) co_await slice.yield();
+        results += results.empty() ? '[' : ',';
+        json_object result(results);
+        result.text("stream", batch.stream);
+        if (batch.failure)
+            result.text("type", "/problems/" + std::string(batch.failure->slug()));
+        else
+            result.number("first", batch.outcome.first).number("last", batch.outcome.last);
+        result.close();
+    }
+    results += ']';
+    co_return results;
+}
+
+/// The first failure that can be retried, or else the first failure, or null.
+const problem* failure_to_report(std::span<const stream_batch> batches) noexcept {
+    const problem* first = nullptr;
+    for (const stream_batch& batch : batches) {
+        const problem* const failure = batch.failure.get();
+        if (failure == nullptr) continue;
+        if (failure->status() >= 500 || failure->which() == kind::unauthorized) return failure;
+        if (first == nullptr) first = failure;
+    }
+    return first;
+}
+
+net::response results_response(std::span<const stream_batch> batches, std::string results) {
+    if (const problem* const failure = failure_to_report(batches))
+        return problem(*failure).with_results(std::move(results)).to_response();
+    auto answer = json_answer(201);
+    json_object(answer.body).raw("results", results).close();
+    if (std::ranges::all_of(batches, &store::append_outcome::replayed, &stream_batch::outcome))
+        answer.set("Idempotency-Replayed", "true");
+    return answer;
+}
+
+} // namespace
+
+answer_t publish_to_many(exchange& request) {
+    const auto options = read_batch_options(request);
+    const std::size_t bytes_max = request.shard.settings.body_bytes_max;
+    const bool has_arrived = request.http->take_arrived_body(bytes_max);
+    meter_publish(request);
+    if (!has_arrived) co_await read_body(request, bytes_max);
+    auto batches = co_await read_batches(request, options);
+    co_await check_batch_schemas(request, batches);
+    refuse_while_draining(request, "events");
+    co_await store_batches(request, batches);
+    auto results = co_await encode_results(batches);
+    co_return results_response(batches, std::move(results));
+}
+
+} // namespace streamld::api
