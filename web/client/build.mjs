@@ -8,8 +8,8 @@ import { gzipSync } from "node:zlib";
 import { build } from "esbuild";
 
 const folder = fileURLToPath(new URL(".", import.meta.url));
-// The README says 14 KB. Each release of Node compresses a little differently, so there must be room.
-const sizeMax = 14_600;
+// The README says 15 KB. Each release of Node compresses a little differently, so there must be room.
+const sizeMax = 14_900;
 const settings = {
   absWorkingDir: folder,
   outdir: "dist",

@@ -4,11 +4,13 @@ import { StreamldError } from "./errors.js";
 import { Http } from "./http.js";
 import { readEvents, readMatching } from "./pages.js";
 import { PatternReader } from "./pattern_reader.js";
+import { publishMany } from "./publish_many.js";
 import type { Carrier, Reader } from "./reader.js";
 import { settingsOf } from "./settings.js";
 import { StreamReader } from "./stream_reader.js";
 import { type PublishSource, publishEach } from "./streaming_publish.js";
 import type {
+  AddressedEvent,
   AnyStreams,
   Client,
   ClientOptions,
@@ -22,6 +24,7 @@ import type {
   PositionSaved,
   PublishEachOptions,
   Published,
+  PublishManyOptions,
   PublishOptions,
   ReadOptions,
   Retention,
@@ -97,6 +100,17 @@ class StreamldClient implements Required<Client>, Carrier {
   ): Promise<Published> {
     const { sequence, replayed = false } = await this.#write(stream, toJson(payload), options);
     return { stream, sequence, replayed };
+  }
+
+  publishMany(
+    events: Iterable<AddressedEvent>,
+    { idempotencyKey = this.#newKey(), signal }: PublishManyOptions = {},
+  ) {
+    return publishMany(events, idempotencyKey, {
+      ask: (work) => this.#ask(work),
+      retry: this.#settings.retry,
+      signals: [signal, this.#over.signal],
+    });
   }
 
   publishEach(stream: string, source: PublishSource, options: PublishEachOptions = {}) {
@@ -218,13 +232,12 @@ class StreamldClient implements Required<Client>, Carrier {
     }
   }
 
+  #newKey(): string {
+    return `${this.#name}-${++this.#published}`;
+  }
+
   #write(stream: string, payload: string | undefined, options: PublishOptions) {
-    const {
-      signal,
-      close,
-      idempotencyKey = `${this.#name}-${++this.#published}`,
-      ...rest
-    } = options;
+    const { signal, close, idempotencyKey = this.#newKey(), ...rest } = options;
     if (rest.untilDisconnect && (rest.key === undefined || rest.ttl !== undefined))
       throw new TypeError("untilDisconnect needs a key, and cannot be combined with ttl");
     // Only a gateway that knows of ends must hear of them.

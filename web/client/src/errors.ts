@@ -1,4 +1,4 @@
-import type { Gap, StoredRange } from "./types.js";
+import type { FailedBatch, Gap, PublishedBatch, StoredRange } from "./types.js";
 
 /**
  * An error from the gateway or the client. `code` is one of:
@@ -16,6 +16,8 @@ export class StreamldError extends Error {
   declare readonly errors?: readonly { readonly pointer: string; readonly detail: string }[];
   /** Set if the gateway rejected a `publishEach` part of the way through: the events that it stored. */
   declare readonly stored?: StoredRange;
+  /** Set if a `publishMany` passed validation but failed for some streams: the result for each stream. */
+  declare readonly results?: readonly (PublishedBatch | FailedBatch)[];
 
   constructor(code: string, message: string, errors?: readonly object[]) {
     super(message);

@@ -32,8 +32,12 @@ export class Http {
       const response = await this.send(url, { ...init, signal });
       if (response.ok) return response.status === 204 ? (undefined as Body) : await response.json();
       if (response.status === 409 && !init.method) throw new GapError(toGap(await response.json()));
-      const { type, detail, errors, stored } = await readRefusal(response, 0);
-      throw Object.assign(new StreamldError(type, detail, errors), stored && { stored });
+      const { type, detail, errors, stored, results } = await readRefusal(response, 0);
+      throw Object.assign(
+        new StreamldError(type, detail, errors),
+        stored && { stored },
+        results && { results },
+      );
     } catch (error) {
       if (signal.aborted || error instanceof StreamldError) throw error;
       throw new StreamldError("unreachable", reasonOf(error));
@@ -58,7 +62,7 @@ export const eachForOneEvent = (contentType = ""): "body" | undefined =>
 export async function readRefusal(
   response: Response,
   ref: number,
-): Promise<Refusal & Pick<StreamldError, "stored">> {
+): Promise<Refusal & Pick<StreamldError, "stored" | "results">> {
   const { status, headers } = response;
   if (!headers.get("Content-Type")?.startsWith("application/problem+json")) {
     const detail = `a proxy responded with HTTP status ${status}`;

@@ -312,6 +312,31 @@ export interface PublishOptions {
   readonly signal?: AbortSignal;
 }
 
+/** An event for `publishMany`. */
+export type AddressedEvent<Streams extends object = AnyStreams> = {
+  [Name in keyof Streams & string]: Pick<PublishOptions, "key" | "isSnapshot"> & {
+    readonly stream: Name;
+    readonly payload: Streams[Name];
+  };
+}[keyof Streams & string];
+
+/** Options of `publishMany`. */
+export type PublishManyOptions = Pick<PublishOptions, "idempotencyKey" | "signal">;
+
+/** The events that `publishMany` stored in one stream. Their sequence numbers are consecutive. */
+export interface PublishedBatch {
+  readonly stream: string;
+  readonly first: number;
+  readonly last: number;
+}
+
+/** A stream for which `publishMany` failed. */
+export interface FailedBatch {
+  readonly stream: string;
+  /** The type of the error, such as `/problems/stream-closed`. */
+  readonly type: string;
+}
+
 /** Options of `publishEach`. `key` and `ttl` apply to every event. */
 export interface PublishEachOptions extends Pick<PublishOptions, "key" | "ttl"> {
   /** Closes the stream after the last event. If the request breaks off and is not retried, the stream is abandoned. */
@@ -529,6 +554,14 @@ export interface Client<Streams extends object = AnyStreams> {
     payload: Streams[Name],
     options?: PublishOptions,
   ): Promise<Published>;
+  /**
+   * Publishes to many streams in one request, and resolves to one result per stream. The client retries after temporary
+   * errors without creating duplicates. Streams succeed or fail independently; see `StreamldError.results`.
+   */
+  publishMany?(
+    events: Iterable<AddressedEvent<Streams>>,
+    options?: PublishManyOptions,
+  ): Promise<PublishedBatch[]>;
   /**
    * Publishes each payload of an iterable, or each line or SSE message of a response, as it arrives. The client sends
    * one streaming request and does not retry it. This works in Node, and in Chromium over HTTP/2 or later.
