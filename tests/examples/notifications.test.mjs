@@ -1,0 +1,31 @@
+// engine: sqlite
+// Runs docs/guides/notifications.md, and uses its page in Chromium.
+
+import { describe, it } from "node:test";
+import { sharedBrowser } from "../browser/support/browser.mjs";
+import { openManualPage } from "./support/manual_page.mjs";
+import { shows } from "./support/web_page.mjs";
+
+describe("the guide to notifications", () => {
+  const open = sharedBrowser();
+  const showsInbox = (page, ...texts) => shows(page, "[role=status], li", ...texts);
+
+  it("keeps the unread state of a user's devices equal until the user is revoked", async (t) => {
+    const guide = await openManualPage(t, "docs/guides/notifications.md");
+    await guide.run({ until: "Withdraw a notification" });
+    const visit = (user) => open(t, `${guide.url(3000)}/?user=${user}`);
+    const [laptop, phone, bob] = [await visit("alice"), await visit("alice"), await visit("bob@example.org")];
+    await showsInbox(phone, "2 unread", "Please review", "The build passed");
+
+    await laptop.getByRole("button", { name: "The build passed" }).click();
+    await showsInbox(phone, "1 unread", "Please review", "The build passed");
+    await laptop.reload();
+    await guide.run({ until: "Revoke access" });
+    for (const page of [laptop, phone]) await showsInbox(page, "0 unread", "The build passed");
+
+    await guide.run();
+    for (const page of [laptop, phone]) await showsInbox(page, "Logged out");
+    await guide.shell("node notify.mjs 10 '<b>Hello</b>' alice bob@example.org");
+    await showsInbox(bob, "2 unread", "<b>Hello</b>", "The build passed");
+  });
+});
