@@ -4,6 +4,7 @@
 #include "base/percent_encoding.hpp"
 #include "base/utc_time.hpp"
 #include "encoding/cloud_event_rules.hpp"
+#include "encoding/message_data.hpp"
 #include "store/attributed.hpp"
 #include "store/common/encoding.hpp"
 #include "store/common/json_text.hpp"
@@ -46,7 +47,7 @@ void add_log_place(json_object& object, event_origin origin, const store::event_
 void add_cloud_data(json_object& object, std::string_view type, const store::event_view& event) {
     const bool is_json = declares_json(type);
     if (is_json && holds_json(event)) {
-        object.on_one_line("data", event.payload);
+        object.on_one_line("data", without_verbatim_mark(event.payload));
     } else if (!is_json && type.starts_with("text/") && store::is_utf8(event.payload)) {
         object.text("data", event.payload);
     } else {

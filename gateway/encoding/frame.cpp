@@ -9,6 +9,7 @@
 #include "base/websocket_frame.hpp"
 #include "encoding/cloud_events.hpp"
 #include "encoding/linked_data.hpp"
+#include "encoding/message_data.hpp"
 #include "store/attributed.hpp"
 #include "store/common/json_text.hpp"
 
@@ -161,6 +162,7 @@ void block_builder::encode(
     std::string& out, const store::event_view& stored, std::string_view members
 ) {
     if (format_.is_cloud_event()) return append_cloud_frame(out, stored);
+    if (format_.is_raw()) return append_raw_frame(out, stored);
     const store::event_view event = store::as_published(stored);
     switch (format_.how) {
     case framing::sse:
@@ -247,6 +249,26 @@ void block_builder::append_cloud_frame(std::string& out, const store::event_view
     out.append(frame, 0, last);
     if (format_.how != framing::sse_bare) append_id(out, stored.offset);
     out.append(frame, last).append(ending);
+}
+
+/// A valid key has no line break, and every line of the data gets its own `data:`, so a publisher
+/// cannot add a field.
+void block_builder::append_raw_frame(std::string& out, const store::event_view& stored) {
+    const store::event_view event = store::as_published(stored);
+    append_id(out, event.offset);
+    if (store::is_valid_key(event.key)) out.append("event: ").append(event.key).append("\n");
+    if (type_of(event) == store::tombstone_content_type) {
+        append_data_lines(out, "");
+    } else if (is_published_text(stored)) {
+        append_text(out, event.payload);
+    } else if (is_sound_json(event)) {
+        append_data_lines(out, message_data(event.payload));
+    } else {
+        out += "data: ";
+        append_payload(out, event);
+        out += '\n';
+    }
+    out += '\n';
 }
 
 /// The data line of an event stream, for everything except text.
@@ -337,7 +359,7 @@ void block_builder::append_payload(std::string& out, const store::event_view& ev
     }
     const bool is_wrapped = format_.is_jsonld() && !stands_as_linked_data(event);
     if (is_wrapped) out += R"({"@type":"@json","@value":)";
-    append_on_one_line(out, event.payload);
+    append_on_one_line(out, without_verbatim_mark(event.payload));
     if (is_wrapped) out += '}';
 }
 

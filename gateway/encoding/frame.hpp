@@ -40,6 +40,7 @@ enum class frame_content : std::uint8_t {
     jsonld,
     payload,     // Only for SSE and NDJSON.
     cloud_event, // Not for WebSocket. A frame can hold several CloudEvents.
+    raw,         // Only for SSE: the event name and data as they were published.
 };
 
 /// An event is encoded once for each wire format that has a subscriber.
@@ -49,6 +50,8 @@ struct wire_format {
     bool names_events = false; // For SSE: the key is the event name.
 
     [[nodiscard]] bool is_jsonld() const noexcept { return content == frame_content::jsonld; }
+
+    [[nodiscard]] bool is_raw() const noexcept { return content == frame_content::raw; }
 
     [[nodiscard]] bool is_cloud_event() const noexcept {
         return content == frame_content::cloud_event;
@@ -167,6 +170,7 @@ private:
     [[nodiscard]] std::size_t estimated_bytes(const store::event_view& event) const noexcept;
     void append_id(std::string& out, offset_t sequence) const;
     void append_cloud_frame(std::string& out, const store::event_view& stored) const;
+    void append_raw_frame(std::string& out, const store::event_view& stored);
     void append_message(std::string& out, std::string_view text) const;
     void append_data(std::string& out, const store::event_view& event, std::string_view members);
     void append_frame(std::string& out, const store::event_view& event, std::string_view members);

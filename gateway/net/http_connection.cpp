@@ -344,6 +344,12 @@ void http_connection::begin_stream(response head, bool is_finite) {
     watch_peer();
 }
 
+void http_connection::reset_if_incomplete() noexcept {
+    resets_on_close_ = heard_->head.version < 11;
+    boost::system::error_code ignored;
+    if (resets_on_close_) link_->socket.set_option(tcp::socket::linger(true, 0), ignored);
+}
+
 void http_connection::on_stall(std::function<void()> stalled) {
     link_->on_tick = [link = link_.get(), notify = std::move(stalled)](auto now) mutable {
         if (!notify || !link->out.is_stuck(now, link->context.limits.write_timeout)) return;
@@ -361,6 +367,7 @@ asio::awaitable<void> http_connection::end_stream() {
     boost::system::error_code ignored;
     link_->socket.cancel(ignored);
     if (all_sent) {
+        if (resets_on_close_) link_->socket.set_option(tcp::socket::linger(false, 0), ignored);
         co_await link_->end_gently();
     } else {
         link_->abort();

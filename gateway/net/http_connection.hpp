@@ -63,6 +63,7 @@ public:
 
     /// The body is chunked, except over HTTP/1.0, where closing the connection ends it.
     void begin_stream(response head, bool is_finite) override;
+    void reset_if_incomplete() noexcept override;
 
     void on_stall(std::function<void()> stalled) override;
 
@@ -157,6 +158,7 @@ private:
     outlook outlook_ = outlook::keeps_alive;
     bool has_been_asked_ = false;
     bool has_read_body_ = false;
+    bool resets_on_close_ = false;
     bool owes_body_ = false; // Of a request that was answered without it.
     bool is_finite_ = false; // The stream has an end of its own.
     std::string input_;      // Read, but not yet part of anything.

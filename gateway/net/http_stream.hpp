@@ -43,6 +43,11 @@ public:
     /// Starts a response of unknown length, whose body goes to out(). It frees the request, and
     /// must not be used for HEAD. Unless `is_finite`, a client that half-closes counts as gone.
     virtual void begin_stream(response head, bool is_finite) = 0;
+
+    /// Over HTTP/1.0, an orderly close looks like the end of the body. If this is called before
+    /// begin_stream(), every end except end_stream() resets such a connection, even a crash.
+    virtual void reset_if_incomplete() noexcept {}
+
     [[nodiscard]] virtual bool is_streaming() const noexcept = 0;
     [[nodiscard]] virtual stream_writer& out() noexcept = 0;
     /// When the client has read nothing for write_timeout, calls `stalled` once instead of closing.

@@ -57,7 +57,7 @@ describe("publish", () => {
 
   test("--sse reports input that is incomplete or in another format", async () => {
     for (const [option, input, message] of [
-      ["--sse", "data: 1\n\ndata: 2\n", /ends within a message.*stored through line 1/s],
+      ["--sse", "data: 1\n\ndata: 2", /ends within a message.*stored through line 1/s],
       ["--sse", '{"error":"quota"}\n', /no server-sent events/],
     ]) {
       const { code, stderr } = await publish("cut-messages", input, option, "--close");

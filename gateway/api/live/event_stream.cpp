@@ -1,11 +1,14 @@
 // Server-sent events of one stream, several streams or a pattern (docs/reference/sse.md).
 
 #include "api/exchange/answers.hpp"
+#include "api/http/problem.hpp"
 #include "api/live/event_stream_start.hpp"
 #include "api/live/live_responses.hpp"
 #include "api/read/event_stream_session.hpp"
+#include "api/read/filtered_reads.hpp"
 #include "api/read/gap_answer.hpp"
 #include "delivery/pattern_sinks.hpp"
+#include "delivery/raw_sink.hpp"
 
 #include <algorithm>
 
@@ -15,6 +18,36 @@ namespace {
 
 bool is_at_end(const opened_read& read) {
     return read.stream.bounds.is_closed && read.stream.after >= read.stream.bounds.head;
+}
+
+/// Whether a raw read gets 204. Throws problem at the end of an abandoned stream. A raw reader
+/// receives IDs only with events, so it can be at the end with no ID, or with one below the head.
+boost::asio::awaitable<bool>
+is_raw_read_over(const exchange& request, const opened_read& read, bool is_reconnect) {
+    const store::stream_bounds& bounds = read.stream.bounds;
+    if (!bounds.is_closed) co_return false;
+    bool has_more = !is_at_end(read);
+    if (has_more && read.request.view.is_filtered()) {
+        const store::read_request rest{
+            .stream = read.request.stream, .after = read.stream.after, .through = bounds.head};
+        has_more = co_await may_have_matches(
+            request.shared.engine, rest, read.request.view, request.deadline()
+        );
+    }
+    if (has_more) co_return false;
+    if (bounds.is_abandoned) {
+        constexpr auto detail = "the stream was closed as abandoned, so it is incomplete";
+        throw problem(kind::stream_closed, detail);
+    }
+    // EventSource needs the 204, but an SDK throws if a response has no body.
+    co_return is_reconnect || request.header("Accept") == "text/event-stream";
+}
+
+void follow_raw(event_stream_session& session, opened_read read) {
+    auto output =
+        std::make_unique<raw_sink>(session.out(), [&session] { session.mark_complete(); });
+    session.subscribe(std::move(read), std::move(output));
+    session.out().flush();
 }
 
 void follow_pattern(event_stream_session& session, opened_read read, const sse_options& options) {
@@ -69,7 +102,10 @@ answer_t answer_event_stream(exchange& request, std::vector<std::string> streams
         reads.push_back(std::move(read));
     }
     // A browser reconnects even after the `end` event. Only a 204 stops it.
-    if (start.is_reconnect && std::ranges::all_of(reads, is_at_end)) {
+    bool is_over = start.is_reconnect && std::ranges::all_of(reads, is_at_end);
+    if (options.format.is_raw())
+        is_over = co_await is_raw_read_over(request, reads.front(), start.is_reconnect);
+    if (is_over) {
         net::response no_content{204};
         no_content.set("Cache-Control", "no-store");
         co_return no_content;
@@ -84,6 +120,8 @@ answer_t answer_event_stream(exchange& request, std::vector<std::string> streams
     auto& session = event_stream_session::start(request, std::move(head), options);
     if (streams.empty())
         follow_pattern(session, std::move(reads.front()), options);
+    else if (options.format.is_raw())
+        follow_raw(session, std::move(reads.front()));
     else
         follow_named(session, reads, options);
     co_return std::nullopt;

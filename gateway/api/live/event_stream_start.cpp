@@ -39,7 +39,8 @@ frame_content read_event_format(const std::string* name) {
     if (*name == "ld+json") return frame_content::jsonld;
     if (*name == "payload") return frame_content::payload;
     if (*name == "cloudevents") return frame_content::cloud_event;
-    throw problem(kind::invalid_parameter, "`format` must be ld+json, payload or cloudevents");
+    if (*name == "raw") return frame_content::raw;
+    throw problem(kind::invalid_parameter, "`format` must be ld+json, payload, raw or cloudevents");
 }
 
 position_form read_position_form(const std::string* name, frame_content content) {
@@ -48,6 +49,29 @@ position_form read_position_form(const std::string* name, frame_content content)
     if (*name == "id") return position_form::id;
     if (*name == "none") return position_form::line;
     throw problem(kind::invalid_parameter, "`position` must be id or none");
+}
+
+void check_raw_parameters(const parameters& query, bool is_single_stream) {
+    if (!is_single_stream)
+        throw problem(
+            kind::invalid_parameter,
+            "format=raw reads a single stream; for several streams or a pattern, use format=payload"
+        );
+    const auto refuse = [&query](const std::string& name, const std::string& value) {
+        const std::string* const given = query.find(name);
+        if (given == nullptr || *given != value) return;
+        throw problem(
+            kind::invalid_parameter,
+            "format=raw sends no signals, and its IDs always contain the epoch; remove " + name +
+                '=' + value
+        );
+    };
+    refuse("safe", "true");
+    refuse("gap", "event");
+    refuse("heartbeat", "event");
+    refuse("disconnect", "event");
+    refuse("position", "id");
+    refuse("id", "sequence");
 }
 
 sse_options read_sse_options(const parameters& query, bool is_single_stream) {
@@ -69,7 +93,9 @@ sse_options read_sse_options(const parameters& query, bool is_single_stream) {
     if (is_single_stream)
         options.format.how = options.has_epoch_id ? framing::sse_with_epoch : framing::sse;
     options.position = read_position_form(query.find("position"), options.format.content);
-    return options;
+    if (!options.format.is_raw()) return options;
+    check_raw_parameters(query, is_single_stream);
+    return {.format = {framing::sse_with_epoch, frame_content::raw}};
 }
 
 void start_at(subscribe_request& request, const event_id& id) {
@@ -169,13 +195,14 @@ read_event_stream_start(const exchange& request, const std::vector<std::string>&
             kind::invalid_parameter,
             "`epoch` applies only to a single stream; with several streams, use safe=true"
         );
+    // A raw reader has no ID before its first event, so a reconnect at the head would skip events.
+    const auto when_absent =
+        start.options.format.is_raw() ? store::start_kind::after : store::start_kind::live;
     std::set<std::string> seen;
     for (const std::string& stream : streams) {
         if (!seen.insert(stream).second)
             throw problem(kind::invalid_parameter, "the same stream is specified more than once");
-        start.requests.push_back(
-            read_subscribe_request(stream, request.query, store::start_kind::live)
-        );
+        start.requests.push_back(read_subscribe_request(stream, request.query, when_absent));
     }
     const view_options& view = start.requests.front().view;
     start.options.is_filtered = view.is_filtered() || view.is_conflated();

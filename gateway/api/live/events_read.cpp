@@ -78,8 +78,23 @@ wire_format page_format(const parameters& query, representation wanted) {
     return {framing::item};
 }
 
+bool wants_raw(const exchange& request) {
+    const auto* name = request.query.find("format");
+    return name != nullptr && *name == "raw";
+}
+
 /// The form that Accept has chosen, which the parameters must fit.
 representation require_form(const exchange& request) {
+    // The SDKs of LLM providers send `Accept: application/json` even when they expect SSE.
+    if (wants_raw(request)) {
+        if (request.accepted == representation::ndjson)
+            throw problem(
+                kind::invalid_parameter,
+                "format=raw applies only to SSE; for NDJSON, use format=payload"
+            );
+        refuse_names(request.query, never_endless, "does not apply to format=raw; remove it");
+        return representation::event_stream;
+    }
     if (!request.accepted)
         throw problem(
             kind::not_acceptable,
@@ -127,7 +142,7 @@ answer_t read_events(exchange& request) {
 
 answer_t follow_streams(exchange& request) {
     if (names_pattern(request.query)) return read_by_pattern(request);
-    if (!request.accepted)
+    if (!request.accepted && !wants_raw(request))
         throw problem(kind::not_acceptable, "Accept must allow text/event-stream");
     check_names(request.query, representation::event_stream);
     const auto host = request.header("Host").value_or(std::string_view{});

@@ -6,6 +6,7 @@
 #include "base/printable.hpp"
 #include "base/text_file.hpp"
 #include "base/utf8.hpp"
+#include "encoding/message_data.hpp"
 #include "store/common/json_text.hpp"
 #include "store/event.hpp"
 
@@ -38,7 +39,9 @@ std::string event_splitter::to_json_payload(std::string_view text, std::size_t l
             "the text is UTF-16 or binary; convert it to UTF-8 with iconv"
         );
     std::string payload;
-    if (format_ != split_format::text && is_json_data(text)) {
+    if (format_ == split_format::sse && is_json_data(text)) {
+        payload = verbatim_payload(text);
+    } else if (format_ == split_format::mixed && is_json_data(text)) {
         append_on_one_line(payload, text);
     } else if (store::is_utf8(text)) {
         append_json_string(payload, text);
@@ -69,7 +72,7 @@ std::optional<split_event> event_splitter::next() {
             return split_event{std::string(*line), {}, lines_};
         }
     }
-    if (is_finished_ && format_ == split_format::sse) check_last_message();
+    if (is_finished_ && format_ == split_format::sse) return take_last_message();
     return std::nullopt;
 }
 
@@ -93,7 +96,9 @@ std::optional<std::string_view> event_splitter::next_line() {
     ++lines_;
     if (line.ends_with('\r')) line.remove_suffix(1);
     // Concatenated files can each have a byte-order mark.
-    return without_byte_order_mark(line);
+    line = without_byte_order_mark(line);
+    ends_within_field_ = !has_break && !trimmed(line).empty() && !line.starts_with(':');
+    return line;
 }
 
 std::optional<split_event> event_splitter::read_field(std::string_view line) {
@@ -136,8 +141,13 @@ void event_splitter::check_size(std::size_t bytes, std::size_t line) const {
 }
 
 // A pipe ends normally even if its source failed, so these are the only signs of that failure.
-void event_splitter::check_last_message() const {
-    if (message_.line != 0 || !message_.key.empty())
+// Some servers omit the last blank line, so that alone is not a failure.
+std::optional<split_event> event_splitter::take_last_message() {
+    const bool has_data = message_.line != 0;
+    const bool is_partial_object =
+        message_.payload.starts_with('{') && !is_json_data(message_.payload);
+    if (has_data && !ends_within_field_ && !is_partial_object) return read_field("");
+    if (has_data || !message_.key.empty() || (has_messages_ && ends_within_field_))
         throw line_problem(
             kind::invalid_payload,
             lines_,
@@ -150,6 +160,7 @@ void event_splitter::check_last_message() const {
             "the input has no server-sent events; they are UTF-8 lines that start with `data:`" +
                 (first_line_.empty() ? "" : ", but it starts with: " + printable(first_line_))
         );
+    return std::nullopt;
 }
 
 } // namespace streamld::api

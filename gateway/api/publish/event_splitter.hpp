@@ -14,7 +14,7 @@ enum class split_format {
     json,  // Each line that is not blank is a payload, which the caller must validate.
     text,  // Each line becomes a JSON string.
     mixed, // A line that is not JSON becomes a JSON string.
-    sse,   // The data of each message is converted like a mixed line.
+    sse,   // The data of each message is converted like a mixed line, but JSON stays verbatim.
 };
 
 struct split_event {
@@ -49,7 +49,7 @@ private:
     std::optional<split_event> read_field(std::string_view line);
     std::string to_json_payload(std::string_view text, std::size_t line);
     void check_size(std::size_t bytes, std::size_t line) const;
-    void check_last_message() const;
+    std::optional<split_event> take_last_message();
 
     split_format format_;
     std::size_t payload_bytes_max_;
@@ -62,7 +62,8 @@ private:
     bool repairs_text_ = false;
     bool follows_cr_ = false;
     bool is_finished_ = false;
-    split_event message_; // The incomplete SSE message. Its line is 0 until it has data.
+    bool ends_within_field_ = false; // The last line is an SSE field without a line break.
+    split_event message_;            // The incomplete SSE message. Its line is 0 until it has data.
     bool has_messages_ = false;
 };
 

@@ -73,6 +73,7 @@ event_stream_session::start(exchange& request, net::response head, const sse_opt
     request.add_common_headers(head);
     std::unique_ptr<event_stream_session> owned(new event_stream_session(request, options));
     event_stream_session& session = *owned;
+    if (options.format.is_raw()) session.http_->reset_if_incomplete();
     session.http_->begin_stream(std::move(head), false);
     if (options.sends_retry) session.out().push_copy(retry_line(1500, 2500));
     request.shard.sessions.keep("event stream", std::move(owned));
@@ -133,6 +134,15 @@ boost::asio::awaitable<bool> event_stream_session::work() {
 }
 
 boost::asio::awaitable<void> event_stream_session::finish_response(ending why) {
+    if (options_.format.is_raw()) {
+        if (is_complete_)
+            co_await http_->end_stream();
+        else if (out().is_closed())
+            http_->abort();
+        else
+            co_await http_->drain_and_abort();
+        co_return;
+    }
     if (why == ending::gap && !options_.sends_gap_event()) {
         // The client sees a network error, and learns of the gap when it reconnects.
         co_await http_->drain_and_abort();

@@ -22,6 +22,9 @@ public:
 
     void end_after(std::chrono::milliseconds duration) noexcept { duration_max_ = duration; }
 
+    /// With format=raw, the response is aborted unless this has been called.
+    void mark_complete() noexcept { is_complete_ = true; }
+
 private:
     event_stream_session(exchange& request, const sse_options& options);
 
@@ -48,6 +51,7 @@ private:
     std::vector<reader_place> last_positions_; // For the log, in the order of subscribe().
     std::optional<ending> ended_;
     bool is_cancelled_ = false;
+    bool is_complete_ = false;
     wakeup wakeup_;
     watchdog::member timer_;
 };

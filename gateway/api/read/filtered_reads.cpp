@@ -43,4 +43,27 @@ boost::asio::awaitable<store::position> locate_last_matches(
     co_return start;
 }
 
+boost::asio::awaitable<bool> may_have_matches(
+    store::engine& engine,
+    store::read_request request,
+    const view_options& view,
+    store::deadline_t deadline
+) {
+    request.key = view.only_key();
+    request.events_max = scan_step_events;
+    const auto is_sent = [&view](const store::event_view& event) {
+        return view.sends_removals ? view.matches_key(event.key) : view.matches(event);
+    };
+    for (std::size_t count = 0; request.after < request.through && count < scanned_events_max;) {
+        const store::event_page page = co_await engine.read(request, deadline);
+        const bool is_intact = page.bounds.exists && page.bounds.horizon <= request.after;
+        if (!is_intact || page.scanned <= request.after ||
+            std::ranges::any_of(page.events, is_sent))
+            co_return true;
+        count += page.events.size();
+        request.after = page.scanned;
+    }
+    co_return request.after < request.through;
+}
+
 } // namespace streamld::api

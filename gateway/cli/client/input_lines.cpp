@@ -93,6 +93,8 @@ void input_lines::add(api::split_event event) {
                   << " is not valid UTF-8; invalid bytes are replaced with U+FFFD\n";
     if (format_ != api::split_format::sse)
         return queue_.push_back({std::move(event.payload), event.line});
+    // An envelope must not contain LF. In JSON and in SSE, CR has the same meaning.
+    std::ranges::replace(event.payload, '\n', '\r');
     queue_.push_back({{}, event.line});
     json_object envelope(queue_.back().text);
     envelope.raw("payload", event.payload);

@@ -52,7 +52,7 @@ BOOST_AUTO_TEST_CASE(messages_accept_every_line_ending) {
 BOOST_AUTO_TEST_CASE(invalid_input_is_reported_after_the_events_before_it) {
     BOOST_TEST(split(split_format::text, "a\n\xff").starts_with("1::\"a\";line 2: the text"));
     BOOST_TEST(
-        split(split_format::sse, "data:1\n\ndata:2\n").starts_with("1::1;line 3: the input ends")
+        split(split_format::sse, "data:1\n\ndata:2").starts_with("1::1;line 3: the input ends")
     );
     BOOST_TEST(split(split_format::sse, "event:\t\n").starts_with("line 1: an event name"));
     BOOST_TEST(split(split_format::sse, "{\"error\":1}").ends_with("with: {\"error\":1}"));
