@@ -66,7 +66,10 @@ answer_to(const exchange& request, const std::exception_ptr& fault) {
     problem told = problem_of(request, fault);
     if (is_to_pass_on(request, told)) return told.with_status(425).to_response();
     const bool will_pass = told.status() == 503 || told.status() == 429;
-    if (request.is_event_stream() && will_pass) return come_back_later(told);
+    // With format=raw, an empty response would mean that the stream is complete.
+    if (request.is_event_stream() && will_pass &&
+        find_in_query(request.raw_query(), "format") != "raw")
+        return come_back_later(told);
     return told.to_response();
 }
 

@@ -295,7 +295,8 @@ std::span<const representation> offers_of(const route& row, std::string_view que
     const bool has_prefix = find_in_query(query, "prefix").has_value();
     if (row.answer == &follow_streams && !has_prefix && !find_in_query(query, "match"))
         return named_forms;
-    if (find_in_query(query, "format") == "payload") return payload_forms;
+    const auto format = find_in_query(query, "format");
+    if (format == "payload" || format == "raw") return payload_forms;
     if (row.answer == &read_events || has_prefix) return events_forms;
     const bool is_paged = find_in_query(query, "limit") || find_in_query(query, "wait");
     return is_paged ? events_forms : follow_forms;

@@ -162,6 +162,11 @@ problem& problem::with_errors(std::string json) {
     return *this;
 }
 
+problem& problem::with_head(std::int64_t head) {
+    head_ = head;
+    return *this;
+}
+
 problem& problem::with_stored(std::string json) {
     replace_nothing_stored(detail_, "nothing more was stored");
     stored_ = std::move(json);

@@ -95,6 +95,8 @@ public:
     problem& with_errors(std::string json);
     /// The events that a streaming publish stored before it failed, as a JSON object.
     problem& with_stored(std::string json);
+    /// Sets the `head` field.
+    problem& with_head(std::int64_t head);
     /// The result for each stream of POST /events, as a JSON array.
     problem& with_results(std::string json);
     /// Puts the number of a line of the request body before the detail.

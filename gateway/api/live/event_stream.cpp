@@ -37,7 +37,7 @@ is_raw_read_over(const exchange& request, const opened_read& read, bool is_recon
     if (has_more) co_return false;
     if (bounds.is_abandoned) {
         constexpr auto detail = "the stream was closed as abandoned, so it is incomplete";
-        throw problem(kind::stream_closed, detail);
+        throw problem(kind::stream_closed, detail).with_head(bounds.head);
     }
     // EventSource needs the 204, but an SDK throws if a response has no body.
     co_return is_reconnect || request.header("Accept") == "text/event-stream";

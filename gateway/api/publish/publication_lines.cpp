@@ -7,6 +7,7 @@
 #include "base/split.hpp"
 #include "base/text_file.hpp"
 #include "encoding/json_members.hpp"
+#include "encoding/message_data.hpp"
 #include "store/common/json_text.hpp"
 
 #include <optional>
@@ -123,7 +124,7 @@ std::string_view read_envelope(
     if (!members) throw place.fault("a field appears more than once");
     for (const auto& member : *members) {
         if (member.name == "payload")
-            payload = member.raw;
+            payload = including_verbatim_mark(line, member.raw);
         else if (member.name == "key")
             key = member.raw;
         else if (member.name == "isSnapshot")

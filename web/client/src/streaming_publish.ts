@@ -84,7 +84,9 @@ function linesOf(payloads: Exclude<PublishSource, Response>): ReadableStream<Uin
   const lines = (async function* () {
     for await (const payload of payloads) {
       if (payload instanceof Uint8Array)
-        throw new TypeError("to publish a stream of bytes, wrap it in a Response");
+        throw new TypeError(
+          "the source yields bytes; pass the Response instead of its body, or wrap it in a Response with a Content-Type",
+        );
       yield new TextEncoder().encode(`${toJson(payload)}\n`);
     }
   })();
