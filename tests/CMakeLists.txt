@@ -307,7 +307,7 @@ set(mostly_waiting
     integration.logs integration.long_poll integration.operations integration.pgbouncer integration.release_98071e8
     integration.restart integration.retention integration.retention_strain integration.sse_forms
     integration.sse_waits integration.start integration.tickets proxies.doctor proxies.doctor_paths
-    proxies.reconnect soak.short wire.http2_limits
+    proxies.reconnect python.asyncio python.sync soak.short wire.http2_limits
 )
 set(long_running
     bench.instructions examples.pages integration.format_1 integration.migration integration.recovery integration.replica

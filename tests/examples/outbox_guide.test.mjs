@@ -6,6 +6,7 @@ import { test } from "node:test";
 import { freshDatabase } from "../integration/support/postgres.mjs";
 import { python } from "../integration/support/tools.mjs";
 import { openManualPage } from "./support/manual_page.mjs";
+import { usePythonClient } from "./support/python_client.mjs";
 
 async function openGuide(t, path) {
   const database = await freshDatabase();
@@ -27,6 +28,7 @@ test("the outbox guide", async (t) => {
 
 test("the exactly-once guide", async (t) => {
   const page = await openGuide(t, "docs/guides/exactly-once.md");
+  await usePythonClient(page);
   const publishOrders = `printf '{"customer":"ada","total":1}\\n%.0s' {1..250} | streamld publish orders --ndjson >/dev/null`;
   const recreateStream = `streamld delete orders --yes; streamld publish orders '{"customer":"ada","total":1}'`;
 
@@ -34,14 +36,14 @@ test("the exactly-once guide", async (t) => {
 
   await page.run({ until: "Recover from a gap on SQLite" });
   await loseAnOrder("sqlite3 -bail -cmd '.timeout 5000' shop.db < order-sqlite.sql");
-  assert.match(await page.shell(`${python} revenue.py`, { fails: true }), /^HTTP 409: .*"reason":"trimmed"/);
+  assert.match(await page.shell(`${python} revenue.py`, { fails: true }), /GapError: .*reason: trimmed/);
   await page.run({ until: "Postgres" });
   assert.equal(await page.shell(`${python} revenue.py`), "ada 60\n");
   await page.shell(publishOrders);
   await page.shell(`for _ in 1 2 3; do ${python} revenue.py & done; wait`);
   assert.equal(await page.shell("sqlite3 revenue.db 'SELECT total FROM revenue'"), "310\n", "concurrent consumers count each event once");
   await page.shell(recreateStream);
-  assert.match(await page.shell(`${python} revenue.py`, { fails: true }), /"reason":"epoch"/);
+  assert.match(await page.shell(`${python} revenue.py`, { fails: true }), /reason: epoch/);
 
   const update = `psql "$DATABASE_URL" -Atc 'SELECT update_revenue()'`;
   await page.run({ until: "Recover from a gap on Postgres" });

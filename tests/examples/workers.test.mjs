@@ -9,6 +9,7 @@ import { freshDatabase } from "../integration/support/postgres.mjs";
 import { python } from "../integration/support/tools.mjs";
 import { until } from "../integration/support/wait.mjs";
 import { openManualPage } from "./support/manual_page.mjs";
+import { usePythonClient } from "./support/python_client.mjs";
 
 const offset = async (page, stream) => (await (await fetch(`${page.url()}/streams/${stream}/consumers/receipts`)).json()).offset;
 const saved = (page, sequence) => until(async () => (await offset(page, "orders")) === sequence, `offset ${sequence}`);
@@ -22,6 +23,7 @@ async function stopAt(page, sequence) {
 
 test("the workers guide", async (t) => {
   const page = await openManualPage(t, "docs/guides/workers.md", { replace: { "python3 ": `${python} ` } });
+  await usePythonClient(page);
 
   const receipts = `${python} worker.py orders receipts`;
   await page.run({ until: "Handle a gap" });
@@ -37,7 +39,7 @@ test("the workers guide", async (t) => {
 
   await t.test("the worker stops at a gap, and continues after a reset", async () => {
     await page.shell(`streamld publish orders '{"id":104}' '{"id":105}'; streamld trim orders --keep 1 --even-unhandled --yes`);
-    assert.match(await page.shell(receipts, { fails: true }), /^starting after event 3\ngap: .*"oldestAvailable":5,.*"reason":"trimmed"/);
+    assert.match(await page.shell(receipts, { fails: true }), /^gap: .*reason: trimmed, oldest available: 5,/);
     await page.shell("streamld consumers orders receipts --reset 4");
     await page.start("worker", receipts);
     await prints(page, "worker", /^starting after event 4\nevent 5: order 105/);
@@ -61,11 +63,11 @@ test("the workers guide", async (t) => {
     assert.equal(await page.shell(`${python} worker.py jobs receipts`), "starting after event 1\nevent 2: order 302\n");
   });
 
-  await t.test("the worker exits with status 3 at a trimmed event and at a new epoch", async () => {
+  await t.test("the worker exits with status 3 at a trimmed event and after a deletion", async () => {
     await page.shell(`streamld delete jobs --yes; streamld publish jobs '{"id":303}'`);
     const worker = `${python} worker.py`;
-    assert.match(await page.shell(`${worker} orders late || echo "status $?"`), /"reason":"trimmed"\}\s+status 3\n$/);
-    assert.match(await page.shell(`${worker} jobs receipts || echo "status $?"`), /"reason":"epoch"\}\s+status 3\n$/);
+    assert.match(await page.shell(`${worker} orders late || echo "status $?"`), /reason: trimmed.*\s+status 3\n$/);
+    assert.match(await page.shell(`${worker} jobs receipts || echo "status $?"`), /reason: trimmed.*\s+status 3\n$/);
   });
 
   await t.test("the worker retries while the gateway is down", async () => {
@@ -77,7 +79,7 @@ test("the workers guide", async (t) => {
     await stopAt(page, 7);
   });
 
-  await t.test("the offset in the backup recovers a worker that saved a stale offset after a restore", async () => {
+  await t.test("a worker saves no stale offset after a restore, and continues from the restored one", async () => {
     // The FIFO holds the worker inside process() for event 2, while the restore reuses that sequence number.
     const output = await page.shell(`
       streamld publish mail '{"id":401}'; streamld consumers mail receipts --reset 1
@@ -88,9 +90,7 @@ test("the workers guide", async (t) => {
       cat receipt-402.txt; wait $worker || echo "status $?"
       streamld consumers mail --store backup.db --json`);
     assert.match(output, /status 3\n.*"offset":1,/);
-    assert.equal(await offset(page, "mail"), 2);
-
-    await page.shell("streamld consumers mail receipts --reset 1; rm mail.receipts.epoch");
+    assert.equal(await offset(page, "mail"), 1);
     assert.equal(await page.shell(`${python} worker.py mail receipts`), "starting after event 1\nevent 2: order 403\n");
   });
 });
@@ -100,6 +100,7 @@ test("the guide to standby and parallel workers", async (t) => {
   const replace = { "postgres://shop@127.0.0.1/shop": database.url, "python3 ": `${python} `, "TAKEOVER_DELAY = 10": "TAKEOVER_DELAY = 0" };
   const page = await openManualPage(t, "docs/guides/workers-scaling.md", { replace });
   t.after(() => database.drop());
+  await usePythonClient(page);
   const workersGuide = await readFile(new URL("../../docs/guides/workers.md", import.meta.url), "utf8");
   await writeFile(join(page.dir, "worker.py"), /^```python file=worker.py\n(.*?)^```$/ms.exec(workersGuide)[1]);
 

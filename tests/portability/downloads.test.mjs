@@ -10,10 +10,10 @@ import { until } from "../integration/support/wait.mjs";
 import { runOk } from "../packages/support/run.mjs";
 import { dist, download, temporaryDirectory, unpack } from "./support/downloads.mjs";
 
-test("the checksums cover all six files", async () => {
+test("the checksums cover all seven files", async () => {
   const report = await runOk("env", "-C", dist, "sha256sum", "--check", "--strict", "SHA256SUMS");
 
-  assert.equal(report.match(/: OK$/gm).length, 6);
+  assert.equal(report.match(/: OK$/gm).length, 7);
 });
 
 for (const [architecture, emulator] of [

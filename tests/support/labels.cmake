@@ -11,6 +11,7 @@ set(tool_patterns
     "debian=^packages[.]debian$"
     "example=[.]multi_tenant$"
     "faketime=libfaketime"
+    "fastapi=^examples[.]python$"
     "git=^(packages|proxies)[.]"
     "iproute=\"(ss|ip)\"|^packages[.]"
     "jq=^examples[.]"
@@ -20,6 +21,7 @@ set(tool_patterns
     "postgres18=STREAMLD_TEST_POSTGRES_18"
     "prometheus=promtool"
     "proxies=^(proxies|soak)[.]"
+    "python=support/python_client[.]mjs"
     "rails=[.]capture_recipes$"
     "repack=pg_repack"
     "schemas=json-schema-test-suite"
@@ -98,7 +100,7 @@ function(streamld_label test)
     streamld_tools_of(tools ${test} "${source}")
   endif()
   get_test_property(${test} POSTGRES_ONLY is_postgres_only)
-  if(kind MATCHES "^(client|contract|integration|unit|wire)$" AND NOT is_postgres_only AND NOT "chromium" IN_LIST tools
+  if(kind MATCHES "^(client|contract|integration|python|unit|wire)$" AND NOT is_postgres_only AND NOT "chromium" IN_LIST tools
      AND NOT test IN_LIST not_quick
   )
     list(APPEND labels quick)

@@ -1,0 +1,68 @@
+import pickle
+from datetime import datetime, timedelta
+
+from case import ClientCase, payloads
+from servers import forward, stay_silent
+from streamld import Gap
+
+
+class Subscribe(ClientCase):
+    def test_start_options_and_filters(self):
+        for number, key in enumerate(["a", "b", "a", "cd"], 1):
+            self.client.publish(self.stream, {"n": number}, key=key, is_snapshot=number == 3)
+        self.client.delete_key(self.stream, "b")
+        for options, expected in [
+            ({}, []),
+            ({"last": 2}, [4, 5]),
+            ({"since": datetime.now() - timedelta(hours=1)}, [1, 2, 3, 4, 5]),
+            ({"from_": "snapshot"}, [3, 4, 5]),
+            ({"from_": "latest"}, [3, 4, 5]),
+            ({"after": 1, "key": ["a", "cd"]}, [3, 4]),
+            ({"after": 0, "key_prefix": "c"}, [4]),
+            ({"after": 0, "key": "a", "where": "/n=3"}, [3]),
+        ]:
+            events = self.client.subscribe(self.stream, follow=False, **options)
+            self.assertEqual([event.sequence for event in events], expected, options)
+
+    def test_a_table_spans_several_pages(self):
+        self.client.publish_each(self.stream, [*range(1100), 1050], key=str)
+        events = self.client.subscribe(self.stream, from_="latest", follow=False)
+        self.assertEqual(payloads(events), [*range(1050), *range(1051, 1100), 1050])
+
+    def test_a_row_that_leaves_the_filter_is_deleted(self):
+        self.client.publish(self.stream, {"open": True}, key="a")
+        events = self.client.subscribe(self.stream, from_="latest", where="/open=true")
+        self.client.publish(self.stream, {"open": False}, key="a", close=True)
+        self.assertEqual([event.deleted for event in events], [False, True])
+
+    def test_the_start_survives_an_outage_longer_than_retry_for(self):
+        self.client.publish(self.stream, "old")
+        events = self.connect(self.gateway, retry_for=0).subscribe(self.stream)
+        self.client.publish(self.stream, "new", close=True)
+        self.kill_until_retry()
+        self.assertEqual(payloads(events), ["new"])
+
+    def test_a_dead_connection_is_replaced(self):
+        events = self.connect(self.proxy(forward, stay_silent), timeout=0.5).subscribe(self.stream)
+        self.client.publish(self.stream, 1)
+        self.assertEqual(next(events).payload, 1)
+
+    def test_a_trim_is_a_gap(self):
+        events = self.client.subscribe(self.stream)
+        self.client.publish_each(self.stream, [1, 2, 3])
+        self.gateway.command("trim", self.stream, "--keep", "1", "--yes")
+        with self.fails_with("gap") as caught:
+            next(events)
+        gap = pickle.loads(pickle.dumps(caught.exception)).gap
+        self.assertEqual(gap, Gap(self.stream, "trimmed", 3, 3, gap.epoch, False))
+
+    def test_a_new_epoch_is_a_gap(self):
+        events = self.client.subscribe(self.stream)
+        self.client.publish(self.stream, 1)
+        next(events)
+        self.gateway.command("delete", self.stream, "--yes")
+        self.client.publish(self.stream, 2)
+        with self.fails_with("gap"):
+            next(events)
+        with self.fails_with("gap"):
+            self.client.subscribe(self.stream, after=events.position, epoch=events.epoch)

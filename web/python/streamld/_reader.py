@@ -1,0 +1,133 @@
+"""The logic of a subscription.
+
+It uses long-polling. No request is open while the caller handles an event, so a slow loop is never disconnected, and a
+loop that ends early leaves nothing to clean up.
+"""
+
+from collections import deque
+from collections.abc import Sequence
+from datetime import datetime, timezone
+from typing import Literal
+
+from ._errors import AbandonedError
+from ._records import Event
+from ._session import Operation, Session
+from ._wire import JsonObject, events_path, read_event
+
+PAGE_EVENTS_MAX = 1000
+WAIT_SECONDS_MAX = 20  # Below the idle timeout of common proxies.
+
+
+class Reader:
+    """Its state changes only after a complete response, so an interrupted read can be repeated."""
+
+    def __init__(
+        self, session: Session, stream: str, start: JsonObject, filters: JsonObject, epoch: str | None, follow: bool
+    ) -> None:
+        self._session = session
+        self._start = start
+        self._filters = filters
+        self._follow = follow
+        self._events: deque[Event] = deque()
+        self._first_head = 0
+        self.stream = stream
+        self.epoch = epoch
+        self.position: int | None = None
+        self.snapshot_trimmed = False
+        self.page: JsonObject = {}  # The newest page, without its events.
+
+    def open(self) -> Operation[None]:
+        """Resolves the start option to a cursor without waiting, so that a later retry cannot move the start."""
+        if not self.page:
+            yield from self._fetch(self._start, wait=0)
+            self._first_head = self.page["head"]
+            self.snapshot_trimmed = "snapshotTrimmed" in self.page
+
+    def next(self) -> Operation[Event | None]:
+        """Returns None at the end."""
+        yield from self.open()
+        while not self._events:
+            self.position = self.page["next"]
+            yield from self._finish_page()
+            if self.page.get("reason") == "abandoned":
+                raise AbandonedError(self.stream)
+            is_caught_up = self.page["next"] >= self._first_head and "latestThrough" not in self.page
+            if self.page.get("closed") or (is_caught_up and not self._follow):
+                return None
+            cursor = {"after": self.position}
+            if self._start.get("from") == "latest":
+                cursor["latestThrough"] = self.page.get("latestThrough", self.position)
+            wait = max(1, int(min(self._session.timeout, WAIT_SECONDS_MAX)))
+            yield from self._fetch(cursor, wait if self._follow else 0)
+        self.position = self._events[0].sequence
+        return self._events.popleft()
+
+    def begin_loop(self) -> None:
+        """Called when a `for` loop starts."""
+
+    def leave(self, error: BaseException | None) -> Operation[None]:
+        """Called at the end of a `with` block."""
+        yield from ()
+
+    def _finish_page(self) -> Operation[None]:
+        """Called when the caller has handled all events of a page."""
+        yield from ()
+
+    def _fetch(self, cursor: JsonObject, wait: int) -> Operation[None]:
+        parameters = {**cursor, **self._filters, "epoch": self.epoch, "wait": wait, "limit": PAGE_EVENTS_MAX}
+        path = events_path(self.stream, parameters)
+        page = yield from self._session.retry(lambda: self._session.get(path, "events", wait), forever=wait > 0)
+        self._events = deque(map(read_event, page.pop("events")))
+        self.epoch = page.get("epoch", self.epoch)
+        self.position = page["after"]
+        self.page = page
+
+
+class ReaderState:
+    """The attributes of a subscription in both clients."""
+
+    _reader: Reader
+
+    @property
+    def position(self) -> int | None:
+        """The sequence number of the last delivered event, or the starting point."""
+        return self._reader.position
+
+    @property
+    def epoch(self) -> str | None:
+        """The stream's epoch, or None until it is known."""
+        return self._reader.epoch
+
+    @property
+    def stale(self) -> bool:
+        """True while a captured stream may differ from its table."""
+        return bool(self._reader.page.get("stale"))
+
+    @property
+    def snapshot_trimmed(self) -> bool:
+        """True if the subscription asked for a snapshot, but starts without one because it was trimmed."""
+        return self._reader.snapshot_trimmed
+
+
+def subscribe(
+    session: Session,
+    stream: str,
+    *,
+    after: int | None = None,
+    last: int | None = None,
+    since: datetime | str | None = None,
+    from_: Literal["snapshot", "latest"] | None = None,
+    epoch: str | None = None,
+    key: str | Sequence[str] | None = None,
+    key_prefix: str | None = None,
+    where: str | Sequence[str] | None = None,
+    follow: bool = True,
+) -> Reader:
+    """Iterates over a stream's events, and resumes after failures. By default, it delivers only new events."""
+    if key is not None and not key:
+        raise ValueError("key must not be empty; pass None to receive all keys")
+    if isinstance(since, datetime):
+        since = since.astimezone(timezone.utc).isoformat(timespec="milliseconds")
+    start = {"after": after, "last": last, "since": since, "from": from_}
+    filters = {"key": key, "key-prefix": key_prefix, "where": where, "removals": from_ == "latest" and bool(where)}
+    return Reader(session, stream, start, filters, epoch, follow)

@@ -1,0 +1,129 @@
+"""Requests, credentials and retries, without any I/O.
+
+An operation is a generator that yields the steps it needs. Each client performs a step in its own way, and sends the
+result or throws the exception back into the generator. That is how the two clients share their logic.
+"""
+
+import logging
+import random
+import re
+import time
+from collections.abc import AsyncIterable, Callable, Generator, Iterable
+from dataclasses import dataclass
+from typing import Any, TypeVar
+
+import httpx
+
+from ._errors import StreamldError
+from ._tokens import clean_token, renewal_time
+from ._wire import JsonObject, read_response
+
+logger = logging.getLogger("streamld")
+
+RETRY_SECONDS_MIN = 0.25
+RETRY_SECONDS_MAX = 5.0  # Well below --abandon-timeout.
+# Each waiting subscription occupies a connection, so a limit would block publishes.
+POOL_LIMITS = httpx.Limits(max_connections=None, max_keepalive_connections=100)
+
+
+@dataclass(frozen=True)
+class Sleep:
+    seconds: float
+
+
+@dataclass(frozen=True)
+class Call:
+    function: Callable[[], object]
+
+
+T = TypeVar("T")
+Step = httpx.Request | Sleep | Call
+Operation = Generator[Step, Any, T]
+Content = bytes | Iterable[bytes] | AsyncIterable[bytes]
+
+
+def is_temporary(error: StreamldError) -> bool:
+    if error.status is not None:
+        return error.status in (408, 421, 425, 429) or (error.status >= 500 and error.status != 501)
+    return error.code in ("unreachable", "token-unavailable") and "CERTIFICATE_VERIFY_FAILED" not in error.message
+
+
+class Session:
+    """The settings and the current token of one client."""
+
+    def __init__(
+        self,
+        http: httpx.Client | httpx.AsyncClient,
+        url: str,
+        token: str | Callable[[], object] | None,
+        timeout: float,
+        retry_for: float,
+    ) -> None:
+        if not re.fullmatch(r"(?i)https?://[^\s/?#][^\s?#]*", url.strip()):
+            raise ValueError("the gateway's URL must have the form http[s]://HOST[:PORT][/PATH]")
+        self._http = http
+        self._url = url.strip().rstrip("/")
+        self._host = httpx.URL(self._url).netloc.decode()
+        self._token_function = token if callable(token) else None
+        self._token = None if callable(token) else clean_token(token)
+        self._renew_at = 0.0
+        self._retry_for = retry_for
+        self.timeout = timeout
+        self.is_closed = False
+
+    def send(
+        self,
+        method: str,
+        path: str,
+        content: Content | None = None,
+        headers: dict[str, str] | None = None,
+        timeout: float | None = None,
+    ) -> Operation[httpx.Response]:
+        """Makes one attempt."""
+        authorization = yield from self._authorize()
+        if self.is_closed:
+            raise StreamldError("closed", "the client is closed")
+        headers = {"Accept": "application/json", **authorization, **(headers or {})}
+        try:
+            response: httpx.Response = yield self._http.build_request(
+                method, self._url + path, content=content, headers=headers, timeout=timeout or self.timeout
+            )
+        except httpx.LocalProtocolError as error:
+            raise ValueError(str(error)) from error
+        except (httpx.RequestError, OSError) as error:
+            raise StreamldError("unreachable", f"no response from {self._host}: {error!r}") from error
+        return response
+
+    def get(self, path: str, required_field: str, wait: float = 0) -> Operation[JsonObject]:
+        response = yield from self.send("GET", path, timeout=self.timeout + wait)
+        return read_response(response, required_field)
+
+    def retry(self, attempt: Callable[[], Operation[T]], forever: bool = False) -> Operation[T]:
+        """Repeats an idempotent operation after temporary failures, and with a new token after a 401."""
+        deadline = time.monotonic() + self._retry_for
+        backoff = RETRY_SECONDS_MIN
+        has_new_token = False
+        while True:
+            try:
+                return (yield from attempt())
+            except StreamldError as error:
+                has_new_token = error.status == 401 and self._token_function is not None and not has_new_token
+                if has_new_token:
+                    self._renew_at = 0
+                    continue
+                delay = max(error.retry_after, 0) + random.uniform(backoff / 2, backoff)
+                if not is_temporary(error) or (not forever and time.monotonic() + delay > deadline):
+                    raise
+                logger.warning("streamld is retrying in %.1f s after %s", delay, error)
+            yield Sleep(delay)
+            backoff = min(backoff * 2, RETRY_SECONDS_MAX)
+
+    def _authorize(self) -> Operation[dict[str, str]]:
+        if self._token_function is not None and time.time() >= self._renew_at:
+            try:
+                result = yield Call(self._token_function)
+            except Exception as error:
+                raise StreamldError("token-unavailable", f"the token function raised {error!r}") from error
+            self._token = clean_token(result)
+            self._renew_at = renewal_time(self._token or "")
+        return {"Authorization": f"Bearer {self._token}"} if self._token else {}
