@@ -2,7 +2,7 @@ import pickle
 from datetime import datetime, timedelta
 
 from case import ClientCase, payloads
-from servers import forward, stay_silent
+from servers import forward, html_page, stay_silent
 from streamld import Gap
 
 
@@ -44,6 +44,12 @@ class Subscribe(ClientCase):
 
     def test_a_dead_connection_is_replaced(self):
         events = self.connect(self.proxy(forward, stay_silent), timeout=0.5).subscribe(self.stream)
+        self.client.publish(self.stream, 1)
+        self.assertEqual(next(events).payload, 1)
+
+    def test_a_subscription_outlasts_several_rejected_tokens(self):
+        proxy = self.proxy(forward, html_page(401), html_page(401))
+        events = self.connect(proxy, token=lambda: "short-lived").subscribe(self.stream)
         self.client.publish(self.stream, 1)
         self.assertEqual(next(events).payload, 1)
 

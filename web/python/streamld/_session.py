@@ -107,12 +107,18 @@ class Session:
             try:
                 return (yield from attempt())
             except StreamldError as error:
-                has_new_token = error.status == 401 and self._token_function is not None and not has_new_token
-                if has_new_token:
+                can_renew = error.status == 401 and self._token_function is not None
+                if can_renew:
                     self._renew_at = 0
+                has_new_token = can_renew and not has_new_token
+                if has_new_token:
                     continue
                 delay = max(error.retry_after, 0) + random.uniform(backoff / 2, backoff)
-                if not is_temporary(error) or (not forever and time.monotonic() + delay > deadline):
+                if forever:  # Even a new token can expire during a long-poll.
+                    will_retry = is_temporary(error) or can_renew
+                else:
+                    will_retry = is_temporary(error) and time.monotonic() + delay <= deadline
+                if not will_retry:
                     raise
                 logger.warning("streamld is retrying in %.1f s after %s", delay, error)
             yield Sleep(delay)
