@@ -10,10 +10,11 @@ import { openManualPage } from "../examples/support/manual_page.mjs";
 import { namedBlock } from "../examples/support/named_block.mjs";
 import { shows } from "../examples/support/web_page.mjs";
 import { makeCertificate } from "../integration/support/certificate.mjs";
+import { python } from "../integration/support/tools.mjs";
 import { changed, runPastedBlock, startServer } from "./support/proxies.mjs";
 
 const proxyPage = "docs/operations/proxies.md";
-const flask = "/usr/bin/python3 -m flask";
+const flask = `${python} -m flask`;
 
 async function runGuide(t, replace) {
   const guide = await openManualPage(t, "docs/guides/htmx.md", { replace });

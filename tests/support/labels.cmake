@@ -12,6 +12,7 @@ set(tool_patterns
     "example=[.]multi_tenant$"
     "faketime=libfaketime"
     "fastapi=^examples[.]python$"
+    "flask=^proxies[.]htmx$"
     "git=^(packages|proxies)[.]"
     "iproute=\"(ss|ip)\"|^packages[.]"
     "jq=^examples[.]"
