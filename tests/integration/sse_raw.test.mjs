@@ -178,6 +178,5 @@ describe("format=raw", { concurrency: true }, () => {
       assertProblem(answer, 400, "invalid-parameter", path);
       assert.match(answer.json.detail, /format=raw/);
     }
-    assertProblem(await get(raw("s"), { accept: "application/x-ndjson" }), 400, "invalid-parameter");
   });
 });

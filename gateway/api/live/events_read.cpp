@@ -86,12 +86,7 @@ bool wants_raw(const exchange& request) {
 /// The form that Accept has chosen, which the parameters must fit.
 representation require_form(const exchange& request) {
     // The SDKs of LLM providers send `Accept: application/json` even when they expect SSE.
-    if (wants_raw(request)) {
-        if (request.accepted == representation::ndjson)
-            throw problem(
-                kind::invalid_parameter,
-                "format=raw applies only to SSE; for NDJSON, use format=payload"
-            );
+    if (wants_raw(request) && request.accepted != representation::ndjson) {
         refuse_names(request.query, never_endless, "does not apply to format=raw; remove it");
         return representation::event_stream;
     }
