@@ -26,6 +26,7 @@ constexpr std::string_view list_names[] = {"prefix", "after", "limit"};
 constexpr std::string_view subscription_names[] = {"stream", "search", "after", "limit"};
 constexpr std::string_view publish_names[] = {
     "key", "snapshot", "close", "tombstone", "cloudevents", "ttl", "each"};
+constexpr std::string_view lease_names[] = {"ttl"};
 constexpr std::string_view stream_info_names[] = {"sync"};
 constexpr std::string_view one_event_names[] = {"format"};
 constexpr std::string_view delete_names[] = {"guard"};
@@ -106,6 +107,7 @@ const route table[] = {
      get_event,
      false,
      event_forms},
+    {"PUT", "/streams/{s}/lease", right::publish, lease_names, lease_stream, work},
     {"GET", "/streams/{s}/activity", right::subscribe, activity_names, tell_activity},
     {"GET", "/streams/{s}/retention", right::subscribe, {}, get_rule},
     {"PUT", "/streams/{s}/retention", right::admin, rule_names, set_rule, work},

@@ -75,7 +75,6 @@ describe("the Python guide", () => {
     }
     await shows(page, "p, output", textThrough(120), "Complete");
 
-    await guide.start("gateway", `${serve} --abandon-timeout 1s`);
     await ask(page, "Half a crash");
     await shows(page, "p, output", "Half a ", "Interrupted");
   });

@@ -1,4 +1,4 @@
-// The retention field closeAfter, and the reason that readers get.
+// The retention field closeAfter, leases, and the reason that readers get.
 
 import assert from "node:assert/strict";
 import { before, describe, test } from "node:test";
@@ -10,6 +10,30 @@ import { withSse } from "./support/sse.mjs";
 import { command, move } from "./support/transfer.mjs";
 import { until } from "./support/wait.mjs";
 import { withWs } from "./support/websocket.mjs";
+
+describe("a lease", () => {
+  const gateway = sharedGateway();
+  const lease = async (name, query) => (await call(gateway, "PUT", at(name, `/lease${query}`))).status;
+
+  test("abandons its stream unless the stream is closed, and replaces the earlier lease", async () => {
+    await publish(gateway, "closed", 1, { query: "?close=true" });
+    for (const [name, ttl] of [
+      ["closed", 1],
+      ["alive", 3600],
+      ["failed", 3600],
+      ["failed", 1],
+    ])
+      assert.equal(await lease(name, `?ttl=${ttl}`), 204);
+    await until(async () => (await streamInfo(gateway, "failed")).reason === "abandoned", "the expiry");
+    assert.equal((await streamInfo(gateway, "alive")).closed, undefined);
+    assert.equal((await streamInfo(gateway, "closed")).reason, undefined);
+  });
+
+  test("needs a whole number of seconds", async () => {
+    for (const query of ["", "?ttl=0", "?ttl=5s", "?ttl=31536001"]) assert.equal(await lease("invalid", query), 400, query);
+    assert.equal((await call(gateway, "GET", at("invalid", ""))).status, 404);
+  });
+});
 
 describe("a silent stream", () => {
   const gateway = sharedGateway();

@@ -1,5 +1,6 @@
 import asyncio
 import itertools
+import threading
 
 from blocking import wait
 from case import IS_ASYNC, ClientCase, payloads
@@ -41,6 +42,19 @@ class PublishEach(ClientCase):
         self.assertEqual(caught.exception.stored, StoredRange("a", 10, 1, 10))
         self.assertEqual(payloads(client.subscribe("a", after=0, follow=False)), list(range(10)))
 
+    def test_the_lease_is_renewed_while_the_source_is_silent(self):
+        renewed = threading.Event()
+
+        def record(*request):
+            renewed.set()
+            forward(*request)
+
+        def source():
+            yield renewed.wait(60)
+
+        self.connect(self.proxy(forward, record)).publish_each(self.stream, source(), close=True)
+        self.assertEqual(self.stored(), [True])
+
     def test_a_function_chooses_the_keys(self):
         self.client.publish_each(self.stream, [{"type": "a"}, {}], key=lambda item: item.get("type"), close=True)
         self.assertEqual([event.key for event in self.client.subscribe(self.stream, after=0)], ["a", None])
@@ -52,8 +66,6 @@ class PublishEach(ClientCase):
 
 
 class FailedSource(ClientCase):
-    gateway_options = ("--abandon-timeout", "1s")
-
     def test_the_stream_is_abandoned_after_the_earlier_items(self):
         def source(items):
             yield from items

@@ -10,6 +10,7 @@ answer_t list_streams(exchange& request);    // GET    /streams
 answer_t get_overview(exchange& request);    // GET    /overview
 answer_t get_stream(exchange& request);      // GET    /streams/{s}
 answer_t create_stream(exchange& request);   // PUT    /streams/{s}
+answer_t lease_stream(exchange& request);    // PUT    /streams/{s}/lease
 answer_t publish_events(exchange& request);  // POST   /streams/{s}/events
 answer_t publish_to_many(exchange& request); // POST   /events
 answer_t trim_events(exchange& request);     // DELETE /streams/{s}/events

@@ -110,8 +110,8 @@ class AsyncClient:
     ) -> StoredRange:
         """Publishes JSON values while the source produces them, each once and in order."""
         check_source(source)
-        writer = Writer(self._session, stream, key)
-        await AsyncPublish(writer, self._run).publish(source, close)
+        writer = Writer(self._session, stream, key, close)
+        await AsyncPublish(writer, self._run).publish(source)
         return writer.stored
 
     async def aclose(self) -> None:

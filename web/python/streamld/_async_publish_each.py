@@ -5,7 +5,7 @@ from collections.abc import AsyncIterable, AsyncIterator, Awaitable, Callable, I
 from contextlib import suppress
 
 from ._session import Operation
-from ._writer import LEASE_INTERVAL_SECONDS, LEASE_INTERVALS_MAX, LeaseReleased, Writer
+from ._writer import LEASE_RENEWAL_SECONDS, Writer
 
 
 async def iterate(source: Iterable[object]) -> AsyncIterator[object]:
@@ -24,11 +24,9 @@ class AsyncPublish:
         self._writer = writer
         self._run = run
         self._changed = asyncio.Event()
-        self._stopped = asyncio.Event()
         self._error: Exception | None = None
 
-    async def publish(self, source: Iterable[object] | AsyncIterable[object], close: bool) -> None:
-        leases = [asyncio.create_task(self._hold_lease())] if close else []
+    async def publish(self, source: Iterable[object] | AsyncIterable[object]) -> None:
         sender = asyncio.create_task(self._send())
         try:
             try:
@@ -39,12 +37,12 @@ class AsyncPublish:
             await sender
             if self._error:
                 raise self._error
-            if close:
-                await self._run(self._writer.close())
-        finally:
-            self._stopped.set()
+            await self._run(self._writer.finish())
+        except (Exception, asyncio.CancelledError, KeyboardInterrupt) as error:
             sender.cancel()
-            await asyncio.gather(sender, *leases, return_exceptions=True)
+            await asyncio.wait([sender])
+            await self._run(self._writer.fail(error))
+            raise
 
     async def _wait_for(self, condition: Callable[[], bool]) -> None:
         while not condition():
@@ -63,39 +61,20 @@ class AsyncPublish:
             self._writer.has_source_ended = True
             self._changed.set()
 
-    async def _take(self) -> list[bytes]:
-        await self._wait_for(self._writer.can_take)
+    async def _take(self) -> list[bytes] | None:
+        with suppress(asyncio.TimeoutError):
+            await asyncio.wait_for(self._wait_for(self._writer.can_take), LEASE_RENEWAL_SECONDS)
         self._changed.set()
         return self._writer.take()
 
     async def _send(self) -> None:
         try:
-            while lines := await self._take():
+            lines: list[bytes] | None = []
+            while lines is not None:
                 await self._run(self._writer.send(lines))
+                lines = await self._take()
         except Exception as error:
             self._error = error
-            self._stopped.set()
         finally:
             self._writer.has_sender_ended = True
             self._changed.set()
-
-    async def _stops_within(self, seconds: float) -> bool:
-        with suppress(asyncio.TimeoutError):
-            await asyncio.wait_for(self._stopped.wait(), seconds)
-        return self._stopped.is_set()
-
-    async def _hold_lease(self) -> None:
-        while not self._writer.is_complete:
-            await self._run(self._writer.hold_lease(self._blank_lines()))
-            if self._stopped.is_set():
-                return
-            # One more attempt follows a failure during this pause, because the stream may have no lease yet.
-            await self._stops_within(LEASE_INTERVAL_SECONDS)
-
-    async def _blank_lines(self) -> AsyncIterator[bytes]:
-        for _ in range(LEASE_INTERVALS_MAX):
-            if await self._stops_within(LEASE_INTERVAL_SECONDS):
-                break
-            yield b"\n"
-        if not self._writer.is_complete:
-            raise LeaseReleased

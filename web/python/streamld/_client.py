@@ -104,8 +104,8 @@ class Client:
     ) -> StoredRange:
         """Publishes JSON values while the source produces them, each once and in order."""
         check_source(source)
-        writer = Writer(self._session, stream, key)
-        ThreadedPublish(writer, self._run).publish(iter(source), close)
+        writer = Writer(self._session, stream, key, close)
+        ThreadedPublish(writer, self._run).publish(iter(source))
         return writer.stored
 
     def close(self) -> None:

@@ -8,7 +8,7 @@ import logging
 import random
 import re
 import time
-from collections.abc import AsyncIterable, Callable, Generator, Iterable
+from collections.abc import Callable, Generator
 from dataclasses import dataclass
 from typing import Any, TypeVar
 
@@ -21,7 +21,7 @@ from ._wire import JsonObject, read_response
 logger = logging.getLogger("streamld")
 
 RETRY_SECONDS_MIN = 0.25
-RETRY_SECONDS_MAX = 5.0  # Well below --abandon-timeout.
+RETRY_SECONDS_MAX = 5.0
 # Each waiting subscription occupies a connection, so a limit would block publishes.
 POOL_LIMITS = httpx.Limits(max_connections=None, max_keepalive_connections=100)
 
@@ -39,7 +39,6 @@ class Call:
 T = TypeVar("T")
 Step = httpx.Request | Sleep | Call
 Operation = Generator[Step, Any, T]
-Content = bytes | Iterable[bytes] | AsyncIterable[bytes]
 
 
 def is_temporary(error: StreamldError) -> bool:
@@ -67,7 +66,7 @@ class Session:
         self._token_function = token if callable(token) else None
         self._token = None if callable(token) else clean_token(token)
         self._renew_at = 0.0
-        self._retry_for = retry_for
+        self.retry_for = retry_for
         self.timeout = timeout
         self.is_closed = False
 
@@ -75,7 +74,7 @@ class Session:
         self,
         method: str,
         path: str,
-        content: Content | None = None,
+        content: bytes | None = None,
         headers: dict[str, str] | None = None,
         timeout: float | None = None,
     ) -> Operation[httpx.Response]:
@@ -100,7 +99,7 @@ class Session:
 
     def retry(self, attempt: Callable[[], Operation[T]], forever: bool = False) -> Operation[T]:
         """Repeats an idempotent operation after temporary failures, and with a new token after a 401."""
-        deadline = time.monotonic() + self._retry_for
+        deadline = time.monotonic() + self.retry_for
         backoff = RETRY_SECONDS_MIN
         has_new_token = False
         while True:

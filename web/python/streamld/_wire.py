@@ -117,17 +117,25 @@ def read_retry_after(header: str) -> float:
         return 0
 
 
-def read_response(response: httpx.Response, required_field: str) -> JsonObject:
-    """Returns the body of a successful response. `required_field` distinguishes it from another server's response."""
+def read_body(response: httpx.Response) -> JsonObject:
     try:
         parsed = json.loads(response.content)
     except ValueError:
-        parsed = None
-    body: JsonObject = parsed if isinstance(parsed, dict) else {}
-    if response.is_success and required_field in body:
+        return {}
+    return parsed if isinstance(parsed, dict) else {}
+
+
+def read_response(response: httpx.Response, required_field: str) -> JsonObject:
+    """Returns the body of a successful response. `required_field` distinguishes it from another server's response."""
+    if response.is_success and required_field in (body := read_body(response)):
         return body
+    raise read_error(response)
+
+
+def read_error(response: httpx.Response) -> StreamldError:
+    body = read_body(response)
     if body.get("@type") == "GapSignal":
-        raise GapError(read_gap(body))
+        return GapError(read_gap(body))
 
     status = response.status_code
     if code := read_code(body):
@@ -139,4 +147,4 @@ def read_response(response: httpx.Response, required_field: str) -> JsonObject:
         error = StreamldError(f"http-{status}", f"the response from {host} is not a gateway's; check the URL and proxy")
     error.status = status
     error.retry_after = read_retry_after(response.headers.get("Retry-After", ""))
-    raise error
+    return error

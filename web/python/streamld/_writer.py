@@ -1,9 +1,10 @@
 """The logic of `publish_each`.
 
 The caller reads the source and adds its items. Meanwhile, a sender publishes whatever has accumulated, one idempotent
-batch at a time. If the stream is to be closed, a third thread or task holds a lease on it.
+batch at a time. If the stream is to be closed, the sender also renews a lease on it.
 """
 
+import time
 import uuid
 from collections.abc import Callable, Mapping
 from typing import Any
@@ -11,22 +12,16 @@ from typing import Any
 from ._errors import StreamldError
 from ._publishing import close_stream, post
 from ._records import StoredRange
-from ._session import Content, Operation, Session, logger
-from ._wire import ENVELOPES, encode_envelope, events_path
+from ._session import Operation, Session, logger
+from ._wire import ENVELOPES, encode_envelope, events_path, path_of, read_error
 
 BATCH_EVENTS_MAX = 1000
 BATCH_BYTES_MAX = 512 * 1024
-LEASE_INTERVAL_SECONDS = 0.25
+LEASE_RENEWAL_SECONDS = 5
+LEASE_SECONDS_MAX = 3600
 LEASE_TIMEOUT_SECONDS = 5
-# httpx reads no response while it sends a body, and a server may discard a rejected body for 30 seconds. A new request
-# therefore replaces the lease's request after this many intervals, well before the gateway would abandon the stream.
-LEASE_INTERVALS_MAX = 40
 
 EventKey = str | Callable[[Any], str | None] | None
-
-
-class LeaseReleased(Exception):
-    """Breaks off the body of the lease's request. Completing that body would close the stream as complete."""
 
 
 def check_source(source: object) -> None:
@@ -37,11 +32,13 @@ def check_source(source: object) -> None:
 class Writer:
     """Holds at most two batches: one that is being sent, and the next. The client serializes `add` and `take`."""
 
-    def __init__(self, session: Session, stream: str, key: EventKey) -> None:
+    def __init__(self, session: Session, stream: str, key: EventKey, close: bool) -> None:
         self._session = session
         self._stream = stream
         self._path = events_path(stream, {})
         self._key = key
+        self._closes = close
+        self._renew_at = 0.0
         self._id = uuid.uuid4().hex
         self._lines: list[bytes] = []
         self._bytes = 0
@@ -49,7 +46,6 @@ class Writer:
         self.stored = StoredRange(stream)
         self.has_source_ended = False
         self.has_sender_ended = False
-        self.is_complete = False
 
     def encode(self, payload: object) -> bytes:
         return encode_envelope(payload, key=self._key(payload) if callable(self._key) else self._key)
@@ -64,11 +60,23 @@ class Writer:
     def can_take(self) -> bool:
         return self.has_source_ended or bool(self._lines)
 
-    def take(self) -> list[bytes]:
+    def take(self) -> list[bytes] | None:
+        """Returns None after the last batch, and an empty batch while the source is silent."""
+        if self.has_source_ended and not self._lines:
+            return None
         lines, self._lines, self._bytes = self._lines, [], 0
         return lines
 
     def send(self, lines: list[bytes]) -> Operation[None]:
+        """Call this at least every LEASE_RENEWAL_SECONDS, even without lines."""
+        if self._closes and time.monotonic() >= self._renew_at:
+            # The lease must outlast any outage that the retries would survive.
+            seconds = int(min(self._session.retry_for + 3 * LEASE_RENEWAL_SECONDS, LEASE_SECONDS_MAX))
+            yield from self._session.retry(lambda: self._lease(seconds))
+            self._renew_at = time.monotonic() + LEASE_RENEWAL_SECONDS
+        yield from self._store(lines)
+
+    def _store(self, lines: list[bytes]) -> Operation[None]:
         """Splits a rejected batch, to fit the gateway's limits or to store the events before an invalid one."""
         while lines:
             batch, stored = lines[:self._request_events_max], self.stored
@@ -77,7 +85,6 @@ class Writer:
                 body = yield from post(self._session, self._path, b"".join(batch), ENVELOPES, key, "last")
             except StreamldError as error:
                 if len(batch) == 1 or error.status not in (400, 413, 422):
-                    error.stored = stored
                     raise
                 self._request_events_max = len(batch) // 2
                 continue
@@ -85,20 +92,22 @@ class Writer:
             self.stored = StoredRange(self._stream, stored.count + len(batch), first, body["last"])
             lines = lines[len(batch):]
 
-    def close(self) -> Operation[None]:
-        try:
+    def finish(self) -> Operation[None]:
+        if self._closes:
             yield from close_stream(self._session, self._stream)
-        except StreamldError as error:
-            error.stored = self.stored
-            raise
-        self.is_complete = True
 
-    def hold_lease(self, blank_lines: Content) -> Operation[None]:
-        """Sends a streaming publish without events. If it breaks off for good, the gateway abandons the stream."""
-        path = events_path(self._stream, {"each": "line", "close": True})
-        try:
-            yield from self._session.send("POST", path, blank_lines, {"Content-Type": ENVELOPES}, LEASE_TIMEOUT_SECONDS)
-        except LeaseReleased:
-            pass
-        except (StreamldError, ValueError) as error:
-            logger.debug("the lease on %r was interrupted: %s", self._stream, error)  # The sender reports failures.
+    def fail(self, cause: BaseException) -> Operation[None]:
+        """Makes one attempt to abandon the stream promptly, which must not hide `cause`."""
+        if isinstance(cause, StreamldError):
+            cause.stored = self.stored
+        if self._closes:
+            try:
+                yield from self._lease(1)
+            except (StreamldError, ValueError) as error:
+                logger.warning("streamld could not abandon %r: %s", self._stream, error)
+
+    def _lease(self, seconds: int) -> Operation[None]:
+        path = f"{path_of('streams', self._stream, 'lease')}?ttl={seconds}"
+        response = yield from self._session.send("PUT", path, timeout=LEASE_TIMEOUT_SECONDS)
+        if response.status_code != 204:
+            raise read_error(response)
