@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 import functools
+import socket
 import threading
 import time
 from collections.abc import Callable, Iterable
+from contextlib import suppress
 from typing import Concatenate, ParamSpec, TypeVar, cast
 
 import httpx
@@ -75,6 +77,13 @@ def reader_method(
     return method
 
 
+def disable_nagle(response: httpx.Response) -> None:
+    """With httpx 0.23, each further request body would wait 40 ms. Current versions do not need this."""
+    with suppress(KeyError, AttributeError, OSError):  # The transport need not have an open TCP socket.
+        connection = response.extensions["network_stream"].get_extra_info("socket")
+        connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+
+
 class Client:
     """A synchronous client of one gateway. Threads can share it."""
 
@@ -140,4 +149,6 @@ class Client:
             return None
         if isinstance(step, Call):
             return step.function()
-        return self._http.send(step)
+        response = self._http.send(step)
+        disable_nagle(response)
+        return response

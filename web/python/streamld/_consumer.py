@@ -8,8 +8,15 @@ from ._wire import encode_json, events_path, path_of, read_response
 
 
 def check_epoch(session: Session, stream: str, epoch: str) -> Operation[None]:
-    """Raises GapError if the stream has another epoch. A read from the head cannot cause any other gap."""
-    yield from session.get(events_path(stream, {"epoch": epoch, "last": 0, "limit": 1, "wait": 0}), "events")
+    """Raises GapError if the stream has another epoch."""
+    path = events_path(stream, {"epoch": epoch, "last": 0, "limit": 1})
+    try:
+        yield from session.get(path, "events")
+    except StreamldError as error:
+        if error.code != "unknown-stream":
+            raise
+        # Only a long-poll reports a deletion as a gap, but an empty one is too slow for every check.
+        yield from session.get(path + "&wait=0", "events")
 
 
 def try_save(session: Session, stream: str, consumer: str, offset: int, epoch: str | None) -> Operation[int]:

@@ -15,7 +15,7 @@ def post(
     session: Session, path: str, content: bytes, content_type: str, idempotency_key: str | None, required_field: str
 ) -> Operation[JsonObject]:
     """Sends the same idempotency key with every attempt. Adds the field `replayed` to the response."""
-    key = uuid.uuid4().hex if idempotency_key is None else idempotency_key
+    key = uuid.uuid4().hex if idempotency_key is None else str(idempotency_key)
     if not key.isascii():
         raise ValueError("an idempotency key must consist of visible ASCII characters")
     headers = {"Content-Type": content_type, "Idempotency-Key": key}
