@@ -30,6 +30,8 @@ describe("publishMany", () => {
 
     await assert.rejects(client.publishMany(eventsFor("closed", "open")), { code: "stream-closed", results });
     await assert.rejects(client.publishMany(eventsFor("a"), { idempotencyKey: "a\nb" }), TypeError);
+    await assert.rejects(client.publishMany([{ streamId: "a", payload: 1 }]), /no `stream`/);
+    await assert.rejects(client.publishMany([{ stream: "a", payload: 1, ttl: 1 }]), /line 1: .*ttl/);
   });
 
   it("retries until it is aborted or the client is closed", async (t) => {

@@ -20,9 +20,10 @@ export async function publishMany(
   idempotencyKey: string,
   { ask, retry, signals }: Attempts,
 ): Promise<PublishedBatch[]> {
-  const body = Array.from(events, ({ stream, payload, key, isSnapshot }) =>
-    toJson({ streamId: stream, key, isSnapshot, payload }),
-  ).join("\n");
+  const body = Array.from(events, ({ stream, ...fields }) => {
+    if (!stream) throw new TypeError("an event has no `stream`");
+    return toJson({ ...fields, streamId: stream }); // The gateway rejects unknown fields.
+  }).join("\n");
   if (!body) return [];
   // An invalid key must throw here, where it is not mistaken for a network error.
   const headers = new Headers({

@@ -328,6 +328,7 @@ export interface PublishedBatch {
   readonly stream: string;
   readonly first: number;
   readonly last: number;
+  readonly type?: undefined;
 }
 
 /** A stream for which `publishMany` failed. */
