@@ -1,6 +1,7 @@
 // engine: sqlite
 // Runs docs/guides/notifications.md, and uses its page in Chromium.
 
+import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { sharedBrowser } from "../browser/support/browser.mjs";
 import { openManualPage } from "./support/manual_page.mjs";
@@ -25,7 +26,9 @@ describe("the guide to notifications", () => {
 
     await guide.run();
     for (const page of [laptop, phone]) await showsInbox(page, "Logged out");
-    await guide.shell("node notify.mjs 10 '<b>Hello</b>' alice bob@example.org");
+    await guide.shell("streamld publish user.alice.inbox 1 --close");
+    const errors = await guide.shell("node notify.mjs 10 '<b>Hello</b>' alice bob@example.org", { fails: true });
+    assert.equal(errors, "user.alice.inbox /problems/stream-closed\n");
     await showsInbox(bob, "2 unread", "<b>Hello</b>", "The build passed");
   });
 });
