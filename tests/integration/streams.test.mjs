@@ -139,7 +139,7 @@ describe("streams", () => {
       [at("any", "/events/1")]: ["get", "head", "options"],
       [at("any", "/consumers")]: ["get", "head", "options"],
       [at("any", "/consumers/c")]: ["get", "head", "put", "delete", "options"],
-      "/events": ["get", "head", "options"],
+      "/events": ["get", "head", "post", "options"],
       "/healthz": ["get", "head", "options"],
     };
     for (const [path, methods] of Object.entries(allowed)) {
