@@ -137,8 +137,11 @@ struct connection::transfer {
     curl_off_t moved_bytes = 0;
 
     static std::size_t on_header(char* text, std::size_t, std::size_t size, void* self) {
-        static_cast<transfer*>(self)->add_header({text, size});
-        return size;
+        auto& one = *static_cast<transfer*>(self);
+        one.add_header({text, size});
+        if (one.got.status != 101) return size;
+        one.got.is_whole = false; // The rest of the connection is another protocol.
+        return 0;
     }
 
     /// Another number than `size` ends the request.
@@ -178,7 +181,7 @@ struct connection::transfer {
     }
 
     bool add_body(std::string_view bytes) {
-        if (take == nullptr || !(got.is_success() || got.status == 101)) {
+        if (take == nullptr || !got.is_success()) {
             got.body += bytes;
             if (got.body.size() > what.body_bytes_max) got.is_whole = false;
             return got.body.size() <= what.body_bytes_max;

@@ -101,8 +101,8 @@ public:
     /// The whole answer, whatever its status. Throws no_answer.
     response send(const request& what);
 
-    /// The same, but the body of a success (and what follows a 101) goes to `take`. That of an
-    /// error is in the response. What `take` throws comes out of here.
+    /// Like send(), but passes the body of a successful response to `take`, and rethrows its
+    /// exceptions. Both functions end the request at status 101.
     response stream(const request& what, const take_bytes& take);
 
 private:

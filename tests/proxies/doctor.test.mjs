@@ -16,6 +16,11 @@ const kinds = {
   "compresses event streams": { server: "gzip_types text/event-stream;", location: sound, faults: ["compression"] },
   "cuts off idle streams": { server: "proxy_read_timeout 2s;", location: sound, faults: ["idle-streams"] },
   "knows nothing but proxy_pass": { server: "", location: "", faults: ["websocket", "origin", "body-limit"] },
+  "closes a WebSocket after its handshake": {
+    server: "keepalive_timeout 0; if ($http_upgrade) { return 101; }",
+    location: sound,
+    faults: [],
+  },
   "is sound": { server: "", location: sound, faults: [] },
 };
 

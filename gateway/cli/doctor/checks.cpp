@@ -147,17 +147,14 @@ finding check_readiness(const patient& who) {
     return {"", verdict::fault, "the gateway is not ready: " + refusal_text(answer)};
 }
 
-/// Only the handshake. Behind it nothing comes, so the connection is given up after a moment.
+/// Checks only the handshake.
 finding check_websocket(const patient& who) {
-    constexpr std::chrono::seconds patience{2};
     http_client::request what = quick_question("/replication");
     what.headers = {
         "Connection: Upgrade",
         "Upgrade: websocket",
         "Sec-WebSocket-Version: 13",
         "Sec-WebSocket-Key: c3RyZWFtbGQgZG9jdG9yIQ=="};
-    const auto until = steady::now() + patience;
-    what.is_stopped = [until] { return steady::now() >= until; };
     const auto nothing = [](std::string_view) { return false; };
     const http_client::response answer = http_client::connection{who.at}.stream(what, nothing);
     if (answer.status == 101) return {"", verdict::good, "WebSocket connections work"};
