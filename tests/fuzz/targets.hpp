@@ -22,6 +22,7 @@ bool try_json_schema(std::string_view input);
 bool try_query(std::string_view input);
 bool try_websocket_message(std::string_view input);
 bool try_ndjson(std::string_view input);
+bool try_streaming_publish(std::string_view input);
 bool try_cloud_events(std::string_view input);
 bool try_frames(std::string_view input);
 bool try_mirror_messages(std::string_view input);
@@ -58,6 +59,7 @@ inline constexpr target targets[] = {
     {"query", try_query},
     {"websocket_message", try_websocket_message},
     {"ndjson", try_ndjson},
+    {"streaming_publish", try_streaming_publish},
     {"cloud_events", try_cloud_events},
     {"frames", try_frames},
     {"mirror_messages", try_mirror_messages},

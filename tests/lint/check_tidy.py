@@ -85,7 +85,7 @@ def compiler_flags(name: str, commands: list[dict[str, str]]) -> list[str]:
     nearest = max(commands, key=lambda entry: len(os.path.commonprefix([entry["file"], str(ROOT / name)])))
     words = shlex.split(nearest["command"])[1:]
     # The fuzz targets are not part of this build, and the source nearest to them can lack their include paths.
-    includes = [f"-I{ROOT / directory}" for directory in ("gateway", "tests")]
+    includes = [f"-I{ROOT / directory}" for directory in (".", "gateway", "tests")]
     return [word for word in words[:words.index("-o")] if not word.startswith("-W")] + includes
 
 

@@ -21,12 +21,12 @@ std::string frame_of(const store::event_view& event, wire_format format) {
 }
 
 /// What an event stream's reader gets of the event with the number 7.
-std::string sse_data_of(std::string_view frame) {
+std::string sse_data_of(std::string_view frame, std::string_view name = "message") {
     require(!contains(frame, "\r"), "lines end in one way", frame);
     std::vector<http_client::stream_message> messages;
     http_client::event_stream([&](const auto& one) { messages.push_back(one); }).add(frame);
     require(
-        messages.size() == 1 && messages[0].id == "7" && messages[0].name == "message",
+        messages.size() == 1 && messages[0].id == "7" && messages[0].name == name,
         "a payload cannot add fields or messages",
         frame
     );
@@ -91,6 +91,12 @@ bool try_frames(std::string_view input) {
         !sse_data_of(frame_of(event, {.how = framing::sse, .content = frame_content::payload}))
              .empty(),
         "a payload alone arrives"
+    );
+    const auto raw = frame_of(event, {.how = framing::sse, .content = frame_content::raw});
+    require(
+        store::is_utf8(sse_data_of(raw, event.key.empty() ? "message" : event.key)),
+        "raw data is UTF-8",
+        raw
     );
     require_cloud_events(
         frame_of(event, {.how = framing::line, .content = frame_content::cloud_event})
