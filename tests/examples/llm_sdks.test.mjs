@@ -89,6 +89,17 @@ test("the SDK recipes of the guide to LLM responses", async (t) => {
       await assert.rejects(read(name), /GapSignal/);
     });
 
+    await t.test(`${name} cannot append a second attempt to the first`, async () => {
+      const id = `${name}.repeated`;
+      const { relayed, response } = await begin(id);
+      const refused = assert.rejects(relay(id, { model: "mock", max_tokens: 10, messages: [] }), { code: "idempotency-conflict" });
+      (await model.next()).end(provider.text("Another") + provider.text(" text") + provider.end);
+      await refused;
+      response.end(provider.text(" and half") + provider.end);
+      await relayed;
+      assert.equal(await textOf(await read(id)), "Half and half");
+    });
+
     await t.test(`${name} throws the model's error`, async () => {
       const { relayed, response, chunks } = await begin(`${name}.error`);
       response.end(provider.error);

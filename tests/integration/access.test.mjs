@@ -61,6 +61,7 @@ describe("rights over HTTP", () => {
       ["POST", "/streams/orders.a/events", "publish", 201, "{}"],
       ["DELETE", "/streams/orders.a/events?through=0", "admin", 200],
       ["GET", "/streams/orders.a/events/1", "subscribe", 200],
+      ["PUT", "/streams/orders.a/lease?ttl=3600", "publish", 204],
       ["GET", "/streams/orders.a/consumers", "subscribe", 200],
       ["GET", "/streams/orders.a/consumers/c", "subscribe", 200],
       ["PUT", "/streams/orders.a/consumers/c", "subscribe", 200, '{"offset":1}'],
@@ -105,7 +106,8 @@ describe("rights over HTTP", () => {
         const answer = await call(gateway, "OPTIONS", path);
         const tried = rows.filter(([, one]) => one.replace(/\?.*/, "") === path).map(([method]) => method.toLowerCase());
         assert.equal(answer.status, 204, path);
-        assert.deepEqual(tokens(answer.headers.allow).sort(), [...tried, "head", "options"].sort(), path);
+        if (tried.includes("get")) tried.push("head");
+        assert.deepEqual(tokens(answer.headers.allow).sort(), [...tried, "options"].sort(), path);
       }
     });
 
