@@ -95,6 +95,8 @@ if(STREAMLD_SANITIZE)
   add_link_options($<$<STREQUAL:$<TARGET_PROPERTY:TYPE>,EXECUTABLE>:-no-pie>)
   # With -Og, GCC takes much of the standard library for uninitialised.
   add_compile_options(-Wno-maybe-uninitialized)
+  # ASan makes the same checks with calls as with inline code, and the calls compile faster.
+  add_compile_options($<$<COMPILE_LANG_AND_ID:CXX,GNU>:--param=asan-instrumentation-with-call-threshold=0>)
   if(STREAMLD_SANITIZE MATCHES "thread" AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
     add_compile_options(-Wno-tsan)
   endif()

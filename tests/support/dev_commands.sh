@@ -83,7 +83,8 @@ lint_workflow() {
     fi
 }
 
-lint_cpp() { configure dev && python3 tests/lint/check_tidy.py "$@"; }
+# Huge pages make clang-tidy faster.
+lint_cpp() { configure dev && GLIBC_TUNABLES=glibc.malloc.hugetlb=1 python3 tests/lint/check_tidy.py "$@"; }
 
 lint_except_cpp() {
     stage "lint: set-up" setup_full_lint
@@ -106,18 +107,22 @@ command_lint() {
 
 # ---------------------------------------------------------------- running a selection of tests
 
-# Installs what the tests that these ctest options select need, and sets `targets` to the targets that they run.
-# prepare_tests <preset> [ctest's option...]
-prepare_tests() {
-    local preset=$1 labels tools
+# Sets `tools` and `targets` to what the tests that these ctest options select need.
+# select_tests <preset> [ctest's option...]
+select_tests() {
+    local preset=$1 labels
     shift
-    setup_build
-    build_web && configure "$preset" || return 1
+    configure "$preset" || return 1
     labels=$(ctest --preset "$preset" --print-labels "$@") || return 1
     mapfile -t tools < <(sed -n 's/^ *needs://p' <<<"$labels")
     mapfile -t targets < <(sed -n 's/^ *builds://p' <<<"$labels")
     ((${#targets[@]})) || fail "no test matches; to list the tests, run: ctest --preset $preset --show-only"
-    setup_tools "${tools[@]}"
+}
+
+# prepare_tests <preset> [ctest's option...]
+prepare_tests() {
+    setup_build
+    build_web && select_tests "$@" && setup_tools "${tools[@]}"
 }
 
 # build_targets <preset>
@@ -147,7 +152,7 @@ build_and_test() {
 
 ci=(--label-regex '^ci$')
 
-# Starts a command that gets only the processor time that the tests leave unused.
+# Starts a command that gets only the processor time that the following stages leave unused.
 start_in_idle_time() {
     {
         local self=$BASHPID
@@ -166,12 +171,16 @@ finish_idle_job() {
     return $status
 }
 
-# The release build and clang-tidy start beside the tests of the stage before them.
+# The builds and clang-tidy start beside the stages before them, which often wait or use only one processor.
 test_everything() {
     local has_asan=true has_release=true
+    stage "set-up for the build" setup_build
+    { stage "web: build" build_web && stage "asan: configure" select_tests asan "${ci[@]}"; } || return
+    start_in_idle_time build_targets asan
     lint_except_cpp
-    { stage "asan: set-up" prepare_tests asan "${ci[@]}" && stage "asan: build" build_targets asan; } || has_asan=false
-    stage "release: set-up" prepare_tests release "${ci[@]}" || return
+    stage "set-up for the tests" setup_all
+    stage "release: configure" select_tests release "${ci[@]}" || has_release=false
+    stage "asan: build, the part after the set-up" finish_idle_job || has_asan=false
     start_in_idle_time build_targets release
     $has_asan && stage "asan: tests" run_tests asan "${ci[@]}"
     stage "release: build, the part after the asan tests" finish_idle_job || has_release=false

@@ -65,7 +65,6 @@ max_wal_size = 2GB
 shared_buffers = 128MB
 # Nothing here outlives the run. What must survive a crash is tried on servers of its own.
 fsync = off
-autovacuum_naptime = 10s
 log_line_prefix = '%m [%p] %a '
 log_min_messages = warning
 END
