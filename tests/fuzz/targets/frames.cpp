@@ -8,6 +8,7 @@
 #include "http_client/event_stream.hpp"
 #include "store/attributed.hpp"
 #include "store/common/encoding.hpp"
+#include "store/common/json_text.hpp"
 #include "store/transfer/records.hpp"
 
 namespace streamld::fuzz {
