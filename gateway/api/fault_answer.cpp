@@ -1,5 +1,6 @@
 #include "api/fault_answer.hpp"
 
+#include "api/exchange/credential.hpp"
 #include "api/http/problem.hpp"
 #include "api/http/request_id.hpp"
 #include "base/log.hpp"
