@@ -2,7 +2,7 @@
 // The gateway's clock of the day steps by a month, as libfaketime makes it. Its steady clock goes on.
 
 import assert from "node:assert/strict";
-import { renameSync, writeFileSync } from "node:fs";
+import { readFileSync, renameSync, writeFileSync } from "node:fs";
 import { describe, test } from "node:test";
 import { operatorFile } from "../integration/support/credentials.mjs";
 import { startGateway } from "../integration/support/gateway.mjs";
@@ -16,7 +16,7 @@ import { Load } from "./support/load.mjs";
 import { assertWhole } from "./support/machine.mjs";
 
 const day = 86_400;
-const preload = "LD_PRELOAD=/usr/$LIB/faketime/libfaketimeMT.so.1"; // The loader knows $LIB.
+const preload = `LD_PRELOAD=${process.env.TIMERS_LIBRARY}:/usr/$LIB/faketime/libfaketimeMT.so.1`; // The loader knows $LIB.
 const skip = needsCommand("env", preload, "grep", "-q", "libfaketime", "/proc/self/maps");
 
 /** `setClock(days)` puts its clock so far from the true one. */
@@ -24,6 +24,7 @@ async function startWithClock(t, args = []) {
   const file = operatorFile("+0", t);
   const settings = `FAKETIME_TIMESTAMP_FILE='${file}' FAKETIME_NO_CACHE=1 FAKETIME_DONT_FAKE_MONOTONIC=1 FAKETIME_FORCE_MONOTONIC_FIX=0 NO_FAKE_STAT=1`;
   const gateway = await startGateway(t, { args, shell: `export '${preload}' ${settings};` });
+  assert.ok(readFileSync(`/proc/${gateway.pid}/maps`, "utf8").includes("real_timers"), "TIMERS_LIBRARY must name libreal_timers.so");
   const setClock = async (days) => {
     writeFileSync(`${file}.new`, `${days < 0 ? "" : "+"}${days}d`);
     renameSync(`${file}.new`, file);

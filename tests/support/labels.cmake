@@ -35,7 +35,7 @@ set(tool_patterns
 set(targets_allocator allocator_tests)
 set(targets_bench streamld lockstep)
 set(targets_contract contract_tests)
-set(targets_crashes streamld crash_points)
+set(targets_crashes streamld crash_points real_timers)
 set(targets_fuzz streamld_fuzz)
 set(targets_simulation streamld_simulation)
 set(targets_unit unit_tests)
