@@ -2,6 +2,7 @@
 #include "base/deflate.hpp"
 #include "encoding/cloud_event_rules.hpp"
 #include "encoding/frame.hpp"
+#include "fuzz/frame_of.hpp"
 #include "fuzz/oracle.hpp"
 #include "fuzz/second_parser.hpp"
 #include "fuzz/targets.hpp"
@@ -14,12 +15,6 @@
 namespace streamld::fuzz {
 
 namespace {
-
-std::string frame_of(const store::event_view& event, wire_format format) {
-    block_builder builder("a\"b", "00000000000000aa", format);
-    builder.add(event);
-    return std::string(builder.finish({})->bytes(0, 1));
-}
 
 /// What an event stream's reader gets of the event with the number 7.
 std::string sse_data_of(std::string_view frame, std::string_view name = "message") {

@@ -2,6 +2,7 @@
 #include "api/http/problem.hpp"
 #include "api/publish/event_splitter.hpp"
 #include "encoding/frame.hpp"
+#include "fuzz/frame_of.hpp"
 #include "fuzz/oracle.hpp"
 #include "fuzz/second_parser.hpp"
 #include "fuzz/targets.hpp"
@@ -47,9 +48,7 @@ std::string raw_frame(std::string_view key, std::string_view payload) {
     event.content_type = "application/json";
     event.key = key;
     event.payload = payload;
-    block_builder builder("s", "00000000000000aa", {framing::sse, frame_content::raw});
-    builder.add(event);
-    return std::string(builder.finish({})->bytes(0, 1));
+    return frame_of(event, {framing::sse, frame_content::raw});
 }
 
 } // namespace
