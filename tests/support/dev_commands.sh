@@ -175,7 +175,10 @@ finish_idle_job() {
 test_everything() {
     local has_asan=true has_release=true
     stage "set-up for the build" setup_build
-    { stage "web: build" build_web && stage "asan: configure" select_tests asan "${ci[@]}"; } || return
+    { stage "web: build" build_web && stage "asan: configure" select_tests asan "${ci[@]}"; } || {
+        full_lint
+        return
+    }
     start_in_idle_time build_targets asan
     lint_except_cpp
     stage "set-up for the tests" setup_all
@@ -189,7 +192,7 @@ test_everything() {
     stage "lint: clang-tidy, the part after the release tests" finish_idle_job
 }
 
-# A stage runs even if an earlier one has failed, so that one report shows every fault.
+# A failed lint, compilation or test does not end the run, so that one report shows every fault.
 # test_all [lint | sanitizers | release]
 test_all() {
     export STREAMLD_REQUIRE_TOOLS=1
