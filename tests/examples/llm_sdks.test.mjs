@@ -48,7 +48,7 @@ async function collect(iterable) {
   return items;
 }
 
-test("the SDK recipes of the guide to LLM responses", async (t) => {
+test("the SDK recipes of the guide to LLM responses", { timeout: 180_000 }, async (t) => {
   const model = await startModel(t);
   const options = JSON.stringify({ baseURL: model.url, apiKey: "mock" });
   const guide = await openManualPage(t, "docs/guides/llm-streaming.md", {
