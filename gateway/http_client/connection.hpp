@@ -47,7 +47,7 @@ struct response {
     int status = 0;
     std::vector<std::pair<std::string, std::string>> headers; // Names in lower case.
     std::string body;
-    bool is_whole = true; // False: is_stopped, or who takes the bytes, had enough.
+    bool is_whole = true; // False after status 101, or if the client stopped reading the body.
     bool is_http2 = false;
     // Over TLS, for a request that may use HTTP/2.
     std::optional<certificate_time> certificate = {};
