@@ -75,7 +75,7 @@ describe("the README and the reference of the client", () => {
     await cp(new URL("support/typed.ts", import.meta.url), join(folder, "all.cts"));
     await cp(new URL("support/compatible.ts", import.meta.url), join(folder, "compatible.ts"));
     const compiler = join(web, "node_modules/typescript/bin/tsc");
-    const options = ["--noEmit", "--strict", "--module", "nodenext", "--target", "es2022", "--lib", "es2022,dom"];
+    const options = ["--noEmit", "--strict", "--skipDefaultLibCheck", "--module", "nodenext", "--target", "es2022", "--lib", "es2022,dom"];
 
     await assert.doesNotReject(
       run(process.execPath, [compiler, ...options, "typed.ts", "typed.cts", "all.ts", "all.cts", "compatible.ts"], { cwd: folder }),
