@@ -5,11 +5,7 @@ namespace streamld::api {
 class subscription_set::task final : public resident {
 public:
     task(subscription_set& set, opened_read opened, std::unique_ptr<sink> output, std::string ref)
-        : set_(set), entry_{
-                         set.next_number_++,
-                         std::move(ref),
-                         std::move(output),
-                         {set.shard_, set.client_, std::move(opened), *entry_.output}} {
+        : set_(set), entry_(make_entry(std::move(opened), std::move(output), std::move(ref))) {
         set_.entries_.push_back(&entry_);
     }
 
@@ -32,6 +28,15 @@ public:
     void cancel() noexcept override { entry_.read.source().stop(ending::shutdown); }
 
 private:
+    entry make_entry(opened_read opened, std::unique_ptr<sink> output, std::string ref) {
+        sink& target = *output;
+        return {
+            set_.next_number_++,
+            std::move(ref),
+            std::move(output),
+            {set_.shard_, set_.client_, std::move(opened), target}};
+    }
+
     subscription_set& set_;
     entry entry_;
 };
