@@ -161,8 +161,7 @@ describe("a template", () => {
 
 describe("the repair of a template", { concurrency: true }, () => {
   const gateway = sharedGateway();
-  const { sql, capture, captured, history, problems, logged } = toolsOf(gateway);
-  const repaired = (table) => logged(new RegExp(`repaired a capture stream="?${table}\\.`));
+  const { sql, capture, captured, history, problems, logged, repaired } = toolsOf(gateway);
 
   test("skips a deleted and a closed stream, and the command restores the deleted one", async () => {
     await captured("ended");
@@ -177,7 +176,7 @@ describe("the repair of a template", { concurrency: true }, () => {
     await logged(/'ended.{tenant}' is live, but .*a tenant's stream is closed/);
 
     await sql(transaction(rebuild("ended", columns, "SELECT id, replace(tenant, 'c', 'd'), note FROM ended")));
-    await repaired("ended");
+    await repaired("ended.{tenant}", "ended.d");
     assert.deepEqual(await Promise.all(["ended.a", "ended.c", "ended.d"].map(history)), [undefined, "3 -3", "3"]);
     await capture("ended");
     assert.equal(await history("ended.a"), "1");
@@ -197,7 +196,7 @@ describe("the repair of a template", { concurrency: true }, () => {
     await setRule(gateway, "trimmed.a", { count: 0 });
     await logged(/'trimmed.{tenant}' is not repaired automatically: .*keepLatest/);
     await setRule(gateway, "trimmed.a", { count: 9, keepLatest: true });
-    await repaired("trimmed");
+    await repaired("trimmed.{tenant}", "trimmed.a");
     assert.equal(await history("trimmed.a"), "1");
   });
 });

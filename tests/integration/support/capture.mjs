@@ -23,6 +23,8 @@ export const byId = (rows) => Object.fromEntries(rows.map((row) => [row.id, row]
 export const rebuild = (table, columns, rows = `SELECT * FROM ${table}`) =>
   `CREATE TABLE ${table}_new (${columns}); INSERT INTO ${table}_new ${rows}; DROP TABLE ${table}; ALTER TABLE ${table}_new RENAME TO ${table};`;
 
+const repairable = /loading|triggers-missing|changes-missed|columns-changed|rows-trimmed/;
+
 export function captureTools(gateway) {
   const isPostgres = gateway.engine === "postgres";
   const sql = (text) => (isPostgres ? psqlOk(gateway.store, text) : sqliteOk(gateway.path, `PRAGMA trusted_schema = OFF;\n${text};`));
@@ -56,9 +58,11 @@ export function captureTools(gateway) {
   const logged = (pattern) => until(() => pattern.test(gateway.stderr), `the log message ${pattern}`);
   const problems = (stream) => sql(`SELECT problem FROM streamld${isPostgres ? "." : "_"}capture_problems WHERE stream = '${stream}' ORDER BY 1`);
 
-  /** Waits until a gateway has repaired the capture, and no longer reports it as stale. */
-  async function repaired(stream) {
-    await logged(new RegExp(`repaired a capture stream=${stream}\\b`));
+  /** Waits until a gateway has repaired the capture, and no longer reports `stream` as stale. A template needs both names. */
+  async function repaired(name, stream = name) {
+    await logged(new RegExp(`repaired a capture stream="?${name}["\\s]`));
+    // The message can be an earlier one, because a gateway also logs it after it has completed a slow first load.
+    await until(async () => !repairable.test(await problems(name)), `the repair of ${name}`);
     await until(async () => !(await streamInfo(gateway, stream)).stale, `the end of the stale state of ${stream}`);
   }
 
