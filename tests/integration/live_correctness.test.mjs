@@ -8,7 +8,7 @@ import { generator, seed } from "./support/random.mjs";
 import { Account, readToEnd, transports } from "./support/readers.mjs";
 import { scaled } from "./support/scale.mjs";
 import { openSqlPublisher } from "./support/sql_publisher.mjs";
-import { within } from "./support/wait.mjs";
+import { within, workloadSeconds } from "./support/wait.mjs";
 import { WsClient } from "./support/websocket.mjs";
 
 const streams = ["alpha", "beta/\u00e9"];
@@ -106,7 +106,7 @@ describe("live correctness", () => {
         const acknowledge = (name, n, value) => acknowledged.get(name).set(n, value);
         await Promise.all(publishers(gateway, stream, chance, acknowledge));
       });
-      await within(Promise.all([...published, ...readers]), "all is published and read", 100);
+      await within(Promise.all([...published, ...readers]), "all is published and read", workloadSeconds);
 
       for (const account of accounts) assert.equal(account.cursor, last, account.whose);
       for (const stream of streams) {
@@ -155,7 +155,7 @@ describe("the seam between replay and live", () => {
     };
     await call(gateway, "PUT", at("seam"));
     const joiners = ["SSE", "WebSocket"].flatMap((transport) => [1, 2].map((i) => joiner(transport, generator(seed + i))));
-    await within(Promise.all([publisher, ...joiners]), "the joins", 60);
+    await within(Promise.all([publisher, ...joiners]), "the joins", workloadSeconds);
 
     t.diagnostic(`${joins} joins while ${head} events were published`);
     assert.ok(joins > 20, `${joins}`);

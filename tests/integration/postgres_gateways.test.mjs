@@ -15,7 +15,7 @@ import { Account, readToEnd } from "./support/readers.mjs";
 import { scaled } from "./support/scale.mjs";
 import { openSqlPublisher } from "./support/sql_publisher.mjs";
 import { withSse } from "./support/sse.mjs";
-import { until, within } from "./support/wait.mjs";
+import { until, within, workloadSeconds } from "./support/wait.mjs";
 
 const streams = ["shared", "other/\u00e9"];
 
@@ -96,9 +96,9 @@ describe("gateways on one Postgres", () => {
       }
     });
     const begun = Date.now();
-    await within(Promise.all(publishing), "all is published", 60);
+    await within(Promise.all(publishing), "all is published", workloadSeconds);
     const took = Date.now() - begun;
-    await within(Promise.all(reading), "all is read");
+    await within(Promise.all(reading), "all is read", workloadSeconds);
 
     for (const account of accounts) assert.equal(account.cursor, last, account.whose);
     for (const stream of streams) {

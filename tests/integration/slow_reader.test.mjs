@@ -12,7 +12,7 @@ import { overHttp } from "./support/protocol.mjs";
 import { RawWebSocket } from "./support/raw.mjs";
 import { isSlow, scaled } from "./support/scale.mjs";
 import { openPausableSse } from "./support/sse.mjs";
-import { until, within } from "./support/wait.mjs";
+import { until, within, workloadSeconds } from "./support/wait.mjs";
 
 const events = Number(env.STREAMLD_SLOW_READER_EVENTS ?? scaled(50_000, 6_000));
 const mebibyte = 1 << 20;
@@ -88,7 +88,7 @@ describe("readers that stop reading", () => {
     const seconds = (Date.now() - begun) / 1000;
     const whileStalled = highest;
     for (const reader of stalled) reader.resume();
-    await within(Promise.all(stalled.map((reader) => takeFrames(reader, warmUp + 1, end))), "the stalled ones catch up", 120);
+    await within(Promise.all(stalled.map((reader) => takeFrames(reader, warmUp + 1, end))), "the stalled ones catch up", workloadSeconds);
     isDone = true;
     await watching;
     for (const reader of stalled) reader.close();
@@ -188,7 +188,7 @@ describe("readers that stop reading", () => {
       await pour(gateway, "wal", from, Math.min(from + 999, 2 * count));
       largest = Math.max(largest, (await stat(`${gateway.path}-wal`)).size);
     }
-    await within(reading, "the readers", 90);
+    await within(reading, "the readers", workloadSeconds);
     for (const reader of readers) reader.close();
 
     t.diagnostic(`the largest -wal: ${(largest / mebibyte).toFixed(1)} MiB`);

@@ -11,7 +11,7 @@ import { generator, seed } from "./support/random.mjs";
 import { Account, readToEnd } from "./support/readers.mjs";
 import { scaled } from "./support/scale.mjs";
 import { withSse } from "./support/sse.mjs";
-import { within } from "./support/wait.mjs";
+import { within, workloadSeconds } from "./support/wait.mjs";
 import { withWs } from "./support/websocket.mjs";
 
 async function twoGateways(t) {
@@ -74,9 +74,9 @@ describe("two gateways on one file", () => {
         reading.push(readToEnd(gateway, "shared", transport, account, generator(seed + accounts.length), total));
       }
     }
-    await within(Promise.all(publishing), "all is published", 90);
+    await within(Promise.all(publishing), "all is published", workloadSeconds);
     isOver = true;
-    await within(Promise.all([...upkeep, ...reading]), "all is read", 60);
+    await within(Promise.all([...upkeep, ...reading]), "all is read", workloadSeconds);
 
     assert.deepEqual(refused, []);
     for (const account of accounts) assert.equal(account.cursor, total, account.whose);

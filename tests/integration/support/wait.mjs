@@ -4,6 +4,9 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { patient } from "./scale.mjs";
 
+/** The deadline for a whole workload, which can take a minute while other tests share the processors. */
+export const workloadSeconds = 300;
+
 /** Looks again and again until the condition gives something truthy, and returns that. */
 export async function until(condition, what, seconds = 60) {
   const begun = Date.now();
