@@ -182,8 +182,10 @@ answer_t answer_long_poll(exchange& request, wire_format format) {
                                  : opened.stream.after < opened.stream.bounds.head;
     if (has_backlog && !request.http->try_reserve(page_bytes_max))
         co_await reserve_response(request, page_bytes_max);
-    const auto poll = opened.request.pattern ? poll_pattern : poll_stream;
-    auto polling = poll(request, std::move(opened), {format, limit, watchdog::clock::now() + wait});
+    const page_options options{format, limit, watchdog::clock::now() + wait};
+    // GCC 14.2 crashes if this choice is stored in a function pointer.
+    auto polling = opened.request.pattern ? poll_pattern(request, std::move(opened), options)
+                                          : poll_stream(request, std::move(opened), options);
     co_return co_await std::move(polling);
 }
 
