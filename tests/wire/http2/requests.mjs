@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { data, END_STREAM, headers, hello, requestFields } from "../support/http2_frames.mjs";
-import { answered, malformed, stored } from "../support/http2_rows.mjs";
+import { answered, malformed, rejected, stored } from "../support/http2_rows.mjs";
 
 const omit = (fields, name) => fields.filter(([other]) => other !== name);
 const adding =
@@ -96,7 +96,7 @@ export const demands = [
   ["9113 8.3.1", "OPTIONS can have the path *", bodiless("OPTIONS", "*"), withoutBody(204)],
   ["9113 8.3.1", "host can replace :authority", without(":authority", ["host", "localhost"]), stored],
   ["9113 8.3.1", "host can repeat :authority", adding(["host", "localhost"]), stored],
-  ["9113 8.3.1", "an authority with a user name is rejected", replacing(":authority", "user@localhost"), answered(400)],
+  ["9113 8.3.1", "an authority with a user name is rejected", replacing(":authority", "user@localhost"), rejected],
   ["9113 8.5", "CONNECT with a path is malformed", replacing(":method", "CONNECT"), malformed],
   ["9110 9.3.2", "the response to HEAD has no body", bodiless("HEAD", "/healthz"), withoutBody(200)],
   ["9110 9.3.2", "a rejection of HEAD has no body", bodiless("HEAD", "/healthz", { expect: "other" }), withoutBody(417)],
@@ -115,12 +115,12 @@ export const demands = [
 ];
 
 export const choices = [
-  ["9113 8.3.1", "a host that differs from :authority gets 400", replacing(":authority", "other.example", ["host", "localhost"]), answered(400)],
+  ["9113 8.3.1", "a host that differs from :authority is rejected", replacing(":authority", "other.example", ["host", "localhost"]), rejected],
   ["9110 7.4", "an authority that is not served gets 403", replacing(":authority", "other.example"), answered(403)],
-  ["9110 7.2", "an authority with a comma gets 400", replacing(":authority", "localhost,localhost"), answered(400)],
+  ["9110 7.2", "an authority with a comma is rejected", replacing(":authority", "localhost,localhost"), rejected],
   ["9113 8.3.1", "the scheme https is also served without TLS", replacing(":scheme", "https"), stored],
-  ["9113 8.3.1", "a URL as the path gets 400 with another scheme", bodiless("GET", "http://localhost/streams", { ":scheme": "ftp" }), answered(400)],
-  ["9113 8.3.1", "a relative path with another scheme gets 400", bodiless("GET", "healthz", { ":scheme": "ftp" }), answered(400)],
+  ["9113 8.3.1", "a URL as the path is rejected with another scheme", bodiless("GET", "http://localhost/streams", { ":scheme": "ftp" }), rejected],
+  ["9113 8.3.1", "a relative path with another scheme is rejected", bodiless("GET", "healthz", { ":scheme": "ftp" }), rejected],
   [
     "9113 8.5",
     "CONNECT gets 400",

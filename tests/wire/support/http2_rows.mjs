@@ -5,13 +5,18 @@ import assert from "node:assert/strict";
 import { Http2Client } from "./http2_client.mjs";
 import { bytes, data, END_STREAM, headers, publishFields } from "./http2_frames.mjs";
 
-/** `streams` maps a stream ID to the start of its expected history. */
+/** `streams` maps a stream ID to the start of its expected history, or to a function that chooses it by the first step. */
 export const outcome = (streams, ...payloads) => ({ streams, payloads });
 export const ignored = outcome({});
 export const stored = outcome({ 1: [201, "END_STREAM"] }, "hello");
 export const answered = (status) => outcome({ 1: [status, "END_STREAM"] });
 export const streamError = (error) => outcome({ 1: [error] });
 export const malformed = streamError("PROTOCOL_ERROR");
+/**
+ * RFC 9113, 8.1.1 lets a server reset a malformed request or answer it first. The version of nghttp2 decides whether these
+ * requests reach the gateway's own checks.
+ */
+export const rejected = outcome({ 1: (first) => (first === 400 ? [400, "END_STREAM"] : ["PROTOCOL_ERROR"]) });
 export const connectionError = (error = "PROTOCOL_ERROR") => ({ ...ignored, error });
 
 const followingId = 101;
@@ -25,7 +30,11 @@ export async function playFrames({ gateway, stream, send }, framesOf, { streams,
     await client.handshake();
     // Streams are concurrent, so a publish that should be stored last has to wait for the row's responses.
     await send(client, bytes(framesOf(post)), error ? following : bytes(), async () => {
-      for (const [id, history] of Object.entries(streams)) await client.stream(Number(id)).expect(...history);
+      for (const [id, expected] of Object.entries(streams)) {
+        const request = client.stream(Number(id));
+        if (!Array.isArray(expected)) await client.until(() => request.history.length > 0, `an answer on stream ${id}`);
+        await request.expect(...(Array.isArray(expected) ? expected : expected(request.history[0])));
+      }
     });
     if (error) {
       await client.until(() => client.isEnded || client.stream(followingId).isEnded, "the connection error");
