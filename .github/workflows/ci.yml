@@ -63,9 +63,27 @@ jobs:
           name: dist
           path: build/dist/
 
+  debian13:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    container:
+      image: debian:13
+      options: --init
+    steps:
+      - name: Install git
+        run: |
+          apt-get update
+          apt-get install --yes --no-install-recommends git ca-certificates
+          git config --system --add safe.directory '*'
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - run: tests/portability/serve_and_publish ./dev run
+      - run: ./dev test
+
   publish:
     if: github.ref_type == 'tag'
-    needs: test
+    needs: [test, debian13]
     runs-on: ubuntu-24.04
     permissions:
       contents: write

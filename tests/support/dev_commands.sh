@@ -86,17 +86,28 @@ lint_workflow() {
 # Huge pages make clang-tidy faster.
 lint_cpp() { configure dev && GLIBC_TUNABLES=glibc.malloc.hugetlb=1 python3 tests/lint/check_tidy.py "$@"; }
 
+lint_gcc_14() { [[ -z ${STREAMLD_GCC_14:-} ]] || python3 tests/lint/check_compiler.py "$STREAMLD_GCC_14"; }
+
+lint_with_compilers() {
+    local status=0
+    lint_gcc_14 || status=1
+    lint_cpp "$@" || status=1
+    return $status
+}
+
 lint_except_cpp() {
     stage "lint: set-up" setup_full_lint
     stage "lint: text" lint_text
     stage "lint: the types of the example" web/tenants-example/node_modules/.bin/tsc --project web/tenants-example
     lint_workflow || failures+=("lint: the GitHub workflow")
+    [[ -n ${STREAMLD_GCC_14:-} ]] || skipped+=("the check with GCC 14 needs micromamba, or the compiler's path in STREAMLD_GCC_14")
 }
 
 # full_lint [--all]
 full_lint() {
     lint_except_cpp
-    stage "lint: clang-tidy" lint_cpp "$@"
+    stage "release: configure" configure release
+    stage "lint: GCC 14 and clang-tidy" lint_with_compilers "$@"
 }
 
 command_lint() {
@@ -171,7 +182,7 @@ finish_idle_job() {
     return $status
 }
 
-# The builds and clang-tidy start beside the stages before them, which often wait or use only one processor.
+# The builds and the C++ lints start beside the stages before them, which often wait or use only one processor.
 test_everything() {
     local has_asan=true has_release=true
     stage "set-up for the build" setup_build
@@ -187,9 +198,9 @@ test_everything() {
     start_in_idle_time build_targets release
     $has_asan && stage "asan: tests" run_tests asan "${ci[@]}"
     stage "release: build, the part after the asan tests" finish_idle_job || has_release=false
-    start_in_idle_time lint_cpp
+    start_in_idle_time lint_with_compilers
     $has_release && stage "release: tests" run_tests release "${ci[@]}"
-    stage "lint: clang-tidy, the part after the release tests" finish_idle_job
+    stage "lint: GCC 14 and clang-tidy, the part after the release tests" finish_idle_job
 }
 
 # A failed lint, compilation or test does not end the run, so that one report shows every fault.
