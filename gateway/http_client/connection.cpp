@@ -2,6 +2,7 @@
 
 #include "base/ascii.hpp"
 #include "base/split.hpp"
+#include "http_client/secure_url.hpp"
 
 #include <algorithm>
 #include <array>
@@ -24,13 +25,6 @@ void begin_libcurl() {
     std::signal(SIGPIPE, SIG_IGN); // OpenSSL may write to a connection that was closed.
     static const CURLcode begun = curl_global_init(CURL_GLOBAL_DEFAULT);
     if (begun != CURLE_OK) throw std::runtime_error("libcurl could not be initialized");
-}
-
-/// A proxy that the environment names does not know this machine's own addresses.
-bool is_on_this_machine(const target& to) {
-    const std::string_view host = split_url(to.url).value_or(url_parts{}).authority;
-    return !to.socket.empty() || host.starts_with("localhost") || host.starts_with("127.") ||
-           host.starts_with("[::1]");
 }
 
 using header_list = std::unique_ptr<curl_slist, decltype(&curl_slist_free_all)>;
@@ -229,7 +223,8 @@ void connection::prepare() {
     curl_easy_setopt(curl, CURLOPT_HTTP_VERSION, long{CURL_HTTP_VERSION_1_1});
     curl_easy_setopt(curl, CURLOPT_PATH_AS_IS, 1L); // A stream's name may look like "..".
     curl_easy_setopt(curl, CURLOPT_SUPPRESS_CONNECT_HEADERS, 1L);
-    if (target_.bypasses_proxy || is_on_this_machine(target_))
+    // A proxy from the environment cannot reach this machine's own addresses.
+    if (target_.bypasses_proxy || !target_.socket.empty() || is_loopback_url(target_.url))
         curl_easy_setopt(curl, CURLOPT_PROXY, "");
     if (target_.socket.starts_with('@')) // One without a file.
         curl_easy_setopt(curl, CURLOPT_ABSTRACT_UNIX_SOCKET, target_.socket.c_str() + 1);

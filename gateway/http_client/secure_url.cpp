@@ -22,10 +22,16 @@ std::string url_part(CURLU* url, CURLUPart part) {
 bool is_loopback_host(const std::string& host) {
     boost::system::error_code error;
     const auto address = boost::asio::ip::make_address(std::string(trimmed(host, "[]")), error);
-    return host == "localhost" || (!error && address.is_loopback());
+    return equals_ignoring_case(host, "localhost") || (!error && address.is_loopback());
 }
 
 } // namespace
+
+bool is_loopback_url(const std::string& text) {
+    const std::unique_ptr<CURLU, decltype(&curl_url_cleanup)> url(curl_url(), &curl_url_cleanup);
+    return curl_url_set(url.get(), CURLUPART_URL, text.c_str(), 0) == CURLUE_OK &&
+           is_loopback_host(url_part(url.get(), CURLUPART_HOST));
+}
 
 std::string secure_url(const std::string& reference, const std::string& origin) {
     const std::unique_ptr<CURLU, decltype(&curl_url_cleanup)> url(curl_url(), &curl_url_cleanup);

@@ -6,6 +6,9 @@
 
 namespace streamld::http_client {
 
+/// True if the host is `localhost` or a loopback address.
+[[nodiscard]] bool is_loopback_url(const std::string& text);
+
 /// Returns `reference` as an absolute URL. `origin` is the URL whose response contained the
 /// reference, if any; HTTPS never leads to HTTP. Throws std::invalid_argument, whose text continues
 /// a sentence about the URL and does not repeat it.
