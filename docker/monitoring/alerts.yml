@@ -13,12 +13,12 @@ groups:
           description: Check the gateway's log and restart it. Subscribers reconnect automatically.
 
       - alert: StreamldRefusesPublishes
-        expr: rate(streamld_publishes_refused_total[5m]) > 0
+        expr: rate(streamld_publishes_failed_total[5m]) > 0
         for: 5m
         labels: { severity: critical }
         annotations:
           summary: "Gateway {{ $labels.instance }} is refusing publishes"
-          description: Either the store is unavailable, full or too slow (see /readyz), or a client keeps sending events that are rejected.
+          description: The store is unavailable, full or too slow, or a schema is unusable. Run `streamld doctor`.
 
       - alert: StreamldAnswersWithErrors
         expr: |
@@ -165,6 +165,14 @@ groups:
           description: >-
             The gateway keeps the keys that it has, but would miss a key rotation and lose them at a restart. Its log
             has the reason.
+
+      - alert: StreamldCannotReadRevocations
+        expr: streamld_revocations_up == 0
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: "Gateway {{ $labels.instance }} cannot read the revocations"
+          description: JWTs and proxy users receive no events. The gateway's log has the cause and the remedy.
 
       - alert: StreamldStoreLogGrows
         expr: streamld_store_log_bytes > 64 * 1024 * 1024

@@ -4,6 +4,16 @@
 
 namespace streamld {
 
+namespace {
+
+bool is_store_failure(store::errc code) noexcept {
+    using store::errc;
+    return code == errc::busy || code == errc::unavailable || code == errc::full ||
+           code == errc::corrupt || code == errc::foreign || code == errc::statement;
+}
+
+} // namespace
+
 publisher::slot::slot(publisher& owner) noexcept
     : owner_(owner), number_(owner.waiting_.now.fetch_add(1, std::memory_order_relaxed) + 1) {}
 
@@ -15,11 +25,11 @@ bool publisher::slot::exceeds_limit() const noexcept {
     return number_ > owner_.waiting_.most.load(std::memory_order_relaxed);
 }
 
-void publisher::slot::record(bool is_accepted) const {
+void publisher::slot::record(bool is_accepted, bool is_server_error) const {
     if (is_accepted)
         owner_.probes_.publish_took(std::chrono::steady_clock::now() - began_);
     else
-        owner_.probes_.publish_refused();
+        owner_.probes_.publish_refused(is_server_error);
 }
 
 [[gnu::flatten]] boost::asio::awaitable<store::append_outcome>
@@ -35,8 +45,8 @@ publisher::publish(store::append_request&& request) {
         if (!outcome.replayed) probes_.published(events);
         waiting.record(true);
         co_return outcome;
-    } catch (const store::error&) {
-        waiting.record(false);
+    } catch (const store::error& error) {
+        waiting.record(false, is_store_failure(error.which()));
         throw;
     }
 }

@@ -38,7 +38,7 @@ public:
         }
 
         /// Records the latency of an accepted publish, or counts a rejected one.
-        void record(bool is_accepted) const;
+        void record(bool is_accepted, bool is_server_error = false) const;
 
     private:
         publisher& owner_;

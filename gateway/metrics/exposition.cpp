@@ -81,10 +81,15 @@ void write_publishes(metric_writer& out, shard_list shards) {
         sum(shards, &probes::events_published)
     );
     out.counter(
-        "publishes_refused_total",
+        "publishes_failed_total",
         "Publishes that failed because the store was overloaded, full or unavailable, or because "
-        "the stream's schema was unusable. The count also includes some client errors: schema "
-        "violations, failed preconditions, idempotency conflicts and publishes to closed streams.",
+        "the stream's schema was unusable.",
+        sum(shards, &probes::publishes_failed)
+    );
+    out.counter(
+        "publishes_refused_total",
+        "Failed publishes, and these client errors: schema violations, failed preconditions, "
+        "idempotency conflicts and publishes to closed streams.",
         sum(shards, &probes::publishes_refused)
     );
 }

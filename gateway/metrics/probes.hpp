@@ -118,7 +118,10 @@ public:
 
     void published(std::size_t events) noexcept { events_published.add(events); }
 
-    void publish_refused() noexcept { publishes_refused.add(); }
+    void publish_refused(bool is_server_error) noexcept {
+        publishes_refused.add();
+        if (is_server_error) publishes_failed.add();
+    }
 
     void publish_took(std::chrono::steady_clock::duration took) noexcept {
         publish_time.record(took);
@@ -155,7 +158,8 @@ public:
     }
 
     counter connections_opened, connections_closed, accepts_failed, sent_bytes, send_calls;
-    counter events_published, publishes_refused, store_reads, tls_handshakes_failed;
+    counter events_published, publishes_refused, publishes_failed, store_reads,
+        tls_handshakes_failed;
     std::array<counter, 6> answers; // By class of status; 0 is unused.
     std::array<counter, transport_count> readers_opened, deliveries;
     std::array<std::array<counter, ending_count>, transport_count> readers_ended;

@@ -7,6 +7,7 @@ import { statfs } from "node:fs/promises";
 import { describe, test } from "node:test";
 import { startGateway } from "./support/gateway.mjs";
 import { assertProblem, assertSequences, at, call, publish, readAll } from "./support/http.mjs";
+import { metric } from "./support/metrics.mjs";
 import { run } from "./support/process.mjs";
 import { openSse } from "./support/sse.mjs";
 import { needsMount } from "./support/tools.mjs";
@@ -43,6 +44,7 @@ describe("a full disk", { skip: needsMount() }, () => {
     t.diagnostic(`full after ${acknowledged.length} events: ${refusal.status} ${refusal.json.type}`);
     if (refusal.status === 503) assertProblem(refusal, 503, "store-unavailable");
     else assert.equal(refusal.status, 507);
+    assert.equal(await metric(gateway, "streamld_publishes_failed_total"), 1);
 
     for (let i = 0; i < 5; i += 1) {
       const answer = await post(-1);

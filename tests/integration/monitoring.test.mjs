@@ -5,8 +5,10 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { startClosedGateway } from "./support/closed_gateway.mjs";
 import { as } from "./support/credentials.mjs";
+import { startGateway } from "./support/gateway.mjs";
 import { at, call, fill } from "./support/http.mjs";
-import { parseMetrics } from "./support/metrics.mjs";
+import { metric, parseMetrics } from "./support/metrics.mjs";
+import { eventsFor, publishMany } from "./support/publish_many.mjs";
 
 test("a consumer's lag is the events that are there, of the streams that were chosen and may be seen", async (t) => {
   const grants = { guest: { subscribe: ["news"], consumers: ["mailer"] } };
@@ -34,4 +36,19 @@ test("a consumer's lag is the events that are there, of the streams that were ch
   const lost = ["news mailer 0", "news search 0", "orders.eu mailer 0", "orders.us mailer 3", "orders.us search 0"];
   assert.deepEqual(await lags("tester", "streamld_consumer_lost_events"), lost);
   assert.deepEqual(await lags("guest", "streamld_consumer_lost_events"), ["news mailer 0"]);
+});
+
+test("a client's error does not count as a failed publish, which fires a critical alert", async (t) => {
+  const gateway = await startGateway(t);
+  const post = async (stream, query = "", headers = {}) =>
+    (await call(gateway, "POST", at(stream, `/events${query}`), { body: "1", headers: { "content-type": "application/json", ...headers } })).status;
+  await post("open");
+  await post("closed", "?close=true");
+  await call(gateway, "PUT", at("typed", "/schema"), { body: '{"type":"object"}', headers: { "content-type": "application/json" } });
+
+  assert.deepEqual([await post("open", "", { "if-match": '"0"' }), await post("closed"), await post("typed")], [412, 409, 422]);
+  await publishMany(gateway, eventsFor(["closed"]));
+
+  assert.equal(await metric(gateway, "streamld_publishes_refused_total"), 4);
+  assert.equal(await metric(gateway, "streamld_publishes_failed_total"), 0);
 });

@@ -23,7 +23,7 @@ const alerts = parse(await readFile(alertsFile, "utf8")).groups.flatMap(({ rules
 /** What Prometheus has read, a value a minute: where all is well, and where the alert has to come. */
 const cases = {
   StreamldDown: { up: ["1x40", "0x40"] },
-  StreamldRefusesPublishes: { streamld_publishes_refused_total: ["7x40", "0+1x40"] },
+  StreamldRefusesPublishes: { streamld_publishes_failed_total: ["7x40", "0+1x40"] },
   StreamldAnswersWithErrors: {
     'streamld_http_responses_total{class="2xx"}': ["0+6000x40", "0+600x40"],
     'streamld_http_responses_total{class="5xx"}': ["0+6x40", "0+60x40"],
@@ -45,6 +45,7 @@ const cases = {
     streamld_tls_handshake_failures_total: ["0+1x40", "0+5x40"],
     streamld_connections_opened_total: ["0+10x40", "0+10x40"],
   },
+  StreamldCannotReadRevocations: { streamld_revocations_up: ["1x40", "0x40"] },
   StreamldHasNoJwtKeys: { streamld_jwks_keys: ["2x40", "0x40"] },
   StreamldCannotFetchJwtKeys: { streamld_jwks_up: ["1x40", "0x40"] },
   StreamldStoreLogGrows: { streamld_store_log_bytes: ["60000000x40", "70000000x40"] },
@@ -115,7 +116,7 @@ async function allQueries() {
 }
 
 test("a Prometheus that asks gateways can answer every query", { skip: needsCommand("prometheus", "--version") }, async (t) => {
-  const gateway = await startGateway(t, { args: ["--metrics-stream", "orders*"] });
+  const gateway = await startGateway(t, { args: ["--metrics-stream", "orders*", "--revocations", "revocations"] });
   await fill(gateway, "orders", 3);
   await call(gateway, "PUT", at("orders", "/consumers/billing"), { body: '{"offset":1}' });
   const { certificate, key } = await makeCertificate(gateway.dir);

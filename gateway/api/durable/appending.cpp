@@ -128,7 +128,7 @@ boost::asio::awaitable<net::response> submit_append(exchange& request, append_or
             co_await commit_group(request);
     }
     if (!own->answer) own->answer = store_error_response(store::errc::busy);
-    if (is_publish) slot.record(own->answer->problem.empty());
+    if (is_publish) slot.record(own->answer->problem.empty(), own->answer->status >= 500);
     co_return std::move(*own->answer);
 }
 

@@ -83,7 +83,7 @@ check_batch_schemas(exchange& request, std::span<stream_batch> batches) {
             batch.publish.expected_head = store::offset_max;
             if (earlier) continue;
         }
-        request.shard.counters.publish_refused();
+        request.shard.counters.publish_refused(rejection->status() >= 500);
         if (rejection->which() != kind::schema_violation) rejection->with_line(batch.lines.front());
         throw problem(*rejection);
     }

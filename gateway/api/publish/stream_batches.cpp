@@ -76,7 +76,7 @@ private:
                 )
             );
         }
-        slot.record(!batch.failure);
+        slot.record(!batch.failure, batch.failure && batch.failure->status() >= 500);
         --pending_;
         finished_.notify();
     }

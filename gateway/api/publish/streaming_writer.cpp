@@ -142,7 +142,7 @@ boost::asio::awaitable<void> streaming_writer::store_valid_events() {
     }
     if (!rejection) co_return;
     co_await hold_stream();
-    request_.shard.counters.publish_refused();
+    request_.shard.counters.publish_refused(rejection->status() >= 500);
     throw problem(*rejection);
 }
 

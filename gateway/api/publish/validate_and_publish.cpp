@@ -53,7 +53,7 @@ problem violation_of(
 boost::asio::awaitable<store::append_outcome>
 replay_or_reject(shard_services& shard, store::append_request publish, problem rejection) {
     if (publish.idempotency_key.empty()) {
-        shard.counters.publish_refused();
+        shard.counters.publish_refused(rejection.status() >= 500);
         throw rejection;
     }
     // The store detects a retry before it compares heads. With this head, it stores nothing new.
@@ -64,6 +64,8 @@ replay_or_reject(shard_services& shard, store::append_request publish, problem r
     } catch (const store::error& error) {
         if (error.which() != store::errc::precondition) throw;
     }
+    // The publisher has counted the failed precondition as a client error.
+    if (rejection.status() >= 500) shard.counters.publishes_failed.add();
     throw rejection;
 }
 
