@@ -1,6 +1,7 @@
 #include "store/capture.hpp"
 
 #include "store/common/capture_columns.hpp"
+#include "store/common/capture_history.hpp"
 #include "store/common/capture_streams.hpp"
 #include "store/common/validation.hpp"
 #include "store/open_store.hpp"
@@ -38,25 +39,13 @@ std::string capture_name(const std::string& stream) {
     return name.str();
 }
 
-/// Quotes a table's name for a command that the user may paste into a shell.
-std::string table_argument(const std::string& name) {
-    const auto is_plain = [](unsigned char c) {
-        return std::isalnum(c) != 0 || c == '_' || c == '.';
-    };
-    if (std::ranges::all_of(name, is_plain)) return name;
-    std::string quoted = "'";
-    for (const char c : name)
-        quoted += c == '\'' ? R"('\'')" : std::string(1, c);
-    return quoted + "'";
-}
-
 /// Postgres converts the unquoted parts of SCHEMA.TABLE to lowercase.
 std::string table_quoting_hint(capture_database& db, const std::string& name) {
     const auto dot = name.find('.');
     if (std::ranges::count(name, '.') != 1 || name.find('"') != std::string::npos) return "";
     const auto table =
         db.find_table('"' + name.substr(0, dot) + R"(".")" + name.substr(dot + 1) + '"');
-    return table ? "; quote a name that has capital letters: " + table_argument(table->name) : "";
+    return table ? "; quote a name that has capital letters: " + shell_argument(table->name) : "";
 }
 
 /// Also resolves the name of a captured table that has been dropped.
@@ -72,7 +61,7 @@ std::string lost_table_hint(capture_database& db, const std::string& name) {
     const std::string table = captured_table_name(db, name);
     for (const capture_record& each : db.records())
         if (each.is_active && each.table == table)
-            return "; capture its successor with --stream " + table_argument(each.stream) +
+            return "; capture its successor with --stream " + shell_argument(each.stream) +
                    ", or end its capture with --remove";
     return table_quoting_hint(db, name);
 }
@@ -118,7 +107,7 @@ find_capture(capture_database& db, const std::string& table, const std::string& 
         refuse_capture(
             "the stream '" + stream + "' already captures the table " + record.table +
             "; choose another stream with --stream, or first run `streamld capture STORE " +
-            table_argument(record.table) + " --remove`"
+            shell_argument(record.table) + " --remove`"
         );
     record.identity = column_identity::unknown;
     return record;
@@ -225,11 +214,50 @@ std::vector<capture_problem> problems_of_capture(capture_database& db, const std
     return capture == nullptr ? std::vector<capture_problem>() : capture->problems;
 }
 
+/// Not even a tombstone may tell a tenant of another tenant's row, so this precedes the load.
+void empty_streams(capture_database& db, const std::string& url, const capture_plan& plan) {
+    db.remove(plan);
+    trim_streams(*open_engine(url, {}, nullptr), plan.streams(), false);
+}
+
+void drop_history(
+    capture_database& db, const std::string& url, capture_plan plan, capture_report& report
+) {
+    for (const std::string& stream :
+         trim_streams(*open_engine(url, {}, nullptr), plan.streams(), true))
+        report.warnings.push_back(
+            "the stream '" + stream +
+            "' is closed, so its rows keep their earlier columns; delete it"
+        );
+    // A new version of the capture makes the gateways drop their cached events.
+    plan.is_refresh = true;
+    db.install(plan);
+}
+
 } // namespace
+
+std::string shell_argument(const std::string& text) {
+    const auto is_plain = [](unsigned char c) {
+        return std::isalnum(c) != 0 ||
+               std::string_view("_.,:/@-").find(static_cast<char>(c)) != std::string_view::npos;
+    };
+    if (std::ranges::all_of(text, is_plain)) return text;
+    std::string quoted = "'";
+    for (const char c : text)
+        quoted += c == '\'' ? R"('\'')" : std::string(1, c);
+    return quoted + "'";
+}
 
 capture_report install_capture(const std::string& url, const capture_request& request) try {
     const auto db = open_capture_database(url);
     const auto plan = plan_capture(*db, request);
+    const std::string foreign_history = find_foreign_history(*db, plan);
+    if (!foreign_history.empty() && !request.drops_history)
+        refuse_capture(
+            "the streams of the prefix '" + plan.streams().low +
+            "' could show one tenant's earlier events to another, because " + foreign_history +
+            "; choose another prefix, or add --drop-history to delete those events"
+        );
     capture_report report{
         .table = plan.table.name,
         .stream = plan.stream,
@@ -240,7 +268,9 @@ capture_report install_capture(const std::string& url, const capture_request& re
         .hidden_columns = plan.table.virtual_columns,
         .warnings = plan.table.warnings,
         .had_rule = db->inspect_stream(plan.streams()).has_rule,
+        .selects_all = plan.selection == "*",
     };
+    if (!request.drops_history) report.withdrawn_columns = withdrawn_columns(*db, plan);
     for (const std::string& column : plan.table.columns)
         if (std::ranges::count(plan.columns, column) +
                 std::ranges::count(plan.address_columns(), column) ==
@@ -250,8 +280,10 @@ capture_report install_capture(const std::string& url, const capture_request& re
 
     const auto before = problems_of_capture(*db, plan.stream);
     db->prepare();
+    if (!foreign_history.empty()) empty_streams(*db, url, plan);
     db->install(plan);
     db->load(plan);
+    if (request.drops_history) drop_history(*db, url, plan, report);
     report.rows = db->count_rows(plan.streams());
     const auto after = problems_of_capture(*db, plan.stream);
     for (const capture_problem& problem : before)

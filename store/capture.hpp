@@ -17,8 +17,9 @@ namespace streamld::store {
 struct capture_request {
     std::string table;
     std::string stream;
-    std::string selection;   // Column names separated by commas, or "*".
-    bool is_dry_run = false; // Only generate the SQL.
+    std::string selection;      // Column names separated by commas, or "*".
+    bool is_dry_run = false;    // Only generate the SQL.
+    bool drops_history = false; // Leave only the current rows in the streams.
 };
 
 struct capture_report {
@@ -29,11 +30,16 @@ struct capture_report {
     std::vector<std::string> key;
     std::vector<std::string> columns;
     std::vector<std::string> hidden_columns;
-    std::vector<std::string> resolved; // The problems that the capture no longer has.
+    std::vector<std::string> withdrawn_columns; // Earlier events still contain them.
+    std::vector<std::string> resolved;          // The problems that the capture no longer has.
     std::vector<std::string> warnings;
     std::int64_t rows = 0; // The number of rows in the stream after the load.
     bool had_rule = false;
+    bool selects_all = false; // The selection is "*".
 };
+
+/// Quotes an argument of a command that the user may paste into a shell.
+[[nodiscard]] std::string shell_argument(const std::string& text);
 
 /// Installs or updates the triggers, and publishes the differences between table and stream.
 capture_report install_capture(const std::string& url, const capture_request& request);

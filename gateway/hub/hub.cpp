@@ -65,6 +65,7 @@ bool hub::is_stale(std::string_view stream) const noexcept {
 
 void hub::refresh_captures() {
     const auto previous = std::exchange(captures_, fanout_.captures().all());
+    evict_reinstalled_captures(*previous);
     // A problem with single rows can change the list at every poll, and concerns no subscriber.
     const auto is_same = [](const store::capture_status& a, const store::capture_status& b) {
         return a.stream == b.stream && a.is_stale() == b.is_stale();
@@ -75,6 +76,23 @@ void hub::refresh_captures() {
         for (const auto& [format, tail] : tails)
             if (is_stale(stream) != is_stale_in(*previous, stream)) tail->notify_all();
     if (journal_ != nullptr) journal_->notify_all();
+}
+
+/// A gateway is not notified of another process's trim. `streamld capture --drop-history` therefore
+/// installs the capture again, and the removed events must then leave the caches too.
+void hub::evict_reinstalled_captures(const store::capture_list& previous) noexcept {
+    const auto is_reinstalled = [&previous](const store::capture_status& capture) {
+        const store::capture_status* const before = previous.find(capture.stream);
+        return before == nullptr || before->version != capture.version;
+    };
+    if (std::ranges::none_of(*captures_, is_reinstalled)) return;
+    for (const auto& [stream, tails] : tails_) {
+        const store::capture_status* const capture = captures_->find(stream);
+        if (capture == nullptr || !is_reinstalled(*capture)) continue;
+        for (const auto& [format, tail] : tails)
+            drop_blocks(*tail);
+    }
+    if (journal_ != nullptr) journal_->shrink_cache(0);
 }
 
 tail_lease hub::attach(const std::string& stream, const tail_format& format) {
@@ -186,7 +204,11 @@ std::size_t hub::readers_of(const std::string& stream) const {
 }
 
 void hub::release_delivered(stream_tail& tail, offset_t position) noexcept {
-    if (tail.leases > 1 || !tail.has_blocks() || position < tail.view().last) return;
+    if (tail.leases <= 1 && position >= tail.view().last) drop_blocks(tail);
+}
+
+void hub::drop_blocks(stream_tail& tail) noexcept {
+    if (!tail.has_blocks()) return;
     by_age_.erase(tail.by_age);
     while (tail.has_blocks())
         tail_bytes_ -= tail.drop_oldest();

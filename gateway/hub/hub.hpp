@@ -41,6 +41,8 @@ public:
     virtual void look() = 0;
     /// Wakes every subscriber.
     virtual void notify_all() noexcept = 0;
+    /// Drops the oldest cached events until at most this many bytes remain.
+    virtual void shrink_cache(std::size_t bytes_max) noexcept = 0;
     virtual boost::asio::awaitable<void> close() = 0;
 };
 
@@ -219,6 +221,8 @@ private:
     add_to_tail(stream_tail& tail, const block_ptr& block, filter_batch* events = nullptr);
     void account(stream_tail& tail, std::size_t memory_before, bool had_blocks);
     void keep_page(stream_tail& tail, const frame_page& page);
+    void drop_blocks(stream_tail& tail) noexcept;
+    void evict_reinstalled_captures(const store::capture_list& previous) noexcept;
     void restart(stream_tail& tail);
     [[nodiscard]] std::vector<lagging_tail> lagging_tails(const tail_key& input) const;
     boost::asio::awaitable<void> follow(tail_key input);

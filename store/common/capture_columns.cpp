@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <cstdlib>
 #include <map>
+#include <set>
 #include <sstream>
 #include <strings.h>
 
@@ -17,10 +18,6 @@ namespace {
 
 [[noreturn]] void require_explicit_columns(const std::string& reason) {
     refuse_capture(reason + "; choose the published columns with --columns");
-}
-
-bool has_name(const std::vector<std::string>& names, const std::string& name) {
-    return std::ranges::count(names, name) > 0;
 }
 
 std::vector<std::string> split_selection(const std::string& selection) {
@@ -82,6 +79,12 @@ bool has_published_routes(capture_database& db, const capture_plan& plan) {
     return 2 * std::ranges::count_if(rows, is_published) > std::ssize(rows);
 }
 
+} // namespace
+
+bool has_name(const std::vector<std::string>& names, const std::string& name) {
+    return std::ranges::count(names, name) > 0;
+}
+
 /// A migration may add or move any number of rows, so only a better fit of another column is
 /// suspect.
 std::string find_former_tenant_column(capture_database& db, capture_plan plan) {
@@ -94,7 +97,21 @@ std::string find_former_tenant_column(capture_database& db, capture_plan plan) {
     return {};
 }
 
-} // namespace
+std::vector<std::string> withdrawn_columns(capture_database& db, const capture_plan& plan) {
+    const stream_range streams = plan.streams();
+    if (!db.inspect_stream(streams).exists) return {};
+    std::set<std::string> names;
+    for (const capture_record& record : db.records())
+        if (streams.contains(record.stream))
+            names.insert(record.columns.begin(), record.columns.end());
+    if (names.empty()) // A legacy capture and an imported stream have no list.
+        for (const auto& member : parse_captured_row(db.newest_row(streams)))
+            names.emplace(member.key());
+    std::erase_if(names, [&plan](const std::string& name) {
+        return has_name(plan.columns, name) || has_name(plan.address_columns(), name);
+    });
+    return {names.begin(), names.end()};
+}
 
 void refuse_capture(const std::string& reason) {
     throw error(errc::precondition, reason);
@@ -154,7 +171,8 @@ find_swapped_column(capture_database& db, const capture_record& record, const ca
     if (record.identity == column_identity::same) return {};
     if (const std::string former = find_former_tenant_column(db, plan); !former.empty())
         return "the streams match the column '" + former + "' instead of '" + plan.tenant_column +
-               "', so rows may go to the wrong tenants; confirm the change with --columns";
+               "', so rows may go to the wrong tenants; confirm the change with --columns and "
+               "--drop-history";
     if (!record.is_restricted()) return {};
     const std::vector<row_pair> rows = db.sample_rows(plan);
     std::map<std::string, int> differences;

@@ -29,4 +29,13 @@ find_swapped_column(capture_database& db, const capture_record& record, const ca
 /// Refuses a new capture of all columns if an earlier capture seems to have hidden some of them.
 void require_nothing_hidden(capture_database& db, const capture_plan& plan);
 
+/// Returns a column that matches the streams if the template's column does not, or an empty string.
+[[nodiscard]] std::string find_former_tenant_column(capture_database& db, capture_plan plan);
+
+/// Returns the columns that the streams have published so far, and that the plan omits.
+[[nodiscard]] std::vector<std::string>
+withdrawn_columns(capture_database& db, const capture_plan& plan);
+
+[[nodiscard]] bool has_name(const std::vector<std::string>& names, const std::string& name);
+
 } // namespace streamld::store

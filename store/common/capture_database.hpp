@@ -73,6 +73,12 @@ struct capture_record {
     }
 
     [[nodiscard]] bool is_restricted() const noexcept { return selection != "*"; }
+
+    [[nodiscard]] std::vector<std::string> all_columns() const {
+        std::vector<std::string> names = columns;
+        names.insert(names.end(), hidden_columns.begin(), hidden_columns.end());
+        return names;
+    }
 };
 
 /// A prefix exists if any stream has it, and is never closed.
@@ -115,6 +121,15 @@ struct row_pair {
     std::string published;
 };
 
+/// The current rows of the streams, by where a plan would publish them.
+struct route_counts {
+    std::int64_t same = 0;
+    std::int64_t moved = 0;   // To another stream, or to none.
+    std::int64_t deleted = 0; // The table has no row with the key.
+
+    [[nodiscard]] bool have_most_moved() const noexcept { return moved > same; }
+};
+
 class capture_database {
 public:
     virtual ~capture_database() = default;
@@ -129,6 +144,7 @@ public:
     virtual std::int64_t count_rows(const stream_range& streams) = 0;
     /// Returns up to 1,000 random rows of the table that belong to a stream.
     virtual std::vector<row_pair> sample_rows(const capture_plan& plan) = 0;
+    virtual route_counts count_routes(const capture_plan& plan) = 0;
 
     /// The scripts contain no transaction control, so that a migration tool can run them.
     virtual std::string install_sql(const capture_plan& plan) = 0;

@@ -2,7 +2,10 @@
 
 #include "base/printable.hpp"
 #include "cli/store/command.hpp"
+#include "cli/store/secret_columns.hpp"
 #include "store/open_store.hpp"
+
+#include <boost/algorithm/string/join.hpp>
 
 #include <algorithm>
 #include <iostream>
@@ -30,14 +33,16 @@ options:
   --stream NAME   the stream to publish to (default: the table's name); a template such as
                   'orders.{tenant_id}' gives each value of that column its own stream
   --columns LIST  the columns to publish, separated by commas (default: '*', all columns)
+  --drop-history  delete the earlier events of the capture's streams, even if a consumer has
+                  not processed them, and keep only the current rows
   --print         print the SQL for a migration tool instead of running it
   --remove        remove the triggers; the stream and its retention rule remain
 
 examples:
-  streamld capture sqlite:shop.db orders
+  streamld capture sqlite:shop.db orders --columns id,status
   streamld capture postgres://shop@127.0.0.1/shop users --columns id,name --stream people
-  streamld capture sqlite:shop.db orders --stream 'orders.{tenant_id}'
-  streamld capture sqlite:shop.db orders --print > capture-orders.sql
+  streamld capture sqlite:shop.db orders --columns id,status --stream 'orders.{tenant_id}'
+  streamld capture sqlite:shop.db orders --columns id,status --print > capture-orders.sql
 )";
 
 void print_column_names(
@@ -74,6 +79,47 @@ void print_installed_capture(const store::capture_report& report) {
         std::cout << "Resolved:        " << printable(problem) << "\n";
 }
 
+void print_capture_warning(const std::string& text) {
+    std::cerr << "streamld: warning: " << printable(text) << "\n";
+}
+
+/// A column that --columns names is published on purpose.
+void warn_of_secret_columns(const store::capture_report& report) {
+    for (const std::string& column : report.key)
+        if (is_secret_column(column) &&
+            (report.selects_all || std::ranges::count(report.columns, column) == 0))
+            print_capture_warning(
+                "the primary key " + column + " may be a secret, and subscribers always see it"
+            );
+    std::vector<std::string> secrets;
+    std::vector<std::string> others;
+    for (const std::string& column : report.columns) {
+        const bool omits = is_secret_column(column) && std::ranges::count(report.key, column) == 0;
+        (omits ? secrets : others).push_back(column);
+    }
+    if (!report.selects_all || secrets.empty()) return;
+    print_capture_warning(
+        "subscribers see columns that may contain passwords or keys: " +
+        boost::join(secrets, ", ") + "; to omit them, run the command again with --columns " +
+        store::shell_argument(boost::join(others, ","))
+    );
+}
+
+void warn_of_withdrawn_columns(const invocation& call, const store::capture_report& report) {
+    using store::shell_argument;
+    if (report.withdrawn_columns.empty()) return;
+    print_capture_warning(
+        "earlier events still contain " + boost::join(report.withdrawn_columns, ", ") +
+        "; to delete those events and keep the current rows, run this command" +
+        (call.has("print") ? " after the script:" : ":")
+    );
+    const std::string line = "streamld capture " +
+                             shell_argument(store::printable_store_url(call.text("store"))) + ' ' +
+                             shell_argument(report.table) + " --stream " +
+                             shell_argument(report.stream) + " --drop-history";
+    std::cerr << "  " << printable(line) << "\n";
+}
+
 int run_capture(const invocation& call) {
     for (const std::string option : {"stream", "columns"})
         if (call.has(option) && call.text(option).empty())
@@ -81,11 +127,14 @@ int run_capture(const invocation& call) {
     const bool removes = call.has("remove");
     if (removes && call.has("columns"))
         throw usage_error("--columns cannot be combined with --remove");
+    if (call.has("drop-history") && (removes || call.has("print")))
+        throw usage_error("--drop-history cannot be combined with --remove or --print");
     const store::capture_request request{
         .table = call.operands.front(),
         .stream = call.text("stream"),
         .selection = call.text("columns"),
         .is_dry_run = call.has("print"),
+        .drops_history = call.has("drop-history"),
     };
     const auto report = removes ? store::remove_capture(call.text("store"), request)
                                 : store::install_capture(call.text("store"), request);
@@ -100,13 +149,17 @@ int run_capture(const invocation& call) {
                   << printable(report.stream) << " keeps its events\n";
     } else {
         print_installed_capture(report);
+        if (request.drops_history)
+            std::cout << "History:         deleted, except for the current rows\n";
     }
     if (!removes && !store::is_postgres_url(call.text("store")))
         (request.is_dry_run ? std::cerr : std::cout)
             << "Application:     needs a busy timeout and BEGIN IMMEDIATE, because gateways also "
                "write to this file\n";
     for (const std::string& warning : report.warnings)
-        std::cerr << "streamld: warning: " << printable(warning) << "\n";
+        print_capture_warning(warning);
+    warn_of_secret_columns(report);
+    warn_of_withdrawn_columns(call, report);
     return exit_done;
 }
 
@@ -119,7 +172,7 @@ command capture_command() {
         .summary = "publish a table's rows and changes to a stream",
         .help = std::string(capture_help),
         .options = {"stream", "columns"},
-        .flags = {"print", "remove"},
+        .flags = {"drop-history", "print", "remove"},
         .operands_min = 1,
         .operands_max = 1,
         .missing_operand_error = "the table is missing; give its name after the store",

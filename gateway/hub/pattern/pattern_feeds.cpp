@@ -241,7 +241,11 @@ void pattern_feeds::keep(pattern_feed& feed, feed_block_ptr block) {
     kept_.push_back({feed.weak_from_this(), block->memory()});
     kept_bytes_ += kept_.back().bytes;
     feed.blocks.push_back(std::move(block));
-    for (; kept_bytes_ > hub_.limits().feed_bytes_max(); kept_.pop_front()) {
+    shrink_cache(hub_.limits().feed_bytes_max());
+}
+
+void pattern_feeds::shrink_cache(std::size_t bytes_max) noexcept {
+    for (; kept_bytes_ > bytes_max; kept_.pop_front()) {
         kept_bytes_ -= kept_.front().bytes;
         const feed_ptr oldest = kept_.front().feed.lock();
         if (!oldest) continue;

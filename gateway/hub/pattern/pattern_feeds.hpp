@@ -98,6 +98,7 @@ public:
 
     void look() override;
     void notify_all() noexcept override;
+    void shrink_cache(std::size_t bytes_max) noexcept override;
     boost::asio::awaitable<void> close() override;
 
 private:

@@ -108,6 +108,11 @@ std::string array_literal(const std::vector<std::string>& texts) {
     return "ARRAY[" + list + "]";
 }
 
+std::string template_call_sql(const std::string& function, const capture_plan& plan) {
+    return "SELECT * FROM streamld." + function + "(" + text_literal(plan.table.name) + ", " +
+           text_literal(plan.stream) + ", " + array_literal(plan.address_columns()) + ");\n";
+}
+
 std::string attach_sql(const capture_plan& plan, bool sets_rule) {
     const std::string stream = text_literal(plan.stream);
     const std::string is_template = boolean_literal(plan.is_template());
@@ -236,9 +241,24 @@ public:
         return rows;
     }
 
+    route_counts count_routes(const capture_plan& plan) override {
+        require_ownership(plan.table.name);
+        std::vector<std::string> row;
+        in_transaction(begin_capture_work, [&] {
+            db_.run("SAVEPOINT routes");
+            if (db_.value("SELECT to_regproc('streamld.capture_count_routes')").empty())
+                db_.run(shared_capture_sql());
+            row = db_.rows(template_call_sql("capture_count_routes", plan)).at(0);
+            db_.run("ROLLBACK TO routes");
+        });
+        return {std::stoll(row[0]), std::stoll(row[1]), std::stoll(row[2])};
+    }
+
     std::string install_sql(const capture_plan& plan) override {
-        return shared_capture_sql() + attach_sql(plan, true) + "SELECT streamld.capture_load(" +
-               text_literal(plan.stream) + ");\n";
+        const auto check =
+            plan.is_template() ? template_call_sql("capture_check_history", plan) : "";
+        return shared_capture_sql() + check + attach_sql(plan, true) +
+               "SELECT streamld.capture_load(" + text_literal(plan.stream) + ");\n";
     }
 
     std::string remove_sql(const capture_plan& plan) override {

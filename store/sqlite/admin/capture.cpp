@@ -97,9 +97,16 @@ public:
         return sample_capture(db_, plan);
     }
 
+    route_counts count_routes(const capture_plan& plan) override {
+        statement row(db_, capture_script(db_, plan).fill("{routes}"));
+        row.step();
+        return {row.integer(0), row.integer(1), row.integer(2)};
+    }
+
     std::string install_sql(const capture_plan& plan) override {
         const capture_script script(db_, plan);
-        return capture_shared_script() + script.install(true) + script.load();
+        return capture_shared_script() + (plan.is_template() ? script.check_history() : "") +
+               script.install(true) + script.load();
     }
 
     std::string remove_sql(const capture_plan& plan) override {

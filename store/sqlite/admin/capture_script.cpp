@@ -144,13 +144,43 @@ VALUES (
     {stream}, '{name}', {table_name}, {selection}, iif({is_template}, NULL, ''),
     (SELECT position FROM streamld_deleted WHERE name = {stream}));
 
-REPLACE INTO streamld_capture_record
+DELETE FROM streamld_capture_record WHERE stream BETWEEN {range};
+INSERT INTO streamld_capture_record
 SELECT stream, table_name, {selection}, {key_names}, {columns},
     (SELECT json_group_array(name) FROM pragma_table_xinfo({table_name}) WHERE name NOT IN (SELECT value FROM json_each({columns}))),
     {row_sql},
     triggers, definition, root_page, floor, random()
 FROM streamld_capture_source
 WHERE stream = {stream};
+)";
+
+// Returns the members of route_counts.
+constexpr std::string_view capture_routes_template = R"(
+    SELECT total(planned = published) AS same, total(planned <> published) AS moved, total(planned IS NULL)
+    FROM (
+        SELECT max(published) AS published, max(planned) AS planned
+        FROM (
+            SELECT key, stream AS published, NULL AS planned FROM streamld_latest WHERE stream BETWEEN {range} AND NOT deleted
+            UNION ALL SELECT CAST({key} AS TEXT), NULL, coalesce({row_stream}, '') FROM {table} AS t)
+        GROUP BY key)
+    WHERE published IS NOT NULL)";
+
+// The command has checked the history only in its own database.
+constexpr std::string_view capture_history_template = R"(
+CREATE TEMP TABLE streamld_capture_guard (
+    earlier CONSTRAINT "streamld: another table or column has filled these streams; choose another prefix, or run streamld capture with --drop-history"
+        CHECK (earlier IS NULL)
+);
+INSERT INTO streamld_capture_guard
+SELECT r.stream
+FROM streamld_capture_record AS r
+WHERE r.stream BETWEEN {range} AND r.stream NOT IN (SELECT stream FROM streamld_capture)
+    AND {stream} NOT IN (SELECT stream FROM streamld_capture_record)
+    AND EXISTS (SELECT 1 FROM streamld_stream WHERE name BETWEEN {range})
+    AND (r.table_name <> {table_name} AND r.table_name IN (SELECT name FROM sqlite_master)
+        OR {tenant_name} IN (SELECT value FROM json_each(r.columns) UNION SELECT value FROM json_each(r.hidden_columns))
+        OR (SELECT moved FROM ({routes})) > 0);
+DROP TABLE streamld_capture_guard;
 )";
 
 constexpr std::string_view capture_rule_template = R"(
@@ -296,6 +326,7 @@ capture_script::capture_script(connection& db, const capture_plan& plan) {
         {"noted_stream", row_stream_sql("c", plan)},
         {"table", sql_identifier(table.name)},
         {"table_name", sql_literal(table.name)},
+        {"tenant_name", sql_literal(plan.tenant_column)},
         {"selection", sql_literal(plan.selection)},
         {"is_explicit", plan.is_explicit ? "1" : "0"},
         {"key_names", sql_literal(column_names_json(plan.address_columns()))},
@@ -318,6 +349,7 @@ capture_script::capture_script(connection& db, const capture_plan& plan) {
     if (plan.is_template()) add_tenant_handling(is_rowid, values_);
     values_["removal"] =
         plan.is_refresh ? fill(capture_removal_template) : capture_remove_script(plan);
+    values_["routes"] = fill(capture_routes_template);
     values_["publish_old"] = fill(capture_old_template);
     values_["publish_new"] = fill(capture_new_template);
     add_replace_handling(db, plan, is_rowid, values_);
@@ -325,6 +357,10 @@ capture_script::capture_script(connection& db, const capture_plan& plan) {
 
 std::string capture_script::install(bool sets_rule) const {
     return fill(capture_install_template) + (sets_rule ? fill(capture_rule_template) : "");
+}
+
+std::string capture_script::check_history() const {
+    return fill(capture_history_template);
 }
 
 std::string capture_script::load() const {

@@ -23,6 +23,8 @@ public:
     [[nodiscard]] std::string install(bool sets_rule) const;
     /// Publishes the differences between table and stream, in the transaction of install().
     [[nodiscard]] std::string load() const;
+    /// For a template. Fails if another table or column has filled the streams.
+    [[nodiscard]] std::string check_history() const;
 
     /// Replaces each {placeholder} with a piece of this capture's SQL; see the constructor.
     [[nodiscard]] std::string fill(std::string_view text) const;

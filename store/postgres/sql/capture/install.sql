@@ -114,6 +114,52 @@ BEGIN
 END
 $$;
 
+-- Counts the current rows of a template's streams that would stay in their stream, leave it, or be deleted.
+CREATE OR REPLACE FUNCTION streamld.capture_count_routes(
+    p_table regclass, p_stream text, p_key text[], OUT same bigint, OUT moved bigint, OUT deleted bigint
+)
+LANGUAGE sql SET jit = off
+AS $$
+    SELECT count(*) FILTER (WHERE planned = published), count(*) FILTER (WHERE planned <> published),
+        count(*) FILTER (WHERE planned IS NULL)
+    FROM (
+        SELECT max(published) AS published, max(planned) AS planned
+        FROM (
+            SELECT e.key, i.name, NULL
+            FROM streamld.stream_identity AS i, streamld.latest(i.name) AS e
+            WHERE starts_with(i.name, split_part(p_stream, '{', 1)) AND NOT e.deleted
+            UNION ALL SELECT key, NULL, coalesce(stream, '') FROM streamld.capture_rows(p_table, p_stream, true, p_key, p_key[1:1])
+        ) AS both_sides (key, published, planned)
+        GROUP BY key
+    ) AS routes
+    WHERE published IS NOT NULL
+$$;
+
+-- For the script of a template, because the command has checked the history only in its own database.
+CREATE OR REPLACE FUNCTION streamld.capture_check_history(p_table regclass, p_stream text, p_key text[])
+RETURNS void
+LANGUAGE plpgsql
+AS $$
+DECLARE
+    prefix constant text := split_part(p_stream, '{', 1);
+    earlier record;
+BEGIN
+    FOR earlier IN
+        SELECT table_name, columns || hidden_columns AS names
+        FROM streamld.capture_record
+        WHERE starts_with(stream, prefix) AND stream NOT IN (SELECT stream FROM streamld.capture)
+            AND p_stream NOT IN (SELECT stream FROM streamld.capture_record)
+            AND EXISTS (SELECT 1 FROM streamld.stream_identity WHERE starts_with(name, prefix))
+    LOOP
+        IF streamld.capture_named_table(earlier.table_name) <> p_table OR p_key[cardinality(p_key)] = ANY (earlier.names)
+            OR (streamld.capture_count_routes(p_table, p_stream, p_key)).moved > 0
+        THEN
+            RAISE EXCEPTION 'streamld: another table or column has filled these streams; choose another prefix, or run streamld capture with --drop-history';
+        END IF;
+    END LOOP;
+END
+$$;
+
 -- Installs or updates a capture's triggers. If the stream may differ from the table, the capture stays stale until
 -- capture_finish(). The stream is locked first, so that the table's writers do not wait for it.
 CREATE OR REPLACE FUNCTION streamld.capture_attach(
@@ -173,7 +219,7 @@ BEGIN
         WHERE attrelid = p_table AND attnum > 0 AND NOT attisdropped AND attgenerated <> 'v' AND attname <> ALL (p_columns));
     saved.fingerprint := streamld.capture_fingerprint(p_table, p_name, saved.key_columns || p_columns);
     saved.floor := (SELECT floor FROM streamld.stream_head WHERE stream_id = locked_id ORDER BY generation DESC LIMIT 1);
-    DELETE FROM streamld.capture_record WHERE stream = p_stream;
+    DELETE FROM streamld.capture_record WHERE stream = p_stream OR p_is_template AND starts_with(stream, split_part(p_stream, '{', 1));
     INSERT INTO streamld.capture_record SELECT saved.*;
     DELETE FROM streamld.capture WHERE stream = p_stream RETURNING (stream_id = 0) <> p_is_template INTO is_new;
     INSERT INTO streamld.capture (stream, name, table_name, selection, definition, stream_id)
