@@ -2,6 +2,7 @@
 
 #include "api/admission.hpp"
 #include "api/exchange/key_wait.hpp"
+#include "api/exchange/revocation_wait.hpp"
 #include "api/exchange/unused_body.hpp"
 #include "api/fault_answer.hpp"
 #include "api/http/problem.hpp"
@@ -52,9 +53,13 @@ void end_line(net::response& answer) {
     try {
         auto admitted = admit(request);
         if (admitted.answer) co_return send_response(request, std::move(*admitted.answer));
+        if (must_wait_for_revocations(request)) co_await wait_for_revocations(request);
         if (request.method == "DELETE")
             co_await require_empty_body(request, "pass the options as query parameters");
         auto answer = co_await admitted.row->answer(request);
+        // An outage may have delayed the read.
+        if (answer && must_wait_for_revocations(request) && !admitted.row->is_write())
+            co_await wait_for_revocations(request);
         co_return answer.has_value() && send_response(request, std::move(*answer));
     } catch (const keys_pending& pending) {
         fetch = pending.fetch;

@@ -109,21 +109,16 @@ void add_key_problem(status_problems& found, const auth::remote_keys& source) {
     });
 }
 
-void add_revocation_problem(status_problems& found, auth::revocation_state state) {
-    if (state == auth::revocation_state::loading)
-        found.push_back({
-            .type = "revocations-missing",
-            .description = "the gateway has not loaded the revocations, so it accepts neither JWTs "
-                           "nor proxy users",
-            .remedy = "read the gateway's log; a mirror must complete its first copy",
-        });
-    if (state == auth::revocation_state::outdated)
-        found.push_back({
-            .type = "revocations-outdated",
-            .severity = status_severity::warning,
-            .description = "the gateway cannot read the revocations, so new entries have no effect",
-            .remedy = "check the database's load and locks, and read the gateway's log",
-        });
+void add_revocation_problems(status_problems& found, const auth::authenticator& authenticator) {
+    const auto* const list = authenticator.revocations();
+    auto problems = list != nullptr ? list->problems() : std::vector<auth::revocation_problem>();
+    if (auto problem = auth::check_revocation_setting(authenticator.current()->configuration()))
+        problems.push_back(std::move(*problem));
+    for (const auto& [type, description, remedy] : problems) {
+        const bool blocks_users = type == "revocations-missing" || type == "revocations-outdated";
+        const auto severity = blocks_users ? status_severity::error : status_severity::warning;
+        found.push_back({type, severity, description, remedy});
+    }
 }
 
 status_problem describe_capture_problem(
@@ -248,8 +243,7 @@ boost::asio::awaitable<gateway_status> check_status(shared_services& shared, con
     const auto credentials = shared.authenticator.current();
     for (const auto& source : credentials->key_sources())
         add_key_problem(found, *source);
-    if (const auto* const revocations = shared.authenticator.revocations())
-        add_revocation_problem(found, revocations->state);
+    add_revocation_problems(found, shared.authenticator);
     add_capture_problems(found, shared.fanout.captures(), rights);
     add_schema_problems(found, shared.schema_rules, rights);
 

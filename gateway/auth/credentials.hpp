@@ -52,6 +52,8 @@ public:
     [[nodiscard]] grant_ptr
     identify_proxy_user(std::string_view name, std::optional<double> issued_at = {}) const;
 
+    [[nodiscard]] const settings& configuration() const noexcept { return settings_; }
+
     /// Null without --anonymous-grant.
     [[nodiscard]] const grant_ptr& anonymous() const noexcept { return anonymous_; }
 

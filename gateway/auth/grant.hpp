@@ -51,6 +51,15 @@ struct grant {
     mutable std::atomic<bool> is_revoked{false};
     // Set when a reload changes the settings that this grant was derived from. May be null.
     std::shared_ptr<const std::atomic<bool>> is_outdated;
+    // The end of the lease of the revocation_list that tracks this grant, or null.
+    mutable const std::atomic<std::chrono::steady_clock::time_point>* revocation_lease = nullptr;
+
+    /// True if --revocations rejects the grant, or may have an entry that the gateway has not read.
+    [[nodiscard]] bool is_suspended() const noexcept {
+        // The lease is read first, because grants are revoked before it is renewed.
+        return revocation_lease != nullptr &&
+               (std::chrono::steady_clock::now() >= revocation_lease->load() || is_revoked);
+    }
 
     [[nodiscard]] bool holds_at(clock::time_point now) const noexcept {
         return now >= from && now < until && !is_revoked.load(std::memory_order_relaxed);

@@ -114,6 +114,21 @@ bool settings::has_key_url() const noexcept {
     return url && url->is_http();
 }
 
+std::optional<revocation_problem> check_revocation_setting(const settings& given) {
+    const bool has_users = given.accepts_jwts() || !given.user_header.empty();
+    if (given.revocations.empty() && given.is_revocations_variable_empty && has_users)
+        return revocation_problem{
+            "revocations-misconfigured",
+            "STREAMLD_REVOCATIONS is empty, so the gateway applies no revocations",
+            "set the variable to the name of their stream, or remove it"};
+    if (!given.revocations.empty() && !has_users)
+        return revocation_problem{
+            "revocations-misconfigured",
+            "--revocations rejects nobody without --oidc-issuer, --jwt-keys or --user-header",
+            "remove the setting, and revoke a static token by deleting it from the token file"};
+    return std::nullopt;
+}
+
 void check_settings(const settings& given, messages& errors, messages& warnings) {
     const auto& grants = given.claims.grants;
     if (!given.user_header.empty() && grants.empty())
@@ -123,10 +138,8 @@ void check_settings(const settings& given, messages& errors, messages& warnings)
         errors.emplace_back("--jwt-grant requires --oidc-issuer, --jwt-keys or --user-header");
         return;
     }
-    if (!given.revocations.empty() && !given.accepts_jwts() && given.user_header.empty())
-        warnings.emplace_back(
-            "--revocations rejects nobody without --oidc-issuer, --jwt-keys or --user-header"
-        );
+    if (const auto problem = check_revocation_setting(given))
+        warnings.push_back(problem->description + "; " + problem->remedy);
     check_audience(given, errors, warnings);
     check_issuers(given, errors);
     for (const grant_template& one : grants)

@@ -4,6 +4,7 @@
 
 #include "auth/grant_template.hpp"
 #include "auth/jwt.hpp"
+#include "auth/revocation_list.hpp"
 
 #include <string>
 #include <string_view>
@@ -24,6 +25,7 @@ struct settings {
     std::vector<grant_template> anonymous_grants = {}; // --anonymous-grant
     std::string user_header = {};                      // --user-header
     std::string revocations = {};                      // --revocations
+    bool is_revocations_variable_empty = false;
 
     [[nodiscard]] bool has_key_url() const noexcept;
 
@@ -37,6 +39,9 @@ struct settings {
                !user_header.empty();
     }
 };
+
+/// Returns a problem if the operator has asked for revocations, but they reject nobody.
+[[nodiscard]] std::optional<revocation_problem> check_revocation_setting(const settings& given);
 
 /// Adds a message for each combination of settings that is unsafe or has no effect.
 void check_settings(

@@ -74,6 +74,8 @@ void read_environment(source_result& to) {
             // An empty variable is as good as none, unless the gateway would stay open by it.
             if (text != nullptr && (*text != '\0' || row.rejects_empty_variable))
                 take_variable(row, text, to);
+            else if (text != nullptr)
+                to.empty_variables.insert(row.name);
         }
     }
     warn_of_slips(to.warnings);

@@ -38,6 +38,7 @@ source_result read_sources(std::span<const char* const> arguments) {
         all.faults.insert(all.faults.end(), source->faults.begin(), source->faults.end());
         all.warnings.insert(all.warnings.end(), source->warnings.begin(), source->warnings.end());
     }
+    all.empty_variables = std::move(environment.empty_variables);
     all.wants_help = options.wants_help;
     return all;
 }

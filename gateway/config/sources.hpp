@@ -4,6 +4,7 @@
 
 #include <functional>
 #include <map>
+#include <set>
 #include <span>
 #include <string>
 #include <string_view>
@@ -22,6 +23,7 @@ using given_values = std::map<std::string, std::vector<given_value>, std::less<>
 
 struct source_result {
     given_values values;
+    std::set<std::string> empty_variables; // The settings whose variables were ignored.
     std::vector<std::string> faults;
     std::vector<std::string> warnings;
     bool wants_help = false;

@@ -25,6 +25,7 @@ enum class step {
     send_frames,   // The next event is in the tail.
     read_page,     // It is older than the tail: that is catch-up (or the tail knows nothing yet).
     wait_for_more, // At the end of all that is known.
+    wait_for_gate, // The subscriber may receive nothing at the moment; see delivery_gate.
     end,           // At the end of a closed stream: nothing will ever follow.
     finish, // Everything asked for was given, or the gateway drains and nothing known is left.
 };

@@ -99,6 +99,10 @@ boost::asio::awaitable<std::optional<ending>> stream_subscription::deliver() {
         if (next == step::wait_for_more) co_return std::nullopt;
         if (next == step::finish) co_return why_over();
         if (next == step::end) co_return tell_end();
+        if (next == step::wait_for_gate) {
+            co_await wait_for_gate();
+            continue;
+        }
         if (staleness_ == staleness::locating_repair) {
             co_await locate_repair();
             continue;
@@ -257,7 +261,7 @@ boost::asio::awaitable<std::optional<ending>> stream_subscription::take_page() {
         co_return ended;
     }
     outage_.end();
-    if (stopped_ || sink_.is_gone()) co_return std::nullopt;
+    if (stopped_ || sink_.is_gone() || is_held_back()) co_return std::nullopt;
     if (const auto lost = lost_in(*page)) co_return tell_gap(*lost, page->bounds);
     if (successor) move_to(std::move(successor));
     if (options_.epoch.empty()) options_.epoch = page->bounds.epoch;

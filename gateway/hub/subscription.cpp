@@ -1,5 +1,7 @@
 #include "hub/subscription.hpp"
 
+#include <algorithm>
+
 namespace streamld {
 
 subscription::subscription(hub& owner, sink& output, transport by)
@@ -38,6 +40,17 @@ boost::asio::awaitable<std::optional<ending>> subscription::advance() {
     const std::optional<ending> ended = co_await deliver();
     if (ended) count_end(*ended);
     co_return ended;
+}
+
+boost::asio::awaitable<void> subscription::wait_for_gate() {
+    using namespace std::chrono_literals;
+    const auto deadline = std::chrono::steady_clock::now() + hub_.limits().outage_patience;
+    for (auto pause = 2ms; blocked_by_sink() == step::wait_for_gate;
+         pause = std::min(2 * pause, 500ms)) {
+        if (hub_.is_draining() || std::chrono::steady_clock::now() >= deadline)
+            co_return stop(ending::store_failed);
+        co_await hub_.pause(pause);
+    }
 }
 
 bool subscription::update_staleness() {

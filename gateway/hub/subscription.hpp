@@ -17,6 +17,15 @@ enum class read_extent {
     first_events, // Ends at the head once it has delivered something.
 };
 
+/// Holds back a subscription's events while it is uncertain whether the client may receive them.
+class delivery_gate {
+public:
+    [[nodiscard]] virtual bool is_open() const noexcept = 0;
+
+protected:
+    ~delivery_gate() = default;
+};
+
 class subscription {
 public:
     virtual ~subscription();
@@ -32,6 +41,9 @@ public:
     boost::asio::awaitable<ending> run();
 
     [[nodiscard]] wakeup& wake() noexcept { return wakeup_; }
+
+    /// Call this before advance(). `gate` must outlive the subscription.
+    void set_gate(const delivery_gate& gate) noexcept { gate_ = &gate; }
 
     /// Stops the delivery, and lets advance() return. The first reason counts.
     void stop(ending why) noexcept;
@@ -60,8 +72,16 @@ protected:
     [[nodiscard]] std::optional<step> blocked_by_sink() const noexcept {
         if (stopped_ || output_.is_gone() || !output_.wants_more()) return step::finish;
         if (!output_.is_ready()) return step::wait_for_more;
+        if (is_held_back()) return step::wait_for_gate;
         return std::nullopt;
     }
+
+    [[nodiscard]] bool is_held_back() const noexcept {
+        return gate_ != nullptr && !gate_->is_open();
+    }
+
+    /// A gate that stays closed stops the subscription, as an outage of the store does.
+    boost::asio::awaitable<void> wait_for_gate();
 
     /// Tells the sink when staleness begins, and when it has ended and the sink has the repair's
     /// events. Returns true if deliver() must call locate_repair().
@@ -101,6 +121,7 @@ private:
     transport transport_;
     std::uint32_t captures_version_ = 0;
     sink& output_;
+    const delivery_gate* gate_ = nullptr;
 };
 
 } // namespace streamld

@@ -34,6 +34,10 @@ public:
 
     [[nodiscard]] bool is_doubted(const std::string& stream) const;
 
+    [[nodiscard]] bool is_requested(const std::string& stream) const {
+        return requests_.contains(stream);
+    }
+
     [[nodiscard]] bool is_refused(const std::string& stream) const {
         return refused_.contains(stream);
     }

@@ -2,6 +2,7 @@
 
 #include "base/log.hpp"
 #include "base/name_pattern.hpp"
+#include "mirror/settings.hpp"
 
 #include <algorithm>
 
@@ -27,13 +28,18 @@ copier::copier(
     local_store& here,
     status& shown,
     std::vector<std::string> patterns,
-    std::chrono::milliseconds survey_period
+    std::chrono::milliseconds survey_period,
+    const std::string& revocation_stream
 )
     : here_(here), shown_(shown), backlog_(shown), survey_(here, patterns, survey_period),
       first_copy_(here, shown) {
     asked_.patterns = std::move(patterns);
     asked_.known_progress = progress::current;
     asked_.wants_kept = true;
+    if (revocation_stream.empty()) return;
+    revocations_.emplace(here, shown, revocation_stream);
+    // Each answer then says whether the token may read the stream.
+    if (asked_.patterns.size() < patterns_max) asked_.patterns.push_back(revocation_stream);
 }
 
 void copier::resume(bool was_cut) {
@@ -48,6 +54,7 @@ void copier::ask_for_less() noexcept {
 
 const question& copier::next_question() {
     first_copy_.load(asked_.patterns);
+    if (revocations_) revocations_->load();
     if (survey_.start_if_due()) backlog_.doubt_refused();
     survey_.prepare(asked_);
     add_cursors();
@@ -55,7 +62,9 @@ const question& copier::next_question() {
 }
 
 void copier::add_cursors() {
-    asked_copies_ = here_.find(backlog_.next(asked_.share_of(streams_max)));
+    std::vector<std::string> names = backlog_.next(asked_.share_of(streams_max));
+    if (revocations_) revocations_->request(names, asked_, backlog_);
+    asked_copies_ = here_.find(names);
     asked_.cursors.clear();
     for (const auto& [stream, copy] : asked_copies_) {
         const bool overlaps = backlog_.is_doubted(stream) && copy.bounds.oldest_available();
@@ -74,7 +83,30 @@ void copier::take(answer given) {
         return backlog_.doubt_requested();
     }
     if (given.has_more) shown_.may_lack_news = true;
-    std::vector<planned_change> changes = plan_changes(given);
+    std::vector<std::string> names;
+    for (const auto& [stream, news] : given.streams)
+        if (any_covers(asked_.patterns, stream)) names.push_back(stream);
+    if (revocations_) {
+        const std::string& stream = revocations_->stream();
+        if (std::erase(names, stream) > 0 && store_streams({stream}, given))
+            here_.announce_revocations();
+        if (!revocations_->update(asked_, given, backlog_)) {
+            shown_.may_lack_news = true;
+            return;
+        }
+    }
+    store_streams(names, given);
+    // Copies that upstream has not listed were probably deleted there.
+    for (const std::string& stream : survey_.take(asked_, given))
+        backlog_.doubt(stream);
+    note_progress(given);
+}
+
+/// Takes the events out of the answer. Returns true if it has stored any.
+bool copier::store_streams(const std::vector<std::string>& names, answer& given) {
+    std::vector<planned_change> changes;
+    for (const auto& [stream, copy] : here_.find(names))
+        if (auto next = decide(copy, given)) changes.push_back({copy, std::move(*next)});
     std::size_t events = 0;
     for (const planned_change& change : changes)
         if (change.next.piece) events += change.next.piece->events.size();
@@ -83,21 +115,7 @@ void copier::take(answer given) {
     for (const planned_change& change : changes)
         note_done(change, given.streams.at(change.before.stream).info.bounds);
     shown_.events += events;
-    // Copies that upstream has not listed were probably deleted there.
-    for (const std::string& stream : survey_.take(asked_, given))
-        backlog_.doubt(stream);
-    note_progress(given);
-}
-
-/// Takes the events out of the answer.
-std::vector<planned_change> copier::plan_changes(answer& given) {
-    std::vector<std::string> names;
-    for (const auto& [stream, news] : given.streams)
-        if (any_covers(asked_.patterns, stream)) names.push_back(stream);
-    std::vector<planned_change> changes;
-    for (const auto& [stream, copy] : here_.find(names))
-        if (auto next = decide(copy, given)) changes.push_back({copy, std::move(*next)});
-    return changes;
+    return events > 0;
 }
 
 void copier::note_progress(const answer& given) {

@@ -5,6 +5,7 @@
 // does not match its copy is requested by name. Blocking; one thread.
 
 #include "mirror/first_copy.hpp"
+#include "mirror/revocation_copy.hpp"
 #include "mirror/survey.hpp"
 
 namespace streamld::mirror {
@@ -15,7 +16,8 @@ public:
         local_store& here,
         status& shown,
         std::vector<std::string> patterns,
-        std::chrono::milliseconds survey_period
+        std::chrono::milliseconds survey_period,
+        const std::string& revocation_stream // Empty without --revocations.
     );
 
     // Both throw store::error; the next question then asks for the same again.
@@ -33,7 +35,7 @@ public:
 
 private:
     void add_cursors();
-    [[nodiscard]] std::vector<planned_change> plan_changes(answer& given);
+    bool store_streams(const std::vector<std::string>& names, answer& given);
     [[nodiscard]] bool was_asked_for(const store::stream_info& copy) const;
     [[nodiscard]] held_stream describe(const store::stream_info& copy, const answer& given);
     [[nodiscard]] std::optional<plan> decide(const store::stream_info& copy, answer& given);
@@ -48,6 +50,7 @@ private:
     backlog backlog_;
     survey survey_;
     first_copy first_copy_;
+    std::optional<revocation_copy> revocations_;
     std::map<std::string, kept_load> loads_;
     question asked_;
     info_map asked_copies_;    // Those with a cursor in the question, as they were then.

@@ -17,7 +17,8 @@ struct store_links {
     store::engine& engine;
     fanout& readers;
     std::string url;
-    std::size_t calls_max = 1; // Of the engine, at the same time.
+    std::size_t calls_max = 1;                 // Of the engine, at the same time.
+    std::function<void()> on_revocations = {}; // Their copy or its state has changed.
 };
 
 using info_map = std::map<std::string, store::stream_info>;
@@ -53,6 +54,8 @@ public:
 
     /// After a failure: the next call connects anew.
     void disconnect() noexcept { carrier_.reset(); }
+
+    void announce_revocations() const { links_.on_revocations(); }
 
 private:
     store::carrier& carrier();

@@ -7,8 +7,9 @@
 
 namespace streamld::mirror {
 
-status::status(std::vector<std::string> patterns)
-    : id_(store::to_hex(store::random_bytes(8))), patterns_(std::move(patterns)) {
+status::status(std::vector<std::string> patterns, std::string revocation_stream)
+    : id_(store::to_hex(store::random_bytes(8))), patterns_(std::move(patterns)),
+      revocation_stream_(std::move(revocation_stream)) {
     follow({});
 }
 
@@ -56,7 +57,10 @@ copy_state status::state_of(const std::string& stream) const {
 progress status::progress_for(const std::vector<std::string>& patterns) const {
     const auto is_copied = [this](const std::string& one) { return any_overlaps(patterns_, one); };
     if (std::ranges::none_of(patterns, is_copied)) return progress::current;
-    if (!has_copied) return progress::incomplete;
+    // A downstream mirror must not conclude that there are no revocations.
+    const bool lacks_revocations = revocations != revocation_copy_state::complete &&
+                                   std::ranges::count(patterns, revocation_stream_) > 0;
+    if (!has_copied || lacks_revocations) return progress::incomplete;
     return !is_connected || may_lack_news || lag > 0 ? progress::lagging : progress::current;
 }
 

@@ -10,9 +10,12 @@
 
 namespace streamld::mirror {
 
+/// The state of the copy of the stream of --revocations.
+enum class revocation_copy_state { pending, complete, denied, conflicting };
+
 class status {
 public:
-    explicit status(std::vector<std::string> patterns);
+    explicit status(std::vector<std::string> patterns, std::string revocation_stream = {});
 
     /// Takes upstream's hops. False: this mirror is among them, so its streams have no origin.
     bool follow(const hop_set& upstream);
@@ -32,6 +35,7 @@ public:
     std::atomic<bool> has_copied{false};   // The store's first copy is complete.
     std::atomic<bool> may_lack_news{true}; // Upstream may have events that it has not reported.
     std::atomic<bool> is_receiving{false}; // An answer with news is arriving or being stored.
+    std::atomic<revocation_copy_state> revocations{revocation_copy_state::pending};
     std::atomic<std::uint64_t> lag{0};
     std::atomic<std::uint64_t> refused{0};
     std::atomic<std::uint64_t> events{0};
@@ -41,6 +45,7 @@ public:
 private:
     const std::string id_;
     const std::vector<std::string> patterns_;
+    const std::string revocation_stream_;
     mutable std::mutex mutex_; // Guards the following.
     hop_set hops_;
     std::map<std::string, copy_state> states_; // Only those that are not current.

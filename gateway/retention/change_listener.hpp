@@ -5,12 +5,23 @@
 #include "retention/rule_registry.hpp"
 #include "store/engine.hpp"
 
+#include <functional>
+
 namespace streamld::retention {
+
+/// `on_growth` is called when another writer may have added events to the stream, and before
+/// subscribers learn of any events in the same notification.
+struct stream_watch {
+    std::string stream;
+    std::function<void()> on_growth = [] {};
+};
 
 class change_listener final : public store::store_observer {
 public:
-    change_listener(store::store_observer& readers, rule_registry& registry) noexcept
-        : readers_(readers), registry_(registry) {}
+    change_listener(
+        store::store_observer& readers, rule_registry& registry, stream_watch watch = {}
+    ) noexcept
+        : readers_(readers), registry_(registry), watch_(std::move(watch)) {}
 
     void committed(std::span<const committed_append> appends) noexcept override {
         readers_.committed(appends);
@@ -23,17 +34,21 @@ public:
     }
 
     void grown(std::vector<grown_stream> streams) noexcept override {
-        for (const auto& each : streams)
+        for (const auto& each : streams) {
             registry_.note_change(each.stream);
+            if (each.stream == watch_.stream) watch_.on_growth();
+        }
         readers_.grown(std::move(streams));
     }
 
     void look_at_all() noexcept override {
+        watch_.on_growth();
         readers_.look_at_all();
         registry_.note_unknown_changes();
     }
 
     void restored() noexcept override {
+        watch_.on_growth();
         readers_.restored();
         registry_.note_unknown_changes();
     }
@@ -53,6 +68,7 @@ public:
 private:
     store::store_observer& readers_;
     rule_registry& registry_;
+    const stream_watch watch_;
 };
 
 } // namespace streamld::retention

@@ -29,13 +29,27 @@ std::size_t calls_for_retention(const config& settings) {
     return std::max<std::size_t>(1, settings.store.postgres.connections_max / 2);
 }
 
-std::unique_ptr<mirror_thread>
-make_mirror(const config& settings, store::engine& log, fanout& readers) {
+std::unique_ptr<mirror_thread> make_mirror(
+    const config& settings, store::engine& log, fanout& readers, auth::revocation_list* revocations
+) {
     if (settings.mirror.upstream.empty()) return nullptr;
     return std::make_unique<mirror_thread>(
         settings,
-        mirror::store_links{log, readers, settings.store_url, calls_for_retention(settings)}
+        mirror::store_links{
+            log,
+            readers,
+            settings.store_url,
+            calls_for_retention(settings),
+            [revocations] { revocations->expire_lease(); }}
     );
+}
+
+/// The store of a replica or mirror can receive a backlog while all reads succeed, so a new entry
+/// must end the lease.
+retention::stream_watch revocation_watch(const config& settings, auth::revocation_list* list) {
+    const bool is_copy = settings.store.postgres.is_read_only || !settings.mirror.upstream.empty();
+    if (list == nullptr || !is_copy) return {};
+    return {settings.credentials.revocations, [list] { list->expire_lease(); }};
 }
 
 } // namespace
@@ -48,8 +62,9 @@ gateway::gateway(
 )
     : descriptors_(descriptors), reloads_(std::move(reloads)),
       identity_(read_identity(settings.tls)), who_(settings.credentials), fanout_(&log_trouble),
+      listener_(fanout_, rules_, revocation_watch(settings, who_.revocations())),
       engine_(open_store(settings, listener_)), repairer_(settings, fanout_.captures()),
-      mirror_(make_mirror(settings, *engine_, fanout_)),
+      mirror_(make_mirror(settings, *engine_, fanout_, who_.revocations())),
       watched_(*engine_, settings.metrics_streams), schema_watch_(main_loop, *engine_, schemas_),
       services_{
           .engine = *engine_,
@@ -68,7 +83,12 @@ gateway::gateway(
       expirer_(main_loop, *engine_, services_.leases, rules_, settings.retention.abandon_timeout) {
     if (auth::revocation_list* const list = who_.revocations())
         revocations_.emplace(
-            main_loop, *engine_, settings.credentials.revocations, *list, services_.mirroring
+            main_loop,
+            *engine_,
+            rules_,
+            settings.credentials.revocations,
+            *list,
+            services_.mirroring
         );
     for (std::size_t i = 0; i < settings.shards; ++i)
         shards_.push_back(std::make_unique<shard>(settings, services_, identity_.get()));

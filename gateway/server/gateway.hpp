@@ -86,7 +86,7 @@ private:
     key_refresher keys_{who_};
     retention::rule_registry rules_;
     fanout fanout_;
-    retention::change_listener listener_{fanout_, rules_};
+    retention::change_listener listener_;
     const std::unique_ptr<store::engine> engine_;
     capture_repairer repairer_;
     const std::unique_ptr<mirror_thread> mirror_; // Null: it is none.

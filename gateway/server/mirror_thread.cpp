@@ -37,8 +37,15 @@ void pause_after(int failures, const std::stop_token& stop) {
 } // namespace
 
 mirror_thread::mirror_thread(const config& settings, mirror::store_links links)
-    : settings_(settings.mirror), status_(settings.hub.mirrored.patterns), here_(std::move(links)),
-      copier_(here_, status_, settings.hub.mirrored.patterns, settings_.survey),
+    : settings_(settings.mirror),
+      status_(settings.hub.mirrored.patterns, settings.credentials.revocations),
+      here_(std::move(links)), copier_(
+                                   here_,
+                                   status_,
+                                   settings.hub.mirrored.patterns,
+                                   settings_.survey,
+                                   settings.credentials.revocations
+                               ),
       token_check_(settings.hub.mirrored.patterns, !settings_.token_file.empty()),
       upstream_(std::in_place, mirror::upstream_of(settings_)) {}
 

@@ -1,13 +1,12 @@
 #include "server/revocation_follower.hpp"
 
-#include "auth/json_object.hpp"
 #include "base/log.hpp"
 #include "metrics/metric_writer.hpp"
 #include "mirror/status.hpp"
-#include "store/attributed.hpp"
+
+#include <boost/asio/post.hpp>
 
 #include <algorithm>
-#include <limits>
 #include <utility>
 
 namespace streamld::app {
@@ -16,20 +15,27 @@ namespace {
 
 // Connections check their grants every 250 ms, and the sum must stay well below one second.
 constexpr std::chrono::milliseconds revocation_read_interval{200};
+constexpr std::chrono::seconds revocation_lease_time{1};
 constexpr std::chrono::seconds revocation_rule_interval{1};
 constexpr std::chrono::seconds revocation_startup_wait{2};
 constexpr std::chrono::seconds revocation_store_timeout{5};
-constexpr std::chrono::seconds revocation_history = std::chrono::days(1);
 
-/// Returns the argument for revocation_list::set().
-std::optional<double> read_issued_before(const store::event_view& stored) {
-    constexpr double always = std::numeric_limits<double>::infinity();
-    if (stored.content_type == store::tombstone_content_type) return std::nullopt;
-    const auto event = store::as_published(stored);
-    if (!event.content_type.empty() && !store::is_json_type(event.content_type)) return always;
-    const auto entry = auth::parse_object(event.payload);
-    const boost::json::value* const limit = entry ? entry->if_contains("issuedBefore") : nullptr;
-    return limit != nullptr && limit->is_number() ? limit->to_number<double>() : always;
+constexpr const char* revocation_store_remedy =
+    "check the database's load and locks, and read the gateway's log";
+
+const char* remedy_for_missing_revocations(const mirror::status* mirroring) {
+    using state = mirror::revocation_copy_state;
+    switch (mirroring == nullptr ? state::complete : mirroring->revocations.load()) {
+    case state::pending:
+        return "wait until the mirror has copied them, or check its upstream";
+    case state::denied:
+        return "give the token in --mirror-token-file the `subscribe` permission for their stream";
+    case state::conflicting:
+        return "search the mirror's log for `cannot mirror the stream`";
+    case state::complete:
+        break;
+    }
+    return revocation_store_remedy;
 }
 
 } // namespace
@@ -37,55 +43,46 @@ std::optional<double> read_issued_before(const store::event_view& stored) {
 revocation_follower::revocation_follower(
     boost::asio::io_context& loop,
     store::engine& engine,
+    const retention::rule_registry& rules,
     std::string stream,
     auth::revocation_list& list,
     const mirror::status* mirroring
 )
     : loop_(loop), engine_(engine), stream_(std::move(stream)), list_(list), mirroring_(mirroring),
+      rule_(engine, rules, stream_),
       rule_task_(
           loop,
           {"auth", "cannot set the retention rule of the revocations", revocation_rule_interval},
-          [this] { return ensure_rule(); }
+          [this] { return rule_.ensure(clock::now() + revocation_store_timeout); }
       ),
       read_task_(loop, {"auth", "cannot read the revocations", revocation_read_interval}, [this] {
           return refresh();
       }) {}
 
 void revocation_follower::start() {
-    needs_rule_ = !engine_.figures().replica;
-    if (needs_rule_) rule_task_.start();
+    list_.set_problems(find_problems());
+    list_.on_lease_expiry([this] { boost::asio::post(loop_, [this] { read_task_.wake(); }); });
+    const bool can_write = !engine_.figures().replica;
+    if (can_write) rule_task_.start();
     read_task_.start();
-    const auto deadline = periodic_task::clock::now() + revocation_startup_wait;
-    while (needs_rule_ || (list_.state == auth::revocation_state::loading && !awaits_first_copy()))
+    const auto deadline = clock::now() + revocation_startup_wait;
+    while ((can_write && !rule_.is_checked()) ||
+           (list_.state == auth::revocation_state::loading && !lacks_copy()))
         if (loop_.run_one_until(deadline) == 0) break;
 }
 
 boost::asio::awaitable<void> revocation_follower::close() {
+    list_.on_lease_expiry(nullptr);
     rule_task_.stop();
     read_task_.stop();
     co_await rule_task_.join();
     co_await read_task_.join();
 }
 
-/// Like `streamld capture`, this keeps the limits of an existing rule.
-boost::asio::awaitable<void> revocation_follower::ensure_rule() {
-    if (!needs_rule_) co_return;
-    const auto deadline = periodic_task::clock::now() + revocation_store_timeout;
-    const auto stored = co_await engine_.rules(false, stream_, 1, deadline);
-    store::retention_rule rule;
-    rule.scope.name = stream_;
-    rule.age = revocation_history.count();
-    if (!stored.empty() && stored.front().scope == rule.scope) rule = stored.front();
-    if (!rule.keep_latest) {
-        rule.keep_latest = true;
-        co_await engine_.set_rule(std::move(rule), deadline);
-    }
-    needs_rule_ = false;
-}
-
 boost::asio::awaitable<void> revocation_follower::refresh() {
     using auth::revocation_state;
-    if (awaits_first_copy()) co_return;
+    const auto read_start = clock::now();
+    if (lacks_copy()) co_return set_state(revocation_state::loading);
     const bool was_copy_lagging = is_copy_lagging();
     try {
         for (bool is_at_head = false; !is_at_head;) {
@@ -93,7 +90,7 @@ boost::asio::awaitable<void> revocation_follower::refresh() {
             is_at_head = co_await read_page();
         }
     } catch (const store::error&) {
-        if (list_.state == revocation_state::current) list_.state = revocation_state::outdated;
+        if (list_.state == revocation_state::current) set_state(revocation_state::outdated);
         throw;
     }
     apply_changes();
@@ -103,7 +100,62 @@ boost::asio::awaitable<void> revocation_follower::refresh() {
             list_.set(subject, std::nullopt);
         unconfirmed_.clear();
     }
-    if (list_.state.exchange(revocation_state::current) != revocation_state::current) log_loaded();
+    renew_lease(read_start);
+    if (list_.state != revocation_state::current) log_loaded();
+    set_state(revocation_state::current);
+}
+
+/// A store that is always slow extends the lease, which would otherwise end before each read does.
+/// A single slow read does not, because an outage may have delayed its result.
+void revocation_follower::renew_lease(clock::time_point read_start) {
+    const auto read_time = clock::now() - read_start;
+    const auto usual_time = std::min(read_time, std::exchange(previous_read_time_, read_time));
+    list_.renew_lease(read_start, read_start + revocation_lease_time + 2 * usual_time);
+}
+
+void revocation_follower::set_state(auth::revocation_state state) {
+    list_.state = state;
+    const auto known = list_.problems();
+    auto current = find_problems();
+    for (const auth::revocation_problem& problem : current)
+        if (std::ranges::count(known, problem.remedy, &auth::revocation_problem::remedy) == 0)
+            log::write(
+                log::level::warning,
+                "auth",
+                problem.description + "; " + problem.remedy,
+                {{"stream", stream_}}
+            );
+    list_.set_problems(std::move(current));
+}
+
+std::vector<auth::revocation_problem> revocation_follower::find_problems() const {
+    std::vector<auth::revocation_problem> found;
+    if (list_.state == auth::revocation_state::loading)
+        found.push_back(
+            {"revocations-missing",
+             "the gateway has not loaded the revocations, so it accepts neither JWTs nor proxy "
+             "users",
+             remedy_for_missing_revocations(mirroring_)}
+        );
+    if (list_.state == auth::revocation_state::outdated)
+        found.push_back(
+            {"revocations-outdated",
+             "the gateway cannot read the revocations, so JWTs and proxy users receive no events",
+             revocation_store_remedy}
+        );
+    if (bounds_.is_closed)
+        found.push_back(
+            {"revocations-misconfigured",
+             "the stream of the revocations is closed, so it accepts no new entries",
+             "publish the entries to a new stream, and set --revocations to its name"}
+        );
+    if (rule_.problem()) found.push_back(*rule_.problem());
+    for (const auto& [error, entries] : invalid_)
+        if (!entries.empty())
+            found.push_back(
+                auth::describe_entry_error(error, entries.begin()->second, entries.size())
+            );
+    return found;
 }
 
 /// Returns true if it has reached the head.
@@ -112,13 +164,8 @@ boost::asio::awaitable<bool> revocation_follower::read_page() {
     request.stream = stream_;
     request.after = position_;
     request.includes_kept = true;
-    const auto deadline = periodic_task::clock::now() + revocation_store_timeout;
+    const auto deadline = clock::now() + revocation_store_timeout;
     const store::event_page page = co_await engine_.read(std::move(request), deadline);
-    // Deleting a stream also deletes its rule.
-    if (bounds_.exists && page.bounds.epoch != bounds_.epoch) {
-        needs_rule_ = true;
-        rule_task_.wake();
-    }
     const bool must_restart = has_gap(page.bounds);
     bounds_ = page.bounds;
     if (must_restart) {
@@ -126,14 +173,23 @@ boost::asio::awaitable<bool> revocation_follower::read_page() {
         co_return false;
     }
     if (!bounds_.exists) co_return true;
-    for (const store::event_view& event : page.events) {
-        if (event.key.empty())
-            keyless_warning_.happened("auth", "ignoring a revocation that has no key");
-        else
-            changes_[std::string(event.key)] = read_issued_before(event);
-    }
+    for (const store::event_view& event : page.events)
+        read_entry(event);
+    // Compaction removes the events that have no key.
+    std::erase_if(invalid_[auth::entry_error::no_key], [this](const auto& entry) {
+        return entry.second <= bounds_.horizon;
+    });
     position_ = page.scanned;
     co_return position_ >= bounds_.head;
+}
+
+void revocation_follower::read_entry(const store::event_view& event) {
+    const std::string key(event.key);
+    const auth::revocation_entry entry = auth::parse_revocation(event);
+    for (auto& [error, entries] : invalid_)
+        entries.erase(key);
+    if (entry.error) invalid_[*entry.error][key] = event.offset;
+    if (!key.empty()) changes_[key] = entry.issued_before;
 }
 
 /// A trim that removes entries counts even if they were read, so that this gateway agrees with
@@ -153,11 +209,13 @@ void revocation_follower::restart() {
     );
     position_ = 0;
     changes_.clear();
+    invalid_.clear();
     unconfirmed_ = list_.subjects();
 }
 
-bool revocation_follower::awaits_first_copy() const {
-    return mirroring_ != nullptr && !mirroring_->has_copied;
+bool revocation_follower::lacks_copy() const {
+    return mirroring_ != nullptr &&
+           mirroring_->revocations != mirror::revocation_copy_state::complete;
 }
 
 bool revocation_follower::is_copy_lagging() const {
@@ -174,6 +232,14 @@ void revocation_follower::apply_changes() {
 }
 
 void revocation_follower::log_loaded() const {
+    if (!bounds_.exists)
+        log::write(
+            log::level::warning,
+            "auth",
+            "the stream '" + stream_ +
+                "' does not exist yet, so nobody is revoked; check that "
+                "--revocations names the stream to which the application publishes its entries"
+        );
     log::write(
         log::level::info,
         "auth",

@@ -1,11 +1,11 @@
 #pragma once
-// Copies the table of --revocations into the authenticator's list, and protects the stream with a
-// retention rule (docs/reference/revocation.md). It polls the store, so that the delay of a
+// Copies the table of --revocations into the authenticator's list, renews the list's lease, and
+// reports its problems (docs/reference/revocation.md). It polls the store, so that the delay of a
 // revocation depends neither on notifications nor on --poll-interval. Main thread.
 
-#include "auth/revocation_list.hpp"
+#include "auth/revocation_entry.hpp"
 #include "base/periodic_task.hpp"
-#include "store/engine.hpp"
+#include "server/revocation_rule.hpp"
 
 #include <map>
 #include <optional>
@@ -24,6 +24,7 @@ public:
     revocation_follower(
         boost::asio::io_context& loop,
         store::engine& engine,
+        const retention::rule_registry& rules,
         std::string stream,
         auth::revocation_list& list,
         const mirror::status* mirroring
@@ -39,14 +40,19 @@ public:
     [[nodiscard]] std::string metrics() const;
 
 private:
-    boost::asio::awaitable<void> ensure_rule();
+    using clock = periodic_task::clock;
+
     boost::asio::awaitable<void> refresh();
     boost::asio::awaitable<bool> read_page();
+    void read_entry(const store::event_view& event);
     [[nodiscard]] bool has_gap(const store::stream_bounds& now) const;
     void restart();
-    [[nodiscard]] bool awaits_first_copy() const;
+    [[nodiscard]] bool lacks_copy() const;
     [[nodiscard]] bool is_copy_lagging() const;
     void apply_changes();
+    void renew_lease(clock::time_point read_start);
+    void set_state(auth::revocation_state state);
+    [[nodiscard]] std::vector<auth::revocation_problem> find_problems() const;
     void log_loaded() const;
 
     boost::asio::io_context& loop_;
@@ -54,14 +60,16 @@ private:
     const std::string stream_;
     auth::revocation_list& list_;
     const mirror::status* mirroring_;
-    bool needs_rule_ = true;
+    revocation_rule rule_;
+    clock::duration previous_read_time_{};
     store::offset_t position_ = 0;
     store::stream_bounds bounds_; // Of the previous page.
     // These are applied only at the head, so that a superseded event has no effect.
     std::map<std::string, std::optional<double>> changes_;
     // The entries from before a gap whose keys have not been read again.
     std::set<std::string> unconfirmed_;
-    log::frequent_warning keyless_warning_;
+    // The sequence number of each invalid entry, by error and key.
+    std::map<auth::entry_error, std::map<std::string, store::offset_t>> invalid_;
     // The tasks are separate, so that a store that rejects writes does not delay revocations.
     periodic_task rule_task_;
     periodic_task read_task_;

@@ -194,14 +194,14 @@ boost::asio::awaitable<void> watcher::look() {
     changes.text(snapshot_).integer(journal_head_).integer(changed_max + 1);
     const result rows = co_await ask(*db, std::move(changes), until);
     snapshot_ = standby_snapshot.value_or(rows.text(0, 0));
-    if (options_.postgres.is_read_only && rows.integer(0, 1) != journal_head_)
-        observer_.journal_advanced();
+    const bool has_advanced = rows.integer(0, 1) != journal_head_;
     journal_head_ = rows.integer(0, 1);
-    if (rows.rows() > changed_max) {
+    if (rows.rows() > changed_max)
         observer_.look_at_all();
-        co_return;
-    }
-    tell_changes(rows);
+    else
+        tell_changes(rows);
+    // This comes last, so that the gateway knows of new revocations before patterns advance.
+    if (options_.postgres.is_read_only && has_advanced) observer_.journal_advanced();
 }
 
 // Deletions first: where a name is among both, it was made again.

@@ -155,7 +155,7 @@ describe("an entry", () => {
     await revoke(gateway, "operator");
     await rejects(gateway, asUser("operator"));
 
-    await logs(gateway, /ignoring a revocation that has no key/);
+    await logs(gateway, /of the revocations has no key/);
     for (const headers of [asUser(undefined), as("operator")]) assert.equal(await statusOf(gateway, headers), 200);
   });
 

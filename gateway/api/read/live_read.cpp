@@ -140,7 +140,13 @@ boost::asio::awaitable<opened_read> open_read(
 live_read::live_read(
     shard_services& shard, const live_client& client, opened_read opened, sink& output
 )
-    : source_(make_subscription(shard.hub, client, opened, output)),
-      listing_(shard.readers, client, *source_, opened.request.start.consumer) {}
+    : client_(client), source_(make_subscription(shard.hub, client, opened, output)),
+      listing_(shard.readers, client, *source_, opened.request.start.consumer) {
+    if (shard.shared.authenticator.revocations() != nullptr) source_->set_gate(*this);
+}
+
+bool live_read::is_open() const noexcept {
+    return !client_.token || !client_.token->is_suspended();
+}
 
 } // namespace streamld::api

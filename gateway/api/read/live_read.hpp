@@ -32,8 +32,8 @@ boost::asio::awaitable<opened_read> open_read(
     read_extent extent = read_extent::endless
 );
 
-/// A subscription that is listed in GET /subscriptions.
-class live_read {
+/// A subscription that is listed in GET /subscriptions, and pauses while its grant is suspended.
+class live_read final : private delivery_gate {
 public:
     /// `opened` must have no gap, and `output` must be a stream_sink or pattern_sink to match it.
     /// `client` and `output` must outlive the read. A pattern follows changes of the client's
@@ -43,6 +43,9 @@ public:
     [[nodiscard]] subscription& source() const noexcept { return *source_; }
 
 private:
+    [[nodiscard]] bool is_open() const noexcept override;
+
+    const live_client& client_;
     std::unique_ptr<subscription> source_;
     live_readers::entry listing_;
 };

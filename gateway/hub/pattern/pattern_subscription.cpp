@@ -41,6 +41,10 @@ std::int64_t pattern_subscription::lag() const {
 boost::asio::awaitable<std::optional<ending>> pattern_subscription::deliver() {
     for (step next = send_cached(); next != step::finish; next = send_cached()) {
         if (next == step::wait_for_more) co_return std::nullopt;
+        if (next == step::wait_for_gate) {
+            co_await wait_for_gate();
+            continue;
+        }
         auto reading = staleness_ == staleness::locating_repair ? locate_repair() : take_page();
         co_await std::move(reading);
     }
@@ -209,6 +213,7 @@ boost::asio::awaitable<void> pattern_subscription::take_page() {
         co_return;
     }
     outage_.end();
+    if (is_held_back()) co_return;
     if (page.verdict != store::verdict::resolvable) {
         sink_.gap(page.verdict);
         hub_.shard_probes().gap_told(reason_of(page.verdict));
