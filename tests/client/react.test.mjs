@@ -106,7 +106,7 @@ describe("React's hook", () => {
     assert.equal(await page.getByText("Older").count(), 0);
   });
 
-  it("shares the page's client, which all tabs share", async (t) => {
+  it("uses a separate default client in each tab", async (t) => {
     const gateway = await startGateway(t);
     await fill(gateway, "s", 3);
     const first = await begin(t, gateway);
@@ -119,7 +119,7 @@ describe("React's hook", () => {
     await publish(gateway, "s", { n: 4 });
     for (const tab of [first, second]) await shows(tab, "s", "1 2 3 4");
 
-    await isReadBy(1, gateway, "s");
+    await isReadBy(2, gateway, "s");
   });
 
   it("does what the client reference shows", async (t) => {

@@ -34,22 +34,25 @@ describe("through the shared worker", () => {
     assert.deepEqual(sockets, [], "the page has none of its own");
   });
 
-  it("the example page and a pattern show that a captured table is stale, until it is repaired", async (t) => {
+  it("the example page, a stream and a pattern show that a captured table is stale, until it is repaired", async (t) => {
     const prices = await capturedTable(gateway, "prices");
     await prices.drop();
     const page = await open(t, `${gateway.base}/examples/table.html`);
     await page.evaluate(async () => {
       const { createStreamCollection } = await import("/streamld/collection.js");
-      createStreamCollection({ match: "price*" }).subscribe((view) => (window.view = view));
+      const client = (await import("/streamld/client.js")).createClient({ shared: true });
+      window.views = [];
+      for (const [index, source] of ["prices", { match: "price*" }].entries())
+        createStreamCollection(source, { client }).subscribe((view) => (window.views[index] = view));
     });
     await page.getByRole("alert").waitFor();
-    await page.waitForFunction(() => window.view.stale);
+    await page.waitForFunction(() => window.views.every(({ stale }) => stale));
 
     await prices.repair(2);
 
     await page.getByRole("alert").waitFor({ state: "hidden" });
     assert.deepEqual(await page.locator("td").allTextContents(), ["1", "2", "Remove"]);
-    await page.waitForFunction(() => !window.view.stale);
+    await page.waitForFunction(() => window.views.every(({ stale }) => !stale));
   });
 
   it("a pattern has its events, ends and gaps, across a cut", async (t) => {
@@ -87,7 +90,8 @@ describe("through the shared worker", () => {
     for (const page of [ada, bob]) {
       await page.evaluate(async () => {
         const { createStreamCollection } = await import("/streamld/collection.js");
-        window.room = createStreamCollection("room");
+        const client = (await import("/streamld/client.js")).createClient({ shared: true });
+        window.room = createStreamCollection("room", { client });
         window.room.subscribe(({ rows, isReady }) => (window.keys = isReady && `${[...rows.keys()]}`));
       });
       await shows(page, "");

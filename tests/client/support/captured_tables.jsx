@@ -4,7 +4,6 @@ import { createClient } from "@streamld/client";
 import { useCollection } from "@streamld/client/react";
 import { createRoot } from "react-dom/client";
 
-// The default client connects in a shared worker, whose traffic a test cannot observe.
 const client = createClient({ url: location.origin });
 
 function Table({ stream }) {

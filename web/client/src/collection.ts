@@ -41,7 +41,7 @@ export interface CollectionView<Row = unknown> {
 
 /** Options of `createStreamCollection` and `useCollection`. */
 export interface CollectionOptions extends TableOptions {
-  /** The client to use. The default client connects to the page's origin without a token, and is shared by all tabs. */
+  /** The client to use. The default client connects to the page's origin without a token. */
   readonly client?: CollectionClient;
 }
 
@@ -103,6 +103,8 @@ class Collection<Row> implements StreamCollection<Row> {
   #mirror: Mirror<Row> | undefined;
   /** They outlast their mirror, so that a table which comes back does not flicker. */
   #stored: ReadonlyMap<string, Row> | undefined;
+  /** The client that has read the rows. */
+  #readBy: CollectionClient | undefined;
   #error: Error | undefined;
   #view: CollectionView<Row>;
   #notice: ReturnType<typeof setTimeout> | undefined;
@@ -120,12 +122,17 @@ class Collection<Row> implements StreamCollection<Row> {
 
   // Bound to the collection, since frameworks take them off it.
 
-  readonly getSnapshot = (): CollectionView<Row> => this.#view;
+  readonly getSnapshot = (): CollectionView<Row> => {
+    // React renders a snapshot before it subscribes.
+    if (this.#listeners.size === 0) this.#forgetPreviousUser();
+    return this.#view;
+  };
 
   readonly subscribe = (listener: (view: CollectionView<Row>) => void): (() => void) => {
     const tell = () => callOut(listener, this.#view);
     this.#listeners.add(tell);
     clearTimeout(this.#rest);
+    this.#forgetPreviousUser();
     if (!this.#mirror || this.#mirror.state === "closed") this.#open();
     tell();
     return () => {
@@ -171,6 +178,14 @@ class Collection<Row> implements StreamCollection<Row> {
     }
   }
 
+  /** A new default client can belong to another user. */
+  #forgetPreviousUser(): void {
+    if (!this.#readBy || this.#readBy === this.#client) return;
+    this.#readBy = this.#stored = undefined;
+    this.#changes.clear();
+    this.#view = this.#look();
+  }
+
   #open(): void {
     const onError = (error: unknown) => {
       this.#error = error as Error;
@@ -179,7 +194,8 @@ class Collection<Row> implements StreamCollection<Row> {
     if (this.#mirror) this.#tellSoon();
     this.#error = undefined;
     try {
-      this.#mirror = new Mirror<Row>(this.#client, this.#source, this.#options, {
+      this.#readBy = this.#client;
+      this.#mirror = new Mirror<Row>(this.#readBy, this.#source, this.#options, {
         onChanges: () => {
           this.#stored = this.#mirror?.rows;
           this.#tellSoon();

@@ -49,7 +49,7 @@ type Starts = "after" | "last" | "since" | "from" | "consumer" | "epoch";
  * Options of `createStreamStore` and `useStream`. Without a start option, the list starts with the newest 100 events.
  */
 export interface StoreOptions extends ViewOptions, Pick<SubscribeOptions, Starts> {
-  /** The client to use. The default client connects to the page's origin without a token, and is shared by all tabs. */
+  /** The client to use. The default client connects to the page's origin without a token. */
   readonly client?: Pick<Client, "subscribe" | "read" | "publish">;
   /** How to continue after a gap. See `GapPolicy`. */
   readonly gap?: "oldest" | "recover" | "latest" | "stop";
@@ -77,9 +77,15 @@ export interface StreamStore<Payload = unknown> {
 
 let ofPage: Required<Client> | undefined;
 
-/** Returns the default client, which stores, collections and hooks use if they have no `client` option. */
+/**
+ * Returns the default client, which stores, collections and hooks use if they have no `client` option. Close it when
+ * the user logs in or out without a page load. The next call then returns a new client.
+ */
 export function pageClient(): Required<Client> {
-  ofPage ??= createClient({ shared: true });
+  if (!ofPage || ofPage.status.state === "closed") {
+    ofPage?.close(); // A rejected cookie may have closed only one of its connections.
+    ofPage = createClient();
+  }
   return ofPage;
 }
 
@@ -98,6 +104,8 @@ class Store<Payload> implements StreamStore<Payload> {
   readonly #options: StoreOptions;
   readonly #listeners = new Set<() => void>();
   #view: StreamView<Payload> = blank;
+  /** The client that has read the events. */
+  #readBy: StoreOptions["client"];
   #subscription: Subscription<Payload> | undefined;
   /** What came since the last notice, before and behind what the view has. */
   #older: StreamEvent<Payload>[] = [];
@@ -133,12 +141,17 @@ class Store<Payload> implements StreamStore<Payload> {
 
   // Bound to the store, since frameworks take them off it.
 
-  readonly getSnapshot = (): StreamView<Payload> => this.#view;
+  readonly getSnapshot = (): StreamView<Payload> => {
+    // React renders a snapshot before it subscribes.
+    if (this.#listeners.size === 0) this.#forgetPreviousUser();
+    return this.#view;
+  };
 
   readonly subscribe = (listener: (view: StreamView<Payload>) => void): (() => void) => {
     const tell = () => callOut(listener, this.#view);
     this.#listeners.add(tell);
     clearTimeout(this.#rest);
+    this.#forgetPreviousUser();
     if (!this.#subscription || this.#isBroken) this.#open();
     tell();
     return () => {
@@ -160,6 +173,15 @@ class Store<Payload> implements StreamStore<Payload> {
 
   // ---- the subscription
 
+  /** A new default client can belong to another user. */
+  #forgetPreviousUser(): void {
+    if (!this.#readBy || this.#readBy === this.#client) return;
+    this.#readBy = undefined;
+    this.#leave();
+    this.#restart(undefined);
+    this.#view = { ...this.#view, events: [], hasOlder: false };
+  }
+
   #open(): void {
     const { client: _, max: __, ...asked } = this.#options;
     const { after, since, from, consumer, last = Math.min(100, this.#max) } = asked;
@@ -167,7 +189,8 @@ class Store<Payload> implements StreamStore<Payload> {
     this.#restart(undefined);
     if (this.#error) this.#setError(undefined);
     try {
-      const subscription = this.#client.subscribe<Payload>(this.#stream, {
+      this.#readBy = this.#client;
+      const subscription = this.#readBy.subscribe<Payload>(this.#stream, {
         ...asked,
         ...(!hasStart && { last }),
         onEvent: (event) => this.#take(event),

@@ -16,7 +16,7 @@ export interface TanStackOptions<Row, Key> extends TableOptions {
    * and an error is logged. For a pattern, return `rowId(stream, key)`.
    */
   readonly getKey: (row: Row) => Key;
-  /** The client to use. The default client connects to the page's origin without a token, and is shared by all tabs. */
+  /** The client to use. The default client connects to the page's origin without a token. */
   readonly client?: CollectionClient;
   /**
    * For a captured table: saves a transaction through your application instead of publishing it. It must finish after
