@@ -67,6 +67,19 @@ describe("a client", () => {
     assert.equal(reader.subscription.state, "closed");
   });
 
+  it("that is closed does not repeat a rejected request with the next user's token", async (t) => {
+    const tokens = ["alice", "bob"];
+    const fetch = async () => {
+      client.close();
+      return new Response('{"type":"/problems/unauthorized"}', { status: 401, headers: { "Content-Type": "application/problem+json" } });
+    };
+    const client = connect(t, gateway, { fetch, token: () => tokens.shift() });
+
+    await assert.rejects(client.read("s"), { code: "unauthorized" });
+
+    assert.deepEqual(tokens, ["bob"]);
+  });
+
   it("lets its connection go when the last subscription has ended at a gap", async (t) => {
     await fill(gateway, "stopped", 3, 2);
     const client = connect(t, gateway);

@@ -226,7 +226,8 @@ class StreamldClient implements Required<Client>, Carrier {
     } catch (error) {
       if ((error as StreamldError).code !== "unauthorized" || !credentials.canRenew) throw error;
       credentials.forget();
-      if (!canRepeat) throw error;
+      // After a logout has closed the client, its token function can return the next user's token.
+      if (!canRepeat || this.#over.signal.aborted) throw error;
       http.token = await credentials.current();
       return work(http);
     }
