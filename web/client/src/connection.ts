@@ -21,6 +21,8 @@ export interface Settings extends HttpAccess {
   /** Tabs with the same one share. */
   readonly workerName: string;
   readonly credentials: Credentials;
+  /** Tells the shared worker that the gateway has rejected the credential, before any subscription fails. */
+  readonly onRefused?: ((reason: string) => void) | undefined;
   readonly retry: Carriage["retry"];
 }
 
@@ -229,7 +231,8 @@ export class Connection {
     const isGivenUp = isDeaf && !(this.#hasWorked && this.#failures < faithful);
     const next = isGivenUp && ways[ways.indexOf(this.#way) + 1];
     this.#shut();
-    if (this.status.state === "closed") return; // By who was told that a subscription is interrupted.
+    if (end.isRefused) this.#settings.onRefused?.(end.reason);
+    if (this.status.state === "closed") return; // A callback has closed the client.
     if (end.isTooLarge) this.traffic.refuseLargest();
     if (end.isRefused && !this.#dropCredential())
       this.close(new StreamldError("unauthorized", end.reason));
@@ -242,7 +245,6 @@ export class Connection {
   #dropCredential(): boolean {
     const { credentials, ticket } = this.#settings;
     credentials.forget();
-    credentials.onRefused?.();
     // A browser sends its cookie only when it connects, and may have a newer one by now.
     const mayHaveNewCookie = !credentials.exist && this.#wasAdmitted;
     return credentials.canRenew || ticket !== undefined || mayHaveNewCookie;

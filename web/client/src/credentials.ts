@@ -17,13 +17,11 @@ function withTimeout<T>(token: T | Promise<T>): Promise<T> {
 
 /** The token in use, and where the next one comes from. */
 export class Credentials {
-  readonly onRefused: (() => void) | undefined;
   readonly #source: ClientOptions["token"];
   #token: Promise<string | null | undefined> | undefined;
 
-  constructor(source: ClientOptions["token"], onRefused?: () => void) {
+  constructor(source: ClientOptions["token"]) {
     this.#source = source;
-    this.onRefused = onRefused;
   }
 
   get exist(): boolean {

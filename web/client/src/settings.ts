@@ -6,25 +6,28 @@ import { Credentials } from "./credentials.js";
 import type { ClientOptions } from "./types.js";
 import type { SocketClass } from "./websocket_link.js";
 
-/** The shared worker must learn that the gateway has refused a token, because the tabs supply the next one. */
-export type InternalOptions = ClientOptions & { readonly onRefused?: () => void };
+export type InternalOptions = ClientOptions & Pick<Settings, "onRefused">;
+
+export function backoffOf({ retry = {} }: ClientOptions): Settings["retry"] {
+  const { minimum = 500, maximum = 30_000 } = retry;
+  return { minimum, maximum };
+}
 
 export function settingsOf(options: InternalOptions): Settings {
   const base = baseOf(options.url);
-  const { retry = {}, ticket } = options;
-  const { minimum = 500, maximum = 30_000 } = retry;
-  const { transport, token } = options;
+  const { retry = {}, ticket, transport, token, onRefused } = options;
   return {
     addresses: new Addresses(base),
     ways: waysOf(options, base),
     // `version` grows with the messages: an older tab's worker would not pass new ones on.
-    workerName: JSON.stringify({ transport, retry, hasToken: token !== undefined, version: 5 }),
+    workerName: JSON.stringify({ transport, retry, hasToken: token !== undefined, version: 6 }),
     Socket: socketOf(options),
     fetch: options.fetch ?? globalThis.fetch?.bind(globalThis),
     // One credential a request: the gateway takes no more.
-    credentials: new Credentials(ticket ? undefined : token, options.onRefused),
+    credentials: new Credentials(ticket ? undefined : token),
+    onRefused,
     ticket,
-    retry: { minimum, maximum },
+    retry: backoffOf(options),
   };
 }
 
@@ -44,7 +47,10 @@ const socketOf = (options: ClientOptions) =>
 function waysOf(options: ClientOptions, base: string): Way[] {
   const { transport = "auto", shared, ticket } = options;
   const isOurs = new URL(base).origin === globalThis.location?.origin; // A browser runs no worker of another origin.
-  const canShare = shared && !ticket && isOurs && "SharedWorker" in globalThis && navigator.locks;
+  // These functions can add a credential, and the worker cannot call them.
+  const needsPage = ticket || options.fetch || options.WebSocket;
+  const canShare =
+    shared && !needsPage && isOurs && "SharedWorker" in globalThis && navigator.locks;
   const ways: Way[] = canShare ? ["shared"] : [];
   if (transport !== "sse" && socketOf(options)) ways.push("websocket");
   if (transport !== "websocket") ways.push("sse");

@@ -17,17 +17,25 @@ export function openSharedLink(script: string, name: string, events: LinkEvents)
       over.signal.addEventListener("abort", () => release());
       port.postMessage(JSON.stringify({ "@type": "Seat", seat }));
       if (over.signal.aborted) release();
-      else events.onReady();
+      else port.onmessage = takeGreeting;
     });
-  worker.onerror = () => events.onEnd({ reason: "the shared worker did not start" });
-  port.onmessage = ({ data }) => {
+  const take = ({ data }: MessageEvent) => {
     events.onAlive();
     events.onMessage(JSON.parse(data), data.length);
   };
+  const fail = () => events.onEnd({ reason: "the shared worker did not start" });
+  // The worker of an earlier gateway uses one credential for all tabs, so it must not get any request or token.
+  const takeGreeting = ({ data }: MessageEvent) => {
+    if (!JSON.parse(data).separatesUsers) return fail();
+    port.onmessage = take;
+    events.onAlive();
+    events.onReady();
+  };
+  worker.onerror = fail;
   navigator.locks.request(seat, hold);
   const send: Link["send"] = (message) => {
     if (isPresence(message)) return; // The connection is about to replace this link with its own.
-    // The worker of an older gateway takes any Publish without a payload for a close. Another type it refuses.
+    // The worker treats a Publish without a payload as a close.
     if ("tombstone" in message)
       port.postMessage(JSON.stringify({ ...message, "@type": "Tombstone" }));
     else port.postMessage(encode(message));

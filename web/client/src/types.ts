@@ -495,9 +495,9 @@ export interface ClientOptions {
    */
   readonly retry?: { readonly minimum?: number; readonly maximum?: number };
   /**
-   * Shares one connection among all tabs that use the same options. This requires a gateway at the page's origin, a
-   * secure context and SharedWorker support; otherwise each tab connects separately. All tabs use one token, so do not
-   * set this option if tabs can belong to different users.
+   * Shares one connection among the tabs that have the same options and an identical token. Tabs without a token share
+   * only if the gateway has no authentication. Sharing requires a gateway at the page's origin, a secure context and
+   * SharedWorker support; otherwise each tab connects separately.
    */
   readonly shared?: boolean;
 }

@@ -115,7 +115,11 @@ export type ServerMessage =
   | Refusal
   | Answer
   /** What the worker of several tabs tells besides: the state of its connection, and that it needs another token. */
-  | { readonly "@type": "Status"; readonly status: ConnectionStatus }
+  | {
+      readonly "@type": "Status";
+      readonly status: ConnectionStatus;
+      readonly separatesUsers?: true;
+    }
   | { readonly "@type": "TokenWanted"; readonly refused?: string | undefined };
 
 export function toStreamEvent({ "@type": _, streamId: stream, ...rest }: Envelope): StreamEvent {

@@ -1,0 +1,133 @@
+// Runs a tab's requests, and translates their results into the messages that a gateway would send.
+
+import type { StreamldError } from "../errors.js";
+import { PatternReader } from "../pattern_reader.js";
+import type { Carrier, Reader } from "../reader.js";
+import { StreamReader } from "../stream_reader.js";
+import type { Client, PatternOptions, StreamEvent, SubscribeOptions } from "../types.js";
+import type { Frame, Refusal, Request, ServerMessage, SubscriptionRequest } from "../wire.js";
+
+export interface Recipient extends Carrier {
+  tell(message: ServerMessage): void;
+}
+
+interface Tombstone {
+  readonly "@type": "Tombstone";
+  readonly stream: string;
+  readonly key: string;
+  readonly idempotencyKey: string;
+}
+
+export type Write = (Request | Tombstone) & { readonly ref: number };
+
+const frameOf = ({ stream: streamId, ...event }: StreamEvent): Frame => ({
+  "@type": "ReplicationFrame",
+  cursor: event.sequence,
+  event: { "@type": "EventEnvelope", streamId, ...event },
+});
+
+/** The pool handles a rejected credential, so `unauthorized` here concerns only one request of an anonymous user. */
+export const refusalOf = ({ code, message }: StreamldError, ref: number): Refusal => ({
+  "@type": "Error",
+  type: code,
+  detail: message,
+  ref,
+  ...(code === "unauthorized" && { anonymous: true }),
+});
+
+export async function write(client: Required<Client>, request: Write, signal: AbortSignal) {
+  const type = request["@type"] === "SaveOffset" ? "OffsetSaved" : "Published";
+  const result = await callClient(client, request, signal);
+  return { ...result, "@type": type, ref: request.ref } as ServerMessage;
+}
+
+function callClient(client: Required<Client>, request: Write, signal: AbortSignal) {
+  if (request["@type"] === "Publish") {
+    const { "@type": _, ref, stream, payload, ...options } = request;
+    if (payload === undefined) return client.closeStream(stream, { signal });
+    return client.publish(stream, payload, { ...options, signal });
+  }
+  if (request["@type"] === "Tombstone") {
+    const { stream, key, idempotencyKey } = request;
+    return client.deleteKey(stream, key, { idempotencyKey, signal });
+  }
+  const { stream = "", match, consumer, offset, position } = request;
+  return match === undefined
+    ? client.saveOffset(stream, consumer, offset as number)
+    : client.savePosition(match, consumer, position as string);
+}
+
+export function relay(request: SubscriptionRequest, tab: Recipient): Reader {
+  const { "@type": _, stream = "", ref, ...requested } = request;
+  const onStale = (stale: boolean) => tab.tell({ "@type": "Staleness", stream, stale });
+  const options: SubscribeOptions = {
+    ...(requested as SubscribeOptions), // JSON has no undefined values.
+    gap: "stop", // The tab applies its own gap policy.
+    onEvent: (event) => tab.tell(frameOf(event)),
+    onGap: (gap) => tab.tell({ "@type": "GapSignal", ...gap, ref }),
+    onStale,
+    onState: (state) => {
+      const { position: after = 0, epoch, latestThrough } = subscription;
+      const snapshotTrimmed = subscription.snapshotTrimmed || undefined;
+      if (state === "connecting") tab.tell({ "@type": "Interrupted", stream });
+      if (state === "catching-up")
+        tab.tell({
+          "@type": "Subscribed",
+          stream,
+          after,
+          ref,
+          epoch,
+          latestThrough,
+          snapshotTrimmed,
+        });
+      if (state === "catching-up" && subscription.stale) onStale(true);
+      if (state === "live") tab.tell({ "@type": "CaughtUp", stream, cursor: after });
+    },
+  };
+  const subscription = new StreamReader(stream, options, tab);
+  subscription.closed.then(
+    () => {
+      const { hasEnded, endReason: reason, position: cursor = 0 } = subscription;
+      if (hasEnded)
+        tab.tell({ "@type": "StreamEnded", stream, cursor, ref, ...(reason && { reason }) });
+    },
+    (error) => {
+      if (error.code !== "gap") tab.tell(refusalOf(error, ref));
+    },
+  );
+  return subscription;
+}
+
+export function relayMatching(request: SubscriptionRequest, tab: Recipient): Reader {
+  const { "@type": _, match = "", ref, ...requested } = request;
+  const here = () => ({ match, position: subscription.position ?? "" });
+  const onStale = (stale: boolean) => tab.tell({ "@type": "Staleness", stale, ...here() });
+  const options: PatternOptions = {
+    ...(requested as PatternOptions),
+    gap: "oldest", // The tab decides whether to reload a table.
+    onEvent: (event) => tab.tell({ ...frameOf(event), ...here() }),
+    onEnd: ({ head, ...end }) =>
+      tab.tell({ "@type": "StreamEnded", ...end, cursor: head, ...here() }),
+    onGap: (gap) => {
+      const isOfAll = gap.stream === "";
+      tab.tell({ "@type": "GapSignal", ...gap, ...here(), ...(isOfAll && { ref }) });
+      if (isOfAll) subscription.close(); // The tab applies its own gap policy.
+    },
+    onStale,
+    onState: (state) => {
+      if (state === "connecting") tab.tell({ "@type": "Interrupted", match });
+      if (state === "catching-up")
+        tab.tell({
+          "@type": "Subscribed",
+          ref,
+          access: subscription.access,
+          ...here(),
+        });
+      if (state === "catching-up" && subscription.stale) onStale(true);
+      if (state === "live") tab.tell({ "@type": "CaughtUp", ...here() });
+    },
+  };
+  const subscription = new PatternReader(match, options, tab);
+  subscription.closed.catch((error) => tab.tell(refusalOf(error, ref)));
+  return subscription;
+}
