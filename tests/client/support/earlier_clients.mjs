@@ -5,13 +5,13 @@ import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { needsCommand } from "../../integration/support/tools.mjs";
+import { needsRight } from "../../integration/support/tools.mjs";
 import { bundle } from "./bundle.mjs";
 
 const root = fileURLToPath(new URL("../../..", import.meta.url));
 
 export const earlierCommits = ["3e99097", "3046d72", "98071e8", "eeaf5099"];
-export const needsHistory = needsCommand("git", "-C", root, "cat-file", "-e", earlierCommits[0]);
+export const needsHistory = needsRight("git", "-C", root, "cat-file", "-e", earlierCommits[0]);
 
 /** Returns a script that puts the exports of the modules into the global `streamld`. It omits modules that do not exist. */
 export function bundleModules(names, folder = join(root, "web/client/src")) {
