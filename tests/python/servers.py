@@ -1,8 +1,10 @@
-"""A real gateway, and a proxy that injects faults in front of it."""
+"""A real gateway, a proxy that injects faults in front of it, and a server that identifies connections."""
 
 import http.client
 import os
+import queue
 import socket
+import ssl
 import subprocess
 import tempfile
 import threading
@@ -104,5 +106,34 @@ class Proxy(ThreadingHTTPServer):
         threading.Thread(target=self.serve_forever, args=[0.02], daemon=True).start()
 
     def close(self):
+        self.shutdown()
+        self.server_close()
+
+
+class PortHandler(ProxyHandler):
+    protocol_version = "HTTP/1.1"
+    disable_nagle_algorithm = True
+
+    def do_POST(self) -> None:
+        self.rfile.read(int(self.headers["Content-Length"]))
+        self.respond(201, {}, b'{"stream":"a","sequence":%d}' % self.client_address[1])
+
+    def finish(self) -> None:
+        super().finish()
+        self.server.closed_ports.put(self.client_address[1])
+
+
+class PortServer(ThreadingHTTPServer):
+    """Responds to a publish with the client's port as the sequence number."""
+
+    def __init__(self, tls: ssl.SSLContext | None = None) -> None:
+        super().__init__(("127.0.0.1", 0), PortHandler)
+        if tls:
+            self.socket = tls.wrap_socket(self.socket, server_side=True)
+        self.url = f"{'https' if tls else 'http'}://127.0.0.1:{self.server_port}"
+        self.closed_ports: queue.Queue[int] = queue.Queue()
+        threading.Thread(target=self.serve_forever, args=[0.02], daemon=True).start()
+
+    def __exit__(self, *exception: object) -> None:
         self.shutdown()
         self.server_close()

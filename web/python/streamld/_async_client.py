@@ -12,6 +12,7 @@ import httpx
 
 from . import _consumer, _publishing, _reader
 from ._async_publish_each import AsyncPublish
+from ._pools import isolate_connections
 from ._records import Event, StoredRange
 from ._session import POOL_LIMITS, Call, Operation, Session, Sleep, Step
 from ._writer import EventKey, Writer, check_source
@@ -77,7 +78,7 @@ def reader_method(
 
 
 class AsyncClient:
-    """An asyncio client of one gateway. The tasks of one event loop can share it."""
+    """An asyncio client of one gateway. Tasks, event loops and forked processes can share it."""
 
     def __init__(
         self,
@@ -90,6 +91,7 @@ class AsyncClient:
     ) -> None:
         self._owns_http = http_client is None
         self._http = http_client or httpx.AsyncClient(limits=POOL_LIMITS)
+        isolate_connections(self._http)
         self._session = Session(self._http, url, token, timeout, retry_for)
 
     publish = operation_method(_publishing.publish)

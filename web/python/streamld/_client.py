@@ -14,6 +14,7 @@ import httpx
 
 from . import _consumer, _publishing, _reader
 from ._errors import StreamldError
+from ._pools import isolate_connections
 from ._publish_each import ThreadedPublish
 from ._records import Event, StoredRange
 from ._session import POOL_LIMITS, Call, Operation, Session, Sleep, Step
@@ -85,7 +86,7 @@ def disable_nagle(response: httpx.Response) -> None:
 
 
 class Client:
-    """A synchronous client of one gateway. Threads can share it."""
+    """A synchronous client of one gateway. Threads and forked processes can share it."""
 
     def __init__(
         self,
@@ -98,6 +99,7 @@ class Client:
     ) -> None:
         self._owns_http = http_client is None
         self._http = http_client or httpx.Client(limits=POOL_LIMITS)
+        isolate_connections(self._http)
         self._session = Session(self._http, url, token, timeout, retry_for)
 
     publish = operation_method(_publishing.publish)
