@@ -21,6 +21,8 @@ P = ParamSpec("P")
 T = TypeVar("T")
 S = TypeVar("S", bound="AsyncSubscription")
 
+CANCEL_AGAIN_SECONDS = 0.1
+
 
 class AsyncSubscription(_reader.ReaderState):
     """An asynchronous iterator of events. It starts at `async with`, or else at the first iteration."""
@@ -75,6 +77,24 @@ def reader_method(
         return iterator(client, make_reader(client._session, *args, **kwargs))
 
     return method
+
+
+def cancel_until_done(task: asyncio.Future[T]) -> None:
+    if task.cancel():
+        task.get_loop().call_later(CANCEL_AGAIN_SECONDS, cancel_until_done, task)
+
+
+async def run_cancellably(awaitable: Awaitable[T]) -> T:
+    """Uses a separate task, because anyio, which httpx uses, drops a cancellation that coincides with its own."""
+    task = asyncio.ensure_future(awaitable)
+    outcome = asyncio.gather(task, return_exceptions=True)  # Keeps asyncio from logging an error after a cancellation.
+    try:
+        await asyncio.shield(outcome)
+    except asyncio.CancelledError:
+        cancel_until_done(task)
+        await asyncio.shield(outcome)
+        raise
+    return task.result()
 
 
 class AsyncClient:
@@ -146,5 +166,5 @@ class AsyncClient:
             return await asyncio.sleep(step.seconds, None)
         if isinstance(step, Call):
             result = step.function()
-            return await result if inspect.isawaitable(result) else result
-        return await self._http.send(step)
+            return await run_cancellably(result) if inspect.isawaitable(result) else result
+        return await run_cancellably(self._http.send(step))

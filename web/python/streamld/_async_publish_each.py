@@ -2,7 +2,6 @@
 
 import asyncio
 from collections.abc import AsyncIterable, AsyncIterator, Awaitable, Callable, Iterable, Sequence
-from contextlib import suppress
 
 from ._session import Operation
 from ._writer import LEASE_RENEWAL_SECONDS, Writer
@@ -62,8 +61,12 @@ class AsyncPublish:
             self._changed.set()
 
     async def _take(self) -> list[bytes] | None:
-        with suppress(asyncio.TimeoutError):
-            await asyncio.wait_for(self._wait_for(self._writer.can_take), LEASE_RENEWAL_SECONDS)
+        if not self._writer.can_take():
+            # Before Python 3.12, asyncio.wait_for drops a cancellation that coincides with the result.
+            renewal = asyncio.get_running_loop().call_later(LEASE_RENEWAL_SECONDS, self._changed.set)
+            self._changed.clear()
+            await self._changed.wait()
+            renewal.cancel()
         self._changed.set()
         return self._writer.take()
 

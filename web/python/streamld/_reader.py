@@ -40,8 +40,6 @@ class Reader:
         """Resolves the start option to a cursor without waiting, so that a later retry cannot move the start."""
         if not self.page:
             yield from self._fetch(self._start, wait=0)
-            self._first_head = self.page["head"]
-            self.snapshot_trimmed = "snapshotTrimmed" in self.page
 
     def next(self) -> Operation[Event | None]:
         """Returns None at the end."""
@@ -80,6 +78,9 @@ class Reader:
         self._events = deque(map(read_event, page.pop("events")))
         self.epoch = page.get("epoch", self.epoch)
         self.position = page["after"]
+        if not self.page:
+            self._first_head = page["head"]
+            self.snapshot_trimmed = "snapshotTrimmed" in page
         self.page = page
 
 

@@ -80,13 +80,15 @@ class Session:
     ) -> Operation[httpx.Response]:
         """Makes one attempt."""
         authorization = yield from self._authorize()
-        if self.is_closed:
-            raise StreamldError("closed", "the client is closed")
+        self._check_open()
         headers = {"Accept": "application/json", **authorization, **(headers or {})}
         try:
             response: httpx.Response = yield self._http.build_request(
                 method, self._url + path, content=content, headers=headers, timeout=timeout or self.timeout
             )
+        except RuntimeError:  # httpx raises this if another task or thread has closed the client meanwhile.
+            self._check_open()
+            raise
         except httpx.LocalProtocolError as error:
             raise ValueError(str(error)) from error
         except (httpx.RequestError, OSError) as error:
@@ -122,6 +124,10 @@ class Session:
                 logger.warning("streamld is retrying in %.1f s after %s", delay, error)
             yield Sleep(delay)
             backoff = min(backoff * 2, RETRY_SECONDS_MAX)
+
+    def _check_open(self) -> None:
+        if self.is_closed:
+            raise StreamldError("closed", "the client is closed")
 
     def _authorize(self) -> Operation[dict[str, str]]:
         if self._token_function is not None and time.time() >= self._renew_at:
