@@ -1,4 +1,6 @@
 import time
+from enum import Enum
+from uuid import UUID
 
 from case import ClientCase, new_client
 from servers import html_page, lose_response
@@ -33,6 +35,18 @@ class Publish(ClientCase):
         for name in "", ".", "..", "a\n":
             with self.fails_with("invalid-name"):
                 self.client.publish(name, 1)
+
+    def test_every_method_converts_a_key_to_the_same_text(self) -> None:
+        uuid, member = UUID(int=2**127), Enum("Color", {"RED": "red"}, type=str).RED
+        for key, text in (0, "0"), (uuid, str(uuid)), (member, "red"), (b"bytes", "bytes"), (False, "false"):
+            self.client.publish(self.stream, 1, key=key)
+            self.client.publish_many([NewEvent(self.stream, 2, key)])
+            self.client.publish_each(self.stream, [3], key=key)
+            self.client.publish_each(self.stream, [4], key=lambda item: key)
+            self.client.delete_key(self.stream, key)
+            for options in {"key": key}, {"key": [key, "other"]}, {"key_prefix": key}:
+                events = self.client.subscribe(self.stream, after=0, follow=False, **options)
+                self.assertEqual([event.key for event in events], [text] * 5, options)
 
     def test_retries_are_logged_and_store_the_event_once(self):
         client = self.connect(self.proxy(lose_response, html_page(502)))

@@ -4,10 +4,10 @@ import uuid
 from collections.abc import Iterable
 
 from ._errors import AbandonedError, StreamldError
-from ._records import NewEvent, Published, StreamResult
+from ._records import Key, NewEvent, Published, StreamResult
 from ._session import Operation, Session
 from ._wire import (
-    ENVELOPES, JSON, JsonObject, encode_envelope, encode_payload, events_path, read_response, read_results,
+    ENVELOPES, JSON, JsonObject, encode_envelope, encode_key, encode_payload, events_path, read_response, read_results,
 )
 
 
@@ -32,7 +32,7 @@ def publish(
     stream: str,
     payload: object,
     *,
-    key: str | None = None,
+    key: Key | None = None,
     is_snapshot: bool = False,
     ttl: int | None = None,
     close: bool = False,
@@ -43,7 +43,8 @@ def publish(
     content, content_type = encode_payload(payload, content_type)
     if not content:  # With `close`, the gateway would close the stream without an event.
         raise StreamldError("invalid-payload", "a text or binary payload must not be empty")
-    path = events_path(stream, {"key": key, "snapshot": is_snapshot, "ttl": ttl, "close": close, "each": "body"})
+    parameters = {"key": encode_key(key), "snapshot": is_snapshot, "ttl": ttl, "close": close, "each": "body"}
+    path = events_path(stream, parameters)
     body = yield from post(session, path, content, content_type, idempotency_key, "stream")
     return Published(stream, body.get("sequence") or body["last"], body["replayed"])  # NDJSON results in a batch.
 
@@ -57,16 +58,16 @@ def publish_many(
         if not isinstance(event, tuple):
             raise TypeError(f"an event must be a NewEvent or a (stream, payload) tuple, not {type(event).__name__}")
         stream, payload, key, is_snapshot = NewEvent(*event)
-        lines.append(encode_envelope(payload, streamId=stream, key=key, isSnapshot=is_snapshot or None))
+        lines.append(encode_envelope(payload, streamId=stream, key=encode_key(key), isSnapshot=is_snapshot or None))
     if not lines:
         return []
     body = yield from post(session, "/events", b"".join(lines), ENVELOPES, idempotency_key, "results")
     return read_results(body)
 
 
-def delete_key(session: Session, stream: str, key: str, *, idempotency_key: str | None = None) -> Operation[Published]:
+def delete_key(session: Session, stream: str, key: Key, *, idempotency_key: str | None = None) -> Operation[Published]:
     """Publishes a tombstone, which marks the key as deleted."""
-    path = events_path(stream, {"key": key, "tombstone": True})
+    path = events_path(stream, {"key": encode_key(key), "tombstone": True})
     body = yield from post(session, path, b"", JSON, idempotency_key, "sequence")
     return Published(stream, body["sequence"], body["replayed"])
 

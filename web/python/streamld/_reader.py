@@ -10,9 +10,9 @@ from datetime import datetime, timezone
 from typing import Literal
 
 from ._errors import AbandonedError
-from ._records import Event
+from ._records import Event, Key
 from ._session import Operation, Session
-from ._wire import JsonObject, events_path, read_event
+from ._wire import JsonObject, encode_key, events_path, read_event
 
 PAGE_EVENTS_MAX = 1000
 WAIT_SECONDS_MAX = 20  # Below the idle timeout of common proxies.
@@ -119,16 +119,17 @@ def subscribe(
     since: datetime | str | None = None,
     from_: Literal["snapshot", "latest"] | None = None,
     epoch: str | None = None,
-    key: str | Sequence[str] | None = None,
-    key_prefix: str | None = None,
+    key: Key | Sequence[Key] | None = None,
+    key_prefix: Key | None = None,
     where: str | Sequence[str] | None = None,
     follow: bool = True,
 ) -> Reader:
     """Iterates over a stream's events, and resumes after failures. By default, it delivers only new events."""
-    if key is not None and not key:
+    keys, prefix = encode_key(key), encode_key(key_prefix)
+    if keys is not None and not keys:
         raise ValueError("key must not be empty; pass None to receive all keys")
     if isinstance(since, datetime):
         since = since.astimezone(timezone.utc).isoformat(timespec="milliseconds")
     start = {"after": after, "last": last, "since": since, "from": from_}
-    filters = {"key": key, "key-prefix": key_prefix, "where": where, "removals": from_ == "latest" and bool(where)}
+    filters = {"key": keys, "key-prefix": prefix, "where": where, "removals": from_ == "latest" and bool(where)}
     return Reader(session, stream, start, filters, epoch, follow)

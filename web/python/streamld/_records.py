@@ -3,6 +3,9 @@
 from dataclasses import dataclass
 from datetime import datetime
 from typing import Any, NamedTuple
+from uuid import UUID
+
+Key = str | int | UUID
 
 
 @dataclass(frozen=True)
@@ -24,7 +27,7 @@ class NewEvent(NamedTuple):
 
     stream: str
     payload: object
-    key: str | None = None
+    key: Key | None = None
     is_snapshot: bool = False
 
 

@@ -3,7 +3,7 @@
 import base64
 import json
 import time
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping, Sized
 from contextlib import suppress
 from datetime import datetime, timezone
 from email.utils import parsedate_to_datetime
@@ -36,6 +36,19 @@ def events_path(stream: str, parameters: Mapping[str, object]) -> str:
     }
     query = "?" + urlencode(given, doseq=True, quote_via=quote) if given else ""
     return path_of("streams", stream, "events") + query
+
+
+def encode_key(key: object) -> object:
+    """Converts a key to text, and a collection of keys, which only a filter accepts, to a list."""
+    if key is None:
+        return None
+    if isinstance(key, str):
+        return str.__str__(key)  # For a member of a string enumeration, str() would return the name.
+    if isinstance(key, bytes):
+        return key.decode()
+    if isinstance(key, Iterable) and isinstance(key, Sized):
+        return [encode_key(each) for each in key]
+    return json.dumps(key) if isinstance(key, bool) else str(key)
 
 
 def encode_json(value: object) -> bytes:

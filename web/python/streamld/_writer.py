@@ -11,9 +11,9 @@ from typing import Any
 
 from ._errors import StreamldError
 from ._publishing import close_stream, post
-from ._records import StoredRange
+from ._records import Key, StoredRange
 from ._session import Operation, Session, logger
-from ._wire import ENVELOPES, encode_envelope, events_path, path_of, read_error
+from ._wire import ENVELOPES, encode_envelope, encode_key, events_path, path_of, read_error
 
 BATCH_EVENTS_MAX = 1000
 BATCH_BYTES_MAX = 512 * 1024
@@ -21,7 +21,7 @@ LEASE_RENEWAL_SECONDS = 5
 LEASE_SECONDS_MAX = 3600
 LEASE_TIMEOUT_SECONDS = 5
 
-EventKey = str | Callable[[Any], str | None] | None
+EventKey = Key | Callable[[Any], Key | None] | None
 
 
 def check_source(source: object) -> None:
@@ -48,7 +48,7 @@ class Writer:
         self.has_sender_ended = False
 
     def encode(self, payload: object) -> bytes:
-        return encode_envelope(payload, key=self._key(payload) if callable(self._key) else self._key)
+        return encode_envelope(payload, key=encode_key(self._key(payload) if callable(self._key) else self._key))
 
     def can_add(self) -> bool:
         return self.has_sender_ended or (len(self._lines) < BATCH_EVENTS_MAX and self._bytes < BATCH_BYTES_MAX)
