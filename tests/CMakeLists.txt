@@ -304,7 +304,7 @@ set(mostly_waiting
     client.credentials examples.answer examples.migrated_tables integration.capture_repair
     integration.capture_tables integration.cursor_verdicts integration.ended_streams integration.failures
     integration.file_reload integration.internals integration.jwt integration.limits integration.listener
-    integration.logs integration.long_poll integration.operations integration.pgbouncer integration.release_98071e8
+    integration.logs integration.long_poll integration.operations integration.pgbouncer integration.earlier_releases
     integration.restart integration.retention integration.retention_strain integration.sse_forms
     integration.sse_waits integration.start integration.tickets proxies.doctor proxies.doctor_paths
     proxies.reconnect python.asyncio python.sync soak.short wire.http2_limits
