@@ -2,7 +2,7 @@
 // Installs the Python client from a git URL and from its wheel, runs docs/guides/python.md, and uses its page in Chromium.
 
 import assert from "node:assert/strict";
-import { rm, writeFile } from "node:fs/promises";
+import { readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { describe, it } from "node:test";
 import { fileURLToPath } from "node:url";
@@ -13,13 +13,19 @@ import { openManualPage } from "./support/manual_page.mjs";
 import { shows } from "./support/web_page.mjs";
 
 const root = fileURLToPath(new URL("../..", import.meta.url));
-// The environments use Debian's pip, setuptools, httpx and FastAPI, so the test needs no network.
+// The environments use Debian's pip, setuptools, httpx and web frameworks, so the test needs no network.
 const createEnvironment = `${python} -m venv --without-pip --system-site-packages`;
 const install = "python -m pip install --no-index --no-build-isolation --no-cache-dir";
 const replace = {
   "python3 -m venv": createEnvironment,
   "pip install fastapi uvicorn": "",
+  "pip install django gunicorn": "",
   "pip install": install,
+  // The workers inherit an open connection.
+  "application = get_wsgi": 'client.publish("deploys", "started")\napplication = get_wsgi',
+  // A busy machine can need longer than the guide allows to respond, or to restart the gateway.
+  ", timeout=3, retry_for=5": "",
+  ", timeout=5, retry_for=15": "",
   "/path/to/streamld": `'"$PWD"'/repository`,
   // The model pauses before a word while the file "pause-WORD" exists, and fails at the word "crash".
   "await asyncio.sleep(0.2)": `import os
@@ -37,16 +43,42 @@ async function ask(page, text) {
   await page.getByRole("button").click();
 }
 
+async function readNotesConcurrently(guide) {
+  const ids = Array.from({ length: 2000 }, (_, index) => index + 2);
+  for (let start = 0; start < ids.length; start += 500) {
+    const lines = ids.slice(start, start + 500).map((id) => JSON.stringify({ streamId: `note.${id}`, payload: `Note ${id}` }));
+    const response = await fetch(`${guide.url()}/events`, {
+      method: "POST",
+      headers: { "content-type": "application/x-ndjson" },
+      body: lines.join("\n"),
+    });
+    assert.ok(response.ok, await response.text());
+  }
+  const urls = `${guide.url(3000)}/notes/[${ids[0]}-${ids.at(-1)}]`;
+  await guide.shell(`curl --parallel --parallel-immediate --parallel-max 8 --create-dirs -o 'responses/#1' '${urls}'`);
+  for (const id of ids) assert.equal(await readFile(join(guide.dir, `responses/${id}`), "utf8"), `{"text": "Note ${id}"}`);
+}
+
 describe("the Python guide", () => {
   const open = sharedBrowser();
 
-  it("installs the package, and relays a response through two crashes and a reload", async (t) => {
+  it("makes its web applications give up before gunicorn's timeout", async () => {
+    const clients = (await readFile(join(root, "docs/guides/python.md"), "utf8")).match(/^client = [\s\S]*?\)$/gm);
+    for (const client of clients) {
+      const [, timeout, retryFor] = /timeout=(\d+), retry_for=(\d+)/.exec(client) ?? [];
+      assert.ok(Number(timeout) + Number(retryFor) < 30, client);
+    }
+  });
+
+  it("installs the package, gives 2,000 Django requests their own events, and relays a response through two crashes and a reload", async (t) => {
     const guide = await openManualPage(t, "docs/guides/python.md", { replace });
     // A new repository includes uncommitted changes, and is quick to clone.
     await guide.shell(`(
       mkdir -p repository/web; cd repository; cp -r '${root}/web/python' web; cp '${root}/.gitignore' .
       git init; git add .; git -c user.name=Test -c user.email=test@example.org commit --no-gpg-sign -m Test)`);
     await guide.run({ until: "Stream a model's response with FastAPI" });
+    await readNotesConcurrently(guide);
+    await guide.stop("django");
 
     const files = await guide.shell(`
       '${root}/gateway/package/release/make_wheel' .

@@ -14,6 +14,7 @@ set(tool_patterns
     "fastapi=^examples[.]python$"
     "flask=^proxies[.]htmx$"
     "git=^(packages|proxies)[.]"
+    "gunicorn=^examples[.]python$"
     "iproute=\"(ss|ip)\"|^packages[.]"
     "jq=^examples[.]"
     "nghttp=\"nghttp\""
