@@ -1,4 +1,4 @@
-// A program that was written against the TypeScript types of commit 98071e8 still compiles.
+// A program that was written against the TypeScript types of an earlier commit still compiles.
 
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
@@ -7,7 +7,8 @@ import { fileURLToPath } from "node:url";
 import ts from "typescript";
 
 const path = (relative) => fileURLToPath(new URL(relative, import.meta.url));
-const [before, now] = [path("../fixtures/client-types/98071e8/"), path("../../web/client/dist/")];
+const commits = ["98071e8", "eeaf5099"];
+const now = path("../../web/client/dist/");
 const entries = ["index", "store", "collection", "react"];
 const options = { strict: true, noEmit: true, skipLibCheck: true, types: [], target: ts.ScriptTarget.ES2022, module: ts.ModuleKind.NodeNext };
 
@@ -19,7 +20,8 @@ function compile(roots, texts = {}) {
 }
 
 /** A program can both construct and consume a type, so each must be assignable in both directions. */
-function assignments() {
+function assignments(commit) {
+  const before = path(`../fixtures/client-types/${commit}/`);
   const program = compile(entries.map((entry) => `${before}${entry}.d.ts`));
   const checker = program.getTypeChecker();
   return entries.flatMap((entry) => {
@@ -27,19 +29,20 @@ function assignments() {
     const [old, current] = [before, now].map((directory) => `import("${directory}${entry}.js")`);
     return exports.flatMap((exported) => {
       const { name } = exported;
+      const label = `${name} of ${commit}`;
       const { flags, declarations } = exported.flags & ts.SymbolFlags.Alias ? checker.getAliasedSymbol(exported) : exported;
-      if (flags & ts.SymbolFlags.Value) return [[name, `typeof ${current}.${name}`, `typeof ${old}.${name}`]];
+      if (flags & ts.SymbolFlags.Value) return [[label, `typeof ${current}.${name}`, `typeof ${old}.${name}`]];
       const required = declarations[0].typeParameters?.filter((parameter) => !parameter.default) ?? [];
       const type = required.length > 0 ? `${name}<${required.map(() => "{ id: string }")}>` : name;
       return [
-        [name, `${current}.${type}`, `${old}.${type}`],
-        [name, `${old}.${type}`, `${current}.${type}`],
+        [label, `${current}.${type}`, `${old}.${type}`],
+        [label, `${old}.${type}`, `${current}.${type}`],
       ];
     });
   });
 }
 
-const checks = assignments();
+const checks = commits.flatMap(assignments);
 
 function incompatibleNames(changedFiles = {}) {
   const root = path("compatibility_check.ts");
@@ -50,7 +53,7 @@ function incompatibleNames(changedFiles = {}) {
 }
 
 test("every export is compatible", () => {
-  assert.ok(checks.length > 100, `${checks.length} checks`);
+  assert.ok(checks.length > 100 * commits.length, `${checks.length} checks`);
   assert.deepEqual(incompatibleNames(), []);
 });
 
@@ -61,5 +64,5 @@ test("a widened option and a field that becomes optional are detected", () => {
 
   const names = incompatibleNames({ [`${now}types.d.ts`]: types });
 
-  assert.ok(names.includes("Gap") && names.includes("SubscribeOptions"), `${names}`);
+  for (const commit of commits) assert.ok(names.includes(`Gap of ${commit}`) && names.includes(`SubscribeOptions of ${commit}`), `${names}`);
 });
