@@ -1,28 +1,31 @@
-// The stores and the documented SQL of commit 98071e8 keep working. See tests/fixtures/format-2/.
+// The stores, exports, printed scripts and documented SQL of earlier commits keep working. See tests/fixtures/format-2/.
 
 import assert from "node:assert/strict";
 import { copyFileSync, readFileSync } from "node:fs";
-import { test } from "node:test";
+import { describe, test } from "node:test";
+import { isDeepStrictEqual } from "node:util";
 import { captureTools, rebuild } from "./support/capture.mjs";
-import { operatorFile } from "./support/credentials.mjs";
+import { bearer, jwt, operatorFile } from "./support/credentials.mjs";
 import { startGateway } from "./support/gateway.mjs";
 import { at, call, publish, readAll, streamInfo } from "./support/http.mjs";
 import { freshDatabase, psqlOk, usesPostgres } from "./support/postgres.mjs";
 import { sqliteOk } from "./support/process.mjs";
-import { command, exportOf } from "./support/transfer.mjs";
+import { command, exportOf, table } from "./support/transfer.mjs";
 import { until } from "./support/wait.mjs";
 
-const fixture = (extension) => new URL(`../fixtures/format-2/98071e8/${usesPostgres ? "postgres" : "sqlite"}.${extension}`, import.meta.url);
+const [engine, otherEngine] = usesPostgres ? ["postgres", "sqlite"] : ["sqlite", "postgres"];
+const fixture = (commit, name) => new URL(`../fixtures/format-2/${commit}/${name}`, import.meta.url);
+const readFixture = (commit, name) => readFileSync(fixture(commit, name), "utf8");
 
-async function oldStore(t) {
+async function oldStore(t, commit) {
   if (usesPostgres) {
     const database = await freshDatabase();
     t.after(database.drop);
-    await psqlOk(database.url, readFileSync(fixture("sql"), "utf8").replace(/^ALTER .* OWNER TO postgres;$/gm, ""));
+    await psqlOk(database.url, readFixture(commit, "postgres.sql").replace(/^ALTER .* OWNER TO postgres;$/gm, ""));
     return database.url;
   }
   const path = operatorFile("", t);
-  copyFileSync(fixture("db"), path);
+  copyFileSync(fixture(commit, "sqlite.db"), path);
   return path;
 }
 
@@ -33,7 +36,8 @@ async function documentedSql(store) {
   if (!usesPostgres) {
     const views = list("publish publish_once latest close delete retention schemas capture_problems");
     const columns = `SELECT v.name, (SELECT group_concat(name) FROM pragma_table_info(v.name)) FROM sqlite_schema AS v WHERE v.name GLOB 'streamld_*' AND substr(v.name, 10) IN (${views})`;
-    return (await sqliteOk(store.replace("sqlite:", ""), columns)).split("\n");
+    const streamColumns = `SELECT name, type FROM pragma_table_info('streamld_stream') WHERE name IN (${list("name head horizon epoch")})`;
+    return (await sqliteOk(store.replace("sqlite:", ""), `${columns}; ${streamColumns}`)).split("\n");
   }
   const functions = list("publish publish_once latest save_offset close delete_stream set_retention remove_retention set_schema remove_schema");
   const views = list("events stream retention schemas capture_problems");
@@ -49,72 +53,165 @@ async function documentedSql(store) {
   return (await psqlOk(store, signatures)).split("\n");
 }
 
-test("its documented functions and views are unchanged, in a new store and in an updated one", async (t) => {
-  const old = await oldStore(t);
-  const recorded = await documentedSql(old);
-  assert.equal(recorded.length, usesPostgres ? 21 : 8);
-  const fresh = await startGateway(t);
-  // Capturing a table installs capture_problems.
-  await (usesPostgres ? psqlOk(fresh.store, "CREATE TABLE t (id int PRIMARY KEY)") : sqliteOk(fresh.path, "CREATE TABLE t (id INTEGER PRIMARY KEY)"));
-  await command(["capture", fresh.store, "t"]);
-
-  await command(["migrate", old]);
-
-  for (const store of [old, fresh.store]) {
-    const current = await documentedSql(store);
-    assert.deepEqual(
-      recorded.filter((line) => !current.includes(line)),
-      [],
-    );
+/** Waits until each stream is current and has these rows. A row is written as its values, separated by colons. */
+async function assertRows(gateway, expected) {
+  const actual = {};
+  async function matches() {
+    for (const stream of Object.keys(expected)) {
+      const { status, json } = await call(gateway, "GET", at(stream));
+      const rows = status === 200 && !json.stale ? Object.values(await table(gateway, stream)) : null;
+      actual[stream] = rows?.map((row) => Object.values(row).join(":")).sort();
+    }
+    return isDeepStrictEqual(actual, expected);
   }
+  await until(matches, "the rows").catch((error) => assert.fail(`${error.message}: ${JSON.stringify(actual)}`));
+}
+
+for (const commit of ["98071e8", "eeaf5099"]) {
+  describe(`commit ${commit}`, () => {
+    test("its documented functions and views are unchanged, in a new store and in an updated one", async (t) => {
+      const old = await oldStore(t, commit);
+      const recorded = await documentedSql(old);
+      assert.equal(recorded.length, usesPostgres ? 21 : 12);
+      const fresh = await startGateway(t);
+      // Capturing a table installs capture_problems.
+      await (usesPostgres
+        ? psqlOk(fresh.store, "CREATE TABLE t (id int PRIMARY KEY)")
+        : sqliteOk(fresh.path, "CREATE TABLE t (id INTEGER PRIMARY KEY)"));
+      await command(["capture", fresh.store, "t"]);
+
+      await command(["migrate", old]);
+
+      for (const store of [old, fresh.store]) {
+        const current = await documentedSql(store);
+        assert.deepEqual(
+          recorded.filter((line) => !current.includes(line)),
+          [],
+        );
+      }
+    });
+
+    test("its store has the same contents before and after `migrate`, and can be served", async (t) => {
+      const store = await oldStore(t, commit);
+      const recorded = readFixture(commit, `${engine}.export`);
+
+      assert.equal(await exportOf(store), recorded);
+      await command(["migrate", store]);
+      assert.equal(await exportOf(store), recorded);
+
+      const gateway = await startGateway(t, { store });
+      const { head } = await streamInfo(gateway, "shop.orders");
+      assert.equal((await readAll(gateway, "shop.orders")).at(-1).sequence, head);
+      assert.equal(await publish(gateway, "shop.orders", { n: "next" }), head + 1);
+      await gateway.stop();
+      assert.match(await command(["verify", store]), /is intact/);
+    });
+
+    test("its export from the other engine is imported without loss", async (t) => {
+      const gateway = await startGateway(t);
+      await gateway.stop();
+      const recorded = readFixture(commit, `${otherEngine}.export`);
+
+      await command(["import", gateway.store], recorded);
+
+      assert.deepEqual((await exportOf(gateway.store)).split("\n"), recorded.split("\n"));
+    });
+  });
+}
+
+describe("features of commit 98071e8", () => {
+  const commit = "98071e8";
+
+  test("its captures keep publishing, and a gateway upgrades and repairs them with their columns", async (t) => {
+    const gateway = await startGateway(t, { store: await oldStore(t, commit) });
+    const { sql, drained, repaired } = captureTools(gateway);
+    const rows = async (stream) => {
+      await drained(stream);
+      return Object.values(await table(gateway, stream));
+    };
+    await sql(`DELETE FROM orders; INSERT INTO orders VALUES (1, 'old', 'secret', 1, 'a');
+      ${rebuild("seat", "name text PRIMARY KEY, added text", "VALUES ('Z9', 'secret')")}`);
+
+    await repaired("db.seats");
+    await until(async () => (await streamInfo(gateway, "db.orders")).capture.columns.length > 0, "the upgrade");
+    await sql("INSERT INTO orders VALUES (2, 'new', 'secret', 2, 'b')");
+
+    assert.deepEqual(await rows("db.seats"), [{ name: "Z9" }]);
+    assert.deepEqual(await rows("db.orders"), [
+      { id: 1, status: "old", total: 1 },
+      { id: 2, status: "new", total: 2 },
+    ]);
+    await gateway.stop();
+  });
+
+  test("its hidden columns stay hidden after a swap of names, and after --remove", async (t) => {
+    const store = await oldStore(t, commit);
+    const { sql, capture } = captureTools({ engine, store, path: store });
+    const swap = "ALTER TABLE orders RENAME card TO x; ALTER TABLE orders RENAME status TO card; ALTER TABLE orders RENAME x TO status";
+    await sql(swap);
+    await assert.rejects(capture("orders"), /--columns/);
+    await sql(swap);
+    await capture("orders", "--remove");
+    assert.match((await capture("orders")).stdout, /stream db.orders .*Subscribers see: id, status, total\n/s);
+  });
 });
 
-test("its store has the same contents before and after `migrate`, and can be served", async (t) => {
-  const store = await oldStore(t);
-  const recorded = readFileSync(fixture("export"), "utf8");
+describe("features of commit eeaf5099", () => {
+  const commit = "eeaf5099";
 
-  assert.equal(await exportOf(store), recorded);
-  await command(["migrate", store]);
-  assert.equal(await exportOf(store), recorded);
+  test("its captures per tenant, and its stale, interrupted and removed captures, continue with their columns", async (t) => {
+    const gateway = await startGateway(t, { store: await oldStore(t, commit) });
+    const { sql, capture } = captureTools(gateway);
 
-  const gateway = await startGateway(t, { store });
-  const { head } = await streamInfo(gateway, "shop.orders");
-  assert.equal((await readAll(gateway, "shop.orders")).at(-1).sequence, head);
-  assert.equal(await publish(gateway, "shop.orders", { n: "next" }), head + 1);
-  await gateway.stop();
-  assert.match(await command(["verify", store]), /is intact/);
-});
+    await sql("UPDATE ticket SET tenant = 'a.b' WHERE id = 1; DELETE FROM ticket WHERE id = 7; INSERT INTO removed VALUES (3, 'three', 's')");
 
-test("its captures keep publishing, and a gateway upgrades and repairs them with their columns", async (t) => {
-  const gateway = await startGateway(t, { store: await oldStore(t) });
-  const { sql, drained, repaired } = captureTools(gateway);
-  const rows = async (stream) => {
-    await drained(stream);
-    const { events } = (await call(gateway, "GET", at(stream, "/events?from=latest"))).json;
-    return events.filter(({ deleted }) => !deleted).map(({ payload }) => payload);
-  };
-  await sql(`DELETE FROM orders; INSERT INTO orders VALUES (1, 'old', 'secret', 1, 'a');
-    ${rebuild("seat", "name text PRIMARY KEY, added text", "VALUES ('Z9', 'secret')")}`);
+    const tenants = { "ticket.north": [], "ticket.a%2Eb": ["1:one", "2:two"], "ticket.east": [], "ticket.west": ["8:eight"] };
+    const initial = ["1:one", "2:two"];
+    await assertRows(gateway, { ...tenants, unloaded: initial, "cap.trimmed": initial, "cap.removed": initial, "cap.rebuilt": ["2:two", "3:three"] });
+    await assert.rejects(capture("swapped"), /--columns/);
+    await capture("removed");
+    await capture("ticket");
+    await assertRows(gateway, { ...tenants, "cap.removed": [...initial, "3:three"] });
+    assert.equal((await streamInfo(gateway, "ticket.west")).head, 1);
+    await gateway.stop();
+  });
 
-  await repaired("db.seats");
-  await until(async () => (await streamInfo(gateway, "db.orders")).capture.columns.length > 0, "the upgrade");
-  await sql("INSERT INTO orders VALUES (2, 'new', 'secret', 2, 'b')");
+  for (const isNew of [true, false]) {
+    test(`its printed scripts run beside a current capture in ${isNew ? "a new" : "its own"} store`, async (t) => {
+      const gateway = await startGateway(t, isNew ? {} : { store: await oldStore(t, commit) });
+      const { sql, capture } = captureTools(gateway);
+      const runScript = (name) => sql(`BEGIN ${usesPostgres ? "" : "IMMEDIATE"};\n${readFixture(commit, `scripts/${engine}-${name}.sql`)}\nCOMMIT`);
+      if (isNew) await sql(readFixture(commit, "tables.sql"));
+      await sql("DELETE FROM ticket WHERE id > 2; CREATE TABLE recent (id INTEGER PRIMARY KEY, tenant TEXT)");
+      await capture("recent", "--stream", "recent.{tenant}");
 
-  assert.deepEqual(await rows("db.seats"), [{ name: "Z9" }]);
-  assert.deepEqual(await rows("db.orders"), [
-    { id: 1, status: "old", total: 1 },
-    { id: 2, status: "new", total: 2 },
-  ]);
-  await gateway.stop();
-});
+      await runScript("tickets");
+      await runScript("articles");
+      await sql("UPDATE ticket SET tenant = 'north' WHERE id = 2; DELETE FROM article WHERE slug = 'tea'; INSERT INTO recent VALUES (1, 'a')");
+      await assertRows(gateway, { "ticket.north": ["1:one", "2:two"], articles: ["café:Café"], "recent.a": ["1:a"] });
 
-test("its hidden columns stay hidden after a swap of names, and after --remove", async (t) => {
-  const store = await oldStore(t);
-  const { sql, capture } = captureTools({ engine: usesPostgres ? "postgres" : "sqlite", store, path: store });
-  const swap = "ALTER TABLE orders RENAME card TO x; ALTER TABLE orders RENAME status TO card; ALTER TABLE orders RENAME x TO status";
-  await sql(swap);
-  await assert.rejects(capture("orders"), /--columns/);
-  await sql(swap);
-  await capture("orders", "--remove");
-  assert.match((await capture("orders")).stdout, /stream db.orders .*Subscribers see: id, status, total\n/s);
+      // The script must also remove the triggers that the current command installs.
+      await capture("ticket");
+      await runScript("tickets-remove");
+      await sql("DELETE FROM ticket; ALTER TABLE ticket DROP COLUMN title; INSERT INTO recent VALUES (2, 'a')");
+      await assertRows(gateway, { "recent.a": ["1:a", "2:a"], "ticket.north": ["1:one", "2:two"] });
+      await gateway.stop();
+    });
+  }
+
+  test("its revocations and SSE messages keep their meaning", async (t) => {
+    const secret = "0123456789abcdef".repeat(2);
+    const args = ["--jwt-keys", operatorFile(secret, t), "--jwt-grant", '{"subscribe":["raw.*"]}', "--revocations", "revoked"];
+    const gateway = await startGateway(t, { store: await oldStore(t, commit), args });
+    const read = (sub, iat) => call(gateway, "GET", at("raw.done", "/events?format=raw"), { headers: bearer(jwt("HS256", secret, { sub, iat })) });
+
+    for (const [subject, validFrom] of Object.entries({ ann: 1700000000, 42: 1700000001, "idp|zoë": 1700000000 })) {
+      assert.equal((await read(subject, validFrom - 1)).status, 401, subject);
+      assert.equal((await read(subject, validFrom)).status, 200, subject);
+    }
+    assert.equal((await read("blocked", 1750000000)).status, 401);
+    const fields = (text) => [...text.matchAll(/^(event|data): ?(.*)$/gm)].map((match) => match.slice(1));
+    assert.deepEqual(fields((await read("pardoned", 1)).text), fields(readFixture(commit, "reply.sse")));
+    await gateway.stop();
+  });
 });
