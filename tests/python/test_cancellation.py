@@ -2,6 +2,7 @@ import asyncio
 import unittest
 from collections.abc import AsyncIterator, Awaitable, Callable
 from contextlib import suppress
+from unittest.mock import patch
 
 import httpx
 from case import IS_ASYNC, ClientCase
@@ -36,8 +37,13 @@ class Cancellation(ClientCase):
         asyncio.run(run())
 
     def test_a_subscription_ends_while_it_replaces_a_connection(self) -> None:
-        limits = httpx.Limits(keepalive_expiry=0)
-        self.cancel_at_every_turn(lambda client: anext(client.subscribe(self.stream)), limits=limits)
+        def subscribe(client: AsyncClient) -> Awaitable[object]:
+            clock.monotonic.return_value += 60  # The idle connection expires.
+            return anext(client.subscribe(self.stream))
+
+        with patch("httpcore._async.http11.time") as clock:
+            clock.monotonic.return_value = 0
+            self.cancel_at_every_turn(subscribe)
 
     def test_publish_each_ends_between_batches(self) -> None:
         async def source() -> AsyncIterator[int]:

@@ -76,6 +76,27 @@ class EventLoops(unittest.TestCase):
         asyncio.run_coroutine_threadsafe(self.client.aclose(), loops[0]).result(60)
         self.assert_closed(*ports)
 
+    def test_a_connection_is_closed_if_a_cancellation_precedes_the_request_or_follows_the_response(self) -> None:
+        ports = []
+
+        async def cancel(event: str, details: dict) -> None:
+            if event == "connection.connect_tcp.complete":
+                ports.append(details["return_value"].get_extra_info("client_addr")[1])
+            if event == moment:
+                asyncio.current_task().cancel()
+
+        async def trace(request: httpx.Request) -> None:
+            request.extensions["trace"] = cancel
+
+        async def run() -> None:
+            with self.assertRaises(asyncio.CancelledError):
+                await self.port()
+            self.assert_closed(ports.pop())
+
+        self.client = AsyncClient(self.server.url, http_client=httpx.AsyncClient(event_hooks={"request": [trace]}))
+        for moment in "connection.connect_tcp.complete", "http11.response_closed.started":
+            asyncio.run(run())
+
     def test_the_client_does_not_keep_a_discarded_loop_alive(self) -> None:
         with warnings.catch_warnings(action="ignore", category=ResourceWarning):
             port = asyncio.new_event_loop().run_until_complete(self.port())

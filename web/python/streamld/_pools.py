@@ -12,14 +12,14 @@ import asyncio
 import copy
 import os
 import threading
-from collections.abc import AsyncGenerator, Iterator
+from collections.abc import AsyncGenerator, Awaitable, Iterator
 from contextlib import suppress
 from typing import Any
 from weakref import WeakKeyDictionary
 
 import httpx
 
-# The lists and the lock of a pool, under their names in httpcore 0.15 to 1.0. The other attributes are settings.
+# The lists and the lock of a pool, under their names in httpcore 0.16 and 1.0. The other attributes are settings.
 POOL_STATE = {"_connections", "_optional_thread_lock", "_pool", "_pool_lock", "_requests"}
 
 
@@ -81,6 +81,18 @@ async def close_when_finalized(pool: Any) -> AsyncGenerator[None, None]:
             await pool.aclose()
 
 
+async def discard_if_cancelled(pool: Any, request: object, step: Awaitable[Any]) -> Any:
+    """httpcore 0.16 and 1.0 can leak a cancelled request's socket. In 0.16, the request can also block later ones."""
+    try:
+        return await step
+    except asyncio.CancelledError:
+        pool._requests = [queued for queued in pool._requests if queued.request is not request]
+        unassigned = set(pool.connections) - {queued.connection for queued in pool._requests}
+        for connection in [each for each in unassigned if not (each.is_available() or each.is_closed())]:
+            await connection.aclose()
+        raise
+
+
 def pools_of_running_loop() -> WeakKeyDictionary[object, tuple[Any, AsyncGenerator[None, None]]]:
     """Connections refer to their loop, so storing them anywhere but in the loop would keep a discarded loop alive."""
     attributes: dict[str, WeakKeyDictionary[object, Any]] = vars(asyncio.get_running_loop())
@@ -97,12 +109,10 @@ class LoopPools:
 
     async def handle_async_request(self, request: object) -> Any:
         pool = await self._current_pool()
-        try:
-            return await pool.handle_async_request(request)
-        except asyncio.CancelledError:
-            # httpcore 0.16 can leave a cancelled request queued, which blocks all later ones. Version 1.0.7 does not.
-            pool._requests = [queued for queued in pool._requests if queued.request is not request]
-            raise
+        response = await discard_if_cancelled(pool, request, pool.handle_async_request(request))
+        if close := getattr(response.stream, "aclose", None):
+            response.stream.aclose = lambda: discard_if_cancelled(pool, request, close())
+        return response
 
     async def aclose(self) -> None:
         _, finalizer = pools_of_running_loop().pop(self._template, (None, None))
