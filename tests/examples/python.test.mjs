@@ -21,8 +21,13 @@ const replace = {
   "pip install fastapi uvicorn": "",
   "pip install django gunicorn": "",
   "pip install": install,
-  // The workers inherit an open connection.
-  "application = get_wsgi": 'client.publish("deploys", "started")\napplication = get_wsgi',
+  // The workers inherit an open connection. Using it mixes up responses only by chance, so any use is an error.
+  "application = get_wsgi": `import os
+def check_owner(response):
+    assert vars(response.extensions["network_stream"]).setdefault("owner", os.getpid()) == os.getpid()
+client._http.event_hooks["response"].append(check_owner)
+client.publish("deploys", "started")
+application = get_wsgi`,
   // A busy machine can need longer than the guide allows to respond, or to restart the gateway.
   ", timeout=3, retry_for=5": "",
   ", timeout=5, retry_for=15": "",
