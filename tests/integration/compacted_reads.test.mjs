@@ -109,7 +109,9 @@ describe("a compacted stream", () => {
   test("completes the table of a slow reader whose last row is replaced and compacted", async () => {
     await write("slow", alphabet, largeRow);
     const url = gateway.base + at("slow", "/events?from=latest");
-    const responses = [await fetch(url, { headers: ndjson }), await fetch(`${url}&gap=event`, { headers: sse })];
+    // With gzip, the whole table would fit in the socket buffers.
+    const open = (target, headers) => fetch(target, { headers: { ...headers, "accept-encoding": "identity" } });
+    const responses = [await open(url, ndjson), await open(`${url}&gap=event`, sse)];
     await write("slow", "z-");
     await compact(gateway, "slow");
     await close("slow");
