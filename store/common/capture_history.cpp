@@ -5,7 +5,6 @@
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/use_future.hpp>
-#include <boost/scope_exit.hpp>
 
 #include <algorithm>
 
@@ -48,6 +47,36 @@ bool continues_column(capture_database& db, const capture_record& earlier, captu
     return db.count_routes(plan).moved > 0; // Another column has taken the former name.
 }
 
+std::vector<std::string> trim_each(
+    boost::asio::io_context& loop, engine& log, const stream_range& streams, bool keeps_rows
+) {
+    constexpr std::size_t concurrent_trims = 64; // They can share a commit.
+    const auto start = [&loop](auto call) {
+        return boost::asio::co_spawn(loop, std::move(call), boost::asio::use_future);
+    };
+    std::vector<std::string> closed;
+    for (std::string after;;) {
+        const auto deadline = std::chrono::steady_clock::now() + std::chrono::minutes(5);
+        auto listing = start(log.streams(streams.low, after, concurrent_trims, deadline));
+        loop.run();
+        loop.restart();
+        std::vector<std::future<trim_outcome>> trims;
+        for (const stream_info& each : listing.get()) {
+            if (!streams.contains(each.stream)) break;
+            if (each.bounds.is_closed) closed.push_back(each.stream);
+            trim_request trim{
+                .stream = each.stream, .through = each.bounds.head, .keep_latest = keeps_rows};
+            trims.push_back(start(log.trim(std::move(trim), deadline)));
+            after = each.stream;
+        }
+        if (trims.empty()) return closed;
+        loop.run();
+        loop.restart();
+        for (auto& trim : trims)
+            trim.get();
+    }
+}
+
 } // namespace
 
 std::string find_foreign_history(capture_database& db, const capture_plan& plan) {
@@ -78,38 +107,19 @@ std::string find_foreign_history(capture_database& db, const capture_plan& plan)
 }
 
 std::vector<std::string> trim_streams(engine& log, const stream_range& streams, bool keeps_rows) {
-    constexpr std::size_t concurrent_trims = 64; // They can share a commit.
     boost::asio::io_context loop;
-    const auto start = [&loop](auto call) {
-        return boost::asio::co_spawn(loop, std::move(call), boost::asio::use_future);
-    };
-    const auto wait = [&loop](auto future) {
-        loop.restart();
-        loop.run();
-        return future.get();
-    };
-    BOOST_SCOPE_EXIT_ALL(&) {
-        wait(start(log.close()));
-    };
     std::vector<std::string> closed;
-    for (std::string after;;) {
-        const auto deadline = std::chrono::steady_clock::now() + std::chrono::minutes(5);
-        auto page = wait(start(log.streams(streams.low, after, concurrent_trims, deadline)));
-        std::erase_if(page, [&](const stream_info& each) {
-            return !streams.contains(each.stream);
-        });
-        if (page.empty()) return closed;
-        std::vector<std::future<trim_outcome>> trims;
-        for (const stream_info& each : page) {
-            if (each.bounds.is_closed) closed.push_back(each.stream);
-            trim_request trim{
-                .stream = each.stream, .through = each.bounds.head, .keep_latest = keeps_rows};
-            trims.push_back(start(log.trim(std::move(trim), deadline)));
-        }
-        for (auto& trim : trims)
-            wait(std::move(trim));
-        after = page.back().stream;
+    std::exception_ptr failure;
+    try {
+        closed = trim_each(loop, log, streams, keeps_rows);
+    } catch (...) {
+        failure = std::current_exception();
     }
+    auto closing = boost::asio::co_spawn(loop, log.close(), boost::asio::use_future);
+    loop.run();
+    if (failure) std::rethrow_exception(failure);
+    closing.get();
+    return closed;
 }
 
 } // namespace streamld::store
