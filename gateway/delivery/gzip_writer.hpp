@@ -14,7 +14,6 @@ class gzip_writer final : public net::stream_writer {
 public:
     /// `out` must outlive this writer.
     gzip_writer(turn& shard_turn, net::stream_writer& out);
-    virtual ~gzip_writer() = default;
 
     void push(net::piece whole) override { queue_.push(std::move(whole)); }
 

@@ -9,10 +9,11 @@ target_link_libraries(
 )
 
 # The instruction counter. Its recorded counts are valid only for the default release build.
-find_path(VALGRIND_INCLUDE_DIR valgrind/callgrind.h)
+include(CheckIncludeFileCXX)
+check_include_file_cxx(valgrind/callgrind.h STREAMLD_HAS_CALLGRIND)
 add_library(lockstep MODULE "${CMAKE_CURRENT_LIST_DIR}/instructions/lockstep.cpp")
 target_link_libraries(lockstep PRIVATE streamld_options ${CMAKE_DL_LIBS})
-if(NOT VALGRIND_INCLUDE_DIR)
+if(NOT STREAMLD_HAS_CALLGRIND)
   set_target_properties(lockstep PROPERTIES EXCLUDE_FROM_ALL ON)
 endif()
 if(CMAKE_BUILD_TYPE STREQUAL "Release" AND is_grouped AND STREAMLD_UNITY_SIZE EQUAL 1000

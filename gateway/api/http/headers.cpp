@@ -16,9 +16,11 @@ std::optional<std::string_view> single_header(const net::request& head, std::str
 
 std::string joined_header(const net::request& head, std::string_view name) {
     std::string list;
-    for (const auto& field : head.headers)
-        if (equals_ignoring_case(field.name, name))
-            list.append(list.empty() ? "" : ", ").append(field.value);
+    for (const auto& field : head.headers) {
+        if (!equals_ignoring_case(field.name, name)) continue;
+        if (!list.empty()) list += ", ";
+        list += field.value;
+    }
     return list;
 }
 

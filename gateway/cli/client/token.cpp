@@ -111,7 +111,7 @@ void add_claim(boost::json::object& claims, std::string_view assignment) {
     if (equals == 0 || equals == std::string_view::npos)
         throw usage_error("--claim must have the form NAME=VALUE, as in --claim team=red");
     const std::string_view text = assignment.substr(equals + 1);
-    boost::json::error_code invalid;
+    boost::system::error_code invalid;
     const boost::json::value value = boost::json::parse(text, invalid);
     claims[assignment.substr(0, equals)] = invalid ? boost::json::value(text) : value;
 }

@@ -26,7 +26,7 @@ public:
     /// `is_trusted` exempts a proxy from the flood limits. Otherwise, one of its clients could make
     /// the gateway disconnect all the others.
     connection(std::unique_ptr<wire> link, bool is_trusted);
-    virtual ~connection();
+    ~connection();
     connection(const connection&) = delete;
     connection& operator=(const connection&) = delete;
 

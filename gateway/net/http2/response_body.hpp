@@ -17,7 +17,6 @@ class connection;
 class response_body final : public stream_writer {
 public:
     response_body(connection& owner, std::int32_t stream_id) noexcept;
-    virtual ~response_body() = default;
 
     void push(piece whole) override;
     void flush() override;

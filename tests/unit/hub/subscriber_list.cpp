@@ -19,7 +19,6 @@ struct audience;
 /// Copies the audience's head whenever it is woken.
 struct listener final : streamld::wakeup::waiter {
     explicit listener(audience& all);
-    virtual ~listener() = default;
 
     void complete(boost::system::error_code /*error*/) override {}
 
