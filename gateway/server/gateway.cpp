@@ -81,15 +81,8 @@ gateway::gateway(
           main_loop, *engine_, fanout_, rules_, services_.leases, calls_for_retention(settings)
       ),
       expirer_(main_loop, *engine_, services_.leases, rules_, settings.retention.abandon_timeout) {
-    if (auth::revocation_list* const list = who_.revocations())
-        revocations_.emplace(
-            main_loop,
-            *engine_,
-            rules_,
-            settings.credentials.revocations,
-            *list,
-            services_.mirroring
-        );
+    if (who_.revocations() != nullptr)
+        revocations_.emplace(main_loop, services_, settings.credentials.revocations);
     for (std::size_t i = 0; i < settings.shards; ++i)
         shards_.push_back(std::make_unique<shard>(settings, services_, identity_.get()));
     set_limits(settings);

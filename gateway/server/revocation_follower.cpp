@@ -41,15 +41,11 @@ const char* remedy_for_missing_revocations(const mirror::status* mirroring) {
 } // namespace
 
 revocation_follower::revocation_follower(
-    boost::asio::io_context& loop,
-    store::engine& engine,
-    const retention::rule_registry& rules,
-    std::string stream,
-    auth::revocation_list& list,
-    const mirror::status* mirroring
+    boost::asio::io_context& loop, api::shared_services& services, std::string stream
 )
-    : loop_(loop), engine_(engine), stream_(std::move(stream)), list_(list), mirroring_(mirroring),
-      rule_(engine, rules, stream_),
+    : loop_(loop), engine_(services.engine), stream_(std::move(stream)),
+      list_(*services.authenticator.revocations()), mirroring_(services.mirroring),
+      rule_(engine_, services.retention_rules, stream_),
       rule_task_(
           loop,
           {"auth", "cannot set the retention rule of the revocations", revocation_rule_interval},

@@ -3,6 +3,7 @@
 // reports its problems (docs/reference/revocation.md). It polls the store, so that the delay of a
 // revocation depends neither on notifications nor on --poll-interval. Main thread.
 
+#include "api/services/services.hpp"
 #include "auth/revocation_entry.hpp"
 #include "base/periodic_task.hpp"
 #include "server/revocation_rule.hpp"
@@ -12,22 +13,13 @@
 #include <set>
 #include <string>
 
-namespace streamld::mirror {
-class status;
-}
-
 namespace streamld::app {
 
 class revocation_follower {
 public:
-    /// `mirroring` is null unless the gateway is a mirror.
+    /// The authenticator must have a revocation list.
     revocation_follower(
-        boost::asio::io_context& loop,
-        store::engine& engine,
-        const retention::rule_registry& rules,
-        std::string stream,
-        auth::revocation_list& list,
-        const mirror::status* mirroring
+        boost::asio::io_context& loop, api::shared_services& services, std::string stream
     );
 
     /// Runs the loop for up to two seconds. Normally, the entries are therefore loaded before the
@@ -59,7 +51,7 @@ private:
     store::engine& engine_;
     const std::string stream_;
     auth::revocation_list& list_;
-    const mirror::status* mirroring_;
+    const mirror::status* mirroring_; // Null unless the gateway is a mirror.
     revocation_rule rule_;
     clock::duration previous_read_time_{};
     store::offset_t position_ = 0;

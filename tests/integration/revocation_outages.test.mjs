@@ -149,7 +149,7 @@ describe("a mirror", { concurrency: true }, () => {
     await Promise.all([earlier.stop(), upstream.stop()]);
 
     const mirror = await startRevokingGateway(t, { store: earlier.store, args: ["--mirror", upstream.base] });
-    await logs(mirror, /not copying/);
+    await until(async () => (await metric(mirror, "streamld_mirror_failures_total")) >= 4, "several attempts to connect");
     assert.equal(await statusOf(mirror, asUser("revoked")), 503);
     await startAgain(upstream);
     await rejects(mirror, asUser("revoked"));
