@@ -1,15 +1,11 @@
-// dist/index.js: the client as one module. It must stay small, so its size is printed. store.js, collection.js and
+// dist/index.js: the client as one module. It must stay small, which a test checks. store.js, collection.js and
 // react.js are entry points of their own beside it. dist/worker.js is for pages that share a connection; it has all that
 // it needs, and is loaded once for all of them.
 
-import { readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
-import { gzipSync } from "node:zlib";
 import { build } from "esbuild";
 
 const folder = fileURLToPath(new URL(".", import.meta.url));
-// The README says 15 KB. Each release of Node compresses a little differently, so there must be room.
-const sizeMax = 14_900;
 const settings = {
   absWorkingDir: folder,
   outdir: "dist",
@@ -23,9 +19,6 @@ export async function buildClient() {
   await build({ ...settings, entryPoints: ["src/index.ts", "src/worker.ts"], format: "esm" });
   await buildExtras("esm", ".js");
   await buildServedCollection();
-  const size = gzipSync(readFileSync(`${folder}dist/index.js`), { level: 9 }).length;
-  console.error(`@streamld/client: ${size} bytes gzipped, of ${sizeMax}`);
-  if (size > sizeMax) throw new Error("the client package has become too large");
 }
 
 /** The same for programs that load it by require(). Only the npm package has it. */

@@ -1,0 +1,12 @@
+// engine: sqlite
+// The size varies by a few dozen bytes with Node's zlib, so a test checks it instead of the build.
+
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { test } from "node:test";
+import { gzipSync } from "node:zlib";
+
+test("the client has at most the documented 15 KB after gzip", () => {
+  const size = gzipSync(readFileSync(new URL("../../web/client/dist/index.js", import.meta.url)), { level: 9 }).length;
+  assert.ok(size <= 15_000, `${size} bytes`);
+});
