@@ -214,17 +214,23 @@ std::vector<capture_problem> problems_of_capture(capture_database& db, const std
     return capture == nullptr ? std::vector<capture_problem>() : capture->problems;
 }
 
-/// Not even a tombstone may tell a tenant of another tenant's row, so this precedes the load.
-void empty_streams(capture_database& db, const std::string& url, const capture_plan& plan) {
-    db.remove(plan);
-    trim_streams(*open_engine(url, {}, nullptr), plan.streams(), false);
+/// A new stream starts with all columns, whatever the table's other captures hide.
+void warn_of_other_selections(
+    capture_database& db, const capture_plan& plan, capture_report& report
+) {
+    if (plan.is_explicit || !report.selects_all) return;
+    for (const capture_record& other : db.records())
+        if (other.table == plan.table.name && other.is_restricted())
+            report.warnings.push_back(
+                "this capture publishes all columns, but the capture '" + other.stream +
+                "' of the same table has --columns " + shell_argument(other.selection)
+            );
 }
 
 void drop_history(
     capture_database& db, const std::string& url, capture_plan plan, capture_report& report
 ) {
-    for (const std::string& stream :
-         trim_streams(*open_engine(url, {}, nullptr), plan.streams(), true))
+    for (const std::string& stream : compact_streams(open_engine(url, {}, nullptr), plan.streams()))
         report.warnings.push_back(
             "the stream '" + stream +
             "' is closed, so its rows keep their earlier columns; delete it"
@@ -256,7 +262,9 @@ capture_report install_capture(const std::string& url, const capture_request& re
         refuse_capture(
             "the streams of the prefix '" + plan.streams().low +
             "' could show one tenant's earlier events to another, because " + foreign_history +
-            "; choose another prefix, or add --drop-history to delete those events"
+            "; choose another prefix, or withdraw all grants for this one and then delete its "
+            "streams by running this command with --drop-history" +
+            (request.is_dry_run ? " instead of --print" : "")
         );
     capture_report report{
         .table = plan.table.name,
@@ -276,11 +284,16 @@ capture_report install_capture(const std::string& url, const capture_request& re
                 std::ranges::count(plan.address_columns(), column) ==
             0)
             report.hidden_columns.push_back(column);
+    warn_of_other_selections(*db, plan, report);
     if (request.is_dry_run) return report;
 
     const auto before = problems_of_capture(*db, plan.stream);
     db->prepare();
-    if (!foreign_history.empty()) empty_streams(*db, url, plan);
+    if (!foreign_history.empty()) {
+        // Tombstones would reveal other tenants' keys. A deletion also makes live tables reload.
+        db->remove(plan);
+        delete_streams(open_engine(url, {}, nullptr), plan.streams());
+    }
     db->install(plan);
     db->load(plan);
     if (request.drops_history) drop_history(*db, url, plan, report);

@@ -171,7 +171,8 @@ find_swapped_column(capture_database& db, const capture_record& record, const ca
     if (record.identity == column_identity::same) return {};
     if (const std::string former = find_former_tenant_column(db, plan); !former.empty())
         return "the streams match the column '" + former + "' instead of '" + plan.tenant_column +
-               "', so rows may go to the wrong tenants; confirm the change with --columns and "
+               "', so rows may go to the wrong tenants; withdraw their grants, and confirm the "
+               "change with --columns and "
                "--drop-history";
     if (!record.is_restricted()) return {};
     const std::vector<row_pair> rows = db.sample_rows(plan);

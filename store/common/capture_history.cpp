@@ -47,34 +47,37 @@ bool continues_column(capture_database& db, const capture_record& earlier, captu
     return db.count_routes(plan).moved > 0; // Another column has taken the former name.
 }
 
-std::vector<std::string> trim_each(
-    boost::asio::io_context& loop, engine& log, const stream_range& streams, bool keeps_rows
-) {
-    constexpr std::size_t concurrent_trims = 64; // They can share a commit.
-    const auto start = [&loop](auto call) {
-        return boost::asio::co_spawn(loop, std::move(call), boost::asio::use_future);
+/// Runs the operation that `call` returns for each stream, and then closes the engine.
+template <class Call>
+void for_each_stream(engine& log, const stream_range& streams, Call call) {
+    constexpr std::size_t concurrent_calls = 64; // They can share a commit.
+    boost::asio::io_context loop;
+    const auto start = [&loop](auto operation) {
+        return boost::asio::co_spawn(loop, std::move(operation), boost::asio::use_future);
     };
-    std::vector<std::string> closed;
-    for (std::string after;;) {
-        const auto deadline = std::chrono::steady_clock::now() + std::chrono::minutes(5);
-        auto listing = start(log.streams(streams.low, after, concurrent_trims, deadline));
-        loop.run();
+    const auto wait = [&loop](auto future) {
         loop.restart();
-        std::vector<std::future<trim_outcome>> trims;
-        for (const stream_info& each : listing.get()) {
-            if (!streams.contains(each.stream)) break;
-            if (each.bounds.is_closed) closed.push_back(each.stream);
-            trim_request trim{
-                .stream = each.stream, .through = each.bounds.head, .keep_latest = keeps_rows};
-            trims.push_back(start(log.trim(std::move(trim), deadline)));
-            after = each.stream;
+        loop.run();
+        return future.get();
+    };
+    try {
+        for (std::string after;;) {
+            const auto deadline = std::chrono::steady_clock::now() + std::chrono::minutes(5);
+            const auto page =
+                wait(start(log.streams(streams.low, after, concurrent_calls, deadline)));
+            std::vector<decltype(start(call(page.front(), deadline)))> results;
+            for (const stream_info& each : page)
+                if (streams.contains(each.stream)) results.push_back(start(call(each, deadline)));
+            if (results.empty()) break;
+            for (auto& result : results)
+                wait(std::move(result));
+            after = page.back().stream;
         }
-        if (trims.empty()) return closed;
-        loop.run();
-        loop.restart();
-        for (auto& trim : trims)
-            trim.get();
+    } catch (...) {
+        wait(start(log.close()));
+        throw;
     }
+    wait(start(log.close()));
 }
 
 } // namespace
@@ -106,19 +109,20 @@ std::string find_foreign_history(capture_database& db, const capture_plan& plan)
     return "most of their rows do not match the column '" + plan.tenant_column + "'";
 }
 
-std::vector<std::string> trim_streams(engine& log, const stream_range& streams, bool keeps_rows) {
-    boost::asio::io_context loop;
+void delete_streams(std::unique_ptr<engine> log, const stream_range& streams) {
+    for_each_stream(*log, streams, [&log](const stream_info& each, deadline_t deadline) {
+        return log->delete_stream({.stream = each.stream}, deadline);
+    });
+}
+
+std::vector<std::string> compact_streams(std::unique_ptr<engine> log, const stream_range& streams) {
     std::vector<std::string> closed;
-    std::exception_ptr failure;
-    try {
-        closed = trim_each(loop, log, streams, keeps_rows);
-    } catch (...) {
-        failure = std::current_exception();
-    }
-    auto closing = boost::asio::co_spawn(loop, log.close(), boost::asio::use_future);
-    loop.run();
-    if (failure) std::rethrow_exception(failure);
-    closing.get();
+    for_each_stream(*log, streams, [&](const stream_info& each, deadline_t deadline) {
+        if (each.bounds.is_closed) closed.push_back(each.stream);
+        return log->trim(
+            {.stream = each.stream, .through = each.bounds.head, .keep_latest = true}, deadline
+        );
+    });
     return closed;
 }
 

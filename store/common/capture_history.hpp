@@ -10,7 +10,9 @@ namespace streamld::store {
 /// Returns why a template's streams may have the events of other tenants, or an empty string.
 [[nodiscard]] std::string find_foreign_history(capture_database& db, const capture_plan& plan);
 
-/// Trims each stream through its head. Then closes the engine, and returns the closed streams.
-std::vector<std::string> trim_streams(engine& log, const stream_range& streams, bool keeps_rows);
+void delete_streams(std::unique_ptr<engine> log, const stream_range& streams);
+
+/// Leaves only the newest event of each key. Returns the names of the closed streams.
+std::vector<std::string> compact_streams(std::unique_ptr<engine> log, const stream_range& streams);
 
 } // namespace streamld::store

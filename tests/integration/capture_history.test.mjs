@@ -2,6 +2,8 @@
 
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
+import { createStreamCollection } from "../../web/client/dist/collection.js";
+import { connect } from "../client/support/client.mjs";
 import { captureTools, rebuild, tableFrom } from "./support/capture.mjs";
 import { program, sharedGateway } from "./support/gateway.mjs";
 import { at, call } from "./support/http.mjs";
@@ -57,24 +59,33 @@ describe("the history of a capture", () => {
       const { code, stderr } = await attempt(...template(table, stream));
 
       assert.equal(code === 0, isAccepted, stderr);
-      if (!isAccepted) assert.match(stderr, /another table or column; choose another prefix, or add --drop-history/);
+      if (!isAccepted) assert.match(stderr, /another table or column; choose another prefix, or withdraw all grants .* --drop-history/);
       assert.equal((await read(`${name}.1`)).json.head, 1);
     });
 
-  test("is refused to a script for another column, and --drop-history leaves no trace of the other tenant", async () => {
+  test("is refused to a script for another column, and --drop-history leaves no trace of the other tenant", async (t) => {
     await sql(create("moved"));
     const script = `BEGIN; ${(await capture(...template("moved", "moved.{org_id}"), "--print")).stdout} COMMIT`;
     await fillByUser("moved");
     await assert.rejects(sql(script), /another table or column has filled these streams/);
 
+    const client = connect(t, gateway);
+    const tables = ["moved.1", "moved.2", { match: "moved.*" }].map((source) => createStreamCollection(source, { client }));
+    for (const table of tables) t.after(table.subscribe(() => {}));
+    const shown = () => tables.map((table) => [...table.getSnapshot().rows.values()].map(({ id }) => id).sort()).join(" | ");
+    await until(() => shown() === "1 | 2 | 1,2,3", "the rows by user");
+    await sql("UPDATE moved SET org_id = 4 WHERE id = 1");
+
     await capture(...template("moved", "moved.{org_id}"), "--drop-history");
 
+    await until(() => shown() === "2 |  | 1,2,3", "the rows by organization");
     for (const query of ["", "?from=latest"]) assert.doesNotMatch((await read("moved.1", query)).text, /"key":"1"/);
     assert.deepEqual(await rowsOf("moved.1"), { 2: { id: 2 } });
     assert.equal(await problems("moved.{org_id}"), "");
     await capture("moved", "--remove");
     assert.equal((await attempt(...template("moved", "moved.{user_id}"))).code, 1);
     await sql(script);
+    assert.match((await capture("moved", "--stream", "wide.{org_id}")).stderr, /publishes all columns, but .* has --columns id\n/);
   });
 
   test("loses a password through the two commands that the warnings print, also in the gateway's cache", async (t) => {

@@ -150,7 +150,8 @@ int run_capture(const invocation& call) {
     } else {
         print_installed_capture(report);
         if (request.drops_history)
-            std::cout << "History:         deleted, except for the current rows\n";
+            std::cout << "History:         deleted, and mirrors follow at their next survey; "
+                         "from=latest has the current rows\n";
     }
     if (!removes && !store::is_postgres_url(call.text("store")))
         (request.is_dry_run ? std::cerr : std::cout)

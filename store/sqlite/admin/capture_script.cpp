@@ -168,7 +168,7 @@ constexpr std::string_view capture_routes_template = R"(
 // The command has checked the history only in its own database.
 constexpr std::string_view capture_history_template = R"(
 CREATE TEMP TABLE streamld_capture_guard (
-    earlier CONSTRAINT "streamld: another table or column has filled these streams; choose another prefix, or run streamld capture with --drop-history"
+    earlier CONSTRAINT "streamld: another table or column has filled these streams; choose another prefix, or withdraw its grants and run streamld capture with --drop-history"
         CHECK (earlier IS NULL)
 );
 INSERT INTO streamld_capture_guard

@@ -154,7 +154,7 @@ BEGIN
         IF streamld.capture_named_table(earlier.table_name) <> p_table OR p_key[cardinality(p_key)] = ANY (earlier.names)
             OR (streamld.capture_count_routes(p_table, p_stream, p_key)).moved > 0
         THEN
-            RAISE EXCEPTION 'streamld: another table or column has filled these streams; choose another prefix, or run streamld capture with --drop-history';
+            RAISE EXCEPTION 'streamld: another table or column has filled these streams; choose another prefix, or withdraw its grants and run streamld capture with --drop-history';
         END IF;
     END LOOP;
 END
