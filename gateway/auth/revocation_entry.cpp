@@ -41,7 +41,7 @@ describe_entry_error(entry_error error, store::offset_t sequence, std::size_t co
     revocation_problem found{
         .type = "revocation-invalid",
         .description = "event " + std::to_string(sequence) + " of the revocations has ",
-        .remedy = R"(publish {"issuedBefore":N} as JSON with the same key, where N is a number of )"
+        .remedy = "publish a JSON object with the same key whose `issuedBefore` is a number of "
                   "Unix seconds, or {} to block the user",
     };
     switch (error) {

@@ -99,6 +99,11 @@ void mirror_thread::copy_once(const std::stop_token& stop) {
 }
 
 mirror::answer mirror_thread::ask(const mirror::question& asked, const std::stop_token& stop) {
+    // The requests of a token that lacks only the revocations succeed, but it may have been
+    // replaced.
+    if (upstream_ && status_.revocations == mirror::revocation_copy_state::denied &&
+        mirror::upstream_of(settings_).token != upstream_->where().token)
+        upstream_.reset();
     if (!upstream_) upstream_.emplace(mirror::upstream_of(settings_));
     mirror::transfer_watch watch;
     watch.is_stopped = [&stop] { return stop.stop_requested(); };

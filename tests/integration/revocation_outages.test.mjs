@@ -115,13 +115,14 @@ describe("a revoked user gets no backlog", { concurrency: true }, () => {
 
 describe("a mirror", { concurrency: true }, () => {
   test("admits users only while its token can read the revocations, and so does its own mirror", async (t) => {
-    const tokens = (...subscribe) => tokenLines({ operator: everything, mirror: { subscribe } });
-    const file = operatorFile(tokens("app.*"), t);
+    const tokens = (...subscribe) => tokenLines({ operator: everything, narrow: { subscribe: ["app.*"] }, wide: { subscribe } });
+    const file = operatorFile(tokens("app.*", "revocations"), t);
     const upstream = Object.assign(await startGateway(t, { engine: "sqlite", args: ["--tokens", file] }), { headers: as("operator") });
     await revoke(upstream, "revoked");
-    const mirrorOf = ({ base }, role) => startRevokingGateway(t, { args: ["--mirror", base, "--mirror-token-file", operatorFile(tokenOf(role), t)] });
-    const mirror = await mirrorOf(upstream, "mirror");
-    const second = await mirrorOf(mirror, "operator");
+    const mirrorOf = ({ base }, token) => startRevokingGateway(t, { args: ["--mirror", base, "--mirror-token-file", token] });
+    const tokenFile = operatorFile(tokenOf("narrow"), t);
+    const mirror = await mirrorOf(upstream, tokenFile);
+    const second = await mirrorOf(mirror, operatorFile(tokenOf("operator"), t));
     await publish(upstream, "app.news", 1);
     await until(async () => (await call(second, "GET", path)).status === 200, "a copy for static tokens");
 
@@ -131,8 +132,8 @@ describe("a mirror", { concurrency: true }, () => {
       assert.equal(await metric(gateway, "streamld_revocations_up"), 0);
     }
 
-    writeFileSync(file, tokens("app.*", "revocations"));
-    upstream.signal("SIGHUP");
+    writeFileSync(tokenFile, tokenOf("wide"));
+    await publish(upstream, "app.news", ["ends the mirror's request"]);
     await accepts(second, asUser("other"));
     assert.equal(await statusOf(second, asUser("revoked")), 401);
 
