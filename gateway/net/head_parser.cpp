@@ -4,7 +4,7 @@
 #include "base/char_set.hpp"
 #include "base/percent_encoding.hpp"
 #include "base/split.hpp"
-#include "net/head_grammar.hpp"
+#include "net/request_parser.hpp"
 #include "store/common/byte_search.hpp"
 
 #include <algorithm>
@@ -20,15 +20,6 @@ namespace {
     return refusal{status, detail};
 }
 
-/// Empty elements are allowed (RFC 9110, 5.6.1).
-[[gnu::noinline]] bool is_token_list(std::string_view list) {
-    while (!list.empty()) {
-        const auto element = trimmed(take_part(list, ','));
-        if (!element.empty() && !is_token(element)) return false;
-    }
-    return true;
-}
-
 /// The headers that determine how the request itself is read.
 struct framing_headers {
     struct header {
@@ -41,7 +32,6 @@ struct framing_headers {
     };
 
     header content_length, transfer_encoding, host, expect, connection;
-    bool has_valid_options = true; // In Connection and Proxy-Connection.
 
     explicit framing_headers(const request& head) {
         for (const auto& [name, value] : head.headers) {
@@ -55,30 +45,10 @@ struct framing_headers {
                 expect.add(value);
             } else if (equals_ignoring_case(name, "Connection")) {
                 connection.add(value);
-                has_valid_options &= is_token_list(value);
-            } else if (equals_ignoring_case(name, "Proxy-Connection")) {
-                has_valid_options &= is_token_list(value);
             }
         }
     }
 };
-
-refusal ambiguous_length() {
-    return invalid(
-        400, "Send either one Content-Length header or Transfer-Encoding: chunked, not both."
-    );
-}
-
-/// A list that repeats one number, such as "5, 5", is invalid but not ambiguous.
-[[gnu::noinline]] refusal invalid_length(std::string_view list) {
-    if (list.ends_with(',')) return ambiguous_length();
-    const auto first = parse_integer<std::uint64_t>(take_until(list, ','));
-    bool is_repeated = first.has_value();
-    while (is_repeated && !list.empty())
-        is_repeated = parse_integer<std::uint64_t>(take_until(list, ',')) == first;
-    return is_repeated ? invalid(400, "Content-Length must be a single decimal number.")
-                       : ambiguous_length();
-}
 
 // Unless chunked is the last, the body has no end (RFC 9112, 6.3); other codings are unknown (6.1).
 std::optional<refusal> coding_fault(std::string_view codings) {
@@ -95,17 +65,14 @@ std::optional<refusal> coding_fault(std::string_view codings) {
 std::optional<refusal> length_fault(const framing_headers& given, request& out) {
     const auto lengths = given.content_length.count;
     const auto codings = given.transfer_encoding.count;
-    if (lengths + codings > 1) return ambiguous_length();
+    // Beast accepts a repeated length, and a length after an unknown coding.
+    if (lengths + codings > 1 || given.content_length.value.find(',') != std::string_view::npos)
+        return ambiguous_length();
+    out.has_body = out.content_length.value_or(0) > 0;
     if (codings > 0) {
         if (out.version < 11) return invalid(400, "HTTP/1.0 does not support Transfer-Encoding.");
         if (auto fault = coding_fault(given.transfer_encoding.value)) return fault;
         out.has_body = true;
-    }
-    if (lengths > 0) {
-        const auto length = parse_integer<std::uint64_t>(given.content_length.value);
-        if (!length) return invalid_length(given.content_length.value);
-        out.content_length = *length;
-        out.has_body = *length > 0;
     }
     return std::nullopt;
 }
@@ -194,6 +161,7 @@ std::optional<refusal> expectation_fault(const framing_headers::header& expect, 
     return std::nullopt;
 }
 
+/// Beast's keep_alive() would also obey Proxy-Connection, which is not addressed to the gateway.
 void read_connection_options(const framing_headers::header& connection, request& out) {
     out.keep_alive = out.version >= 11;
     if (connection.count == 0) return;
@@ -223,9 +191,8 @@ std::size_t find_head_end(const std::string& bytes, std::size_t from) noexcept {
 
 [[gnu::flatten, gnu::noinline]] std::optional<refusal>
 parse_head(std::string& head, std::size_t target_bytes_max, request& out) {
-    if (auto fault = split_head(head, out)) return fault;
+    if (auto fault = parse_request(head, out)) return fault;
     const framing_headers given(out);
-    if (!given.has_valid_options) return malformed_head("bad value");
     if (out.target.size() > target_bytes_max) {
         return invalid(414, "The URL is too long. Shorten the path or query.");
     }

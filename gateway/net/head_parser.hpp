@@ -1,7 +1,7 @@
 #pragma once
 // Converts the bytes of a request head to a request or a refusal. In addition to the grammar
-// (head_grammar.hpp), it requires one length and one host, so that a proxy cannot read the request
-// differently (RFC 9112, 6.3 and 11.2). Pure.
+// (request_parser.hpp), it requires one length and one host, so that a proxy cannot read the
+// request differently (RFC 9112, 6.3 and 11.2). Pure.
 
 #include "net/refusal.hpp"
 #include "net/request.hpp"

@@ -118,6 +118,16 @@ BOOST_AUTO_TEST_CASE(malformed_lines_are_refused) {
     BOOST_TEST(status_of("Host: h\r\n", "CONNECT h:1 HTTP/1.1") == 400);
 }
 
+BOOST_AUTO_TEST_CASE(a_fold_is_refused_wherever_the_value_is) {
+    for (const auto& value :
+         {"a\r\n b"s, "\r\n b"s, "a\r\n "s, " \r\n\t"s, "a\r\n " + std::string(5000, 'b')}) {
+        const parsed it{"GET / HTTP/1.0\r\nX:" + value + "\r\n\r\n"};
+        BOOST_REQUIRE(it.fault);
+        BOOST_TEST(it.fault->detail.find("folding") != std::string::npos);
+    }
+    BOOST_TEST(status_of("Host: h\r\nX:\r\nY: \t\r\n") == 0);
+}
+
 BOOST_AUTO_TEST_CASE(long_targets_have_their_own_status) {
     BOOST_TEST(status_of("Host: h\r\n", "GET /" + std::string(1023, 'a') + " HTTP/1.1") == 0);
     BOOST_TEST(status_of("Host: h\r\n", "GET /" + std::string(1024, 'a') + " HTTP/1.1") == 414);
@@ -152,6 +162,7 @@ BOOST_AUTO_TEST_CASE(connections_persist_as_the_version_says) {
 
     BOOST_TEST(keeps("1.1", ""));
     BOOST_TEST(!keeps("1.1", "Connection: x, Close\r\n"));
+    BOOST_TEST(keeps("1.1", "Proxy-Connection: close\r\n"));
     BOOST_TEST(!keeps("1.0", ""));
     BOOST_TEST(keeps("1.0", "Connection: Keep-Alive\r\n"));
 }
