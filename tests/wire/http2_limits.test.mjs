@@ -33,6 +33,7 @@ import {
   windowUpdate,
 } from "./support/http2_frames.mjs";
 import { expectGauge, expectIdle, expectLimits, expectStreams, limitsReachedBy } from "./support/http2_metrics.mjs";
+import { mayEscalateErrors } from "./support/http2_rows.mjs";
 
 const withProxy = (...args) => ({ args: ["--shards", "1", "--trusted-proxy", "unix", ...args], unixSocket: true });
 const expectHealthy = (client) => client.get("/healthz").expectResponse(200);
@@ -162,7 +163,7 @@ describe("HTTP/2 limits of one connection", () => {
   const onNewStream = (framesOf) => (client) => framesOf(client.nextStream().id);
   const budgets = [
     ["resets_received", "canceled requests", onNewStream((id) => [headers(id, publishFields("canceled")), reset(id)])],
-    ["resets_sent", "malformed requests", onNewStream((id) => headers(id, [...healthFields, ["Upper", ""]], END_STREAM))],
+    ["resets_sent", "malformed requests", onNewStream((id) => headers(id, [...healthFields, ["a b", ""]], END_STREAM))],
     ["resets_sent", "window overflows", onNewStream((id) => [headers(id, publishFields("overflow")), windowUpdate(id, int31Max)])],
     ["useless_frames", "empty DATA frames", () => data(1, "")],
     ["useless_frames", "DATA frames with only padding", () => data(1, [1, 0], PADDED)],
@@ -177,6 +178,8 @@ describe("HTTP/2 limits of one connection", () => {
   const refillPerMs = 0.1;
 
   for (const [limit, subject, framesOf] of budgets) {
+    if (subject === "window overflows" && mayEscalateErrors) continue; // The first one can end the connection.
+
     /** Uses a little more than the budget and its refill. Returns how many units the gateway accepted. */
     async function exceedBudget(client) {
       await holdStream(client);

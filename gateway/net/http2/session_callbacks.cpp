@@ -107,6 +107,10 @@ void session_callbacks::install(nghttp2_session_callbacks* table) {
             );
         }
     );
+    // nghttp2 1.68 would otherwise drop an invalid field, such as an idempotency key, and go ahead.
+    nghttp2_session_callbacks_set_on_invalid_header_callback2(table, [](auto...) -> int {
+        return NGHTTP2_ERR_TEMPORAL_CALLBACK_FAILURE;
+    });
     nghttp2_session_callbacks_set_on_frame_recv_callback(table, [](auto, auto frame, void* self) {
         frame_received(owner_of(self), *frame);
         return 0;

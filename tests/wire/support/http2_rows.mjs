@@ -2,6 +2,7 @@
 // publish to the row's own stream.
 
 import assert from "node:assert/strict";
+import { spawnSync } from "node:child_process";
 import { Http2Client } from "./http2_client.mjs";
 import { bytes, data, END_STREAM, headers, publishFields } from "./http2_frames.mjs";
 
@@ -19,7 +20,22 @@ export const malformed = streamError("PROTOCOL_ERROR");
 export const rejected = outcome({ 1: (first) => (first === 400 ? [400, "END_STREAM"] : ["PROTOCOL_ERROR"]) });
 export const connectionError = (error = "PROTOCOL_ERROR") => ({ ...ignored, error });
 
+/** RFC 9113, 5.4.1 lets a server treat a stream error as a connection error. nghttp2 1.64 rarely does, and 1.68 mostly does. */
+export const mayEscalateErrors = spawnSync(process.env.PKG_CONFIG ?? "pkg-config", ["--atleast-version=1.65", "libnghttp2"]).status === 0;
+
 const followingId = 101;
+
+/** Returns false if the gateway has closed the connection with the error that a stream should get. */
+async function expectHistories(client, streams) {
+  for (const [id, expected] of Object.entries(streams)) {
+    const request = client.stream(Number(id));
+    const history = () => (Array.isArray(expected) ? expected : expected(request.history[0]));
+    await client.until(() => client.isEnded || request.history.length > 0 || history().length === 0, `an answer on stream ${id}`);
+    if (mayEscalateErrors && request.history.length === 0 && client.goaways.some(({ error }) => error === history()[0])) return false;
+    await request.expect(...history());
+  }
+  return true;
+}
 
 /** A publish follows the row's frames. The gateway must store it unless the row is a connection error. */
 export async function playFrames({ gateway, stream, send }, framesOf, { streams, payloads, error, check }) {
@@ -28,14 +44,12 @@ export async function playFrames({ gateway, stream, send }, framesOf, { streams,
   const client = await Http2Client.connect(gateway);
   try {
     await client.handshake();
+    let isOpen = true;
     // Streams are concurrent, so a publish that should be stored last has to wait for the row's responses.
     await send(client, bytes(framesOf(post)), error ? following : bytes(), async () => {
-      for (const [id, expected] of Object.entries(streams)) {
-        const request = client.stream(Number(id));
-        if (!Array.isArray(expected)) await client.until(() => request.history.length > 0, `an answer on stream ${id}`);
-        await request.expect(...(Array.isArray(expected) ? expected : expected(request.history[0])));
-      }
+      isOpen = await expectHistories(client, streams);
     });
+    if (!isOpen) return [];
     if (error) {
       await client.until(() => client.isEnded || client.stream(followingId).isEnded, "the connection error");
       assert.ok(client.isEnded, `the connection is still open, and stream 1 got [${client.stream(1).history}]`);
