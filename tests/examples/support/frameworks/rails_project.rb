@@ -11,7 +11,9 @@ ActiveRecord::Migration.verbose = false
 connection = ActiveRecord::Base.connection
 FileUtils.mkdir_p("db/migrate")
 
-migrate = ->(version) { connection.migration_context.migrate(version.to_i).size }
+# Rails 7.2 has moved these functions from the connection to its pool.
+owner = connection.respond_to?(:migration_context) ? connection : connection.pool
+migrate = ->(version) { owner.migration_context.migrate(version.to_i).size }
 commands = {
   add_migration: lambda do |version, operations|
     File.write("db/migrate/#{version}_change#{version}.rb", <<~RUBY)
@@ -27,7 +29,7 @@ commands = {
   begin: -> { connection.begin_db_transaction },
   commit: -> { connection.commit_db_transaction },
   busy_timeout: -> { connection.select_value("PRAGMA busy_timeout") },
-  describe_schema: -> { ActiveRecord::SchemaDumper.dump(connection, StringIO.new).string },
+  describe_schema: -> { ActiveRecord::SchemaDumper.dump(owner, StringIO.new).string },
 }
 
 $stdout.sync = true
