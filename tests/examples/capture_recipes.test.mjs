@@ -50,7 +50,8 @@ async function followRecipe(t, framework, database) {
   if (framework !== django) {
     const schema = await project.call("describe_schema");
     assert.match(schema, /orders/);
-    assert.doesNotMatch(schema, /streamld/);
+    // Rails 7.2 lists every Postgres schema by name. A gateway creates its store in an empty one.
+    assert.doesNotMatch(schema.replace('create_schema "streamld"', ""), /streamld/);
   }
 
   await project.call("roll_back", "0001");
