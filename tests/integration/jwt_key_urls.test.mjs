@@ -16,6 +16,8 @@ import { until } from "./support/wait.mjs";
 import { withWs } from "./support/websocket.mjs";
 
 const [first, second] = [signingKey("first"), signingKey("second")];
+// Generating this key blocks the process, which also runs the key servers of the concurrent tests.
+const rsa = signingKey("rsa", "RS256");
 const streamld = { subscribe: ["*"] };
 const list = (gateway, token) => call(gateway, "GET", "/streams", { headers: bearer(token) });
 const statusOf = async (gateway, token) => (await list(gateway, token)).status;
@@ -198,7 +200,6 @@ describe("keys from a URL", { concurrency: 4 }, () => {
   });
 
   test("every algorithm works, but a key that names one allows no other", async (t) => {
-    const rsa = signingKey("rsa", "RS256");
     const curves = ["ES256", "ES384", "ES512"].map((algorithm) => signingKey(algorithm, algorithm));
     const provider = await startKeyServer(t, [rsa, { jwk: { ...rsa.jwk, kid: "any", alg: undefined } }, ...curves]);
     const gateway = await startWithKeys(t, ["--jwt-keys", provider.jwksUrl]);
