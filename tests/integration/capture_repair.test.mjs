@@ -19,10 +19,15 @@ describe("a gateway", { concurrency: true }, () => {
   const gateway = sharedGateway();
   const { sql, capture, events, liveTable, assertEqualTables, problems, repaired, declined } = captureTools(gateway);
 
-  async function migrate(table, selection, migration) {
-    await sql(create(table));
-    await capture(table, "--columns", selection);
-    await sql(transaction(migration));
+  // The migrations take turns, because a command waits only ten seconds for SQLite's write lock.
+  let previous;
+  function migrate(table, selection, migration) {
+    previous = Promise.allSettled([previous]).then(async () => {
+      await sql(create(table));
+      await capture(table, "--columns", selection);
+      await sql(transaction(migration));
+    });
+    return previous;
   }
 
   test("repairs a rebuilt table with its columns, although one has a new type", async () => {
