@@ -18,6 +18,7 @@ import { sqliteOk } from "./support/process.mjs";
 import { RawConnection } from "./support/raw.mjs";
 import { scaled } from "./support/scale.mjs";
 import { openSse, withSse } from "./support/sse.mjs";
+import { needsRight, python } from "./support/tools.mjs";
 import { until, within } from "./support/wait.mjs";
 import { WsClient, withWs } from "./support/websocket.mjs";
 
@@ -253,7 +254,15 @@ describe("the end of the process", () => {
     assert.equal((await within(gateway.exited, "the end")).code, 0, gateway.stderr);
   });
 
-  test("who connects between its last accept and the close is refused, not reset", async (t) => {
+  // Some kernels let only privileged users attach a filter to a TCP socket (SO_ATTACH_FILTER, 26).
+  const attachFilter = [
+    "import ctypes, socket, struct",
+    "drop = ctypes.create_string_buffer(struct.pack('HBBI', 6, 0, 0, 0))",
+    "socket.socket().setsockopt(socket.SOL_SOCKET, 26, struct.pack('HP', 1, ctypes.addressof(drop)))",
+  ];
+  const needsFilter = needsRight(python, "-c", attachFilter.join("; "));
+
+  test("who connects between its last accept and the close is refused, not reset", { skip: needsFilter }, async (t) => {
     // Without clients the shard accepts twice, at its start and at its end. It is halted behind the second time.
     const halt = ["-e", "trace=accept,accept4", "-e", "inject=accept,accept4:signal=SIGSTOP:when=2"];
     const gateway = await startGateway(t, { args: ["--shards", "1"], ...underStrace(halt) });
