@@ -1,14 +1,8 @@
 #include "base/websocket_frame.hpp"
 
-#include "base/utf8.hpp"
+#include <cstdint>
 
 namespace streamld {
-
-namespace {
-
-constexpr std::size_t close_reason_bytes_max = 123;
-
-} // namespace
 
 void append_text_frame_header(std::string& out, std::size_t payload_bytes, bool is_deflated) {
     out.push_back(is_deflated ? '\xc1' : '\x81'); // FIN, perhaps RSV1, opcode text.
@@ -31,25 +25,6 @@ void append_text_frame_header(std::string& out, std::size_t payload_bytes, bool 
 std::size_t text_frame_header_bytes(std::size_t payload_bytes) noexcept {
     if (payload_bytes < 126) return 2;
     return payload_bytes <= 0xffff ? 4 : 10;
-}
-
-std::string pong_frame(std::string_view payload) {
-    std::string frame;
-    frame.push_back('\x8a'); // FIN, opcode pong.
-    frame.push_back(static_cast<char>(payload.size()));
-    frame += payload;
-    return frame;
-}
-
-std::string close_frame(std::uint16_t code, std::string_view reason) {
-    reason = truncate_utf8(reason, close_reason_bytes_max);
-    std::string frame;
-    frame.push_back('\x88'); // FIN, opcode close.
-    frame.push_back(static_cast<char>(reason.size() + 2));
-    frame.push_back(static_cast<char>(code >> 8));
-    frame.push_back(static_cast<char>(code & 0xff));
-    frame += reason;
-    return frame;
 }
 
 } // namespace streamld

@@ -1,11 +1,9 @@
 #pragma once
-// A server's frames (RFC 6455 section 5.2): the header of an unfragmented text, for frames that are
-// built once and shared, and whole control frames.
+// The header of a server's unfragmented text frame (RFC 6455, 5.2). Such a frame has no mask, so
+// many connections can share it.
 
 #include <cstddef>
-#include <cstdint>
 #include <string>
-#include <string_view>
 
 namespace streamld {
 
@@ -17,11 +15,5 @@ void append_text_frame_header(
 
 /// The size of that header.
 [[nodiscard]] std::size_t text_frame_header_bytes(std::size_t payload_bytes) noexcept;
-
-/// `payload` has at most 125 bytes.
-[[nodiscard]] std::string pong_frame(std::string_view payload);
-
-/// The reason is cut at 123 bytes, between characters.
-[[nodiscard]] std::string close_frame(std::uint16_t code, std::string_view reason);
 
 } // namespace streamld

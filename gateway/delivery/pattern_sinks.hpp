@@ -6,7 +6,7 @@
 #include "delivery/writer_sink.hpp"
 #include "hub/pattern/pattern_subscription.hpp"
 #include "net/stream_writer.hpp"
-#include "net/websocket_connection.hpp"
+#include "net/websocket/connection.hpp"
 
 #include <optional>
 #include <set>

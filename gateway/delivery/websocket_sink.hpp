@@ -3,7 +3,7 @@
 // thread.
 
 #include "delivery/writer_sink.hpp"
-#include "net/websocket_connection.hpp"
+#include "net/websocket/connection.hpp"
 
 #include <string>
 #include <string_view>

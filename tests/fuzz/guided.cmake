@@ -59,9 +59,7 @@ list(REMOVE_ITEM unoptimised ${sources})
 streamld_count_in(O1 ${sources})
 
 # The oracles of the small parsers would take most of the time if they were sanitized, too.
-set(quick fuzz/second_parser.cpp fuzz/targets/http.cpp fuzz/targets/json.cpp fuzz/targets/texts.cpp
-          fuzz/targets/websocket_frames.cpp
-)
+set(quick fuzz/second_parser.cpp fuzz/targets/http.cpp fuzz/targets/json.cpp fuzz/targets/texts.cpp)
 list(REMOVE_ITEM fuzz_sources ${quick})
 streamld_fuzz_group(guided "-O1;-fno-sanitize=all" ${quick} fuzz/guided_main.cpp)
 

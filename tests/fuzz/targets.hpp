@@ -10,6 +10,7 @@ namespace streamld::fuzz {
 bool try_http_head(std::string_view input);
 bool try_chunked_body(std::string_view input);
 bool try_websocket_frames(std::string_view input);
+bool try_websocket_handshake(std::string_view input);
 bool try_event_stream(std::string_view input);
 bool try_names(std::string_view input);
 bool try_name_patterns(std::string_view input);
@@ -47,6 +48,7 @@ inline constexpr target targets[] = {
     {"http_head", try_http_head},
     {"chunked_body", try_chunked_body},
     {"websocket_frames", try_websocket_frames},
+    {"websocket_handshake", try_websocket_handshake},
     {"event_stream", try_event_stream},
     {"names", try_names},
     {"name_patterns", try_name_patterns},

@@ -62,10 +62,10 @@ BOOST = {
 
 # header: the files that may include it
 FENCED = {
-    r"<boost/beast": r"gateway/net/[^/]+\.cpp",
+    r"<boost/beast": r"gateway/net/(.+\.cpp|websocket/stream\.hpp)",
     r"<sqlite3\.h>": r"store/sqlite/.+\.cpp",
     r"<openssl/": r"gateway/auth/(detail/.*|digest\.cpp|jwt_key(_file)?\.cpp)"
-                  r"|gateway/net/(websocket_handshake|tls_identity|tls_stream)\.cpp|store/common/encoding\.cpp"
+                  r"|gateway/net/(tls_identity|tls_stream)\.cpp|store/common/encoding\.cpp"
                   r"|gateway/cli/static_runtime\.cpp",
     r"<nghttp2/": r"gateway/net/http2/([^/]+\.cpp|session_callbacks\.hpp)",
     r"<pcre2\.h>": r"gateway/schemas/checker/backtracking_regex\.cpp",

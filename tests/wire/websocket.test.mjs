@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { publish, publishBatch } from "../integration/support/http.mjs";
 import { opcodes, RawWebSocket } from "../integration/support/raw.mjs";
-import { deflateOffer, first, ping, playCompressedFrames, playFrames } from "./support/frames.mjs";
+import { close, deflateOffer, first, ping, playCompressedFrames, playFrames, text } from "./support/frames.mjs";
 import { playHandshake } from "./support/handshakes.mjs";
 import { Tables } from "./support/tables.mjs";
 import * as compression from "./websocket/compression.mjs";
@@ -56,6 +56,17 @@ describe("WebSocket", () => {
     socket.write(Buffer.concat([first("{"), ping("p")]));
     assert.equal((await socket.control(opcodes.pong)).payload.toString(), "p");
   });
+
+  for (const code of [1000, 1014]) {
+    test(`RFC 6455 5.5.1: publishes before a close with ${code} are acknowledged first`, async (t) => {
+      const socket = await open(t);
+      const refs = Array.from({ length: 200 }, (_, ref) => ref);
+      const messages = refs.map((ref) => text(JSON.stringify({ "@type": "Publish", stream: `closing.${code}`, payload: {}, ref })));
+      socket.write(Buffer.concat([...messages, close(code)]));
+      for (const ref of refs) assert.equal((await socket.next()).json.ref, ref);
+      assert.equal((await socket.next()).opcode, opcodes.close);
+    });
+  }
 
   test("RFC 7692 7.2.1: each message of the server inflates without those before it", async (t) => {
     const payloads = [100, 100, 20_000, 100].map((count) => ({ text: "again ".repeat(count) }));

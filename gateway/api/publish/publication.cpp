@@ -7,7 +7,7 @@
 #include "base/ascii.hpp"
 #include "base/percent_encoding.hpp"
 #include "base/text_file.hpp"
-#include "base/utf8_checker.hpp"
+#include "base/utf8.hpp"
 #include "encoding/cloud_event_rules.hpp"
 #include "store/attributed.hpp"
 #include "store/common/json_text.hpp"
@@ -153,9 +153,9 @@ bool is_json_in_text(std::string_view text) {
 /// Each event is decoded separately, so UTF-8 text must consist of whole characters. Text in
 /// another encoding is still stored as bytes, provided that it does not claim to be UTF-8.
 void check_text(std::string_view text, const publication& wanted) {
-    utf8_checker checker;
-    const bool is_utf8 = checker.take(text);
-    if (is_utf8 && !checker.is_complete())
+    const std::size_t incomplete_bytes = incomplete_utf8_size(text);
+    const bool is_utf8 = store::is_utf8(text.substr(0, text.size() - incomplete_bytes));
+    if (is_utf8 && incomplete_bytes > 0)
         throw problem(
             kind::invalid_payload,
             "the text ends within a UTF-8 character; encode text as UTF-8 and split it only "

@@ -9,9 +9,6 @@
 #include "api/websocket/websocket_start.hpp"
 #include "auth/policy.hpp"
 #include "base/ascii.hpp"
-#include "net/permessage_deflate.hpp"
-#include "net/websocket_handshake.hpp"
-#include "net/websocket_upgrade.hpp"
 
 #include <algorithm>
 #include <cstdint>
@@ -88,15 +85,6 @@ bool wants_heartbeats(const parameters& query) {
     return form != nullptr;
 }
 
-net::websocket_terms terms_of(const exchange& request, const access& rights) {
-    net::websocket_terms terms;
-    terms.subprotocol = choose_subprotocol(request.request());
-    if (request.shard.settings.may_deflate_websockets)
-        terms.deflate = net::accept_deflate(request.request());
-    terms.message_bytes_max = websocket_session::message_bytes_max(request.shard, rights);
-    return terms;
-}
-
 net::response refuse_upgrade(const net::refusal& fault) {
     net::response answer = problem(fault).to_response();
     if (fault.status == 426) {
@@ -123,7 +111,13 @@ answer_t answer_replication(exchange& request) {
     names.public_url = request.host_url();
     std::vector<subscribe_request> asked = read_queries(request, names);
     const bool tells_heartbeats = wants_heartbeats(request.query);
-    if (const auto fault = net::upgrade_fault(request.request())) co_return refuse_upgrade(*fault);
+    shard_services& shard = request.shard;
+    const std::string subprotocol = choose_subprotocol(request.request());
+    auto connection = std::make_unique<net::websocket_connection>(shard.turn.loop());
+    const auto rejection = co_await connection->accept(
+        request.request(), subprotocol, shard.settings.may_deflate_websockets
+    );
+    if (rejection) co_return refuse_upgrade(*rejection);
     const bool resumes = has_read_option(request.query, true);
     // Without a credential it is asked for in the first message.
     access rights =
@@ -135,19 +129,17 @@ answer_t answer_replication(exchange& request) {
             rights.require_consumer(one.stream, one.start.consumer);
         }
     rights.take_seat();
-    shard_services& shard = request.shard;
-    const net::websocket_terms terms = terms_of(request, rights);
-    const bool is_jsonld = terms.subprotocol == "streamld.ld+json";
+    const bool is_jsonld = subprotocol == "streamld.ld+json";
     websocket_start start;
     if (rights.is_known()) {
-        const wire_format format = websocket_format(is_jsonld, terms.deflate.has_value());
+        const wire_format format = websocket_format(is_jsonld, connection->has_compression());
         std::vector<subscribe_request> at_once = std::exchange(asked, {});
         start = co_await open_subscriptions(shard, rights, std::move(at_once), format);
     }
     live_client who = live_client_of(request, transport::websocket);
     who.token = rights.allowed();
     const std::uint64_t client = client_of(request);
-    auto connection = net::accept_websocket(std::move(request.http), terms);
+    connection->attach(std::move(request.http));
     auto session = std::make_unique<websocket_session>(
         shard,
         std::move(connection),
@@ -160,7 +152,7 @@ answer_t answer_replication(exchange& request) {
     session->set_client(client);
     if (tells_heartbeats) session->tell_heartbeats();
     session->begin(std::move(start));
-    shard.sessions.keep("websocket session", std::move(session));
+    shard.sessions.spawn("websocket session", websocket_session::run(std::move(session)));
     co_return std::nullopt;
 }
 

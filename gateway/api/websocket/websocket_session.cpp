@@ -24,12 +24,9 @@ namespace streamld::api {
 
 namespace {
 
-constexpr std::size_t answer_bytes_max = 64 * 1024; // To a peer that does not read.
-
 constexpr std::size_t message_overhead_max = 64 * 1024;    // Around a payload of the greatest size.
 constexpr std::size_t first_message_bytes_max = 32 * 1024; // A token, from a client still unknown.
 
-constexpr net::close_cause unsupported_data{1003, ending::protocol_error};
 constexpr net::close_cause service_restart{1012, ending::shutdown};
 constexpr net::close_cause grants_changed{1012, ending::reconfigured};
 constexpr net::close_cause try_again_later{1013, ending::store_failed};
@@ -71,65 +68,48 @@ websocket_session::websocket_session(
       is_jsonld_(is_jsonld), heartbeat_at_(watchdog::clock::now() + shard.settings.heartbeat),
       watch_(shard.watchdog, [this](watchdog::clock::time_point now) { look(now); }) {}
 
-std::size_t
-websocket_session::message_bytes_max(const shard_services& shard, const access& rights) {
+void websocket_session::update_message_limit() {
     const bool is_unidentified =
-        !rights.is_known() || (rights.is_anonymous() && !rights.may(auth::right::publish, {}));
-    return is_unidentified ? first_message_bytes_max
-                           : shard.settings.payload_bytes_max + message_overhead_max;
+        !rights_.is_known() || (rights_.is_anonymous() && !rights_.may(auth::right::publish, {}));
+    connection_->set_message_limit(
+        is_unidentified ? first_message_bytes_max
+                        : shard_.settings.payload_bytes_max + message_overhead_max
+    );
 }
 
-boost::asio::awaitable<bool> websocket_session::work() {
-    bool goes_on = false;
-    std::exception_ptr fault;
+boost::asio::awaitable<void> websocket_session::run(std::unique_ptr<websocket_session> session) {
+    std::exception_ptr failure;
     try {
-        goes_on = co_await serve();
+        session->update_message_limit();
+        for (;;) {
+            const bool has_message = co_await session->connection_->read();
+            if (!has_message) break;
+            co_await session->take_message();
+        }
     } catch (...) {
-        fault = std::current_exception();
+        failure = std::current_exception();
     }
-    if (!goes_on) co_await end(fault);
-    co_return goes_on;
+    // The jobs refer to the session, so it must wait for them even if it was cancelled.
+    co_await boost::asio::this_coro::throw_if_cancelled(false);
+    co_await session->end(failure);
 }
 
-void websocket_session::cancel() noexcept {
-    is_cancelled_ = true;
-    connection_->news().notify();
-}
-
-/// True: go on with the next news.
-boost::asio::awaitable<bool> websocket_session::serve() {
-    while (!is_cancelled_) {
-        if (!has_room()) co_return true;
-        const std::optional<net::message_state> state = connection_->next();
-        if (!state) co_return true;
-        if (state == net::message_state::ended) break;
-        if (state == net::message_state::binary)
-            connection_->start_close(unsupported_data, "only text messages are supported");
-        else
-            co_await take_message();
-    }
-    co_return false;
-}
-
-/// The jobs refer to this session: a cancelled one waits for them, too.
-boost::asio::awaitable<void> websocket_session::end(std::exception_ptr fault) {
+boost::asio::awaitable<void> websocket_session::end(std::exception_ptr failure) {
     const ending why = connection_->out().why_closed();
     for (const auto* entry : subscriptions_.entries())
         last_positions_.push_back(entry->read.source().place());
-    shard_.client_log.ended(who_, is_cancelled_ ? ending::shutdown : why, last_positions_);
+    shard_.client_log.ended(who_, why, last_positions_);
     subscriptions_.stop_all(why);
     if (lease_) lease_->release(); // A blocked publish must not delay the other keys.
-    co_await boost::asio::this_coro::throw_if_cancelled(false);
-    const bool was_cancelled = co_await jobs_.join_though_cancelled();
+    const bool is_cancelled = co_await jobs_.join_though_cancelled();
     lease_.reset();
-    const bool is_cancelled = is_cancelled_ || was_cancelled;
-    if (fault && !is_cancelled) log::failed_jobs_of("api")("websocket session", fault);
-    if (fault || is_cancelled) {
+    if (failure && !is_cancelled) log::failed_jobs_of("api")("websocket session", failure);
+    if (failure || is_cancelled) {
         connection_->abort();
         co_return;
     }
     co_await boost::asio::this_coro::throw_if_cancelled(true);
-    co_await connection_->finish();
+    co_await connection_->shutdown();
 }
 
 // The handshake is answered, so a fault is told in a message.
@@ -153,15 +133,6 @@ void websocket_session::subscription_ended(const subscription& ended, ending why
     const bool ends_connection = why == ending::store_failed || why == ending::shutdown;
     if (ends_connection && last_positions_.size() < logged_positions_max)
         last_positions_.push_back(ended.place());
-}
-
-/// False while a client does not read the answers to what it asked: its next message is not
-/// read either, so that the answers do not gather here. One that is only slow with its events
-/// is heard.
-bool websocket_session::has_room() noexcept {
-    const net::outbox& way_out = connection_->out();
-    if (way_out.is_ready()) answer_bytes_ = 0;
-    return answer_bytes_ < answer_bytes_max || way_out.is_closed();
 }
 
 boost::asio::awaitable<void> websocket_session::take_message() {
@@ -229,7 +200,7 @@ boost::asio::awaitable<void> websocket_session::authenticate(const websocket_mes
         }
         who_.token = allowed;
         rights_ = access(std::move(allowed));
-        connection_->allow_messages_of(message_bytes_max(shard_, rights_));
+        update_message_limit();
         end_uncovered();
     }
     const wire_format how = format();
@@ -274,7 +245,7 @@ websocket_session::subscribe(subscribe_request asked, std::string ref_json) {
 }
 
 wire_format websocket_session::format() const noexcept {
-    return websocket_format(is_jsonld_, connection_->is_deflating());
+    return websocket_format(is_jsonld_, connection_->has_compression());
 }
 
 void websocket_session::follow(opened_read opened, const std::string& ref_json) {
@@ -429,8 +400,7 @@ void websocket_session::look(watchdog::clock::time_point now) {
 
 void websocket_session::send(std::string json) {
     if (is_jsonld_) json = with_context(std::move(json));
-    answer_bytes_ += json.size();
-    connection_->send_text(json);
+    connection_->send_reply(json);
 }
 
 } // namespace streamld::api

@@ -8,7 +8,7 @@
 #include "api/websocket/websocket_message.hpp"
 #include "api/websocket/websocket_start.hpp"
 #include "base/nursery.hpp"
-#include "net/websocket_connection.hpp"
+#include "net/websocket/connection.hpp"
 
 #include <boost/asio/awaitable.hpp>
 
@@ -22,7 +22,7 @@
 
 namespace streamld::api {
 
-class websocket_session final : public resident {
+class websocket_session {
 public:
     /// `asked`: the subscriptions of the handshake's query that wait for a token; none if `rights`
     /// knows one already.
@@ -47,21 +47,12 @@ public:
     /// Follows what was opened for the handshake, and tells what could not be.
     void begin(websocket_start start);
 
-    /// Room for a payload of the greatest size; before a token was shown, for a token alone.
-    [[nodiscard]] static std::size_t
-    message_bytes_max(const shard_services& shard, const access& rights);
-
-    /// Takes the messages that are there.
-    boost::asio::awaitable<bool> work() override;
-
-    [[nodiscard]] wakeup& wake() noexcept override { return connection_->news(); }
-
-    void cancel() noexcept override;
+    /// Handles the client's messages until the connection ends, and then destroys the session.
+    static boost::asio::awaitable<void> run(std::unique_ptr<websocket_session> session);
 
 private:
-    boost::asio::awaitable<bool> serve();
-    boost::asio::awaitable<void> end(std::exception_ptr fault);
-    [[nodiscard]] bool has_room() noexcept;
+    boost::asio::awaitable<void> end(std::exception_ptr failure);
+    void update_message_limit();
     [[nodiscard]] wire_format format() const noexcept;
     boost::asio::awaitable<void> take_message();
     boost::asio::awaitable<void> dispatch(const websocket_message& message);
@@ -95,9 +86,7 @@ private:
     std::vector<reader_place> last_positions_; // For the log.
     std::size_t publishes_under_way_ = 0;
     std::unique_ptr<wakeup> publish_done_; // For a publish that waits until there are fewer.
-    std::size_t answer_bytes_ = 0;         // Pushed since the way out was last ready.
     const bool is_jsonld_;
-    bool is_cancelled_ = false;
     bool tells_heartbeats_ = false;
     watchdog::clock::time_point heartbeat_at_; // Readers are told their positions then, too.
     std::optional<watchdog::clock::time_point> close_at_; // While draining.

@@ -1,11 +1,12 @@
-// The workloads of the instruction counter. In each round, every connection publishes once.
+// The workloads of the instruction counter. In each round, every connection publishes once. With
+// `websockets`, that many WebSockets share the publishes of a round instead.
 
 import assert from "node:assert/strict";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { generator } from "../../integration/support/random.mjs";
-import { RawConnection, RawWebSocket } from "../../integration/support/raw.mjs";
+import { clientFrame, opcodes, RawConnection, RawWebSocket } from "../../integration/support/raw.mjs";
 import { secretFile, sign } from "../tokens.mjs";
 import { CountedGateway } from "./counted_gateway.mjs";
 
@@ -15,6 +16,8 @@ export const workloads = {
   "per-user": { connections: 64, streams: 1000, hasSubscribers: true },
   jwt: { connections: 64, streams: 1000, hasSubscribers: true, hasTokens: true },
   lone: { connections: 1, streams: 1 },
+  websocket: { connections: 64, streams: 1, websockets: 64 },
+  pipelined: { connections: 64, streams: 1, websockets: 1 },
 };
 
 /** The counted rounds of each form. With many streams, the full form replaces the contents of the staging table once. */
@@ -40,7 +43,9 @@ class Clients {
   }
 
   async connectPublishers() {
-    const opening = Array.from({ length: this.#workload.connections }, () => RawConnection.open(this.#gateway.port));
+    const { connections, websockets } = this.#workload;
+    const open = () => (websockets ? RawWebSocket.open(this.#gateway) : RawConnection.open(this.#gateway.port));
+    const opening = Array.from({ length: websockets ?? connections }, open);
     this.#publishers = await this.#gateway.serveUntil(Promise.all(opening));
   }
 
@@ -68,7 +73,19 @@ class Clients {
   }
 
   async publish(rounds) {
-    for (let round = 0; round < rounds; round += 1) await this.#publishRound(this.#randomUsers().map(streamName), "application/json", payload);
+    for (let round = 0; round < rounds; round += 1) {
+      if (this.#workload.websockets) await this.#publishWebSocketRound();
+      else await this.#publishRound(this.#randomUsers().map(streamName), "application/json", payload);
+    }
+  }
+
+  async #publishWebSocketRound() {
+    const { connections, websockets } = this.#workload;
+    const frame = clientFrame(opcodes.text, `{"@type":"Publish","stream":"${streamName(0)}","ref":1,"payload":${payload}}`);
+    const frames = Array(connections / websockets).fill(frame);
+    for (const socket of this.#publishers) socket.write(Buffer.concat(frames));
+    await this.#gateway.serveRound();
+    for (let index = 0; index < connections; index += 1) assert.equal((await this.#publishers[index % websockets].message())["@type"], "Published");
   }
 
   #randomUsers() {

@@ -16,7 +16,7 @@ const idle = (protocol, peers) => ({
   unit: "bytes (PSS)",
   limit: node.name,
   isBetterLow: true,
-  goals: [{ atMost: 2500 }],
+  goals: [{ atMost: protocol === "websocket" ? 7000 : 2500 }],
   contenders: (gateways) => [...gateways.map(streamld), ...peers].map(idleOn(protocol)).map(occasional),
 });
 

@@ -5,8 +5,6 @@
 #include "net/chunked_decoder.hpp"
 #include "net/forwarding.hpp"
 #include "net/head_parser.hpp"
-#include "net/permessage_deflate.hpp"
-#include "net/websocket_handshake.hpp"
 
 #include <charconv>
 
@@ -57,13 +55,6 @@ void require_harmless_forwarding(const net::request& head) {
     const auto said = net::read_forwarding(head, proxy, trusted);
     const auto link = said.scheme + said.host + said.prefix;
     require(link.find_first_of(" \t\"<>\\@?#") == link.npos, "a proxy cannot break a link", link);
-}
-
-void require_asked_upgrade(const net::request& head) {
-    if (!net::upgrade_fault(head))
-        require(head.find("Sec-WebSocket-Key").value().size() == 24, "a handshake has its key");
-    if (net::accept_deflate(head))
-        require(head.count("Sec-WebSocket-Extensions") > 0, "only an offer is accepted");
 }
 
 struct dechunked {
@@ -122,7 +113,6 @@ bool try_http_head(std::string_view input) {
     if (net::parse_head(text, target_bytes_max, head)) return false;
     require_unambiguous(head);
     require_harmless_forwarding(head);
-    require_asked_upgrade(head);
     return true;
 }
 

@@ -5,7 +5,6 @@
 #include "base/moment.hpp"
 #include "base/name_pattern.hpp"
 #include "base/percent_encoding.hpp"
-#include "base/utf8_checker.hpp"
 #include "fuzz/oracle.hpp"
 #include "fuzz/second_parser.hpp"
 #include "fuzz/targets.hpp"
@@ -83,12 +82,7 @@ void require_round_trips(std::string_view bytes) {
 } // namespace
 
 bool try_names(std::string_view input) {
-    utf8_checker checker;
-    bool is_text = true;
-    for (auto bytes = arrival::in_pieces(input); is_text && bytes.bytes_left() > 0;)
-        is_text = checker.take(bytes.next());
-    is_text = is_text && checker.is_complete();
-    require(store::is_utf8(input) == is_text, "splitting the text changes nothing");
+    const bool is_text = store::is_utf8(input);
     const bool is_name = is_text && !input.empty() && input.size() <= 512 &&
                          !has_control_character(input) && input != "." && input != "..";
     require(store::is_valid_name(input) == is_name, "a name is what the protocol says");

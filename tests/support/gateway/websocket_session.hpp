@@ -3,9 +3,7 @@
 
 #include "base/websocket_frame.hpp"
 #include "net/http_connection.hpp"
-#include "net/permessage_deflate.hpp"
-#include "net/websocket_handshake.hpp"
-#include "net/websocket_upgrade.hpp"
+#include "net/websocket/connection.hpp"
 #include "support/gateway/loopback.hpp"
 
 #include <functional>
@@ -51,7 +49,6 @@ struct server_frame {
 class websocket_session {
 public:
     static constexpr std::size_t message_bytes_max = 1000;
-    static constexpr net::close_cause binary_refused{1003, ending::protocol_error};
 
     shard_loop shard;
     net::connection_limits limits;
@@ -145,29 +142,24 @@ public:
 private:
     boost::asio::awaitable<void> serve() {
         const auto state = co_await http->read_head();
-        const auto fault = net::upgrade_fault(http->current());
+        auto accepted = std::make_unique<net::websocket_connection>(shard.loop);
+        const auto fault = co_await accepted->accept(http->current(), subprotocol, may_deflate);
         if (state != net::head_state::ready || fault) {
             net::response refused{fault ? fault->status : 400};
             http->respond(std::move(refused));
             static_cast<void>(co_await http->read_head());
             co_return;
         }
-        net::websocket_terms terms;
-        terms.subprotocol = subprotocol;
-        if (may_deflate) terms.deflate = net::accept_deflate(http->current());
-        terms.message_bytes_max = message_bytes_max;
-        socket = net::accept_websocket(std::move(http), terms);
+        socket = std::move(accepted);
+        socket->attach(std::move(http));
+        socket->set_message_limit(message_bytes_max);
         for (;;) {
-            const auto message = co_await socket->read();
-            if (message == net::message_state::ended) break;
-            if (message == net::message_state::binary) {
-                socket->start_close(binary_refused, "text only");
-                continue;
-            }
+            const bool has_message = co_await socket->read();
+            if (!has_message) break;
             texts.push_back(socket->message());
         }
         if (at_the_end) at_the_end();
-        co_await socket->finish();
+        co_await socket->shutdown();
         is_over = true;
     }
 

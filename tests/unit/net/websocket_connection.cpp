@@ -1,6 +1,5 @@
-#include "net/websocket_connection.hpp"
-
 #include "base/deflate.hpp"
+#include "net/websocket/connection.hpp"
 #include "support/gateway/websocket_session.hpp"
 
 #include <boost/test/unit_test.hpp>
@@ -98,9 +97,9 @@ BOOST_AUTO_TEST_CASE(with_compression_allowed_an_offer_is_met_and_its_messages_i
 
     BOOST_TEST(it.peers.until_received(
         "Sec-WebSocket-Extensions: permessage-deflate; server_no_context_takeover; "
-        "client_no_context_takeover\r\n\r\n"
+        "client_no_context_takeover\r\n"
     ));
-    BOOST_TEST(it.socket->is_deflating());
+    BOOST_TEST(it.socket->has_compression());
     it.peers.send(client_frame(0xc1, small) + client_frame(text, "plain"));
     BOOST_TEST(it.shard.until([&] { return it.texts.size() == 2; }));
     BOOST_TEST(it.texts[0] == "hello, hello, hello");
@@ -386,7 +385,8 @@ BOOST_AUTO_TEST_CASE(a_flood_of_pings_without_reading_does_not_gather_here) {
     }
 
     BOOST_TEST(most > 0U);
-    BOOST_TEST(most <= it.limits.outbox_high_water + 127);
+    // The outbox fills, the allowance for replies follows, and then Beast empties its read buffer.
+    BOOST_TEST(most <= 2 * it.limits.outbox_high_water + 2048);
 }
 
 BOOST_AUTO_TEST_CASE(it_may_be_destroyed_while_a_pong_waits) {
@@ -403,6 +403,63 @@ BOOST_AUTO_TEST_CASE(it_may_be_destroyed_while_a_pong_waits) {
     it.socket->abort();
 
     BOOST_TEST(it.shard.until([&] { return it.is_over; }));
+}
+
+BOOST_AUTO_TEST_CASE(reading_resumes_when_the_client_reads_its_pongs) {
+    websocket_session it{8 * 1024};
+    BOOST_TEST(it.open());
+    constexpr std::size_t texts = 100;
+    constexpr std::size_t pings = 600;
+    for (std::size_t i = 0; i < texts; ++i)
+        it.socket->send_text(std::string(10'000, 'x'));
+    std::string input;
+    for (std::size_t i = 0; i < pings; ++i)
+        input += client_frame(ping, std::string(125, 'p'));
+
+    it.peers.send_blindly(input + client_frame(text, "last"), [] {});
+    it.shard.settle();
+    BOOST_TEST(it.texts.empty());
+
+    BOOST_TEST(it.shard.until([&] {
+        return it.frames().size() == texts + pings && !it.texts.empty();
+    }));
+}
+
+BOOST_AUTO_TEST_CASE(a_close_ends_the_connection_at_any_position_in_the_input) {
+    const auto input =
+        client_frame(0x01, "ab") + client_frame(ping, "p") + client_frame(0x80, "c\xff");
+    for (std::size_t position = 0; position < input.size(); ++position) {
+        websocket_session it;
+        BOOST_TEST(it.open());
+        it.peers.send(input.substr(0, position));
+        it.shard.settle();
+
+        it.socket->start_close({1012, ending::shutdown}, "");
+        it.peers.send(input.substr(position));
+        it.peers.shut_down_sending();
+
+        BOOST_REQUIRE(it.until_over());
+        BOOST_TEST(it.close_code() == 1012);
+        BOOST_TEST(it.frames().back().close_code() == 1012);
+        BOOST_TEST(it.texts.empty());
+    }
+}
+
+BOOST_AUTO_TEST_CASE(cancellation_ends_an_open_or_a_closing_connection) {
+    for (const bool is_closing : {false, true}) {
+        websocket_session it;
+        it.limits.close_timeout = std::chrono::hours{1};
+        BOOST_TEST(it.open());
+        if (is_closing) it.socket->start_close({1012, ending::shutdown}, "");
+        it.peers.send(client_frame(pong, ""));
+        it.shard.settle();
+
+        it.shard.children.cancel();
+
+        BOOST_TEST(it.shard.until([&] { return it.shard.children.size() == 0; }));
+        BOOST_TEST(it.peers.until_ended());
+        BOOST_TEST(it.shard.failures.empty());
+    }
 }
 
 BOOST_AUTO_TEST_SUITE_END()

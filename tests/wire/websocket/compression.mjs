@@ -41,6 +41,12 @@ export const demands = [
     [compressed(deflated(asking("a"))), text(asking("b")), compressed(deflated(asking("c")))],
     [..."abc"].map(echo),
   ],
+  ...[125, 126, 65_535, 65_536].map((length) => [
+    "7692 6",
+    `a compressed message may follow a plain one of ${length} bytes`,
+    [text(padded("a", length)), compressed(deflated(message))],
+    [echo("a"), echo(ref)],
+  ]),
   ["7692 7.2.1", "a block may be stored", compressed(deflated(message, { level: 0 })), [echo(ref)]],
   ["7692 7.2.1", "or have the fixed codes", compressed(deflated(message, { strategy: constants.Z_FIXED })), [echo(ref)]],
   ["7692 7.2.1", "or codes of its own", compressed(deflated(spread(1000), { strategy: constants.Z_HUFFMAN_ONLY })), [echo(ref)]],
@@ -97,6 +103,12 @@ export const choices = [
     "also if that ended in a final block",
     [compressed(deflateRawSync(message), hex("00")), compressed(deflated(message, { dictionary: message }))],
     [echo(ref), closed(1007)],
+  ],
+  [
+    "6455 7.4.1",
+    "a binary message between compressed ones is 1003, even if it would inflate",
+    [compressed(deflated(message)), frame(opcodes.binary, deflated(message)), compressed(deflated(message))],
+    [echo(ref), closed(1003)],
   ],
   ["6455 7.4.1", "a compressed binary message is 1003", frame(opcodes.binary, deflated(message), rsv1), [closed(1003)]],
 ];

@@ -36,7 +36,8 @@ export const choices = [
     [echo("a"), pong("p"), closed(1000)],
   ],
   ["6455 5.5.1", "a close without a code is answered with 1000", frame(opcodes.close, ""), [closed(1000)]],
-  ...[1012, 1013, 1014].map((code) => ["6455 11.7", `${code}, which was registered later, is a code`, close(code), [closed(code)]]),
-  ...[5000, 65_535].map((code) => ["6455 7.4.2", `${code}, which is in no range, fails`, close(code), [closed(1002)]]),
+  ...[1012, 1013].map((code) => ["6455 11.7", `${code}, which was registered later, is a code`, close(code), [closed(code)]]),
+  ["6455 7.4.2", "1014, which the RFC reserves, is answered with 1002", close(1014), [closed(1002)]],
+  ...[5000, 65_535].map((code) => ["6455 7.4.2", `${code}, which is in no range, is echoed`, close(code), [closed(code)]]),
   ...["ff", "c3", "eda080"].map((bytes) => ["6455 8.1", `the reason ${bytes} fails with 1002, not 1007`, close(1000, hex(bytes)), [closed(1002)]]),
 ];

@@ -7,6 +7,7 @@ const deflate = (parameters) => offer(`permessage-deflate; ${parameters}`);
 
 const terms = "permessage-deflate; server_no_context_takeover; client_no_context_takeover";
 const accepted = upgraded({ extensions: terms });
+const acceptedWindow = (bits) => upgraded({ extensions: `${terms}; client_max_window_bits=${bits}` });
 const declined = upgraded();
 
 const flags = ["server_no_context_takeover", "client_no_context_takeover"];
@@ -36,8 +37,8 @@ export const demands = [
   ]),
 
   ["6455 9.1", "offers may stand in several lines", offer(["x-unknown", "permessage-deflate"]), accepted],
-  ["6455 9.1", "spaces and empty members are ignored", offer(", permessage-deflate\t;client_max_window_bits = 10 ,"), accepted],
-  ["6455 9.1", "a value may be quoted", deflate('client_max_window_bits="10"'), accepted],
+  ["6455 9.1", "spaces and empty members are ignored", offer(", permessage-deflate\t;client_max_window_bits = 10 ,"), acceptedWindow(10)],
+  ["6455 9.1", "a value may be quoted", deflate('client_max_window_bits="10"'), acceptedWindow(10)],
   ["7692 5", "of two offers only one is accepted", offer("permessage-deflate, permessage-deflate"), accepted],
   ["7692 5", "a declined offer leaves nothing in the next", deflate("server_max_window_bits=15; unknown, permessage-deflate"), accepted],
   ...["unknown", "unknown=1", "server_max_window_bits", ...flags.map((name) => `${name}=1`)].map((parameter) => [
@@ -67,11 +68,13 @@ export const demands = [
 export const choices = [
   ["7692 7.1.1", "neither side takes its context over", offer("permessage-deflate"), accepted],
   ...[8, 9, 14].map((bits) => ["7692 7.1.2.1", `a server's window of ${bits} bits is declined`, deflate(`server_max_window_bits=${bits}`), declined]),
-  ...["", "=8", "=15"].map((value) => [
+  ["7692 5", "the next offer is then accepted", deflate("server_max_window_bits=10, permessage-deflate"), accepted],
+  ["7692 7.1.2.2", "client_max_window_bits is answered by no limit", deflate("client_max_window_bits"), accepted],
+  ...[8, 15].map((bits) => [
     "7692 7.1.2.2",
-    `client_max_window_bits${value} is answered by no limit`,
-    deflate(`client_max_window_bits${value}`),
-    accepted,
+    `a client's window of ${bits} bits is confirmed`,
+    deflate(`client_max_window_bits=${bits}`),
+    acceptedWindow(bits),
   ]),
 ];
 

@@ -28,13 +28,7 @@ export const demands = [
     text(padded("a", length), { lengthBytes }),
     [closed(1002)],
   ]),
-  ...[2n ** 63n, 2n ** 64n - 1n].map((length) => [
-    "6455 5.2",
-    `the length ${length} has the highest bit, and fails`,
-    bytewise(headerOf(length)),
-    [closed(1002)],
-  ]),
-  ...[2n ** 32n, 2n ** 63n - 1n].map((length) => [
+  ...[2n ** 32n, 2n ** 63n - 1n, 2n ** 63n, 2n ** 64n - 1n].map((length) => [
     "6455 10.4",
     `the length ${length} is refused without a byte of it`,
     bytewise(headerOf(length)),

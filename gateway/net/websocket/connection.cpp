@@ -1,0 +1,171 @@
+#include "net/websocket/connection.hpp"
+
+#include "base/deflate.hpp"
+#include "base/utf8.hpp"
+#include "base/websocket_frame.hpp"
+#include "net/websocket/stream.hpp"
+#include "store/common/json_text.hpp"
+
+#include <boost/asio/bind_cancellation_slot.hpp>
+
+#include <algorithm>
+
+namespace streamld::net {
+
+namespace asio = boost::asio;
+namespace websocket = boost::beast::websocket;
+
+namespace {
+
+constexpr close_cause binary_message{websocket::close_code::unknown_data, ending::protocol_error};
+constexpr close_cause invalid_payload{websocket::close_code::bad_payload, ending::protocol_error};
+constexpr close_cause message_too_big{websocket::close_code::too_big, ending::protocol_error};
+constexpr close_cause write_timeout{websocket::close_code::try_again_later, ending::stuck};
+
+// A connection waits with a buffer of about the size of its previous message, up to this limit.
+constexpr std::size_t idle_buffer_bytes_max = 512;
+
+/// For a ping or a close. The next read waits for the operation, and reports how it ended.
+void ignore_result(const boost::system::error_code&) {}
+
+/// Cancellation closes the socket, which ends this read and any close that is under way.
+auto async_read_some(websocket_stream& stream, asio::mutable_buffer buffer) {
+    const auto initiate = [&stream, buffer](auto handler) {
+        if (auto slot = asio::get_associated_cancellation_slot(handler); slot.is_connected())
+            slot.assign([&stream](asio::cancellation_type) {
+                beast_close_socket(stream.next_layer());
+            });
+        stream.async_read_some(
+            buffer, asio::bind_cancellation_slot(asio::cancellation_slot(), std::move(handler))
+        );
+    };
+    auto token = asio::as_tuple(asio::deferred);
+    return asio::async_initiate<decltype(token), void(boost::system::error_code, std::size_t)>(
+        initiate, token
+    );
+}
+
+} // namespace
+
+websocket_connection::websocket_connection(asio::io_context& loop)
+    : transport_(loop.get_executor()), stream_(std::make_unique<websocket_stream>(transport_)) {}
+
+websocket_connection::~websocket_connection() = default;
+
+asio::awaitable<bool> websocket_connection::read() {
+    std::string(std::min(message_.size() + 15, idle_buffer_bytes_max), '\0').swap(message_);
+    for (std::size_t size = 0;;) {
+        if (size == message_.size()) message_.resize(std::max(2 * size, idle_buffer_bytes_max));
+        const bool starts_message = stream_->is_message_done();
+        const auto result = co_await async_read_some(*stream_, asio::buffer(message_) + size);
+        const auto& [ec, bytes] = result;
+        if (ec) {
+            on_read_error(ec);
+            co_return false;
+        }
+        size += bytes;
+        if (starts_message && stream_->got_binary() && !is_compressed_text())
+            start_close(binary_message, "only text messages are supported");
+        // After start_close(), the next read waits for the closing handshake and then fails.
+        if (!stream_->is_open() || !stream_->is_message_done()) continue;
+        message_.resize(std::exchange(size, 0));
+        if (decode_message()) co_return true;
+    }
+}
+
+bool websocket_connection::is_compressed_text() {
+    return transport_.compression && transport_.compression->pop_compressed_text();
+}
+
+/// Inflates a compressed message. Returns false if the message is invalid, which starts a close.
+bool websocket_connection::decode_message() {
+    std::optional<inflation_fault> failure;
+    if (stream_->got_text()) {
+        // Beast has checked the text, but misses a partial character before an empty last fragment.
+        if (incomplete_utf8_size(message_) == 0) return true;
+    } else {
+        failure = inflate_message(message_, stream_->read_message_max());
+        if (!failure && store::is_utf8(message_)) return true;
+    }
+    start_close(failure == inflation_fault::too_large ? message_too_big : invalid_payload, {});
+    return false;
+}
+
+void websocket_connection::on_read_error(const boost::system::error_code& ec) {
+    // Beast rejects the registered close code 1014, whose sender must get its replies too.
+    if (ec == websocket::error::closed || ec == websocket::error::bad_close_code) return;
+    if (transport_.holds_output())
+        send_close_frame(ending::protocol_error);
+    else if (!out().is_closed() || transport_.connection().has_timed_out())
+        out().close(ending::client_left);
+}
+
+void websocket_connection::send_text(std::string_view text) {
+    std::string frame;
+    frame.reserve(text_frame_header_bytes(text.size()) + text.size());
+    append_text_frame_header(frame, text.size());
+    frame += text;
+    out().push(make_piece(std::move(frame)));
+}
+
+void websocket_connection::send_reply(std::string_view text) {
+    transport_.count_reply(text.size());
+    send_text(text);
+}
+
+void websocket_connection::set_message_limit(std::size_t bytes) {
+    stream_->read_message_max(bytes);
+}
+
+void websocket_connection::start_close(close_cause cause, std::string_view reason) {
+    if (!stream_->is_open()) return;
+    // If a pending read found invalid UTF-8 in the rest of its message, that read and async_close()
+    // would wait for each other forever.
+    if (!stream_->is_message_done()) transport_.cancel_read();
+    websocket::close_reason frame(cause.code);
+    reason = truncate_utf8(reason, frame.reason.max_size());
+    frame.reason.assign(reason.begin(), reason.end());
+    stream_->async_close(frame, ignore_result);
+    send_close_frame(cause.why);
+    wire& connection = transport_.connection();
+    if (!connection.has_timed_out())
+        connection.set_deadline_in(connection.context.limits.close_timeout);
+}
+
+void websocket_connection::send_close_frame(ending why) {
+    transport_.release_output();
+    out().seal(why);
+}
+
+asio::awaitable<void> websocket_connection::shutdown() {
+    send_close_frame(ending::client_left);
+    return transport_.connection().end_gently();
+}
+
+void websocket_connection::on_tick(clock::time_point now) {
+    if (!stream_->is_open()) return;
+    if (!out().is_stuck(now, transport_.connection().context.limits.write_timeout))
+        return keep_alive(now);
+    out().keep_only_started();
+    start_close(write_timeout, "the client is not reading its messages");
+}
+
+void websocket_connection::keep_alive(clock::time_point now) {
+    // Silence proves nothing while we are not reading, or while a ping would wait behind other
+    // output. The write timeout covers the second case.
+    const auto since = out().is_socket_full() ? now : std::min(now, transport_.idle_since());
+    if (since > silent_since_) {
+        silent_since_ = since;
+        unanswered_pings_ = 0;
+    }
+    const connection_limits& limits = transport_.connection().context.limits;
+    const auto interval =
+        std::min(limits.ping_interval, silence_max_ / (limits.pings_unanswered_max + 1));
+    if (now - silent_since_ < interval * (unanswered_pings_ + 1)) return;
+    if (unanswered_pings_++ < limits.pings_unanswered_max)
+        return stream_->async_ping({}, ignore_result);
+    out().close(ending::timed_out);
+    transport_.connection().expire();
+}
+
+} // namespace streamld::net

@@ -1,0 +1,75 @@
+#include "net/websocket/transport.hpp"
+
+namespace streamld::net {
+
+namespace asio = boost::asio;
+
+void websocket_transport::attach(std::unique_ptr<wire> connection, std::string early_input) {
+    connection_ = std::move(connection);
+    if (!early_input.empty()) store_input(std::move(early_input));
+}
+
+boost::system::error_code websocket_transport::receive() {
+    idle_since_ = clock::time_point::max();
+    if (connection_->has_timed_out()) return asio::error::timed_out;
+    if (has_reply_backlog()) return asio::error::would_block;
+    if (!input_.empty()) return {};
+    const wire::arrival received = connection_->read_now();
+    if (received.has_left) return asio::error::eof;
+    if (received.bytes.empty()) return asio::error::would_block;
+    store_input(std::string(received.bytes));
+    return {};
+}
+
+void websocket_transport::store_input(std::string input) {
+    input_ = std::move(input);
+    received_at_ = clock::now();
+    if (compression) compression->apply(input_);
+}
+
+asio::const_buffer websocket_transport::unread_input() const noexcept {
+    return asio::buffer(input_) + consumed_bytes_;
+}
+
+std::size_t websocket_transport::consume(std::size_t bytes) noexcept {
+    consumed_bytes_ += bytes;
+    if (consumed_bytes_ == input_.size()) {
+        consumed_bytes_ = 0;
+        std::string{}.swap(input_); // An idle connection keeps no buffer.
+    }
+    return bytes;
+}
+
+void websocket_transport::cancel_read() {
+    read_token_ = std::make_shared<char>();
+    error_code ignored;
+    connection_->socket.cancel(ignored);
+}
+
+void websocket_transport::count_reply(std::size_t bytes) noexcept {
+    reply_bytes_ = connection_->out.is_ready() ? 0 : reply_bytes_ + bytes;
+}
+
+// Events do not count, so a client that is only slow to read them can still send messages.
+bool websocket_transport::has_reply_backlog() const noexcept {
+    const outbox& out = connection_->out;
+    return reply_bytes_ >= connection_->context.limits.outbox_high_water && !out.is_ready() &&
+           !out.is_closed();
+}
+
+// After the handshake, each write is one whole control frame.
+void websocket_transport::write(std::string bytes) {
+    constexpr char close_frame_start = '\x88';
+    if (!connection_ || bytes.starts_with(close_frame_start)) {
+        held_output_ += bytes;
+        return;
+    }
+    count_reply(bytes.size());
+    connection_->out.push(make_piece(std::move(bytes)));
+}
+
+void websocket_transport::release_output() {
+    connection_->out.push(make_piece(std::exchange(held_output_, {})));
+}
+
+} // namespace streamld::net
