@@ -53,7 +53,8 @@ websocket_connection::websocket_connection(asio::io_context& loop)
 websocket_connection::~websocket_connection() = default;
 
 asio::awaitable<bool> websocket_connection::read() {
-    std::string(std::min(message_.size() + 15, idle_buffer_bytes_max), '\0').swap(message_);
+    std::string(std::min(message_.size() + message_.size() / 8 + 1, idle_buffer_bytes_max), '\0')
+        .swap(message_);
     for (std::size_t size = 0;;) {
         if (size == message_.size()) message_.resize(std::max(2 * size, idle_buffer_bytes_max));
         const bool starts_message = stream_->is_message_done();
@@ -64,16 +65,20 @@ asio::awaitable<bool> websocket_connection::read() {
             co_return false;
         }
         size += bytes;
-        if (starts_message && stream_->got_binary() && !is_compressed_text())
+        if (starts_message && stream_->got_binary() && !pop_compressed_text())
             start_close(binary_message, "only text messages are supported");
-        // After start_close(), the next read waits for the closing handshake and then fails.
-        if (!stream_->is_open() || !stream_->is_message_done()) continue;
+        if (is_closing_) size = 0; // Input is discarded until the closing handshake ends the read.
+        if (is_closing_ || !stream_->is_message_done()) continue;
         message_.resize(std::exchange(size, 0));
         if (decode_message()) co_return true;
     }
 }
 
-bool websocket_connection::is_compressed_text() {
+bool websocket_connection::is_open() const noexcept {
+    return !is_closing_ && stream_->is_open();
+}
+
+bool websocket_connection::pop_compressed_text() {
     return transport_.compression && transport_.compression->pop_compressed_text();
 }
 
@@ -92,12 +97,12 @@ bool websocket_connection::decode_message() {
 }
 
 void websocket_connection::on_read_error(const boost::system::error_code& ec) {
-    // Beast rejects the registered close code 1014, whose sender must get its replies too.
+    // The codes that Beast rejects include the valid 1014, whose sender must get its replies too.
     if (ec == websocket::error::closed || ec == websocket::error::bad_close_code) return;
     if (transport_.holds_output())
         send_close_frame(ending::protocol_error);
-    else if (!out().is_closed() || transport_.connection().has_timed_out())
-        out().close(ending::client_left);
+    else if (!is_closing_ || transport_.connection().has_timed_out())
+        out().close(ending::client_left); // Nobody is left to read the queued output.
 }
 
 void websocket_connection::send_text(std::string_view text) {
@@ -118,14 +123,22 @@ void websocket_connection::set_message_limit(std::size_t bytes) {
 }
 
 void websocket_connection::start_close(close_cause cause, std::string_view reason) {
-    if (!stream_->is_open()) return;
-    // If a pending read found invalid UTF-8 in the rest of its message, that read and async_close()
-    // would wait for each other forever.
-    if (!stream_->is_message_done()) transport_.cancel_read();
-    websocket::close_reason frame(cause.code);
-    reason = truncate_utf8(reason, frame.reason.max_size());
-    frame.reason.assign(reason.begin(), reason.end());
-    stream_->async_close(frame, ignore_result);
+    if (!is_open()) return;
+    is_closing_ = true;
+    reason = truncate_utf8(reason, websocket::reason_string::static_capacity);
+    if (stream_->is_message_done()) {
+        stream_->async_close(
+            websocket::close_reason(static_cast<websocket::close_code>(cause.code), reason),
+            ignore_result
+        );
+    } else {
+        // async_close() would deadlock with a pending read that finds invalid UTF-8 in the rest of
+        // its message. Beast still reads the client's close frame, and the outbox drops its echo.
+        const std::string code{static_cast<char>(cause.code >> 8), static_cast<char>(cause.code)};
+        out().push_copy(
+            std::string{'\x88', static_cast<char>(2 + reason.size())}.append(code).append(reason)
+        );
+    }
     send_close_frame(cause.why);
     wire& connection = transport_.connection();
     if (!connection.has_timed_out())
@@ -143,7 +156,7 @@ asio::awaitable<void> websocket_connection::shutdown() {
 }
 
 void websocket_connection::on_tick(clock::time_point now) {
-    if (!stream_->is_open()) return;
+    if (!is_open()) return;
     if (!out().is_stuck(now, transport_.connection().context.limits.write_timeout))
         return keep_alive(now);
     out().keep_only_started();

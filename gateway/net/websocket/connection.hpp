@@ -88,7 +88,8 @@ public:
     void abort() noexcept { transport_.connection().abort(); }
 
 private:
-    [[nodiscard]] bool is_compressed_text();
+    [[nodiscard]] bool is_open() const noexcept;
+    [[nodiscard]] bool pop_compressed_text();
     [[nodiscard]] bool decode_message();
     void on_read_error(const boost::system::error_code& ec);
     void send_close_frame(ending why);
@@ -101,6 +102,7 @@ private:
     clock::time_point silent_since_;
     std::chrono::milliseconds silence_max_ = std::chrono::milliseconds::max();
     int unanswered_pings_ = 0;
+    bool is_closing_ = false; // The server has started the closing handshake.
 };
 
 } // namespace streamld::net

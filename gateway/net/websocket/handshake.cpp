@@ -110,6 +110,8 @@ boost::asio::awaitable<std::optional<refusal>> websocket_connection::accept(
         transport_.compression.emplace();
     }));
     const auto result = co_await stream_->async_accept(upgrade, nothrow);
+    // The first decorator refers to local variables.
+    stream_->set_option(websocket::stream_base::decorator([](websocket::response_type&) {}));
     if (const auto& [ec] = result; ec) co_return to_refusal(ec, head);
     co_return std::nullopt;
 }

@@ -40,12 +40,6 @@ std::size_t websocket_transport::consume(std::size_t bytes) noexcept {
     return bytes;
 }
 
-void websocket_transport::cancel_read() {
-    read_token_ = std::make_shared<char>();
-    error_code ignored;
-    connection_->socket.cancel(ignored);
-}
-
 void websocket_transport::count_reply(std::size_t bytes) noexcept {
     reply_bytes_ = connection_->out.is_ready() ? 0 : reply_bytes_ + bytes;
 }

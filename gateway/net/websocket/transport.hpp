@@ -52,9 +52,6 @@ public:
         handler(error_code{}, size);
     }
 
-    /// Fails a pending read with operation_aborted. Later reads are not affected.
-    void cancel_read();
-
     /// Counts output that the client asked for. Reads pause while too much of it is queued.
     void count_reply(std::size_t bytes) noexcept;
 
@@ -95,7 +92,7 @@ private:
 
     executor_type executor_;
     std::unique_ptr<wire> connection_;
-    // A pending read uses this object only while its token exists.
+    // The read of a closing handshake can outlive this object, and then finds the token expired.
     std::shared_ptr<char> read_token_ = std::make_shared<char>();
     std::string input_;
     std::size_t consumed_bytes_ = 0;

@@ -445,6 +445,28 @@ BOOST_AUTO_TEST_CASE(a_close_ends_the_connection_at_any_position_in_the_input) {
     }
 }
 
+BOOST_AUTO_TEST_CASE(a_close_within_a_message_still_reads_up_to_the_close_frame_of_the_client) {
+    websocket_session it;
+    it.limits.close_timeout = std::chrono::hours{1};
+    bool has_stopped_reading = false;
+    it.at_the_end = [&] { has_stopped_reading = true; };
+    BOOST_TEST(it.open());
+    const auto message = client_frame(text, "split");
+    it.peers.send(client_frame(ping, "") + message.substr(0, 8));
+    BOOST_TEST(it.until_frame(pong));
+
+    it.socket->start_close({4401, ending::expired}, "expired");
+    BOOST_TEST(it.close_code() == 4401);
+    it.peers.send(message.substr(8) + message);
+    it.shard.settle();
+    BOOST_TEST(!has_stopped_reading);
+    it.peers.send(client_frame(close_op, close_payload(4401)));
+
+    BOOST_TEST(it.until_over());
+    BOOST_TEST(it.frames().back().payload == close_payload(4401) + "expired");
+    BOOST_TEST(it.texts.empty());
+}
+
 BOOST_AUTO_TEST_CASE(cancellation_ends_an_open_or_a_closing_connection) {
     for (const bool is_closing : {false, true}) {
         websocket_session it;
