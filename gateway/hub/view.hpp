@@ -31,9 +31,10 @@ public:
     /// A tombstone meets all conditions.
     [[nodiscard]] bool meets(const std::vector<payload_condition>& conditions);
 
-private:
+    /// The JSON text at the pointer, or an empty string.
     [[nodiscard]] std::string_view value_at(std::string_view pointer);
 
+private:
     bool is_tombstone_;
     std::string_view json_; // Empty if the payload is not valid JSON.
     std::vector<std::pair<std::string_view, std::string_view>> values_; // By pointer.

@@ -2,6 +2,7 @@
 
 #include "api/http/problem.hpp"
 #include "api/read/filtered_reads.hpp"
+#include "api/read/mistaken_comparison.hpp"
 #include "api/read/replica_wait.hpp"
 #include "auth/policy.hpp"
 #include "hub/pattern/pattern_subscription.hpp"
@@ -128,6 +129,7 @@ boost::asio::awaitable<opened_read> open_read(
         if (request.pattern && is_range)
             co_await await_loss_signals(shard, request.pattern->names.prefix);
     }
+    if (may_be_comparison(request.view)) co_await reject_comparisons(shard, rights, request);
     opened_read opened{std::move(request)};
     opened.extent = extent;
     if (opened.request.pattern)

@@ -91,14 +91,14 @@ bool is_where_pointer(std::string_view text) {
     return text.empty() || text.starts_with('/');
 }
 
-/// True for the operators of other query languages, such as `!=`, `>=`, `==`, `=>` and ` = `.
+/// True for operators such as `==` and `=>`. mistaken_comparison.hpp covers `>=` and ` = `, whose
+/// first character can also belong to a field's name.
 bool is_other_operator(std::string_view pointer, std::string_view value) {
-    if (!pointer.empty() && std::string_view("!<> ").find(pointer.back()) != std::string_view::npos)
-        return true;
     if (store::check_json(value, store::json_depth_max)) return false;
     const bool compares_number = (value.starts_with('<') || value.starts_with('>')) &&
                                  store::check_json(value.substr(1), store::json_depth_max);
-    return compares_number || value.starts_with('=') || value.starts_with(' ');
+    return compares_number || value.starts_with('=') ||
+           (value.starts_with(' ') && !pointer.ends_with(' '));
 }
 
 void parse_where(const std::string& text, subscribe_request& into) {
