@@ -31,6 +31,14 @@ void end_line(net::response& answer) {
     if (!answer.is_exact && !body.empty() && body.back() != '\n') body += '\n';
 }
 
+/// Does not use the route, because a request can be rejected before it has one.
+bool is_publish_attempt(const exchange& request) {
+    const net::request& head = request.request();
+    if (head.method == "PUT") return head.path.ends_with("/events");
+    return head.method == "POST" && (head.path == "/events" || is_below(head.path, "/streams") ||
+                                     is_below(head.path, request.shard.settings.durable_path));
+}
+
 /// Returns true if the connection can read another request.
 [[gnu::noinline]] bool send_response(exchange& request, net::response&& answer) {
     if (!request.http) return false; // An SSE or WebSocket session has taken the connection.
@@ -40,6 +48,8 @@ void end_line(net::response& answer) {
         return false;
     }
     if (!answer.problem.empty()) log_rejection(request, answer);
+    if (answer.status >= 400 && is_publish_attempt(request))
+        request.shard.counters.publishes_rejected.add();
     request.add_common_headers(answer);
     end_line(answer);
     if (request.shared.is_draining) answer.must_close = true;

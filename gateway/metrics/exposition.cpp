@@ -92,6 +92,12 @@ void write_publishes(metric_writer& out, shard_list shards) {
         "idempotency conflicts and publishes to closed streams.",
         sum(shards, &probes::publishes_refused)
     );
+    out.counter(
+        "publishes_rejected_total",
+        "Publish requests and WebSocket messages that got any error, including invalid JSON and a "
+        "missing permission.",
+        sum(shards, &probes::publishes_rejected)
+    );
 }
 
 void write_http2(metric_writer& out, shard_list shards) {

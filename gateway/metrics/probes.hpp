@@ -158,7 +158,7 @@ public:
     }
 
     counter connections_opened, connections_closed, accepts_failed, sent_bytes, send_calls;
-    counter events_published, publishes_refused, publishes_failed, store_reads,
+    counter events_published, publishes_refused, publishes_failed, publishes_rejected, store_reads,
         tls_handshakes_failed;
     std::array<counter, 6> answers; // By class of status; 0 is unused.
     std::array<counter, transport_count> readers_opened, deliveries;

@@ -9,6 +9,7 @@ import { startGateway } from "./support/gateway.mjs";
 import { at, call, fill } from "./support/http.mjs";
 import { metric, parseMetrics } from "./support/metrics.mjs";
 import { eventsFor, publishMany } from "./support/publish_many.mjs";
+import { withWs } from "./support/websocket.mjs";
 
 test("a consumer's lag is the events that are there, of the streams that were chosen and may be seen", async (t) => {
   const grants = { guest: { subscribe: ["news"], consumers: ["mailer"] } };
@@ -50,5 +51,17 @@ test("a client's error does not count as a failed publish, which fires a critica
   await publishMany(gateway, eventsFor(["closed"]));
 
   assert.equal(await metric(gateway, "streamld_publishes_refused_total"), 4);
+  assert.equal(await metric(gateway, "streamld_publishes_failed_total"), 0);
+
+  const invalid = { body: '{"cpu":}', headers: { "content-type": "application/json" } };
+  await call(gateway, "POST", at("open", "/events"), invalid);
+  await call(gateway, "PUT", at("open", "/events"), invalid);
+  await post("open", "", { origin: "https://other.example" });
+  await call(gateway, "PUT", at("open", "/retention"), invalid); // This is not a publish.
+  await withWs(gateway, "", async (client) => {
+    for (const stream of ["", "closed", "open"]) await client.ask({ "@type": "Publish", stream, payload: 1 });
+    await client.ask({ "@type": "Unknown", stream: "Publish" });
+  });
+  assert.equal(await metric(gateway, "streamld_publishes_rejected_total"), 9);
   assert.equal(await metric(gateway, "streamld_publishes_failed_total"), 0);
 });

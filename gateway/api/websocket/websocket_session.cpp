@@ -138,18 +138,24 @@ void websocket_session::subscription_ended(const subscription& ended, ending why
 boost::asio::awaitable<void> websocket_session::take_message() {
     std::string ref_json;
     std::optional<problem> fault;
+    std::optional<bool> is_publish;
     try {
         const websocket_message message{connection_->message()};
+        is_publish = message.type() == "Publish";
         ref_json = message.ref_json();
         co_await dispatch(message);
     } catch (const problem_with_ref& refused) {
-        send(refused.to_message(refused.ref_json));
+        fault = refused;
+        ref_json = refused.ref_json;
     } catch (const problem& refused) {
         fault = refused;
     } catch (const store::error& refused) {
         fault.emplace(refused);
     }
     if (!fault) co_return;
+    // A message that cannot be parsed has no type.
+    if (is_publish.value_or(connection_->message().find("\"Publish\"") != std::string::npos))
+        shard_.counters.publishes_rejected.add();
     if (fault->status() == 401 || fault->status() == 403)
         shard_.client_log.refused_message(who_.address, fault->detail());
     send(fault->to_message(ref_json));
@@ -159,6 +165,7 @@ boost::asio::awaitable<void> websocket_session::take_message() {
 boost::asio::awaitable<void> websocket_session::dispatch(const websocket_message& message) {
     const std::string& type = message.type();
     if (!rights_.is_known() && type != "Authenticate") {
+        if (type == "Publish") shard_.counters.publishes_rejected.add();
         connection_->start_close(token_wanted, "a token is required");
         co_return;
     }
@@ -355,7 +362,10 @@ websocket_session::publish(store::append_request request, std::string ref_json) 
     } catch (const store::error& refused) {
         fault.emplace(refused);
     }
-    if (fault) send(fault->to_message(ref_json));
+    if (fault) {
+        shard_.counters.publishes_rejected.add();
+        send(fault->to_message(ref_json));
+    }
     --publishes_under_way_;
     if (publish_done_) publish_done_->notify();
 }
