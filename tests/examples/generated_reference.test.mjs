@@ -23,6 +23,7 @@ function optionsIn(markdown) {
 // Options that the manual mentions although they are not streamld's.
 const foreignOptions = Object.values({
   alembic: ["--autogenerate"],
+  jq: ["--arg", "--argjson"],
   curl: ["--compressed", "--data-binary", "--fail-with-body", "--retry"],
   docker: ["--network", "--scale"],
   pg_restore: ["--single-transaction"],

@@ -3,6 +3,8 @@
 #include "base/ascii.hpp"
 #include "store/event.hpp"
 
+#include <boost/algorithm/string/replace.hpp>
+
 #include <algorithm>
 #include <iterator>
 
@@ -110,6 +112,16 @@ const char* cure_of(std::string_view text, std::size_t at) {
 std::string describe_fault(std::string_view text, const store::json_check& check) {
     std::string message = std::string(check.fault) + " at byte " + std::to_string(check.at);
     if (const char* const cure = cure_of(text, check.at)) message.append("; ").append(cure);
+    return message;
+}
+
+std::string describe_line_error(std::string_view line, const store::json_check& check) {
+    std::string message = describe_fault(line, check);
+    boost::replace_first(message, "--json", "--data-binary");
+    boost::replace_first(message, "application/json;", "application/x-ndjson;");
+    boost::replace_first(
+        message, "specify its type", "publish it as one event to /streams/{name}/events"
+    );
     return message;
 }
 

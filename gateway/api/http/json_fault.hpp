@@ -14,4 +14,8 @@ namespace streamld::api {
 /// what `check` is of.
 [[nodiscard]] std::string describe_fault(std::string_view text, const store::json_check& check);
 
+/// The same for a line of NDJSON. Its advice never changes the content type of the request.
+[[nodiscard]] std::string
+describe_line_error(std::string_view line, const store::json_check& check);
+
 } // namespace streamld::api

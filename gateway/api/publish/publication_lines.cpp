@@ -42,7 +42,7 @@ private:
     throw problem(
         kind::invalid_payload,
         "the body is a single JSON value, but NDJSON requires one value per line; split an array "
-        "with jq -c '.[]'; or publish it as one event with -H 'Content-Type: application/json'"
+        "with jq -c '.[]', or put one event on one line with jq -c ."
     );
 }
 
@@ -71,7 +71,7 @@ void check_value(std::string_view json, int depth_max, const line_place& place) 
     const auto check = store::check_json(json, depth_max);
     if (check) return;
     if (store::check_json(place.body(), depth_max)) refuse_document();
-    throw place.fault(describe_fault(json, check));
+    throw place.fault(describe_line_error(json, check));
 }
 
 void check_size(std::string_view payload, const settings& limits, const line_place& place) {
