@@ -93,7 +93,9 @@ test("a mirror of an earlier release receives compaction as a plain trim", async
   await setKeys(upstream, "t", keys(3), 1);
   await compact(upstream, "t", 2);
   const mirror = await startMirror(t, await MirrorLink.open(t, upstream, { isVersion1: true }));
-  await level(mirror, upstream);
+  const { compacted, ...trimmed } = (await call(upstream, "GET", at("t"))).json;
+  assert.equal(compacted, true);
+  await until(async () => isDeepStrictEqual((await call(mirror, "GET", at("t"))).json, trimmed), "the mirror has the trimmed stream");
   assert.deepEqual(await readAll(mirror, "t", { after: 2 }), await readAll(upstream, "t", { after: 2 }));
   assert.deepEqual(await table(mirror, "t"), { k2: 1 });
 });

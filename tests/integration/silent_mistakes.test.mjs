@@ -21,6 +21,79 @@ describe("a mistake", () => {
       assert.equal((await readWhere(condition)).json.events.length, 1, condition);
   });
 
+  test("in `where`: a field's name may end like an operator, unless the newest event shows a mistake", async () => {
+    const read = (path, condition) => call(gateway, "GET", `${path}&where=${encodeURIComponent(condition)}`);
+    await publish(gateway, "forms.a", { "Status ": "paid", "Urgent!": true, Urgent: false, "a>": { "b<": 1 }, total: 7 });
+    await publish(gateway, "unrelated", { Status: "paid" });
+
+    for (const path of ["/streams/forms.a/events?after=0", "/events?prefix=forms."]) {
+      for (const condition of ["/Status =paid", "/Urgent!=true", "/a>/b<=1"])
+        assert.equal((await read(path, condition)).json.events.length, 1, condition);
+      assert.deepEqual((await read(path, "/absent>=5")).json.events, []);
+      for (const condition of ["/total>=5", "/total >=5", "/Urgent!!=true", "/Urgent!==true"])
+        assertProblem(await read(path, condition), 400, "invalid-parameter", condition);
+    }
+    await call(gateway, "POST", at("kept", "/events?key=k"), { body: '{"total":7}' });
+    await call(gateway, "DELETE", at("kept", "/events?through=1&keep-latest=true"));
+    const subscribe = (stream) => withWs(gateway, "", (client) => client.ask({ "@type": "SubscriptionRequest", stream, where: "/total>=5" }));
+    assert.match((await subscribe("kept")).detail, /supports only `=`/);
+    assert.equal((await subscribe("future"))["@type"], "Subscribed");
+  });
+
+  test("in a rule's stream: a `*` gets a warning whose advice works, unless that stream exists", async () => {
+    await publish(gateway, "five*", {});
+    for (const [kind, body] of Object.entries({ retention: '{"count":9}', schema: '{"type":"object"}' })) {
+      const [warning] = (await call(gateway, "PUT", at("a&b.*", `/${kind}`), { body })).json.warnings;
+      assert.equal((await call(gateway, "PUT", warning.split(" ").at(-1), { body })).json.prefix, "a&b.");
+      assert.equal((await call(gateway, "PUT", at("five*", `/${kind}`), { body })).json.warnings, undefined);
+    }
+  });
+
+  const stderrOf = async (line) => (await runToEnd([...line.split(" "), "--url", gateway.base])).stderr;
+
+  test("in a command: a `*` that is taken literally gets a warning", async () => {
+    const literal = [
+      "streams s.*",
+      "publish s.* 1",
+      "read s.*",
+      "tail s.* --last 1 --limit 1",
+      "consumers s.*",
+      "consumers s c*",
+      "trim s.* 1",
+      "close s.*",
+      "delete s.*",
+      "read s --key k*",
+      "read s --key-prefix k*",
+    ];
+    for (const line of literal) assert.match(await stderrOf(line), /warning: the \* in '.+' is taken literally/, line);
+    for (const line of ["read s.* --match", "retention s.*", 'publish s "*"']) assert.doesNotMatch(await stderrOf(line), /literally/, line);
+  });
+
+  test("in a command: output that omits the kept rows of a table gets a warning", async () => {
+    for (const key of ["tea", "milk", "rice"]) await call(gateway, "POST", at("prices", `/events?key=${key}`), { body: "1" });
+    await call(gateway, "DELETE", at("prices", "/events?through=2&keep-latest=true"));
+
+    const partial = ["", " --after 0", " --last 2", " --last 1 --key tea", " --since 1h", " --consumer new", "* --match"];
+    for (const line of [...partial.map((rest) => `read prices${rest}`), "tail prices --last 5 --limit 1"])
+      assert.match(await stderrOf(line), /prices is compacted.*--latest/, line);
+    for (const rest of [" --latest", " --after 2", " --last 1", "* --match --latest"]) assert.equal(await stderrOf(`read prices${rest}`), "", rest);
+    assert.match(await command(["streams", "prices", "--url", gateway.base]), /, compacted$/m);
+
+    const { etag } = (await call(gateway, "GET", at("prices"))).headers;
+    await call(gateway, "DELETE", at("prices", "/events?through=2"));
+    assert.equal(await stderrOf("read prices"), "");
+    assert.equal((await call(gateway, "GET", at("prices"), { headers: { "if-none-match": etag } })).status, 200);
+  });
+
+  test("in NDJSON: the advice keeps the content type", async () => {
+    const post = (body, type = "application/x-ndjson") => call(gateway, "POST", "/events", { body, headers: { "content-type": type } });
+    for (const body of ["{streamId:a}", "{'streamId':'a'}", "%7B%7D", '{\n"streamId":"a"\n}'])
+      assert.doesNotMatch((await post(body)).json.detail, /--json|application\/json/);
+    const line = '{"streamId":"a","payload":"café"}';
+    const [, type] = /-ContentType '(.+)'/.exec((await post(Buffer.from(line, "latin1"))).json.detail);
+    assert.equal((await post(line, type)).status, 201);
+  });
+
   test("in a prefix: a rule with `*` inside it is refused", async () => {
     for (const [path, body] of Object.entries({ retention: '{"count":1}', schemas: "{}" }))
       assertProblem(await call(gateway, "PUT", `/${path}?prefix=user.*.response.`, { body }), 400, "invalid-parameter");
@@ -43,6 +116,17 @@ describe("a mistake", () => {
     assert.equal(JSON.parse((await exportOf(gateway.store, "--stream", "tenant.a.*")).split("\n")[0]).streams, 2);
     assert.match((await runToEnd(["export", gateway.store, "--stream", "tenant.*.orders"])).stderr, /warning: the export has no streams/);
   });
+});
+
+test("the check of `where` does not reveal the fields of another user's events", async (t) => {
+  const key = operatorFile("a shared secret of more than 32 bytes", t);
+  const gateway = await startGateway(t, { args: ["--jwt-keys", key] });
+  const headers = bearer((await command(["token", "sign", "--key-file", key, "--publish", "user.*", "--subscribe", "user.ann"])).trim());
+  await call(gateway, "POST", at("user.ann", "/events"), { headers, body: '{"own":1}' });
+  await call(gateway, "POST", at("user.bob", "/events"), { headers, body: '{"secret":1}' });
+  const status = async (field) => (await call(gateway, "GET", `/events?prefix=user.&where=/${field}!=1`, { headers })).status;
+
+  assert.deepEqual([await status("own"), await status("secret")], [400, 200]);
 });
 
 test("`token sign` sets the claims that --jwt-grant uses", async (t) => {

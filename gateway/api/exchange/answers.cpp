@@ -52,6 +52,7 @@ void append_stream(
     if (const auto oldest = bounds.oldest_available()) object.number("oldestAvailable", *oldest);
     object.number("count", bounds.head - bounds.horizon).number("createdAt", info.created_at);
     if (info.last_event_at) object.number("lastEventAt", *info.last_event_at);
+    if (bounds.floor() < bounds.horizon) object.boolean("compacted", true);
     if (bounds.is_closed) object.boolean("closed", true);
     if (bounds.is_abandoned) object.text("reason", "abandoned");
     if (capture != nullptr) {
@@ -63,6 +64,7 @@ void append_stream(
 
 std::string status_tag(const exchange& request, const store::stream_info& info) {
     std::string tag = stream_tag(info.bounds);
+    if (info.bounds.floor() < info.bounds.horizon) tag.insert(tag.size() - 1, "-compacted");
     if (const auto* capture = request.shard.hub.captures().find(info.stream)) {
         const auto hash = std::to_string(std::hash<std::string>()(capture_source_json(*capture)));
         tag.insert(tag.size() - 1, (capture->is_stale() ? "-stale-" : "-captured-") + hash);

@@ -21,8 +21,8 @@ inline constexpr std::string_view context_link =
 /// application/json with the link to the context, and no caching.
 [[nodiscard]] net::response json_answer(int status);
 
-/// `{"stream","epoch","head","oldestAvailable"?,"count","createdAt","lastEventAt"?,"closed"?,
-/// "reason"?,"capture"?,"stale"?}`. `capture` is null for an ordinary stream.
+/// Appends the stream's status (docs/reference/http-admin.md). `capture` is null for an ordinary
+/// stream.
 void append_stream(
     std::string& out, const store::stream_info& info, const store::capture_status* capture
 );

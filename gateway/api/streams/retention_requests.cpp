@@ -88,17 +88,17 @@ bool is_rule_preview(const exchange& request) {
 /// Returns the warnings about the rules after the change as a JSON array, or an empty string.
 boost::asio::awaitable<std::string>
 rule_warnings(exchange& request, retention::proposed_change change) {
+    std::string warning = co_await literal_star_warning(request, change.scope, "/retention");
     const auto stream = co_await retention::find_unprotected_table(
         request.shared.engine, request.shared.retention_rules, std::move(change)
     );
-    if (!stream) co_return "";
+    if (stream)
+        warning = "stream " + *stream +
+                  " has keyed events, and the rule can delete the newest event of a key; "
+                  "to keep those events, set keepLatest (--keep-latest)";
+    if (warning.empty()) co_return "";
     std::string list = "[";
-    append_json_string(
-        list,
-        "stream " + *stream +
-            " has keyed events, and the rule can delete the newest event of a key; "
-            "to keep those events, set keepLatest (--keep-latest)"
-    );
+    append_json_string(list, warning);
     co_return list + ']';
 }
 

@@ -4,6 +4,7 @@
 #include "api/http/problem.hpp"
 #include "auth/policy.hpp"
 #include "base/json_string.hpp"
+#include "base/percent_encoding.hpp"
 
 #include <utility>
 
@@ -59,6 +60,18 @@ store::retention_scope settable_scope(const exchange& request) {
             "`prefix` is the literal beginning of stream names, and cannot contain `*`"
         );
     return scope;
+}
+
+boost::asio::awaitable<std::string> literal_star_warning(
+    exchange& request, const store::retention_scope& scope, std::string_view path
+) {
+    const std::size_t star = scope.name.find('*');
+    if (scope.is_prefix || star == std::string::npos) co_return "";
+    const auto info = co_await request.shared.engine.info(scope.name, request.deadline());
+    if (info) co_return "";
+    co_return "the * is taken literally, and no stream has this name; for all streams with a "
+              "prefix, use " +
+        std::string(path) + "?prefix=" + percent_encode(scope.name.substr(0, star));
 }
 
 std::string_view scope_member(const store::retention_scope& scope) noexcept {

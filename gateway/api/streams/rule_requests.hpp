@@ -17,6 +17,11 @@ namespace streamld::api {
 /// Like granted_scope(), but also rejects a prefix that looks like a pattern.
 [[nodiscard]] store::retention_scope settable_scope(const exchange& request);
 
+/// Returns a warning if the scope is a stream that does not exist and has a `*` in its name, and
+/// otherwise an empty string. `path` is the route for the rules of prefixes.
+boost::asio::awaitable<std::string>
+literal_star_warning(exchange& request, const store::retention_scope& scope, std::string_view path);
+
 /// Returns the JSON member that names the scope: "stream" or "prefix".
 [[nodiscard]] std::string_view scope_member(const store::retention_scope& scope) noexcept;
 

@@ -25,7 +25,9 @@ std::string json_array_of(const std::vector<std::string>& texts) {
     return list + ']';
 }
 
-void append_schema(std::string& out, const schemas::compiled_rule& schema) {
+void append_schema(
+    std::string& out, const schemas::compiled_rule& schema, const std::string& warning = {}
+) {
     json_object object(out);
     object.text(scope_member(schema.rule.scope), schema.rule.scope.name)
         .text("mode", schema.rule.is_enforced ? "enforce" : "count")
@@ -35,8 +37,9 @@ void append_schema(std::string& out, const schemas::compiled_rule& schema) {
         object.raw("schema", without_byte_order_mark(schema.rule.schema));
     else
         object.text("fault", schema.compile_error);
-    if (schema.validator && !schema.validator->warnings().empty())
-        object.raw("warnings", json_array_of(schema.validator->warnings()));
+    auto warnings = schema.validator ? schema.validator->warnings() : std::vector<std::string>();
+    if (!warning.empty()) warnings.push_back(warning);
+    if (!warnings.empty()) object.raw("warnings", json_array_of(warnings));
     object.close();
 }
 
@@ -65,12 +68,13 @@ answer_t set_schema(exchange& request) {
         throw problem(
             kind::invalid_payload, "the schema cannot be used: " + compiled.compile_error
         );
+    const std::string warning = co_await literal_star_warning(request, rule.scope, "/schemas");
     co_await request.shared.schema_rules.set(
         request.shared.engine, std::move(rule), request.deadline()
     );
 
     auto response = json_answer(200);
-    append_schema(response.body, compiled);
+    append_schema(response.body, compiled, warning);
     co_return response;
 }
 

@@ -122,4 +122,21 @@ std::string query_of(const query_parameters& parameters) {
     return text;
 }
 
+void for_each_stream(
+    http_client::connection& gateway,
+    const std::string& prefix,
+    const std::function<bool(const boost::json::object&)>& visit
+) {
+    for (std::string after;;) {
+        http_client::request request;
+        request.path =
+            "/streams" + query_of({{"prefix", prefix}, {"after", after}, {"limit", "1000"}});
+        const boost::json::object page = ask(gateway, request);
+        for (const boost::json::value& stream : page.at("streams").as_array())
+            if (!visit(stream.as_object())) return;
+        if (!page.contains("next")) return;
+        after = std::string_view{page.at("next").as_string()};
+    }
+}
+
 } // namespace streamld::app

@@ -5,6 +5,7 @@
 
 #include <boost/json/object.hpp>
 
+#include <functional>
 #include <stdexcept>
 #include <string>
 #include <string_view>
@@ -54,5 +55,13 @@ using query_parameters = std::vector<std::pair<std::string_view, std::string>>;
 
 /// "?a=1&b=2" of those that have a value.
 [[nodiscard]] std::string query_of(const query_parameters& parameters);
+
+/// Calls `visit` with the status of each stream that has the prefix, in the order of their names,
+/// until it returns false.
+void for_each_stream(
+    http_client::connection& gateway,
+    const std::string& prefix,
+    const std::function<bool(const boost::json::object&)>& visit
+);
 
 } // namespace streamld::app

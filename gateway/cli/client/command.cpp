@@ -36,6 +36,22 @@ std::unique_ptr<private_gateway> serve_store(invocation& call) {
     return started;
 }
 
+void warn_of_literal_stars(const invocation& call) {
+    const command& definition = call.definition;
+    if (definition.synopsis.starts_with("STREAM") && !call.has("match"))
+        warn_of_literal_star(
+            call.operands.front(),
+            std::ranges::count(definition.flags, "match") > 0
+                ? "for a pattern, add --match"
+                : "this command takes one stream, not a pattern or prefix"
+        );
+    warn_of_literal_star(call.text("consumer"), "--consumer takes one name");
+    warn_of_literal_star(call.text("key-prefix"), "a prefix needs no *");
+    if (call.has("key") && std::ranges::count(definition.options, "key-prefix") > 0)
+        for (const std::string& key : call.values.at("key"))
+            warn_of_literal_star(key, "for a prefix, use --key-prefix without the *");
+}
+
 } // namespace
 
 void check_client_arguments(const invocation& call) {
@@ -60,6 +76,7 @@ command with_gateway(command definition) {
     definition.options.insert(definition.options.begin(), {"url", "ca", "token-file", "store"});
     definition.run = [run = std::move(definition.run)](invocation call) -> int {
         check_client_arguments(call);
+        warn_of_literal_stars(call);
         if (call.has("format") ? call.text("format") != "text" : call.has("json"))
             set_machine_readable_output();
         const auto store_gateway = serve_store(call);

@@ -113,6 +113,8 @@ int run_consumers(const invocation& call) {
         throw usage_error("use either --reset or --delete, not both");
     if (is_change && call.operands.size() < 2)
         throw usage_error("the consumer name is missing; give it after the stream name");
+    if (call.operands.size() > 1)
+        warn_of_literal_star(call.operands[1], "to list all consumers, omit the name");
     if (call.has("match")) {
         run_pattern_consumers(call);
         return exit_done;

@@ -4,6 +4,7 @@
 
 #include "cli/client/event_request.hpp"
 #include "cli/client/event_text.hpp"
+#include "cli/client/kept_events.hpp"
 #include "cli/client/output.hpp"
 #include "cli/client/retry.hpp"
 #include "cli/client/tail.hpp"
@@ -69,6 +70,7 @@ public:
         epoch_ = stream.at("epoch").as_string();
         if (call_.has("latest")) latest_through_ = std::to_string(stream.at("head").as_int64());
         check_not_ahead(stream.at("head").as_int64());
+        warn_of_kept_events(gateway_, call_, stream);
         if (!call_.has("conflate") || (cursor_ && is_gap_at_cursor()))
             check_gap(trimmed_through(stream));
         while (!is_done_)

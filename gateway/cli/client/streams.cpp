@@ -19,7 +19,9 @@ constexpr std::string_view streams_help =
     "\n"
     "Lists all streams, or the streams whose names start with PREFIX. OLDEST and HEAD are the\n"
     "sequence numbers of the oldest available event and the newest event. LAST EVENT is the\n"
-    "time of the newest event, followed by \"closed\" if the stream is closed.\n"
+    "time of the newest event, followed by \"closed\" if the stream is closed, and by "
+    "\"compacted\"\n"
+    "if it also keeps the newest event of each key from before OLDEST.\n"
     "\n"
     "examples:\n"
     "  streamld streams\n"
@@ -40,6 +42,7 @@ std::string last_event_text(const boost::json::object& stream) {
     std::string text = last == nullptr ? std::string{} : utc_time(last->as_int64());
     if (stream.contains("closed")) text += text.empty() ? "closed" : ", closed";
     if (stream.contains("reason")) text += " (abandoned)";
+    if (stream.contains("compacted")) text += ", compacted";
     return text;
 }
 
@@ -54,23 +57,16 @@ std::vector<std::string> row_of(const boost::json::object& stream) {
 int run_streams(const invocation& call) {
     http_client::connection gateway(read_target(call));
     const std::string prefix = call.operands.empty() ? "" : call.operands.front();
+    warn_of_literal_star(prefix, "a prefix needs no *");
     output out;
     table_rows rows{{"STREAM", "OLDEST", "HEAD", "LAST EVENT"}};
-    for (std::string after;;) {
-        http_client::request page;
-        page.path =
-            "/streams" + query_of({{"prefix", prefix}, {"after", after}, {"limit", "1000"}});
-        const boost::json::object answer = ask(gateway, page);
-        for (const boost::json::value& stream : answer.at("streams").as_array()) {
-            if (call.has("json"))
-                out.write(boost::json::serialize(stream) + "\n");
-            else
-                rows.push_back(row_of(stream.as_object()));
-        }
-        const boost::json::value* const next = answer.if_contains("next");
-        if (next == nullptr) break;
-        after = std::string_view{next->as_string()};
-    }
+    for_each_stream(gateway, prefix, [&](const boost::json::object& stream) {
+        if (call.has("json"))
+            out.write(boost::json::serialize(stream) + "\n");
+        else
+            rows.push_back(row_of(stream));
+        return true;
+    });
     if (!call.has("json")) out.write(in_columns(rows));
     out.flush();
     return exit_done;

@@ -5,6 +5,7 @@
 
 #include "cli/client/event_request.hpp"
 #include "cli/client/event_text.hpp"
+#include "cli/client/kept_events.hpp"
 #include "cli/client/output.hpp"
 #include "cli/client/retry.hpp"
 #include "cli/common/stop_signal.hpp"
@@ -96,6 +97,8 @@ private:
             return left_ != 0 && !has_ended_;
         };
         try {
+            if (checks_kept_events_) warn_of_kept_events(gateway_, call_);
+            checks_kept_events_ = false;
             const http_client::response answer = gateway_.stream(next_request(), take_bytes);
             require_success(answer, gateway_.where());
             has_ended_ |= answer.status == 204; // The end was lost with the last connection.
@@ -223,6 +226,9 @@ private:
     std::string place_; // The id to go on behind; empty before the gateway has told one.
     std::optional<boost::json::object> gap_; // The GapSignal that ended the current response.
     bool has_ended_ = false;                 // The stream was closed, and there is no more of it.
+    // Without one of these options, the command prints no stored events.
+    bool checks_kept_events_ =
+        call_.has("after") || call_.has("last") || call_.has("since") || call_.has("consumer");
     bool ends_when_caught_up_ = false;
     bool has_pattern_gap_ = false;
 };

@@ -119,4 +119,10 @@ std::string whole_number_advice(std::string_view option, std::string_view value)
     return "--" + std::string{option} + " must be a whole number, not '" + std::string{value} + "'";
 }
 
+void warn_of_literal_star(std::string_view text, std::string_view advice) {
+    if (text.find('*') == std::string_view::npos) return;
+    std::cerr << "streamld: warning: the * in '" << printable(text)
+              << "' is taken literally, not as a wildcard; " << advice << "\n";
+}
+
 } // namespace streamld::app

@@ -79,6 +79,9 @@ int report_usage_error(std::string_view command_name, const std::string& message
 /// The error message for an option whose value is not a whole number.
 [[nodiscard]] std::string whole_number_advice(std::string_view option, std::string_view value);
 
+/// Prints a warning that ends with `advice` if `text`, which is not a pattern, contains a `*`.
+void warn_of_literal_star(std::string_view text, std::string_view advice);
+
 /// "1 stream", "2 streams".
 template <class Number>
 [[nodiscard]] std::string counted(Number number, const std::string& noun) {

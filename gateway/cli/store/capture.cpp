@@ -129,6 +129,10 @@ int run_capture(const invocation& call) {
         throw usage_error("--columns cannot be combined with --remove");
     if (call.has("drop-history") && (removes || call.has("print")))
         throw usage_error("--drop-history cannot be combined with --remove or --print");
+    warn_of_literal_star(call.operands.front(), "run the command once for each table");
+    warn_of_literal_star(
+        call.text("stream"), "for a stream per tenant, use a template such as 'orders.{tenant_id}'"
+    );
     const store::capture_request request{
         .table = call.operands.front(),
         .stream = call.text("stream"),

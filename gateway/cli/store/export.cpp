@@ -43,6 +43,7 @@ int run_export(const invocation& call) {
     store::export_options options;
     options.prefix = call.text("stream");
     if (options.prefix.ends_with('*')) options.prefix.pop_back();
+    warn_of_literal_star(options.prefix, "--stream takes a prefix, which can only end with *");
     options.watch = line.watch();
     const auto report = store::export_store(call.text("store"), std::cout, options);
     if (report.streams == 0 && !options.prefix.empty())
