@@ -8,7 +8,7 @@
 #   integration.postgres.<file>  the same on Postgres
 #   client.<file>          web/client against the real program, in Node
 #   browser.<file>         the dashboard and the client in Chromium
-#   proxies.<file>         through the nginx, HAProxy and Caddy of docker/
+#   proxies.<file>         through the proxies of the manual and of docker/
 #   examples.<file>        the examples that people copy, run
 #   packages.<file>        what others install, used from outside this folder
 #   postgres.start, .stop  the Postgres server of the run: fixtures, which ctest adds where needed
@@ -307,7 +307,7 @@ set(mostly_waiting
     integration.logs integration.long_poll integration.operations integration.pgbouncer integration.earlier_releases
     integration.restart integration.retention integration.retention_strain integration.sse_forms
     integration.sse_waits integration.start integration.tickets proxies.doctor proxies.doctor_paths
-    proxies.reconnect python.asyncio python.sync soak.short wire.http2_limits
+    proxies.outage proxies.reconnect python.asyncio python.sync soak.short wire.http2_limits
 )
 set(long_running
     bench.instructions examples.pages integration.format_1 integration.migration integration.recovery integration.replica

@@ -5,26 +5,19 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { request } from "node:https";
 import { describe, test } from "node:test";
-import { startGateway } from "../integration/support/gateway.mjs";
 import { at, publish, streamInfo } from "../integration/support/http.mjs";
-import { run } from "../integration/support/process.mjs";
 import { exportOf } from "../integration/support/transfer.mjs";
 import { pipeInto, reachesHead } from "../integration/support/upload.mjs";
 import { until, within } from "../integration/support/wait.mjs";
-import { h2cPrograms, layouts, startSite } from "./support/manual_site.mjs";
+import { h2cPrograms, layouts, needsProxy, startShippedSite, startSite } from "./support/manual_site.mjs";
 import { runPastedBlock, shippedCaddy, shippedHaproxy, shippedNginx } from "./support/proxies.mjs";
 
 const sites = {};
 for (const program of Object.keys(runPastedBlock))
   for (const layout of Object.keys(layouts))
     for (const upstream of h2cPrograms.includes(program) ? ["HTTP/1.1", "h2c"] : ["HTTP/1.1"])
-      sites[`${program}, ${layout}, ${upstream}`] = (t) => startSite(t, program, layout, upstream);
-for (const start of [shippedNginx, shippedHaproxy, shippedCaddy]) {
-  sites[start.name] = async (t) => {
-    const gateway = await startGateway(t);
-    return { gateway, base: new URL(`https://localhost:${(await start(t, [gateway])).tlsPort}/`) };
-  };
-}
+      sites[`${program}, ${layout}, ${upstream}`] = { program, start: (t) => startSite(t, program, layout, upstream) };
+for (const start of [shippedNginx, shippedHaproxy, shippedCaddy]) sites[start.name] = { start: (t) => startShippedSite(t, start) };
 
 const urlOf = (base, stream, query) => new URL(`.${at(stream, `/events${query}`)}`, base).href;
 const upload = (t, version, url) => pipeInto(t, "curl", "-sk", version, "-X", "POST", "-T", "-", "-H", "Content-Type: application/x-ndjson", url);
@@ -68,12 +61,11 @@ async function rejectWriter(t, { gateway, base }) {
 }
 
 describe("a writer", { concurrency: 3 }, () => {
-  for (const [name, start] of Object.entries(sites)) {
-    test(name, async (t) => {
+  for (const [name, { program, start }] of Object.entries(sites)) {
+    test(name, { skip: needsProxy(program) }, async (t) => {
       const site = await start(t);
-      // Caddy listens before it has made its certificate, and a proxy may not have seen its gateway yet.
-      await until(async () => (await run("curl", ["-fsk", new URL("healthz", site.base).href])).code === 0, "the proxy is ready");
-      await rejectWriter(t, site);
+      // Apache reads the response only after it has sent the body.
+      if (program !== "apache") await rejectWriter(t, site);
       await killWriters(t, site);
     });
   }

@@ -5,15 +5,15 @@ import assert from "node:assert/strict";
 import { cp } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { describe, it } from "node:test";
-import { sharedBrowser } from "../browser/support/browser.mjs";
+import { deadline, launchBrowser, sharedBrowser } from "../browser/support/browser.mjs";
 import { openManualPage } from "../examples/support/manual_page.mjs";
-import { namedBlock } from "../examples/support/named_block.mjs";
 import { shows } from "../examples/support/web_page.mjs";
 import { makeCertificate } from "../integration/support/certificate.mjs";
 import { python } from "../integration/support/tools.mjs";
-import { changed, runPastedBlock, startServer } from "./support/proxies.mjs";
+import { until } from "../integration/support/wait.mjs";
+import { configuration } from "./support/manual_site.mjs";
+import { changed, manualBlock, runPastedBlock, startServer } from "./support/proxies.mjs";
 
-const proxyPage = "docs/operations/proxies.md";
 const flask = `${python} -m flask`;
 
 async function runGuide(t, replace) {
@@ -28,13 +28,12 @@ async function runGuide(t, replace) {
 
 /** Returns the site's URL, and a function that starts or restarts its gateway. */
 async function startNginx(t, guide) {
-  const block = changed(namedBlock(proxyPage, "nginx-path"), [
-    ["app.example", "localhost"],
+  const block = changed(configuration("nginx", "path"), [
     ["127.0.0.1:8080", new URL(guide.url()).host],
-    ["http://127.0.0.1:3000", guide.url(3000)],
+    ["server {", `server { location / { proxy_pass ${guide.url(3000)}; }`],
   ]);
   const proxy = await startServer(t, {}, async (server) => runPastedBlock.nginx(server, block, await makeCertificate(server.folder)));
-  const config = proxy.write("streamld.conf", changed(namedBlock(proxyPage, "gateway-path"), [["app.example", `localhost:${proxy.port}`]]));
+  const config = proxy.write("streamld.conf", changed(manualBlock("gateway-path"), [["app.example", `localhost:${proxy.port}`]]));
   const command = `streamld serve --store sqlite:app.db --jwt-keys jwt.key --jwt-leeway 0s --token-cookie live --config ${config}`;
   return { site: `https://localhost:${proxy.port}`, restartGateway: () => guide.start("gateway", command) };
 }
@@ -63,6 +62,46 @@ describe("the htmx guide", { concurrency: true }, () => {
     await tabs[0].getByRole("button", { name: "Delete" }).click();
     for (const tab of tabs) await shows(tab, "li");
     assert.equal((await tabs[1].textContent("ul")).trim(), "");
+  });
+
+  it("closes the connections of pages in the back/forward cache, and updates a restored page", async (t) => {
+    const guide = await runGuide(t, { "python3 -m flask": flask });
+    const browser = await launchBrowser("--enable-bfcache");
+    t.after(() => browser.close());
+    const page = await browser.newPage();
+    page.setDefaultTimeout(deadline);
+    const titles = [];
+    const add = async (title) => {
+      titles.push(title);
+      await fetch(`${guide.url(3000)}/tasks`, { method: "POST", body: new URLSearchParams({ title }) });
+    };
+    // Playwright's own methods do not support a page that was restored from the cache.
+    const session = await page.context().newCDPSession(page);
+    const evaluate = async (expression) => (await session.send("Runtime.evaluate", { expression })).result.value;
+    const showsAll = () =>
+      until(
+        async () =>
+          (await evaluate("[...document.querySelectorAll('li span')].map((span) => span.textContent).join()").catch(String)) === titles.join(),
+        titles.join(),
+      );
+
+    for (let visit = 1; visit <= 7; visit += 1) {
+      await page.goto(`${guide.url(3000)}/?visit=${visit}`);
+      await evaluate(`window.visit = ${visit}`);
+      await add(`task ${visit}`);
+      await showsAll();
+      // Chromium eventually evicts cached pages, so the arrival of the event alone proves nothing.
+      await evaluate(
+        "addEventListener('pagehide', () => sessionStorage.setItem('state', document.querySelector('section')['htmx-internal-data'].sseEventSource.readyState))",
+      );
+      if (visit > 1) assert.equal(await evaluate("Number(sessionStorage.state) === EventSource.CLOSED"), true);
+    }
+
+    await evaluate("history.back()");
+    await until(async () => (await evaluate("window.visit").catch(String)) === 6, "the cached page");
+    await showsAll();
+    await add("after the return");
+    await showsAll();
   });
 
   it("stays correct behind nginx through a restart, a trim and an expired cookie", async (t) => {

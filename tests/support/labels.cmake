@@ -28,7 +28,7 @@ set(tool_patterns
     "repack=pg_repack"
     "schemas=json-schema-test-suite"
     "strace=underStrace"
-    "traefik=Traefik"
+    "traefik=Traefik|needsProxy"
     "valgrind=^bench[.]"
 )
 

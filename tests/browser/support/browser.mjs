@@ -24,7 +24,8 @@ export const deadline = patient(60) * 1000; // Milliseconds: two busy cores are 
 
 export function launchBrowser(...more) {
   assert.ok(program, "Chromium is missing (./dev setup installs it)");
-  return chromium.launch({ executablePath: program, args: [...flags, ...more], timeout: deadline });
+  const ignoreDefaultArgs = more.includes("--enable-bfcache") ? ["--disable-back-forward-cache"] : [];
+  return chromium.launch({ executablePath: program, args: [...flags, ...more], ignoreDefaultArgs, timeout: deadline });
 }
 
 /** For a `describe`: `open(t, url)` gives a page of its own, whose faults are the test's. */

@@ -5,14 +5,14 @@ import { once } from "node:events";
 import { connect } from "node:http2";
 import { text as readText } from "node:stream/consumers";
 import { connect as connectTls } from "node:tls";
-import { namedBlock } from "../../examples/support/named_block.mjs";
 import { makeCertificate } from "../../integration/support/certificate.mjs";
 import { startGateway } from "../../integration/support/gateway.mjs";
 import { freePort } from "../../integration/support/port.mjs";
-import { within } from "../../integration/support/wait.mjs";
-import { changed, runPastedBlock, startServer } from "./proxies.mjs";
+import { run } from "../../integration/support/process.mjs";
+import { needsRight } from "../../integration/support/tools.mjs";
+import { until, within } from "../../integration/support/wait.mjs";
+import { changed, manualBlock, runPastedBlock, startServer } from "./proxies.mjs";
 
-const page = "docs/operations/proxies.md";
 export const layouts = { host: { name: "events.example", prefix: "" }, path: { name: "app.example", prefix: "/live" } };
 export const clientAddress = "127.0.0.5";
 export const events = "streams/chat%2F7/events";
@@ -21,27 +21,64 @@ export const events = "streams/chat%2F7/events";
 const upstreamParts = { caddy: /reverse_proxy 127.0.0.1:8080 \{[^}]*\}/, haproxy: /server gateway .*/ };
 export const h2cPrograms = Object.keys(upstreamParts);
 
-function configuration(program, layout, upstream) {
-  const block = namedBlock(page, `${program}-${layout}`);
-  return upstream === "h2c" ? changed(block, [[upstreamParts[program].exec(block)[0], namedBlock(page, `${program}-h2c`)]]) : block;
+const lacksTraefik = needsRight("traefik", "version");
+
+/** The `skip` of a test. Debian has no Traefik, so ./dev installs it only if micromamba is available. */
+export const needsProxy = (program) => program === "traefik" && lacksTraefik;
+
+/** The edits that the manual describes under "... under a path". `lines` is the block of that section. */
+const prefixEdits = {
+  nginx: (lines) => [["location / {\n        proxy_pass http://streamld;", lines]],
+  caddy(lines, block) {
+    const [directive] = upstreamParts.caddy.exec(block);
+    return [[directive, changed(lines, [["reverse_proxy ...", directive]])]];
+  },
+  haproxy: (lines) => [
+    ["default_backend streamld", lines],
+    ["server gateway", `${manualBlock("haproxy-prefix-backend")}server gateway`],
+  ],
+  apache: (lines) => [["<Location />", lines]],
+  traefik: (lines) => [
+    ["example`)", "example`) && PathPrefix(`/live/`)"],
+    ["[streamld-headers", "[streamld-prefix, streamld-headers"],
+    ["\n  middlewares:\n", `\n  middlewares:\n${lines.replace(/^(?=.)/gm, "    ")}`],
+  ],
+};
+
+/** The manual's configuration for the host name localhost. */
+export function configuration(program, layout, upstream) {
+  const host = manualBlock(`${program}-host`);
+  const edits = layout === "path" ? prefixEdits[program](manualBlock(`${program}-prefix`), host) : [];
+  const block = changed(host, [...edits, [layouts.host.name, "localhost"]]);
+  return upstream === "h2c" ? changed(block, [[upstreamParts[program].exec(block)[0], manualBlock(`${program}-h2c`)]]) : block;
 }
 
 /** Starts the proxy and its gateway. `upstream` is "HTTP/1.1" or "h2c". `base` is the public URL, with a trailing slash. */
-export async function startSite(t, program, layout, upstream) {
+export async function startSite(t, program, layout, upstream, gatewayArgs = []) {
   const { name, prefix } = layouts[layout];
   const gatewayAddress = `127.0.0.1:${await freePort()}`;
-  const block = changed(configuration(program, layout, upstream), [
-    [name, "localhost"],
-    ["127.0.0.1:8080", gatewayAddress],
-  ]).replace("127.0.0.1:3000", `127.0.0.1:${await freePort()}`);
+  const block = changed(configuration(program, layout, upstream), [["127.0.0.1:8080", gatewayAddress]]);
   let tls;
   const proxy = await startServer(t, {}, async (server) => {
     tls = await makeCertificate(server.folder);
     return runPastedBlock[program](server, block, tls);
   });
-  const config = proxy.write("streamld.conf", changed(namedBlock(page, `gateway-${layout}`), [[name, `localhost:${proxy.port}`]]));
-  const gateway = await startGateway(t, { args: ["--config", config, "--listen", gatewayAddress] });
-  return { proxy, gateway, ca: tls.text, base: new URL(`https://localhost:${proxy.port}${prefix}/`) };
+  const config = proxy.write("streamld.conf", changed(manualBlock(`gateway-${layout}`), [[name, `localhost:${proxy.port}`]]));
+  const gateway = await startGateway(t, { args: ["--config", config, "--listen", gatewayAddress, ...gatewayArgs] });
+  return whenReady({ proxy, gateway, ca: tls.text, base: new URL(`https://localhost:${proxy.port}${prefix}/`) });
+}
+
+/** The same for a configuration in docker/. `start` is a function such as `shippedNginx`. */
+export async function startShippedSite(t, start, gatewayArgs = []) {
+  const gateway = await startGateway(t, { args: ["--listen", `127.0.0.1:${await freePort()}`, ...gatewayArgs] });
+  const proxy = await start(t, [gateway]);
+  return whenReady({ proxy, gateway, base: new URL(`https://localhost:${proxy.tlsPort}/`) });
+}
+
+/** A proxy can listen before it has its certificate, its routes or a healthy gateway. */
+async function whenReady(site) {
+  await until(async () => (await run("curl", ["-fsk", new URL("healthz", site.base).href])).code === 0, "the proxy is ready");
+  return site;
 }
 
 /** An HTTP/2 client that connects from `clientAddress`. */

@@ -1,4 +1,4 @@
-// nginx, HAProxy and Caddy on free ports, each with a configuration of which only addresses and paths are changed: the ones
+// Reverse proxies on free ports, each with a configuration of which only addresses and paths are changed: the ones
 // in docker/ (shipped), and what Debian's packages bring with the one line that makes a proxy of them (plain).
 
 import assert from "node:assert/strict";
@@ -8,12 +8,15 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { env } from "node:process";
 import { fileURLToPath } from "node:url";
+import { namedBlock } from "../../examples/support/named_block.mjs";
 import { freePort } from "../../integration/support/port.mjs";
 import { run } from "../../integration/support/process.mjs";
 import { RawConnection } from "../../integration/support/raw.mjs";
 import { until, within } from "../../integration/support/wait.mjs";
 
 export const docker = fileURLToPath(new URL("../../../docker", import.meta.url));
+
+export const manualBlock = (name) => namedBlock("docs/operations/proxies.md", name);
 
 const children = new Set();
 process.on("exit", () => {
@@ -203,15 +206,45 @@ export function plainCaddy(t, gateway) {
   });
 }
 
+// ---------------------------------------------------------------- Apache httpd
+
+/** Runs `site` with the modules that the manual enables, and with those of Debian's defaults that affect a proxy. */
+export function runApache(proxy, site) {
+  const modules = [
+    "mpm_event",
+    "authz_core",
+    "filter",
+    "deflate",
+    "env",
+    "setenvif",
+    "reqtimeout",
+    .../a2enmod (.*)/.exec(manualBlock("apache-enable"))[1].split(" "),
+  ];
+  const lines = [
+    ...modules.map((name) => `LoadModule ${name}_module /usr/lib/apache2/modules/mod_${name}.so`),
+    "ServerName localhost\nTimeout 300\nUser www-data\nGroup www-data\nPidFile pid\nDefaultRuntimeDir .\nErrorLog error.log",
+    "StartServers 2\nThreadLimit 64\nThreadsPerChild 25\nMaxRequestWorkers 150",
+    "RequestReadTimeout body=10,minrate=500",
+    `Listen 127.0.0.1:${proxy.port}`,
+    site,
+  ];
+  // Apache signals its whole process group when it stops. Unlike FOREGROUND, NO_DETACH gives it a group of its own.
+  return proxy.run("apache2", "-D", "NO_DETACH", "-d", proxy.folder, "-f", proxy.write("apache2.conf", lines.join("\n")));
+}
+
 // ---------------------------------------------------------------- blocks of the manual
+
+const certificatePaths = ({ certificate, key }) => [
+  ["/etc/ssl/localhost/fullchain.pem", certificate],
+  ["/etc/ssl/localhost/privkey.pem", key],
+];
 
 /** Each function embeds a pasted block in a main configuration, and runs it on `proxy.port` with the given certificate. */
 export const runPastedBlock = {
-  nginx(proxy, block, { certificate, key }) {
+  nginx(proxy, block, tls) {
     const site = changed(block, [
       ["listen 443", `listen 127.0.0.1:${proxy.port}`],
-      ["/etc/ssl/localhost/fullchain.pem", certificate],
-      ["/etc/ssl/localhost/privkey.pem", key],
+      ...certificatePaths(tls),
       ["/var/log/nginx/", `${proxy.folder}/`],
     ]);
     const http = `access_log off; ${nginxFolders(proxy.folder)}\n${site}`;
@@ -228,6 +261,17 @@ export const runPastedBlock = {
   caddy(proxy, block, { certificate, key }) {
     const site = changed(block, [["localhost {", `localhost:${proxy.port} {\nbind 127.0.0.1\ntls ${certificate} ${key}`]]);
     return runCaddy(proxy, proxy.write("Caddyfile", `{\nadmin off\nauto_https off\ngrace_period 1s\n}\n${site}`));
+  },
+  apache(proxy, block, tls) {
+    return runApache(proxy, changed(block, [["*:443", `*:${proxy.port}`], ["/var/log/apache2/", `${proxy.folder}/`], ...certificatePaths(tls)]));
+  },
+  traefik(proxy, block, tls) {
+    const settings = changed(manualBlock("traefik-static"), [
+      [":443", `127.0.0.1:${proxy.port}`],
+      ["/etc/traefik/streamld.yml", proxy.write("streamld.yml", changed(block, certificatePaths(tls)))],
+    ]);
+    const offline = "global: { checkNewVersion: false, sendAnonymousUsage: false }\n";
+    return proxy.run("traefik", `--configFile=${proxy.write("traefik.yml", offline + settings)}`);
   },
 };
 
