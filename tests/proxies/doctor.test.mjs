@@ -2,10 +2,12 @@
 // the next visit finds nothing.
 
 import assert from "node:assert/strict";
+import { join } from "node:path";
 import { describe, test } from "node:test";
-import { runToEnd, sharedGateway } from "../integration/support/gateway.mjs";
+import { runToEnd, sharedGateway, startGateway } from "../integration/support/gateway.mjs";
 import { needsRight } from "../integration/support/tools.mjs";
-import { labelledTraefik, plainNginx, websocketLines } from "./support/proxies.mjs";
+import { needsProxy, startSite } from "./support/manual_site.mjs";
+import { labelledTraefik, plainNginx, runApache, runPastedBlock, shippedNginx, startServer, websocketLines } from "./support/proxies.mjs";
 
 // What is in force around the location, for all sites of a server.
 const sound = `${websocketLines} proxy_set_header Host $http_host; client_max_body_size 16m;`;
@@ -61,6 +63,7 @@ const ofTraefik = {
   "cuts off idle streams": { flags: ["--entryPoints.site.transport.respondingTimeouts.writeTimeout=2s"], fault: "idle-streams" },
   "keeps Upgrade to itself": { labels: [`${middleware}.headers.customrequestheaders.Upgrade=`], fault: "websocket" },
   "keeps Last-Event-ID to itself": { labels: [`${middleware}.headers.customrequestheaders.Last-Event-ID=`], fault: "headers" },
+  "rejects encoded slashes": { flags: ["--entryPoints.site.http.encodedCharacters.allowEncodedSlash=false"], fault: "stream-names" },
   "sends another Host": { labels: ["traefik.http.services.site.loadbalancer.passhostheader=false"], fault: "origin" },
   "takes small bodies only": { labels: [`${middleware}.buffering.maxrequestbodybytes=1000`], fault: "body-limit" },
 };
@@ -70,12 +73,13 @@ function treat({ labels = [], flags = [] }, cures) {
   const mended = { labels, flags };
   for (const { program, place, lines } of cures) {
     if (program !== "Traefik") continue;
-    const line = lines.replaceAll("NAME", "site");
-    const isSame = (one) => one.startsWith(line.split("=")[0]);
-    const kind = line.startsWith("--") ? "flags" : "labels";
-    assert.ok(place !== "remove" || labels.some(isSame), `${line} is there`);
-    mended[kind] = mended[kind].filter((one) => !isSame(one));
-    if (place !== "remove") mended[kind].push(line);
+    for (const line of lines.replaceAll("NAME", "site").split("\n")) {
+      const isSame = (one) => one.startsWith(line.split("=")[0]);
+      const kind = line.startsWith("--") ? "flags" : "labels";
+      assert.ok(place !== "remove" || labels.some(isSame), `${line} is there`);
+      mended[kind] = mended[kind].filter((one) => !isSame(one));
+      if (place !== "remove") mended[kind].push(line);
+    }
   }
   return mended;
 }
@@ -106,4 +110,52 @@ describe("doctor, through a Traefik that", { concurrency: 2, skip: needsRight("t
       assert.deepEqual(await visit(t, mended), [], JSON.stringify(mended));
     });
   }
+});
+
+const examine = async (...args) => JSON.parse((await runToEnd(["doctor", ...args, "--json"])).stdout);
+const faultsIn = ({ findings }) => findings.filter(({ verdict }) => verdict === "fault");
+const outageIn = ({ findings }) => findings.find(({ check }) => check === "outage");
+
+test("doctor recognizes Apache, and its fixes work", async (t) => {
+  const gateway = await startGateway(t, { args: ["--heartbeat", "3s"] });
+  const visit = async (cures) => {
+    const linesFor = (part) => cures.filter(({ place }) => place.includes(part)).map(({ lines }) => lines);
+    const site = [
+      "ProxyTimeout 2\nSetOutputFilter DEFLATE",
+      `ProxyPass / ${gateway.base}/ ${linesFor("ProxyPass").join(" ")}`,
+      ...linesFor("VirtualHost"),
+    ];
+    return examine((await startServer(t, {}, (proxy) => runApache(proxy, site.join("\n")))).base);
+  };
+
+  const faults = faultsIn(await visit([]));
+  assert.deepEqual(
+    faults.map(({ check }) => check),
+    ["idle-streams", "compression", "websocket", "origin", "stream-names"],
+  );
+  const cures = faults.flatMap((fault) => fault.cures);
+  for (const { program } of cures) assert.equal(program, "Apache");
+  assert.deepEqual(faultsIn(await visit(cures)), []);
+});
+
+describe("doctor, on outages", { concurrency: 2 }, () => {
+  for (const program of Object.keys(runPastedBlock)) {
+    test(`accepts the manual's ${program} with and without a gateway`, { skip: needsProxy(program) }, async (t) => {
+      const { base, gateway, proxy } = await startSite(t, program, "path", "HTTP/1.1", ["--heartbeat", "1s"]);
+      const visit = () => examine(base.href, "--ca", join(proxy.folder, "server.pem"));
+      assert.deepEqual(faultsIn(await visit()), []);
+      await gateway.stop();
+      assert.equal(outageIn(await visit()).verdict, "ok");
+    });
+  }
+
+  test("reports an error status, and a response without CORS headers", async (t) => {
+    const gateway = await startGateway(t, { args: ["--heartbeat", "1s"] });
+    const plain = await plainNginx(t, gateway);
+    const withoutCors = await shippedNginx(t, [gateway], { changes: [["add_header Access-Control", "#"]] });
+    assert.match(outageIn(await examine(plain.base)).text, /while the gateway is stopped/);
+    await gateway.stop();
+    assert.equal(outageIn(await examine(plain.base)).verdict, "fault");
+    assert.match(outageIn(await examine(withoutCors.base)).text, /no CORS headers/);
+  });
 });

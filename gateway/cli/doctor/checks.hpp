@@ -26,6 +26,7 @@ struct first_contact {
 /// What the gateway tells of itself and of a request as it arrived.
 struct introduction {
     std::vector<finding> findings;
+    std::string_view proxy; // The request can reveal a proxy that the first response did not name.
     bool is_admitted = false; // Else the findings say why not.
     std::chrono::milliseconds heartbeat{};
     std::uint64_t body_bytes_max = 0;

@@ -20,7 +20,14 @@ using std::chrono::system_clock;
 
 constexpr std::chrono::seconds clock_difference_max{5};
 
+// HAProxy retries for three seconds before it reports that the gateway is down.
+constexpr std::chrono::seconds outage_response_timeout{10};
+
 // ---------------------------------------------------------------- the way to the gateway
+
+bool is_outage(const http_client::response& answer) {
+    return answer.status >= 502 && answer.status <= 504;
+}
 
 finding judge_answer(const http_client::response& answer, std::string_view proxy) {
     if (answer.status == 200)
@@ -35,7 +42,7 @@ finding judge_answer(const http_client::response& answer, std::string_view proxy
             verdict::fault,
             "this URL redirects to " + std::string{answer.header("location")} +
                 "; run streamld doctor with the new address"};
-    if (answer.status >= 502 && answer.status <= 504)
+    if (is_outage(answer))
         return {
             "gateway",
             verdict::fault,
@@ -47,6 +54,38 @@ finding judge_answer(const http_client::response& answer, std::string_view proxy
         "/healthz returns status " + std::to_string(answer.status) +
             " instead of 200; check the URL, and check that the proxy removes any path prefix "
             "before it forwards a request"};
+}
+
+/// Checks the proxy's own response to a subscription, so the gateway must be down.
+finding check_outage_response(const http_client::target& to) {
+    http_client::request request = quick_question("/doctor/stream?events=0");
+    request.headers = {"Accept: text/event-stream", "Origin: https://app.example"};
+    request.silence_max = outage_response_timeout;
+    const std::string advice = "; see \"While the gateway is down\" in docs/operations/proxies.md";
+    http_client::response response;
+    try {
+        response = http_client::connection{to}.send(request);
+    } catch (const http_client::no_answer& error) {
+        return {
+            "outage",
+            verdict::remark,
+            "an SSE request got no response: " + std::string{error.what()} + advice};
+    }
+    if (response.status != 200 || !response.header("content-type").starts_with("text/event-stream"))
+        return {
+            "outage",
+            verdict::fault,
+            "EventSource stops permanently during an outage, because the proxy does not respond "
+            "with an event stream and status 200" +
+                advice};
+    if (response.header("access-control-allow-origin").empty())
+        return {
+            "outage",
+            verdict::remark,
+            "EventSource on another origin stops permanently during an outage, because the proxy's "
+            "response has no CORS headers" +
+                advice};
+    return {"outage", verdict::good, "EventSource keeps reconnecting during an outage"};
 }
 
 bool accepts_h2c(const http_client::target& to) {
@@ -221,6 +260,7 @@ finding judge_refusal(
 first_contact reach(const http_client::target& to) {
     http_client::request what = quick_question("/healthz");
     what.may_use_http2 = true;
+    what.silence_max = outage_response_timeout;
     first_contact found;
     http_client::response answer;
     try {
@@ -236,6 +276,7 @@ first_contact reach(const http_client::target& to) {
     found.has_gateway = answer.status == 200;
     found.findings.push_back(judge_answer(answer, found.proxy));
     if (answer.certificate) found.findings.push_back(judge_certificate(*answer.certificate));
+    if (is_outage(answer)) found.findings.push_back(check_outage_response(to));
     if (found.has_gateway)
         found.findings.push_back(judge_http_version(to, answer.is_http2, found.proxy));
     return found;
@@ -252,6 +293,7 @@ introduction introduce(const http_client::target& to, std::string_view proxy) {
     const auto answered_at = system_clock::now();
 
     introduction said;
+    said.proxy = proxy;
     const std::optional<echo> seen = read_echo(answer);
     if (!seen) {
         said.findings.push_back(judge_refusal(to, answer, proxy));
@@ -260,7 +302,18 @@ introduction introduce(const http_client::target& to, std::string_view proxy) {
     said.is_admitted = true;
     said.heartbeat = seen->heartbeat;
     said.body_bytes_max = seen->body_bytes_max;
-    said.findings = judge_headers(seen->headers, proxy);
+    // Traefik does not name itself in responses. Apache sends only the first of these headers.
+    if (proxy.empty() && seen->headers.contains("X-Forwarded-Server") &&
+        seen->headers.contains("X-Real-IP"))
+        said.proxy = "Traefik";
+    said.findings = judge_headers(seen->headers, said.proxy);
+    if (!said.proxy.empty())
+        said.findings.push_back(
+            {"outage",
+             verdict::remark,
+             "to test whether EventSource survives an outage behind " + std::string{said.proxy} +
+                 ", run this command while the gateway is stopped"}
+        );
     said.findings.push_back(judge_clock(seen->time, asked_at + (answered_at - asked_at) / 2));
     return said;
 }

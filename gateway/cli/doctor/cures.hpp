@@ -24,7 +24,7 @@ enum class cause {
     no_http2,
 };
 
-/// `proxy`: "nginx", "Caddy", "HAProxy" or "Traefik"; empty: those of all.
+/// `proxy`: "nginx", "Caddy", "HAProxy", "Apache" or "Traefik"; empty: those of all.
 [[nodiscard]] std::vector<cure>
 cures_of(cause why, std::string_view proxy, const std::string& detail = {});
 

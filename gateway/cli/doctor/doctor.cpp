@@ -26,7 +26,8 @@ constexpr std::string_view doctor_help =
     "Tests a gateway through its reverse proxy. The command checks buffering, idle timeouts,\n"
     "compression, WebSocket, request headers, the body size limit, links, stream names with\n"
     "special characters, HTTP/2, the TLS certificate and the clock. For each problem, it\n"
-    "suggests a fix, usually as configuration lines for nginx, Caddy, HAProxy or Traefik.\n"
+    "suggests a fix, usually as configuration lines for nginx, Caddy, HAProxy, Apache httpd or\n"
+    "Traefik. If the gateway is stopped, it checks that the proxy lets EventSource reconnect.\n"
     "\n"
     "It also lists the gateway's own problems, such as stale captures, with their remedies.\n"
     "\n"
@@ -90,9 +91,10 @@ examination examine(const http_client::target& at) {
     result.add(std::move(contact.findings));
     if (!contact.has_gateway) return result;
     doctor::introduction said = doctor::introduce(at, contact.proxy);
+    result.proxy = said.proxy;
     result.add(std::move(said.findings));
     if (said.is_admitted)
-        result.add(run_checks({at, contact.proxy, said.heartbeat, said.body_bytes_max}));
+        result.add(run_checks({at, said.proxy, said.heartbeat, said.body_bytes_max}));
     return result;
 }
 
