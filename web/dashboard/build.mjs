@@ -8,6 +8,17 @@ import { build } from "esbuild";
 const folder = fileURLToPath(new URL(".", import.meta.url));
 const site = join(folder, "dist/site");
 
+// uPlot 1.6.32 passes navigator.language to Intl when it is imported. That throws if the language is not a valid tag, such
+// as "C" in WebKitGTK. Remove this plugin when uPlot handles that itself.
+const fixedPlotLocale = {
+  name: "fixed-plot-locale",
+  setup(bundler) {
+    bundler.onLoad({ filter: /uPlot\.esm\.js$/ }, ({ path }) => ({
+      contents: readFileSync(path, "utf8").replaceAll("nav.language", '"en"'),
+    }));
+  },
+};
+
 export async function buildDashboard() {
   rmSync(site, { recursive: true, force: true });
   const { metafile } = await build({
@@ -20,6 +31,7 @@ export async function buildDashboard() {
     target: "es2022",
     minify: true,
     metafile: true,
+    plugins: [fixedPlotLocale],
   });
 
   const assets = Object.entries(metafile.outputs);
