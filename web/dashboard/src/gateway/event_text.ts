@@ -30,6 +30,7 @@ export interface PageText {
   readonly epoch?: string;
   readonly after: number;
   readonly next: number;
+  readonly latestThrough?: number;
   readonly head: number;
   readonly oldestAvailable?: number;
   /** The stream ends with this page. */

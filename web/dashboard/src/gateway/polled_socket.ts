@@ -16,6 +16,8 @@ interface Asked extends View {
   readonly ref: number;
   readonly after?: number;
   readonly last?: number;
+  readonly from?: string;
+  readonly latestThrough?: number;
   readonly epoch?: string;
 }
 
@@ -24,6 +26,9 @@ const pageLength = 1000;
 
 const intervalOf = ({ conflate = "" }: View) =>
   Math.max(pause, 1000 * (parseDuration(conflate) ?? 0));
+
+const isTable = ({ from, latestThrough }: Asked) =>
+  from === "latest" || latestThrough !== undefined;
 
 export class PolledSocket implements Socket {
   onopen: Socket["onopen"] = null;
@@ -77,29 +82,32 @@ export class PolledSocket implements Socket {
     const { stream, ref } = asked;
     const first = await this.#ask(asked, signal);
     if (!first) return;
-    const { epoch, after } = first;
-    if (!gapOf(first)) this.#tell({ "@type": "Subscribed", stream, epoch, after, ref });
+    const { epoch, after, latestThrough } = first;
+    this.#tell({ "@type": "Subscribed", stream, epoch, after, latestThrough, ref });
     let isCaughtUp = false;
     for (let page: PageText | undefined = first; page && !signal.aborted; ) {
       this.#hand(asked, page);
-      const end = endOf(page);
-      if (end) return this.#tell({ stream, ref, ...end });
+      if (page.closed)
+        return this.#tell({
+          "@type": "StreamEnded",
+          stream,
+          ref,
+          cursor: page.next,
+          reason: page.reason,
+        });
       const isAtEnd = page.next >= page.head;
       if (isAtEnd && !isCaughtUp) this.#tell({ "@type": "CaughtUp", stream, cursor: page.next });
       isCaughtUp ||= isAtEnd;
       if (isAtEnd) await delay(intervalOf(asked), signal);
-      page = await this.#ask(
-        { ...asked, after: page.next, ...(page.epoch && { epoch: page.epoch }) },
-        signal,
-      );
+      page = await this.#ask(nextRequest(asked, page), signal);
     }
   }
 
-  #hand({ stream, ...view }: Asked, page: PageText): void {
-    if (gapOf(page)) return;
+  #hand(asked: Asked, page: PageText): void {
+    const { stream } = asked;
     const { events, next, head, stale = false } = page;
     for (const envelope of envelopesOf(events)) this.#pass(envelope);
-    if (isSparse(view)) this.#tell({ "@type": "Position", stream, cursor: next });
+    if (isSparse(asked)) this.#tell({ "@type": "Position", stream, cursor: next });
     // A stream stays stale for this reader until it has received all events of the repair.
     if (stale || next >= head) this.#tell({ "@type": "Staleness", stream, stale });
   }
@@ -113,16 +121,15 @@ export class PolledSocket implements Socket {
   }
 
   /** Undefined where the gateway refuses, which is told. */
-  async #ask(
-    { stream, ref, after, last, epoch, ...view }: Asked,
-    signal: AbortSignal,
-  ): Promise<PageText | undefined> {
-    const start = after === undefined ? { last } : { after, limit: pageLength };
-    const query = queryOf({ ...start, epoch, ...viewOf(view) });
+  async #ask(asked: Asked, signal: AbortSignal): Promise<PageText | undefined> {
+    const { stream, ref, after, last, from, latestThrough, epoch } = asked;
+    const start =
+      after === undefined ? { last, from } : { after, latestThrough, limit: pageLength };
+    // Unlike a page, a long-poll reports gaps and accepts a stream that does not exist.
+    const query = queryOf({ ...start, epoch, wait: 0, ...viewOf(asked) });
     const answer = await ask(streamPath(stream, `/events?${query}`), signal);
     const text = await answer.text();
     if (answer.ok) return readPage(text);
-    if (answer.status === 404) return { after: after ?? 0, next: 0, head: 0, events: "" }; // It may still come.
     const { code, message } = problemOf(answer.status, text);
     if (answer.status >= 500 || answer.status === 429) throw new Error(message);
     if (answer.status === 409) this.#tell({ ...JSON.parse(text), ref });
@@ -131,19 +138,11 @@ export class PolledSocket implements Socket {
   }
 }
 
-/** What is told last, if nothing follows this page. */
-function endOf(page: PageText): object | undefined {
-  const gap = gapOf(page);
-  if (gap) return { "@type": "GapSignal", ...gap };
-  return page.closed
-    ? { "@type": "StreamEnded", cursor: page.next, reason: page.reason }
-    : undefined;
-}
-
-/** A page begins with the oldest event that is left, and does not say that others were before it. */
-function gapOf({ after, head, epoch, oldestAvailable }: PageText): object | undefined {
-  const oldest = oldestAvailable ?? head + 1;
-  if (after <= head && after >= oldest - 1) return undefined;
-  const reason = after > head ? "ahead" : "trimmed";
-  return { reason, head, epoch, ...(oldestAvailable !== undefined && { oldestAvailable }) };
+function nextRequest(asked: Asked, { next, epoch, latestThrough = next }: PageText): Asked {
+  return {
+    ...asked,
+    after: next,
+    ...(epoch && { epoch }),
+    ...(isTable(asked) && { latestThrough }),
+  };
 }
