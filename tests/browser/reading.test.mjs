@@ -91,9 +91,13 @@ describe("reading events", () => {
 
       const outside = await page.evaluate(() => {
         const controls = [...document.querySelectorAll("a, button, input, textarea")];
-        const isOutside = ({ left, right }) => left < 0 || right > innerWidth;
+        const isOutside = (control) => {
+          if (control.closest(".tabs")) control.scrollIntoView({ inline: "center" }); // The tabs scroll on a phone.
+          const { left, right } = control.getBoundingClientRect();
+          return left < 0 || right > innerWidth;
+        };
         return controls
-          .filter((one) => one.checkVisibility() && !one.closest("[role=grid]") && isOutside(one.getBoundingClientRect()))
+          .filter((one) => one.checkVisibility() && !one.closest("[role=grid]") && isOutside(one))
           .map((one) => one.textContent.slice(0, 30) || one.placeholder);
       });
 

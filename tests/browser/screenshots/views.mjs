@@ -22,6 +22,8 @@ export const shopViews = {
   events: { hash: orders, shows: "totalCents" },
   event: { hash: `${orders}?at=18421`, shows: "Stored at" },
   "events-not-found": { hash: "#/streams/shipments?find=refunded", shows: "No payload contains" },
+  rows: { hash: `${orders}/rows`, shows: "Live" },
+  chart: { hash: `${orders}/chart`, shows: "· max" },
   publish: { hash: orders, open: (page) => press(page, "Publish"), shows: "Payload (JSON)" },
   consumers: { hash: `${orders}/consumers`, shows: "Stalled" },
   consumer: { hash: `${orders}/consumers`, open: openFirstRow, shows: "Resume at event" },

@@ -19,6 +19,7 @@ import {
   signIn,
 } from "./gateway/access.js";
 import { isPolling, LiveSocket } from "./gateway/live_socket.js";
+import { quotingFetch } from "./gateway/quoting_fetch.js";
 import { reach, readText } from "./gateway/rest.js";
 import { showOverview } from "./overview/overview_view.js";
 import { showReaders } from "./readers/readers_view.js";
@@ -38,6 +39,7 @@ const app: App = {
     token: currentToken,
     transport: "websocket",
     WebSocket: LiveSocket,
+    fetch: quotingFetch,
   }),
   history: new Observable(noHistory),
 };
@@ -53,8 +55,7 @@ document.body.append(header(), outlet);
 watchMetrics();
 let shown = new AbortController();
 window.addEventListener("hashchange", () => {
-  show();
-  catchFocus();
+  show(catchFocus);
 });
 window.addEventListener("keydown", (event) => {
   const isTyping = event.target instanceof Element && event.target.matches("input, textarea");
@@ -91,7 +92,8 @@ function firstOf(selector: string): HTMLElement | null {
   return outlet.querySelector<HTMLElement>(selector);
 }
 
-function show(): void {
+/** Calls `ready` when the view is in the page. */
+function show(ready = () => {}): void {
   const route = parseRoute(location.hash);
   shown.abort();
   shown = new AbortController();
@@ -105,7 +107,8 @@ function show(): void {
   else if (route.view === "readers" && !route.stream) showReaders(outlet, route, shown.signal);
   else if (route.view === "pattern-consumers")
     showPatternConsumers(outlet, route.match, shown.signal);
-  else showStream(outlet, route, app, shown.signal);
+  else showStream(outlet, route, app, ready, shown.signal);
+  ready();
 }
 
 function titleOf(route: Route): string {

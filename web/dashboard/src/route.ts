@@ -2,14 +2,35 @@
 
 import { queryOf } from "../../client/src/http.js";
 import { type ReaderOrder, readerOrders } from "./readers/reader_list.js";
+import type { RowOrder } from "./rows/row_table.js";
 import { type Order, orders } from "./streams/order.js";
 
+export interface RowsRoute extends RowOrder {
+  readonly view: "rows";
+  readonly stream: string;
+  readonly find?: string | undefined;
+  readonly keyPrefix?: string | undefined;
+}
+
+export interface ChartRoute {
+  readonly view: "chart";
+  readonly stream: string;
+  /** JSON Pointers. If undefined, the view chooses. */
+  readonly fields?: readonly string[] | undefined;
+  readonly period?: string | undefined;
+  readonly key?: string | undefined;
+}
+
 export type Route =
+  | RowsRoute
+  | ChartRoute
   | { readonly view: "overview" }
   | { readonly view: "streams"; readonly search: string; readonly order: Order }
   | {
       readonly view: "events";
       readonly stream: string;
+      /** The path ends in `/events`. The bare address of a captured stream shows its rows instead. */
+      readonly isExplicit?: boolean;
       readonly key: string;
       readonly keyPrefix?: string | undefined;
       readonly where?: readonly string[] | undefined;
@@ -42,10 +63,23 @@ export function parseRoute(hash: string): Route {
   if (view === "consumers") return { view: "pattern-consumers", match: options.get("match") ?? "" };
   if (view === "readers") return readersOf("", options);
   if (!stream) return streamsOf(options);
+  return streamViewOf(stream, part, options);
+}
+
+function streamViewOf(stream: string, part: string | undefined, options: URLSearchParams): Route {
+  const get = (name: string) => options.get(name) ?? undefined;
+  if (part === "rows") {
+    const order = { sort: get("sort"), descending: get("order") === "desc" };
+    return { view: part, stream, find: get("find"), keyPrefix: get("key-prefix"), ...order };
+  }
+  if (part === "chart") {
+    const fields = options.has("field") ? [...new Set(options.getAll("field"))] : undefined;
+    return { view: part, stream, fields, period: get("period"), key: get("key") };
+  }
   if (part === "readers") return readersOf(stream, options);
   if (part === "consumers" || part === "range" || part === "retention" || part === "schema")
     return { view: part, stream };
-  return eventsOf(stream, options);
+  return { ...eventsOf(stream, options), ...(part === "events" && { isExplicit: true }) };
 }
 
 function streamsOf(options: URLSearchParams): Route {
@@ -81,7 +115,12 @@ export function formatRoute(route: Route): string {
     case "streams":
       return `#/streams${query({ search: route.search, order: route.order === "name" ? "" : route.order })}`;
     case "events":
-      return `#/streams/${encodeURIComponent(route.stream)}${query({ key: route.key, keyPrefix: route.keyPrefix, where: route.where, conflate: route.conflate, find: route.find, at: route.at })}`;
+      return `#/streams/${encodeURIComponent(route.stream)}${route.isExplicit ? "/events" : ""}${query({ key: route.key, keyPrefix: route.keyPrefix, where: route.where, conflate: route.conflate, find: route.find, at: route.at })}`;
+    case "rows":
+      // The array keeps an empty `sort`, which names the payload's column.
+      return `#/streams/${encodeURIComponent(route.stream)}/rows${query({ keyPrefix: route.keyPrefix, find: route.find, sort: [route.sort], order: route.descending && "desc" })}`;
+    case "chart":
+      return `#/streams/${encodeURIComponent(route.stream)}/chart${query({ field: route.fields, period: route.period, key: route.key })}`;
     case "consumers":
     case "range":
     case "retention":
@@ -109,7 +148,15 @@ export function navigate(route: Route): void {
   }
 }
 
-/** To a stream's events: all of them, one key's, or those around a number. */
+/** Updates the address of the view that is shown, unless the browser is already on its way to another view. */
+export function replaceRoute(route: Route): void {
+  if (parseRoute(location.hash).view === route.view)
+    history.replaceState(null, "", formatRoute(route));
+}
+
+export const linkToEvents = (stream: string): string => `${linkToStream(stream)}/events`;
+
+/** Links to a stream's default view, to the events of a key, or to those around a sequence number. */
 export function linkToStream(
   stream: string,
   { key = "", at }: { readonly key?: string; readonly at?: number } = {},

@@ -1,8 +1,15 @@
 // One chart over time. Its legend is text: the newest figures, or those under the pointer.
 
-import uPlot from "uplot";
+import type uPlot from "uplot";
 import { element, setText } from "../dom/element.js";
 import { hourAndMinute, time } from "../dom/format.js";
+import {
+  addLegendEntry,
+  axisStyles,
+  mountPlot,
+  type PlotOptions,
+  seriesStyles,
+} from "../dom/plot.js";
 
 interface Timed {
   /** Unix seconds. */
@@ -39,47 +46,30 @@ export function chart<Point extends Timed>(
 ): Chart<Point> {
   const { title, lines, format } = options;
   const legend = element("dl", "chart__legend");
-  const values = lines.map(({ label }, index) => {
-    const value = element("dd", "chart__value");
-    const swatch = element("span", `chart__swatch chart__swatch--${index + 1}`, {
-      "aria-hidden": "true",
-    });
-    legend.append(element("div", "chart__line", {}, element("dt", "", {}, swatch, label), value));
-    return value;
-  });
+  const values = lines.map(({ label }, index) => addLegendEntry(legend, label, index));
   const canvas = element("div", "chart__canvas", { "aria-hidden": "true" });
   const heading = element("h2", "card__title", {}, title);
   const frame = element("section", "card chart", { "aria-label": title }, heading, legend, canvas);
   let shown: readonly Point[] = [];
-  let plot: uPlot | undefined;
+  let pointed: number | null | undefined;
 
   const tell = () => {
-    const point = shown[plot?.cursor.idx ?? shown.length - 1];
+    const point = shown[pointed ?? shown.length - 1];
     lines.forEach(({ of }, index) => {
       const value = point && of(point);
       const target = values[index];
       if (target) setText(target, value === undefined ? "–" : format(value));
     });
   };
-  const draw = () => {
-    const { clientWidth: width, clientHeight: height } = canvas;
-    if (width === 0 || shown.length === 0) return;
-    plot ??= new uPlot(plotOptions(canvas, options, tell), columnsOf(shown, lines), canvas);
-    if (plot.width !== width) plot.setSize({ width, height });
+  const moved = ({ cursor }: uPlot) => {
+    pointed = cursor.idx;
+    tell();
   };
-  const size = new ResizeObserver(draw);
-  size.observe(canvas);
-  const scheme = matchMedia("(prefers-color-scheme: dark)");
-  scheme.addEventListener("change", () => plot?.redraw(), { signal });
-  signal.addEventListener("abort", () => {
-    size.disconnect();
-    plot?.destroy();
-  });
+  const draw = mountPlot(canvas, () => plotOptions(canvas, options, moved), signal);
 
   const show = (points: readonly Point[]) => {
     shown = points;
-    draw();
-    plot?.setData(columnsOf(points, lines));
+    draw(columnsOf(points, lines));
     tell();
   };
   return { element: frame, show };
@@ -98,20 +88,12 @@ function columnsOf<Point extends Timed>(
 function plotOptions<Point>(
   canvas: HTMLElement,
   options: ChartOptions<Point>,
-  moved: () => void,
-): uPlot.Options {
+  moved: (plot: uPlot) => void,
+): PlotOptions {
   const { lines, format, least } = options;
-  const colour = (name: string) => () => colourOf(canvas, name);
-  const axis = {
-    stroke: colour("--ink-quiet"),
-    font: `11px ${getComputedStyle(canvas).fontFamily}`,
-  };
-  const rule = { stroke: colour("--line-quiet"), width: 1 };
+  const { x, y } = axisStyles(canvas);
   return {
-    width: canvas.clientWidth,
-    height: canvas.clientHeight,
     padding: [8, 24, 0, 0],
-    legend: { show: false },
     cursor: {
       sync: { key: "activity" },
       drag: { x: false, y: false },
@@ -125,18 +107,12 @@ function plotOptions<Point>(
     },
     axes: [
       {
-        ...axis,
-        grid: { show: false },
-        ticks: { ...rule, size: 4 },
+        ...x,
         incrs: [15, 30, 60, 120, 300, 600],
-        space: 90,
-        size: 28,
         values: (_, marks, __, ___, step) => marks.map(step < 60 ? time : hourAndMinute),
       },
       {
-        ...axis,
-        grid: rule,
-        ticks: { show: false },
+        ...y,
         size: 52,
         space: 22,
         incrs: steps,
@@ -145,22 +121,7 @@ function plotOptions<Point>(
     ],
     series: [
       {},
-      ...lines.map((_, index) => ({
-        stroke: colour(`--series-${index + 1}`),
-        ...(lines.length === 1 && { fill: colour("--series-area") }),
-        width: 1.5,
-        points: { show: false },
-      })),
+      ...seriesStyles(canvas, lines.length).map((style) => ({ ...style, points: { show: false } })),
     ],
   };
-}
-
-/** A canvas knows no custom properties, and a property may hold one colour for light and one for dark. */
-function colourOf(place: HTMLElement, name: string): string {
-  const probe = element("span");
-  probe.style.color = `var(${name})`;
-  place.append(probe);
-  const { color } = getComputedStyle(probe);
-  probe.remove();
-  return color;
 }

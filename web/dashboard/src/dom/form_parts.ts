@@ -6,6 +6,22 @@ export function field(label: string, input: HTMLElement): HTMLElement {
   return element("label", "field", {}, element("span", "field__label", {}, label), input);
 }
 
+/** A toolbar's text field, which Enter submits. */
+export function searchField(
+  label: string,
+  value: string | undefined,
+  submit: (text: string) => void,
+) {
+  const attributes = { type: "search", value, placeholder: label, "aria-label": label };
+  const input = element("input", "field__input", { ...attributes, autocapitalize: "none" });
+  const form = element("form", "bar__filter", {}, input);
+  form.addEventListener("submit", (event) => {
+    event.preventDefault();
+    submit(input.value);
+  });
+  return { form, input };
+}
+
 export function checkbox(text: string): {
   readonly input: HTMLInputElement;
   readonly label: HTMLElement;

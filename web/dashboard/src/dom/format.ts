@@ -41,8 +41,10 @@ export const time = (unixSeconds: number): string => clock.format(unixSeconds * 
 export function moment(unixSeconds: number): string {
   const isToday = new Date(unixSeconds * 1000).toDateString() === new Date().toDateString();
   if (isToday) return time(unixSeconds);
-  return `${shortDay.format(unixSeconds * 1000)} ${hourAndMinute(unixSeconds)}`;
+  return `${dayAndMonth(unixSeconds)} ${hourAndMinute(unixSeconds)}`;
 }
+
+export const dayAndMonth = (unixSeconds: number): string => shortDay.format(unixSeconds * 1000);
 
 export const hourAndMinute = (unixSeconds: number): string => time(unixSeconds).slice(0, 5);
 

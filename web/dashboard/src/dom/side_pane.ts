@@ -30,6 +30,17 @@ export class SidePane {
     this.element.hidden = false;
   }
 
+  /** Like `open`, for content with the same controls. It keeps the focus and the scroll position. */
+  replace(...content: Parameters<SidePane["open"]>): void {
+    const controls = () => [...this.element.querySelectorAll<HTMLElement>("a, button, [tabindex]")];
+    const body = () => this.element.querySelector(".pane__body");
+    const focused = controls().indexOf(document.activeElement as HTMLElement);
+    const top = body()?.scrollTop ?? 0;
+    this.open(...content);
+    controls()[focused]?.focus();
+    body()?.scrollTo({ top });
+  }
+
   close(): void {
     this.#content.abort();
     this.element.hidden = true;

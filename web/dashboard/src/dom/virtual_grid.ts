@@ -9,6 +9,7 @@ import { oncePerFrame } from "./schedule.js";
 
 export interface Column {
   readonly title: string;
+  readonly isNumeric?: boolean;
   /** Where rows can be put in the order of this column. */
   readonly sort?: () => void;
 }
@@ -51,16 +52,8 @@ export class VirtualGrid<Row> {
     grids += 1;
     this.#options = options;
     this.#drawn = new DrawnRows(this.#body, `grid${grids}`, options);
-    const titles = options.columns.map(({ title, sort }) => {
-      const label = sort ? button("grid__sort", title, sort) : title;
-      return element("span", "grid__cell", { role: "columnheader" }, label);
-    });
-    this.#head = element(
-      "div",
-      "grid__row grid__head",
-      { role: "row", "aria-rowindex": 1 },
-      ...titles,
-    );
+    this.#head = element("div", "grid__row grid__head", { role: "row", "aria-rowindex": 1 });
+    this.setColumns(options.columns);
     const attributes = { role: "grid", tabindex: 0, "aria-label": options.label };
     this.element = element("div", `grid ${options.name}`, attributes, this.#head, this.#body);
     this.#draw = oncePerFrame(() => this.draw(), signal);
@@ -74,6 +67,17 @@ export class VirtualGrid<Row> {
     });
     size.observe(this.element);
     signal.addEventListener("abort", () => size.disconnect());
+  }
+
+  setColumns(columns: readonly Column[]): void {
+    const hadFocus = this.#head.contains(document.activeElement);
+    const titles = columns.map(({ title, sort, isNumeric }) => {
+      const label = sort ? button("grid__sort", title, sort) : title;
+      const classes = isNumeric ? "grid__cell is-numeric" : "grid__cell";
+      return element("span", classes, { role: "columnheader" }, label);
+    });
+    this.#head.replaceChildren(...titles);
+    if (hadFocus) this.element.focus();
   }
 
   /** The same array with other contents is fine: rows are compared one by one. */

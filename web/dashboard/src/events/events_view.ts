@@ -1,12 +1,11 @@
 // A stream's events: the tail, what governs it, and beside it one event or the publish form.
 
 import type { App } from "../app.js";
-import { element } from "../dom/element.js";
-import type { Observable } from "../dom/observable.js";
+import { button, element } from "../dom/element.js";
 import { atMostEvery, retry } from "../dom/schedule.js";
 import { SidePane } from "../dom/side_pane.js";
 import { GatewayError } from "../gateway/rest.js";
-import { noteEvent, type StreamFacts } from "../gateway/stream_info.js";
+import { noteEvent, type WatchedFacts } from "../gateway/stream_info.js";
 import { formatRoute } from "../route.js";
 import { EventList } from "./event_list.js";
 import type { EventRow } from "./event_row.js";
@@ -19,13 +18,11 @@ import { searchFor } from "./search.js";
 import { type EventsRoute, fields, followControls } from "./tail_bar.js";
 import { viewFields } from "./view_fields.js";
 
-type Facts = Observable<StreamFacts | undefined>;
-
 export function showEvents(
   outlet: HTMLElement,
   route: EventsRoute,
   app: App,
-  facts: Facts,
+  facts: WatchedFacts,
   signal: AbortSignal,
 ): void {
   const view = new EventsView(route, app, facts, signal);
@@ -36,7 +33,7 @@ export function showEvents(
 class EventsView {
   readonly elements: readonly HTMLElement[];
   readonly #route: EventsRoute;
-  readonly #facts: Facts;
+  readonly #facts: WatchedFacts;
   readonly #signal: AbortSignal;
   readonly #list: EventList;
   readonly #side: SidePane;
@@ -46,7 +43,7 @@ class EventsView {
   #opened: number | undefined;
   #hasBegun = false;
 
-  constructor(route: EventsRoute, { client }: App, facts: Facts, signal: AbortSignal) {
+  constructor(route: EventsRoute, { client }: App, facts: WatchedFacts, signal: AbortSignal) {
     const { stream, key, keyPrefix, where, conflate, find } = route;
     this.#route = route;
     this.#facts = facts;
@@ -65,7 +62,7 @@ class EventsView {
     const { grid, tail } = this.#list;
     this.#side = new SidePane(() => grid.element, signal);
     const controls = followControls(this.#list, options.head, signal);
-    const nothing = emptiness(this.#list, route, options.head);
+    const nothing = emptiness(this.#list, route, facts);
     this.#show = () => {
       controls.show();
       nothing.show();
@@ -78,7 +75,7 @@ class EventsView {
       fields(route, options.head, signal),
     );
     const filters = viewFields(route);
-    bar.append(filters.toggle, publishButton(this.#side, stream));
+    bar.append(filters.toggle, this.#unlessCaptured(publishButton(this.#side, stream), signal));
     const split = element("div", "split", {}, nothing.element, grid.element, this.#side.element);
     this.elements = [bar, filters.form, split];
     tail.state.watch(this.#show, signal);
@@ -131,9 +128,18 @@ class EventsView {
         this.#opened = undefined;
         this.#keepPlace();
       });
-      return inspector(stream, event, { close, publishAgain, step: (way) => this.#step(way) });
+      const again = this.#unlessCaptured(button("button", "Publish again", publishAgain), until);
+      return inspector(stream, event, { close, again, step: (way) => this.#step(way) });
     });
     this.#keepPlace();
+  }
+
+  /** A published event would make a captured stream differ from its table. */
+  #unlessCaptured(control: HTMLElement, signal: AbortSignal): HTMLElement {
+    this.#facts.watch((known) => {
+      if (known) control.hidden = known.info.capture !== undefined;
+    }, signal);
+    return control;
   }
 
   /** The pane is another one then; who pressed its button may press it again. */

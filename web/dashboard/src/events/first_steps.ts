@@ -7,9 +7,6 @@ import { curl } from "../gateway/curl.js";
 import { streamPath } from "../gateway/rest.js";
 
 export function firstSteps(title: string, stream: string, key = ""): HTMLElement {
-  const query = key && `?${new URLSearchParams({ key })}`;
-  // Good for every curl: `--json` came with 7.82.
-  const command = curl(`-d '{"hello":"world"}'`, streamPath(stream, `/events${query}`));
   return element(
     "section",
     "first",
@@ -21,8 +18,14 @@ export function firstSteps(title: string, stream: string, key = ""): HTMLElement
       {},
       "Run this command in a terminal to publish an event. This page updates automatically.",
     ),
-    commandLine(command),
+    publishCommand(stream, '{"hello":"world"}', key),
   );
+}
+
+export function publishCommand(stream: string, payload: string, key: string): HTMLElement {
+  const query = key && `?${new URLSearchParams({ key })}`;
+  // Good for every curl: `--json` came with 7.82.
+  return commandLine(curl(`-d '${payload}'`, streamPath(stream, `/events${query}`)));
 }
 
 /** A shell command with a button that copies it. */

@@ -11,7 +11,10 @@ import { payloadView } from "./payload_view.js";
 
 export interface InspectorActions {
   readonly close: () => void;
-  readonly publishAgain: () => void;
+  /** The button that publishes the event again. */
+  readonly again?: HTMLElement;
+  /** The event is shown as the current row of its key. It may be compacted, and then has no address. */
+  readonly isRow?: boolean;
   /** To the event before or behind it in the list. */
   readonly step: (way: -1 | 1) => void;
 }
@@ -19,28 +22,34 @@ export interface InspectorActions {
 export function inspector(
   stream: string,
   event: EventRow,
-  { close, publishAgain, step }: InspectorActions,
+  { close, again, step, isRow }: InspectorActions,
 ): HTMLElement {
   const itself = linkToStream(stream, { at: event.sequence });
   const number = element("a", "", { href: itself }, `Event ${count(event.sequence)}`);
-  const title = element("h2", "pane__title", {}, number);
-  const again = button("button", "Publish again", publishAgain);
+  const title = element("h2", "pane__title", {}, isRow ? `Row ${event.key}` : number);
   const closing = button("button button--quiet", "Close", close);
-  const bar = element("header", "pane__bar", {}, title, ...steps(step), closing);
-  const actions = element("div", "inspector__actions", {}, takeButton(stream, event), again);
+  const bar = element(
+    "header",
+    "pane__bar",
+    {},
+    title,
+    ...steps(step, isRow ? "row" : "event"),
+    closing,
+  );
+  const actions = element("div", "inspector__actions", {}, takeButton(stream, event), again ?? "");
   const payload = payloadView(event, event.contentType);
   const body = element("div", "pane__body", {}, facts(stream, event));
   if (!event.isTombstone) body.append(actions, payload);
   return element("div", "inspector", {}, bar, body);
 }
 
-function steps(step: InspectorActions["step"]): readonly HTMLElement[] {
+function steps(step: InspectorActions["step"], noun: string): readonly HTMLElement[] {
   const make = (way: -1 | 1, sign: string, label: string) => {
     const made = button("button button--quiet button--sign", sign, () => step(way));
     for (const name of ["aria-label", "title"]) made.setAttribute(name, label);
     return made;
   };
-  return [make(-1, "↑", "Previous event"), make(1, "↓", "Next event")];
+  return [make(-1, "↑", `Previous ${noun}`), make(1, "↓", `Next ${noun}`)];
 }
 
 function takeButton(stream: string, event: EventRow): HTMLElement {

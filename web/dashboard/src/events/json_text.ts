@@ -22,6 +22,25 @@ export function layOut(json: string): readonly Token[] {
   });
 }
 
+/** Returns the name and the JSON text of each member of an object. */
+export function membersOf(object: string): readonly (readonly [string, string])[] {
+  const members: [string, string][] = [];
+  let [depth, name, value] = [0, "", ""];
+  for (const token of object.match(parts) ?? []) {
+    if (depth === 1 && token === ":") [name, value] = [value, ""];
+    else if (depth === 1 && name && (token === "," || token === "}")) {
+      members.push([JSON.parse(name), value]);
+      value = "";
+    } else if (depth > 0) value += token;
+    depth += Number(isOpening(token)) - Number(isClosing(token));
+  }
+  return members;
+}
+
+/** True if the text is a JSON number. */
+export const isNumeral = (text: string): boolean =>
+  /^-?(0|[1-9]\d*)(\.\d+)?(e[-+]?\d+)?$/i.test(text);
+
 const isOpening = (text: string): boolean => text === "{" || text === "[";
 const isClosing = (text: string): boolean => text === "}" || text === "]";
 

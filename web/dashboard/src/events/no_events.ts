@@ -1,7 +1,8 @@
 // What stands in the place of a list without events: why it is empty, and what to do about it.
 
 import { element } from "../dom/element.js";
-import { linkToStream } from "../route.js";
+import type { WatchedFacts } from "../gateway/stream_info.js";
+import { formatRoute, linkToEvents } from "../route.js";
 import type { EventList } from "./event_list.js";
 import { firstSteps } from "./first_steps.js";
 import type { EventsRoute } from "./tail_bar.js";
@@ -10,20 +11,23 @@ import type { EventsRoute } from "./tail_bar.js";
 export function emptiness(
   list: EventList,
   route: EventsRoute,
-  head: () => number,
+  facts: WatchedFacts,
 ): { readonly element: HTMLElement; readonly show: () => void } {
   const place = element("div", "split__empty", { hidden: true });
   let said = "";
+  let table = "";
   const show = () => {
-    const words = list.isEmpty ? whyEmpty(route, head()) : "";
-    if (words === said) return;
-    said = words;
+    const { head = 0, capture } = facts.value?.info ?? {};
+    table = capture?.table ?? table;
+    const words = list.isEmpty ? whyEmpty(route, head) : "";
+    if (words + table === said) return;
+    said = words + table;
     place.hidden = !words;
     list.grid.element.hidden = !place.hidden;
     const { stream, key, keyPrefix, where, find } = route;
-    place.replaceChildren(
-      find || keyPrefix || where ? nothingFound(words, stream) : firstSteps(words, stream, key),
-    );
+    if (find || keyPrefix || where) place.replaceChildren(nothingFound(words, stream));
+    else if (table) place.replaceChildren(noChanges(stream, table));
+    else place.replaceChildren(firstSteps(words, stream, key));
   };
   return { element: place, show };
 }
@@ -35,9 +39,21 @@ function whyEmpty({ key, keyPrefix, where, find }: EventsRoute, head: number): s
   return head > 0 ? "All events have been trimmed" : "No events yet";
 }
 
+function noChanges(stream: string, table: string): HTMLElement {
+  const title = element("h2", "first__title", {}, "No recent changes");
+  const rows = element(
+    "a",
+    "",
+    { href: formatRoute({ view: "rows", stream }) },
+    "Show the current rows",
+  );
+  const hint = element("p", "", {}, `Changes to the table ${table} will appear here. `, rows);
+  return element("section", "first", {}, title, hint);
+}
+
 function nothingFound(words: string, stream: string): HTMLElement {
   const title = element("h2", "first__title", {}, words);
-  const all = element("a", "", { href: linkToStream(stream) }, "Show all events");
+  const all = element("a", "", { href: linkToEvents(stream) }, "Show all events");
   const hint = element("p", "", {}, "New events that match will appear here. ", all);
   return element("section", "first", {}, title, hint);
 }

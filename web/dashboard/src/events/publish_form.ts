@@ -6,6 +6,8 @@ import { field, Outcome, onSubmit } from "../dom/form_parts.js";
 import { bytes, count } from "../dom/format.js";
 import type { SidePane } from "../dom/side_pane.js";
 import { publish } from "../gateway/commands.js";
+import { GatewayError, readJson, streamPath } from "../gateway/rest.js";
+import type { StreamInfo } from "../gateway/stream_info.js";
 import { readAmount, times } from "../retention/rule.js";
 import { linkToStream } from "../route.js";
 import { bytesOf, type Content, sizeOf } from "./content.js";
@@ -73,12 +75,27 @@ function publishForm(stream: string, draft: Draft): HTMLElement {
       contentType,
       attempt,
     };
-    const { sequence } = await publish(name.value, payload.read(), options);
+    const [target, body] = [name.value, payload.read()];
+    await refuseCaptured(target);
+    const { sequence } = await publish(target, body, options);
     attempt = newAttempt();
-    const link = element("a", "", { href: linkToStream(name.value) }, name.value);
+    const link = element("a", "", { href: linkToStream(target) }, target);
     outcome.succeed(`Published as event ${count(sequence)} of `, link);
   });
   return form;
+}
+
+/** The form accepts any stream name, so hiding its button on a captured stream is not enough. */
+async function refuseCaptured(stream: string): Promise<void> {
+  const info = await readJson<StreamInfo>(streamPath(stream)).catch((error: unknown) => {
+    // The stream may be new, or the token may only publish.
+    if (error instanceof GatewayError && (error.status ?? 500) < 500) return undefined;
+    throw error;
+  });
+  if (info?.capture)
+    throw new Error(
+      `This stream follows the table ${info.capture.table}. Change the table instead.`,
+    );
 }
 
 /** Bytes cannot be typed: they go out as they were stored. */

@@ -45,7 +45,7 @@ function nextStep(state: TailState): string {
   return state.subscription === "closed" ? "Try again" : "Pause";
 }
 
-function wordsFor(state: TailState): string {
+export function wordsFor(state: TailState): string {
   if (state.mode === "paused") return "Paused";
   switch (state.subscription) {
     case "connecting":

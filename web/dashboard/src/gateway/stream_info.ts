@@ -32,10 +32,11 @@ export interface StreamFacts {
 export const refreshPause = (): number => 2000;
 
 /** Undefined until it is known, and while there is no such stream. */
-export function watchStream(
-  stream: string,
-  signal: AbortSignal,
-): Observable<StreamFacts | undefined> {
+export type WatchedFacts = Observable<StreamFacts | undefined>;
+
+/** Calls `ready` after the first request, even if that fails. */
+export function watchStream(stream: string, ready: () => void, signal: AbortSignal): WatchedFacts {
+  let isFirst = true;
   const facts = new Observable<StreamFacts | undefined>(undefined);
   const look = async () => {
     try {
@@ -44,6 +45,8 @@ export function watchStream(
     } catch (error) {
       if (error instanceof GatewayError && error.code === "unknown-stream") facts.set(undefined);
     }
+    if (isFirst && !signal.aborted) queueMicrotask(ready);
+    isFirst = false;
   };
   void repeat(look, refreshPause, signal);
   return facts;

@@ -31,12 +31,7 @@ let isOpen = false; // As it was left, from one stream to the next.
 
 export function pastActivity(stream: string, signal: AbortSignal): HTMLElement {
   const options = spans.map(({ label }, value) => element("option", "", { value }, label));
-  const choice = element(
-    "select",
-    "field__input past__span",
-    { "aria-label": "Time range" },
-    ...options,
-  );
+  const choice = element("select", "field__input", { "aria-label": "Time range" }, ...options);
   const words = element("p", "past__words", { role: "status" });
   const bars = element("div", "past__bars", { "aria-hidden": "true" });
   const ends = element("div", "past__ends", { "aria-hidden": "true" });
