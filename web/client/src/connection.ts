@@ -6,6 +6,7 @@ import type { Link, LinkEnd, LinkEvents } from "./link.js";
 import { presenceRenewalMs } from "./presence.js";
 import type { Reader } from "./reader.js";
 import { openSharedLink } from "./shared_link.js";
+import { type Cancel, startRenewalTimer, startTimeout, startTimer } from "./timers.js";
 import { type Carriage, Traffic } from "./traffic.js";
 import type { ConnectionStatus } from "./types.js";
 import { openWebSocket, type SocketClass } from "./websocket_link.js";
@@ -29,7 +30,7 @@ export interface Settings extends HttpAccess {
 /** Milliseconds. The gateway writes to an event stream at least every 15 s; a WebSocket is asked for a sign of life. */
 const openingMax = 10_000;
 const silenceProbed = 20_000;
-const silenceMax = 35_000;
+const probeTimeout = 16_000;
 const watchEvery = 5000;
 /** So often a way that worked before is tried alone: a gateway that starts again is no reason to change it. */
 const faithful = 3;
@@ -45,7 +46,7 @@ export class Connection {
   readonly traffic: Traffic;
   readonly #settings: Settings;
   readonly #onStatus: () => void;
-  readonly #timers = new Map<string, ReturnType<typeof setTimeout>>();
+  readonly #timers = new Map<string, Cancel>();
   #link: Link | undefined;
   /** Counts links, so that what was begun for one is not done to the next. */
   #attempt = 0;
@@ -72,12 +73,7 @@ export class Connection {
     const { state } = this.status;
     this.#link?.wake?.();
     if (!this.#link && (state === "waiting" || state === "offline")) void this.#open();
-    else if (this.#link?.probe()) {
-      const askedAt = Date.now();
-      this.#after("probe", watchEvery, () => {
-        if (this.#heardAt < askedAt) this.#lose({ reason: "the gateway stopped responding" });
-      });
-    }
+    else if (this.#link?.probe()) this.#expectResponse(watchEvery);
   }
 
   /** Without an error the user wanted it so. */
@@ -92,7 +88,7 @@ export class Connection {
   }
 
   #start(): void {
-    clearTimeout(this.#timers.get("rest"));
+    this.#cancel("rest");
     const { state } = this.status;
     const mustLeaveWorker = this.#way === "shared" && !this.traffic.canShare && state !== "closed";
     if (mustLeaveWorker || (!this.#link && state === "idle")) void this.#open();
@@ -114,9 +110,8 @@ export class Connection {
     this.#heardAt = 0;
     this.#wasAdmitted = false;
     this.#way = way;
-    this.#after("watch", openingMax, () =>
-      this.#lose({ reason: "the connection attempt timed out" }),
-    );
+    const giveUp = () => this.#lose({ reason: "the connection attempt timed out" });
+    this.#after("watch", openingMax, giveUp, startTimeout);
     this.#tell({ state: "connecting", ...(way !== "shared" && { transport: way }) });
     try {
       const { credentials, ticket } = this.#settings;
@@ -151,7 +146,7 @@ export class Connection {
   }
 
   #renewPresenceLater(): void {
-    this.#after("presence", presenceRenewalMs, () => {
+    const renew = () => {
       // A restart of the gateway can cause a needless fallback. Presence works better on a WebSocket, so try it once more.
       if (!this.traffic.canShare && this.#hasWorked && this.#ways[0] === "websocket") {
         this.#hasWorked = false;
@@ -160,7 +155,8 @@ export class Connection {
       }
       this.#renewPresenceLater();
       this.traffic.renewPresence();
-    });
+    };
+    this.#after("presence", presenceRenewalMs, renew, startRenewalTimer);
   }
 
   /** Shows the token, and the next one before it expires. */
@@ -168,7 +164,7 @@ export class Connection {
     const { credentials } = this.#settings;
     this.#link?.send({ "@type": "Authenticate", token, ref: 0 });
     const delay = credentials.canRenew && renewalDelay(token, Date.now());
-    if (delay) this.#after("renewal", delay, () => this.#renewToken());
+    if (delay) this.#after("renewal", delay, () => this.#renewToken(), startRenewalTimer);
   }
 
   async #renewToken(): Promise<void> {
@@ -186,22 +182,28 @@ export class Connection {
   #hear(): void {
     const isFirst = this.#heardAt === 0;
     this.#heardAt = Date.now();
+    this.#cancel("probe");
     if (!isFirst) return;
     this.#hasWorked ||= this.#way === this.#ways[0];
     this.#watch();
     if (this.#way !== "shared") this.#tell({ state: "open", transport: this.#way });
   }
 
+  /** Silence alone proves nothing, because this timer can be minutes late. Only an unanswered probe ends the link. */
   #watch(): void {
     this.#after("watch", watchEvery, () => {
       const silence = Math.abs(Date.now() - this.#heardAt); // A clock may be set back.
-      if (silence > silenceMax) {
-        this.#lose({ reason: "the gateway stopped responding" });
-        return;
+      if (silence >= silenceProbed && !this.#timers.has("probe")) {
+        this.#link?.probe();
+        this.#expectResponse(probeTimeout);
       }
-      if (silence > silenceProbed) this.#link?.probe();
       this.#watch();
     });
+  }
+
+  #expectResponse(timeout: number): void {
+    const giveUp = () => this.#lose({ reason: "the gateway stopped responding" });
+    this.#after("probe", timeout, giveUp, startTimeout);
   }
 
   #take(message: ServerMessage, size: number): void {
@@ -270,15 +272,20 @@ export class Connection {
     this.#attempt += 1;
     this.#link?.close();
     this.#link = undefined;
-    for (const timer of this.#timers.values()) clearTimeout(timer);
+    for (const cancel of this.#timers.values()) cancel();
     this.#timers.clear();
     this.traffic.interrupt();
   }
 
   /** One timer for each purpose, and none outlives its link. */
-  #after(purpose: string, delay: number, act: () => void): void {
-    clearTimeout(this.#timers.get(purpose));
-    this.#timers.set(purpose, setTimeout(act, delay));
+  #after(purpose: string, delay: number, act: () => void, start = startTimer): void {
+    this.#cancel(purpose);
+    this.#timers.set(purpose, start(delay, act));
+  }
+
+  #cancel(purpose: string): void {
+    this.#timers.get(purpose)?.();
+    this.#timers.delete(purpose);
   }
 
   /** Comes last: who is told may close the client. */

@@ -1,3 +1,4 @@
+import { startTimeout } from "./timers.js";
 import type { ClientOptions } from "./types.js";
 
 const renewalMargin = 30_000;
@@ -8,9 +9,8 @@ const delayMax = 2 ** 31 - 1;
 /** Rejects if the token does not arrive in time, so that the client can call the token function again. */
 function withTimeout<T>(token: T | Promise<T>): Promise<T> {
   return new Promise((resolve, reject) => {
-    const timer = setTimeout(() => reject(new Error("the token function timed out")), tokenTimeout);
-    Promise.resolve(token)
-      .finally(() => clearTimeout(timer))
+    const cancel = startTimeout(tokenTimeout, () => reject(new Error("the token function timed out")));
+    Promise.resolve(token).finally(cancel)
       .then(resolve, reject);
   });
 }

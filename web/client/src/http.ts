@@ -1,5 +1,6 @@
 import type { Addresses } from "./addresses.js";
 import { GapError, reasonOf, StreamldError } from "./errors.js";
+import { withTimeout } from "./timers.js";
 import { type Refusal, toGap } from "./wire.js";
 
 /** The gateway over plain requests, with the token that is good at the time. */
@@ -25,9 +26,10 @@ export class Http {
   /** One try: the JSON of the answer, if it has a body. A refusal is thrown. */
   async ask<Body = void>(
     url: string,
-    signal = AbortSignal.timeout(30_000),
+    signal?: AbortSignal,
     init: RequestInit = {},
   ): Promise<Body> {
+    if (!signal) return withTimeout(30_000, (timeout) => this.ask(url, timeout, init));
     try {
       const response = await this.send(url, { ...init, signal });
       if (response.ok) return response.status === 204 ? (undefined as Body) : await response.json();

@@ -1,6 +1,7 @@
 // Publishes events in one request whose body is sent while it is being produced.
 
 import { type Http, queryOf } from "./http.js";
+import { nextTask } from "./timers.js";
 import type { PublishEachOptions, PublishedRange } from "./types.js";
 import { toJson } from "./wire.js";
 
@@ -71,7 +72,7 @@ async function bodyOf(chunks: ReadableStreamDefaultReader<Uint8Array>, stop: Abo
     start: (body) => pass(body, first),
     async pull(body) {
       // A source that never waits would block the event loop, and hide an early error response.
-      if (++count % 256 === 0) await new Promise((resume) => setTimeout(resume));
+      if (++count % 256 === 0) await nextTask();
       await chunks.read().then(
         (chunk) => pass(body, chunk),
         (error) => stop.abort(error),

@@ -3,6 +3,7 @@
 import { createClient } from "../client.js";
 import type { Carrier } from "../reader.js";
 import type { InternalOptions } from "../settings.js";
+import { withTimeout } from "../timers.js";
 import type { Client, ClientOptions, ConnectionStatus } from "../types.js";
 
 export type PooledClient = Required<Client> & Carrier;
@@ -74,13 +75,13 @@ export class Pool {
    */
   async #isGatewayOpen(): Promise<boolean> {
     if (this.#requiresCredentials) return false;
-    const response = await fetch(`${this.options.url}streamld/status?access_token=probe`, {
+    const response = await withTimeout(probeTimeoutMs, (signal) => fetch(`${this.options.url}streamld/status?access_token=probe`, {
       method: "HEAD",
       cache: "no-store",
       credentials: "omit",
       redirect: "error",
-      signal: AbortSignal.timeout(probeTimeoutMs),
-    }).catch(() => undefined);
+      signal,
+    })).catch(() => undefined);
     this.#requiresCredentials ||= response?.status === 401;
     return response?.status === 200 && response.headers.get("Content-Type") === "application/json";
   }

@@ -5,6 +5,7 @@ import { retryDelay } from "../backoff.js";
 import type { StreamldError } from "../errors.js";
 import type { Reader } from "../reader.js";
 import { backoffOf } from "../settings.js";
+import { type Cancel, startTimeout } from "../timers.js";
 import type { ConnectionStatus } from "../types.js";
 import { type ClientMessage, type ServerMessage, topicOf } from "../wire.js";
 import type { Member, Pool, PooledClient } from "./pool.js";
@@ -29,7 +30,7 @@ export class Tab implements Member, Recipient {
   #token: string | undefined;
   /** The credentials that were rejected or did not arrive since the gateway last served this tab. */
   #failures = 0;
-  #timer: ReturnType<typeof setTimeout> | undefined;
+  #cancelTimer: Cancel | undefined;
 
   constructor(port: MessagePort, pool: Pool) {
     this.#port = port;
@@ -126,8 +127,8 @@ export class Tab implements Member, Recipient {
   }
 
   #after(delay: number, act: () => void): void {
-    clearTimeout(this.#timer);
-    this.#timer = setTimeout(act, delay);
+    this.#cancelTimer?.();
+    this.#cancelTimer = startTimeout(delay, act);
   }
 
   async #connect(token: string | undefined): Promise<void> {
@@ -142,7 +143,7 @@ export class Tab implements Member, Recipient {
   }
 
   #disconnect(): void {
-    clearTimeout(this.#timer);
+    this.#cancelTimer?.();
     for (const reader of this.#readers.values()) {
       this.leave(reader);
       reader.interrupt();
