@@ -162,12 +162,14 @@ class StreamldClient implements Required<Client>, Carrier {
   }
 
   async saveOffset(stream: string, consumer: string, offset: number): Promise<OffsetSaved> {
+    this.#requireUrl();
     const request = { "@type": "SaveOffset", stream, consumer, offset } as const;
     const saved = (await this.#main.traffic.request(request)) as OffsetSaved;
     return { offset: saved.offset, advanced: saved.advanced };
   }
 
   async savePosition(match: string, consumer: string, position: string): Promise<PositionSaved> {
+    this.#requireUrl();
     const request = { "@type": "SaveOffset", match, consumer, position } as const;
     const saved = (await this.#main.traffic.request(request)) as PositionSaved;
     return { position: saved.position, advanced: saved.advanced };
@@ -206,7 +208,7 @@ class StreamldClient implements Required<Client>, Carrier {
   }
 
   #begin<Kind extends Reader>(reader: Kind, signal: AbortSignal | undefined): Kind {
-    this.#throwIfClosed();
+    this.#throwIfUnusable();
     const forget = () => this.#readers.delete(reader);
     this.#readers.add(reader);
     reader.over.then(forget, forget);
@@ -217,7 +219,7 @@ class StreamldClient implements Required<Client>, Carrier {
 
   /** By plain requests; once more with a new token where the old one is refused. */
   async #ask<Result>(work: (http: Http) => Promise<Result>, canRepeat = true): Promise<Result> {
-    this.#throwIfClosed();
+    this.#throwIfUnusable();
     const { addresses, fetch, credentials } = this.#settings;
     const http = new Http(addresses, fetch);
     http.token = await credentials.current();
@@ -238,6 +240,7 @@ class StreamldClient implements Required<Client>, Carrier {
   }
 
   #write(stream: string, payload: string | undefined, options: PublishOptions) {
+    this.#requireUrl();
     const { signal, close, idempotencyKey = this.#newKey(), ...rest } = options;
     if (rest.untilDisconnect && (rest.key === undefined || rest.ttl !== undefined))
       throw new TypeError("untilDisconnect needs a key, and cannot be combined with ttl");
@@ -273,7 +276,13 @@ class StreamldClient implements Required<Client>, Carrier {
     for (const listener of this.#listeners) callOut(listener, status);
   }
 
-  #throwIfClosed(): void {
+  #requireUrl(): void {
+    if (!this.#settings.addresses.base)
+      throw new TypeError("outside a page, the url option must be the gateway's http:// or https:// URL");
+  }
+
+  #throwIfUnusable(): void {
+    this.#requireUrl();
     if (this.#over.signal.aborted) throw new StreamldError("closed", "the client was closed");
   }
 

@@ -14,11 +14,11 @@ export function backoffOf({ retry = {} }: ClientOptions): Settings["retry"] {
 }
 
 export function settingsOf(options: InternalOptions): Settings {
-  const base = baseOf(options.url);
+  const base = lacksOrigin(options) ? "" : baseOf(options.url);
   const { retry = {}, ticket, transport, token, onRefused } = options;
   return {
     addresses: new Addresses(base),
-    ways: waysOf(options, base),
+    ways: base ? waysOf(options, base) : [],
     // `version` grows with the messages: an older tab's worker would not pass new ones on.
     workerName: JSON.stringify({ transport, retry, hasToken: token !== undefined, version: 6 }),
     Socket: socketOf(options),
@@ -30,6 +30,9 @@ export function settingsOf(options: InternalOptions): Settings {
     retry: backoffOf(options),
   };
 }
+
+/** True during server rendering, which evaluates a page's modules. Such a client can be created, but not used. */
+const lacksOrigin = ({ url = "/" }: ClientOptions) => `${url}`.startsWith("/") && !globalThis.location;
 
 /** In a page, a path is enough. */
 function baseOf(url: string | URL = "/"): string {
