@@ -4,6 +4,7 @@ import { callOut } from "./callout.js";
 import { Mirror } from "./mirror.js";
 import { lingering, noticeEvery } from "./pace.js";
 import { locateRow } from "./row_id.js";
+import { type RowChange, RowSnapshots } from "./row_snapshots.js";
 import { pageClient } from "./store.js";
 import type {
   CollectionClient,
@@ -94,15 +95,18 @@ export function createStreamCollection<Row = unknown>(
   return new Collection<Row>(source, options);
 }
 
+/** With more pending changes than this, listeners hear of their results once per frame. */
+const immediateResultsMax = 16;
+
 class Collection<Row> implements StreamCollection<Row> {
   readonly #source: TableSource;
   readonly #options: CollectionOptions;
   readonly #listeners = new Set<() => void>();
-  /** Oldest first. Without a row it is a removal. */
-  readonly #changes = new Set<{ readonly key: string; readonly row: Row | undefined }>();
+  /** Oldest first. */
+  readonly #changes = new Set<RowChange<Row>>();
   #mirror: Mirror<Row> | undefined;
   /** They outlast their mirror, so that a table which comes back does not flicker. */
-  #stored: ReadonlyMap<string, Row> | undefined;
+  #stored: RowSnapshots<Row> | undefined;
   /** The client that has read the rows. */
   #readBy: CollectionClient | undefined;
   #error: Error | undefined;
@@ -161,7 +165,7 @@ class Collection<Row> implements StreamCollection<Row> {
     // A listener may make another change, which must not be published before this one.
     const published = write ? undefined : publish(stream, key);
     if (write) signal?.throwIfAborted();
-    const change = { key: id, row };
+    const change = { key: id, after: row };
     this.#changes.add(change);
     this.#tell();
     try {
@@ -174,7 +178,12 @@ class Collection<Row> implements StreamCollection<Row> {
       return written;
     } finally {
       this.#changes.delete(change);
-      this.#tell();
+      if (this.#changes.size > immediateResultsMax) {
+this.#view = this.#look(this.#view);
+this.#tellSoon();
+} else {
+this.#tell();
+}
     }
   }
 
@@ -196,8 +205,10 @@ class Collection<Row> implements StreamCollection<Row> {
     try {
       this.#readBy = this.#client;
       this.#mirror = new Mirror<Row>(this.#readBy, this.#source, this.#options, {
-        onChanges: () => {
-          this.#stored = this.#mirror?.rows;
+        onChanges: (changes) => {
+ const rows = this.#mirror?.rows;
+ if (rows === this.#stored?.table) this.#stored?.record(changes);
+ else this.#stored = rows && new RowSnapshots(rows);
           this.#tellSoon();
         },
         onState: () => this.#tellSoon(),
@@ -220,13 +231,10 @@ class Collection<Row> implements StreamCollection<Row> {
   }
 
   #look(previous?: CollectionView<Row>): CollectionView<Row> {
-    const rows = new Map(this.#stored);
-    const pending = new Set<string>();
-    for (const { key, row } of this.#changes) {
-      pending.add(key);
-      if (row === undefined) rows.delete(key);
-      else rows.set(key, row);
-    }
+    const changes = [...this.#changes];
+    const buildRows = (this.#stored ?? new RowSnapshots<Row>(new Map())).take(changes);
+    let rows: Map<string, Row> | undefined;
+    let pending: Set<string> | undefined;
     const error = this.#error;
     const {
       state = error ? "closed" : "connecting",
@@ -235,8 +243,14 @@ class Collection<Row> implements StreamCollection<Row> {
       endReason,
     } = this.#mirror ?? {};
     return {
-      rows,
-      pending,
+get rows() {
+rows ??= buildRows();
+return rows;
+},
+get pending() {
+pending ??= new Set(changes.map(({ key }) => key));
+return pending;
+},
       isReady: this.#stored !== undefined,
       state,
       // Stale rows remain visible while a new subscription catches up.
