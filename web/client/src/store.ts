@@ -1,6 +1,7 @@
 // One stream as a list that stays current, in the form that React's useSyncExternalStore, Svelte and Vue take a store.
 
 import { callOut } from "./callout.js";
+import { parseDuration } from "./duration.js";
 import { createClient } from "./index.js";
 import { lingering, noticeEvery } from "./pace.js";
 import type {
@@ -55,7 +56,8 @@ export interface StoreOptions extends ViewOptions, Pick<SubscribeOptions, Starts
   readonly gap?: "oldest" | "recover" | "latest" | "stop";
   /**
    * The maximum number of events to keep, not counting those from `loadOlder`. The default is 1000, or `last` if that
-   * is greater. With `after: 0`, which requests the entire stream, there is no default limit.
+   * is greater. With `after: 0`, which requests the entire stream, there is no default limit. With `since`, the list
+   * keeps at least that period by default.
    */
   readonly max?: number;
 }
@@ -119,6 +121,9 @@ class Store<Payload> implements StreamStore<Payload> {
   /** The sequence of the first event received since the start or the last gap. */
   #firstReceived: number | undefined;
   #max: number;
+  /** Events within this time before the newest one are kept beyond `#max`. */
+  readonly #periodMs: number | undefined;
+  #loadedOlder = 0;
   /** No event is left before this one. */
   #begin = 1;
   #loading: Promise<void> | undefined;
@@ -129,6 +134,10 @@ class Store<Payload> implements StreamStore<Payload> {
     this.#stream = stream;
     this.#options = options;
     this.#max = options.max ?? (options.after === 0 ? Infinity : Math.max(1000, options.last ?? 0));
+    if (options.since && options.max === undefined) {
+      const [, age = ""] = /^-(.*)/.exec(`${options.since}`) ?? [];
+      this.#periodMs = (parseDuration(age) ?? Infinity) * 1000;
+    }
   }
 
   get #client() {
@@ -238,7 +247,7 @@ class Store<Payload> implements StreamStore<Payload> {
     this.#firstReceived ??= event.sequence;
     this.#fresh.push(event);
     // What the view has is further back than the newest of these: a hidden page is seldom told.
-    if (this.#fresh.length >= 2 * this.#max) this.#beginAnew(this.#fresh.slice(-this.#max));
+    if (!this.#periodMs && this.#fresh.length >= 2 * this.#max) this.#beginAnew(this.#fresh.slice(-this.#max));
     this.#noticeSoon();
   }
 
@@ -255,6 +264,7 @@ class Store<Payload> implements StreamStore<Payload> {
       if (signal.aborted) return;
       this.#older = older as StreamEvent<Payload>[];
       this.#max += older.length;
+      this.#loadedOlder += older.length;
       if (older.length === 0) this.#begin = before;
       if (!this.#isBroken) this.#error = undefined;
     } catch (error) {
@@ -276,7 +286,8 @@ class Store<Payload> implements StreamStore<Payload> {
     const news = this.#older.length + this.#fresh.length;
     let events = news > 0 ? [...this.#older, ...known, ...this.#fresh] : known;
     // While older ones are on their way the list keeps its beginning, which they are to join.
-    if (events.length > this.#max && !this.#loading) events = events.slice(-this.#max);
+    const max = Math.max(this.#max, this.#countInPeriod(events) + this.#loadedOlder);
+    if (events.length > max && !this.#loading) events = events.slice(-max);
     this.#older = [];
     this.#fresh = [];
     this.#isAnew = false;
@@ -291,6 +302,14 @@ class Store<Payload> implements StreamStore<Payload> {
       ...(this.#gap && { gap: this.#gap }),
       ...(this.#before(events) > (this.#firstReceived ?? Infinity) && { isTruncated: true }),
     };
+  }
+
+  /** Uses only the store's clock, because that of the browser can be wrong. */
+  #countInPeriod(events: readonly StreamEvent<Payload>[]): number {
+    const newest = events.at(-1);
+    if (!this.#periodMs || !newest) return 0;
+    const start = newest.createdAtMs - this.#periodMs;
+    return events.length - events.findIndex(({ createdAtMs }) => createdAtMs >= start);
   }
 
   /** The number of the first event, or of the one that would be. */
