@@ -4,6 +4,7 @@ import { explain, StreamldError } from "./errors.js";
 import { type HttpAccess, HttpLink } from "./http_link.js";
 import type { Link, LinkEnd, LinkEvents } from "./link.js";
 import { presenceRenewalMs } from "./presence.js";
+import { Ranges } from "./ranges.js";
 import type { Reader } from "./reader.js";
 import { openSharedLink } from "./shared_link.js";
 import { type Cancel, startRenewalTimer, startTimeout, startTimer } from "./timers.js";
@@ -48,6 +49,7 @@ export class Connection {
   readonly #onStatus: () => void;
   readonly #timers = new Map<string, Cancel>();
   #link: Link | undefined;
+  #ranges: Ranges | undefined;
   /** Counts links, so that what was begun for one is not done to the next. */
   #attempt = 0;
   #way: Way = "sse";
@@ -140,8 +142,11 @@ export class Connection {
   }
 
   #begin(token: string | undefined): void {
+    const { addresses, fetch, ticket } = this.#settings;
+    // A ticket authorizes no other request.
+    this.#ranges = this.#way === "websocket" && !ticket ? new Ranges(addresses, fetch) : undefined;
     if (token !== undefined) this.#authenticate(token);
-    this.traffic.begin((message) => this.#link?.send(message));
+    this.traffic.begin((message) => this.#link?.send(message), this.#ranges);
     if (this.#way === "sse") this.#renewPresenceLater();
   }
 
@@ -163,6 +168,7 @@ export class Connection {
   #authenticate(token: string | undefined): void {
     const { credentials } = this.#settings;
     this.#link?.send({ "@type": "Authenticate", token, ref: 0 });
+    if (this.#ranges) this.#ranges.token = token;
     const delay = credentials.canRenew && renewalDelay(token, Date.now());
     if (delay) this.#after("renewal", delay, () => this.#renewToken(), startRenewalTimer);
   }

@@ -51,6 +51,11 @@ export abstract class Reader<Position = unknown> {
   stale = false;
   endReason: EndReason | undefined;
   view: View;
+  /**
+   * False once the reader has been live, so that a mass reconnect causes no HTTP requests. Also false once its queue
+   * has been full, because it would abandon one download after another.
+   */
+  mayLoadInBulk = true;
   protected progress: Progress;
   readonly #options: Options;
   readonly #carrier: Carrier;
@@ -266,6 +271,7 @@ export abstract class Reader<Position = unknown> {
     const before = this.state;
     if (before === "closed") return;
     this.progress = progress;
+    if (progress.state === "live") this.mayLoadInBulk = false;
     if (progress.state !== before) callOut(this.#options.onState, progress.state);
   }
 
@@ -281,6 +287,7 @@ export abstract class Reader<Position = unknown> {
     this.#wake();
     if (this.#queue.length < eventsMax && this.#queueSize < sizeMax) return;
     this.#isFull = true;
+    this.mayLoadInBulk = false;
     this.#carrier.leave(this);
     this.move(stop(this.progress, "catching-up"));
   }

@@ -1,9 +1,11 @@
 // What goes over one connection: its subscriptions and its requests. Both outlive the links that carry them.
 
+import { Backlog, suitsRange } from "./backlog.js";
 import { type Backoff, retryDelay } from "./backoff.js";
 import { type Deferred, deferred } from "./callout.js";
 import { StreamldError, willPass } from "./errors.js";
 import { isPresence, Presence } from "./presence.js";
+import type { Ranges } from "./ranges.js";
 import type { Reader } from "./reader.js";
 import {
   type Answer,
@@ -14,6 +16,7 @@ import {
   type Request,
   type ServerMessage,
   type StreamEnded,
+  type Subject,
   topicOf,
 } from "./wire.js";
 
@@ -52,6 +55,8 @@ export class Traffic {
   readonly #requests = new Map<number, Pending>();
   readonly #closes = new Map<string | undefined, Promise<void>>(); // The newest of each stream, until it is answered.
   readonly #retries = new Set<ReturnType<typeof setTimeout>>();
+  readonly #backlogs = new Map<string, Backlog>();
+  #ranges: Ranges | undefined;
   #send: Send | undefined;
   #refs = 0;
   #ended: StreamldError | undefined;
@@ -102,6 +107,7 @@ export class Traffic {
     const group = this.#groups.get(topic);
     if (!group?.delete(reader) || group.size > 0) return;
     this.#groups.delete(topic);
+    this.#dropBacklog(topic);
     this.#send?.({ "@type": "Unsubscribe", ...subject });
     this.#carriage.onLoad(this.isIdle);
   }
@@ -154,7 +160,8 @@ export class Traffic {
   }
 
   /** A link is ready. Requests go first, in their order. */
-  begin(send: Send): void {
+  begin(send: Send, ranges?: Ranges): void {
+    this.#ranges = ranges;
     this.#send = send;
     for (const [ref, { request }] of this.#requests) send({ ...request, ref });
     this.renewPresence();
@@ -173,6 +180,7 @@ export class Traffic {
 
   interrupt(): void {
     this.#send = undefined;
+    for (const topic of this.#backlogs.keys()) this.#dropBacklog(topic);
     for (const retry of this.#retries) clearTimeout(retry);
     this.#retries.clear();
     for (const reader of this.#readers()) reader.interrupt();
@@ -190,6 +198,7 @@ export class Traffic {
   }
 
   take(message: ServerMessage, size: number): void {
+    if (this.#backlogs.size > 0 && this.#isIntercepted(message)) return;
     switch (message["@type"]) {
       case "ReplicationFrame":
         this.#hand("match" in message ? topicOf(message) : message.event.streamId, message, size);
@@ -212,8 +221,9 @@ export class Traffic {
         break;
       case "Authenticated":
         // The response tells a table over a pattern whether the new token may read other streams.
-        for (const group of this.#groups.values())
-          if ([...group].some((one) => one.subject.match && one.view.removals && one.isAccepted))
+        // A download must not continue with the permissions of the old token.
+        for (const [topic, group] of this.#groups)
+          if (this.#backlogs.get(topic)?.isDownloading || [...group].some((one) => one.subject.match && one.view.removals && one.isAccepted))
             this.#subscribe(group);
         break;
       case "Published":
@@ -240,6 +250,19 @@ export class Traffic {
     );
   }
 
+  #isIntercepted(message: ServerMessage): boolean {
+    if (message["@type"] === "Error")
+      return [...this.#backlogs.values()].some((backlog) => backlog.intercept(message));
+    const isFrame = message["@type"] === "ReplicationFrame" && !("match" in message);
+    const topic = isFrame ? message.event.streamId : topicOf(message as Subject);
+    return this.#backlogs.get(topic)?.intercept(message) === true;
+  }
+
+  #dropBacklog(topic: string): void {
+    this.#backlogs.get(topic)?.cancel();
+    this.#backlogs.delete(topic);
+  }
+
   #hand(topic: string, news: News, size: number): void {
     const group = this.#group(topic);
     for (const reader of group) {
@@ -248,7 +271,9 @@ export class Traffic {
         this.#carriage.onFault(`an event before ${news.cursor} is missing from "${topic}"`);
         return;
       }
-      if (reader.state === "live") this.#carriage.onLive(reader);
+      if (reader.state !== "live") continue;
+      this.#dropBacklog(topic);
+      this.#carriage.onLive(reader);
     }
     // A stream that came into being under its subscription: asked again, the gateway says which log it is.
     const shared = this.#groups.get(topic);
@@ -264,6 +289,7 @@ export class Traffic {
       return;
     }
     this.#groups.delete(topic);
+    this.#dropBacklog(topic);
     this.#carriage.onLoad(this.isIdle);
     for (const reader of readers) {
       if (signal["@type"] === "StreamEnded") reader.end(signal.reason);
@@ -282,7 +308,7 @@ export class Traffic {
   }
 
   /** From where the slowest of them stands. */
-  #subscribe(group: ReadonlySet<Reader>): void {
+  #subscribe(group: ReadonlySet<Reader>, mayLoadInBulk = true): void {
     const ref = ++this.#refs;
     let slowest: Reader | undefined;
     for (const reader of group) {
@@ -290,14 +316,20 @@ export class Traffic {
       if (!slowest || reader.isBehind(slowest)) slowest = reader;
     }
     if (!slowest) return;
-    const { subject, view, nextStart } = slowest;
-    this.#send?.({
-      "@type": "SubscriptionRequest",
-      ...subject,
-      ...nextStart,
-      ...view,
-      ref,
+    const { topic, subject, view, nextStart } = slowest;
+    const request = { "@type": "SubscriptionRequest", ...subject, ...nextStart, ...view, ref } as const;
+    this.#dropBacklog(topic);
+    if (!mayLoadInBulk || !slowest.mayLoadInBulk || !this.#ranges?.isAvailable || !suitsRange(request)) {
+      this.#send?.(request);
+      return;
+    }
+    const backlog = new Backlog(request, this.#ranges, {
+      send: (message) => this.#send?.(message),
+      deliver: (news, size) => this.#hand(topic, news, size),
+      resume: () => this.#subscribe(group, false),
     });
+    this.#backlogs.set(topic, backlog);
+    backlog.start();
   }
 
   #refuse({ type, detail, errors, ref = 0 }: Refusal): void {

@@ -63,7 +63,7 @@ export type Frame = Pick<records.ReplicationFrame, "@type" | "cursor"> & {
 export type Subscribed = Required<
   Pick<Numbered<records.Subscribed>, "@type" | "stream" | "after" | "ref">
 > &
-  Unsaid<records.Subscribed, "epoch" | "latestThrough" | "snapshotTrimmed">;
+  Unsaid<records.Subscribed, "epoch" | "head" | "latestThrough" | "snapshotTrimmed">;
 
 export type GapSignal = Numbered<records.GapSignal>;
 

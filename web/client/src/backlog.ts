@@ -1,0 +1,159 @@
+// Loads a long backlog as a compressed range, because a browser pays for each WebSocket message.
+//
+// The range supplies only events. However it ends, the readers then subscribe again from their cursor, as after a
+// reconnect. Gaps, errors, staleness and the end of the stream therefore always come from the socket.
+
+import type { Ranges } from "./ranges.js";
+import { isSparse, viewOf } from "./view.js";
+import type { ClientMessage, Envelope, ServerMessage, StreamNews, Subscribed, SubscriptionRequest } from "./wire.js";
+
+/** Fewer events do not repay the additional round trips. */
+const bulkEventsMin = 2000;
+/** The number of events from which the length of a filtered backlog or a table is estimated. */
+const sampleEvents = 100;
+
+export interface BacklogHost {
+  send(message: ClientMessage): void;
+  deliver(news: StreamNews, size: number): void;
+  /** Cancels the backlog, and subscribes on the socket from where the readers are. */
+  resume(): void;
+}
+
+/** A pattern's range has no positions, conflation would restart, and the gateway lists a consumer by its request. */
+export const suitsRange = ({ match, conflate, consumer }: SubscriptionRequest): boolean =>
+  (match ?? conflate ?? consumer) === undefined;
+
+/** Follows one subscription request until it has caught up. */
+export class Backlog {
+  readonly #request: SubscriptionRequest;
+  readonly #ranges: Ranges;
+  readonly #host: BacklogHost;
+  readonly #cancelled = new AbortController();
+  /** True if the sequence numbers must be consecutive. */
+  readonly #isDense: boolean;
+  #phase: "socket" | "unsubscribing" | "range" = "socket";
+  /** True while the gateway has answered only a substitute for the request, which the readers must not see. */
+  #isProbe = false;
+  #answer: Subscribed | undefined;
+  /** The last event delivered, or the start. */
+  #cursor = 0;
+  #received = 0;
+
+  constructor(request: SubscriptionRequest, ranges: Ranges, host: BacklogHost) {
+    this.#request = request;
+    this.#ranges = ranges;
+    this.#host = host;
+    this.#isDense =
+      !isSparse(request) && !request.removals && request.from !== "latest" && request.latestThrough === undefined;
+  }
+
+  get isDownloading(): boolean {
+    return this.#phase === "range";
+  }
+
+  /**
+   * The gateway can send megabytes before an Unsubscribe reaches it. Where possible, the first request is therefore a
+   * probe that reveals the length of the backlog, but selects few events.
+   */
+  start(): void {
+    const request = this.#request;
+    const { after, last, since, from, epoch } = request;
+    const starts = [after, last, since, from, epoch].filter((value) => value !== undefined);
+    const mayBeLong = after === 0 || !!since || (Number.isSafeInteger(last) && Number(last) > bulkEventsMin);
+    this.#isProbe = this.#isDense && starts.length === 1 && mayBeLong;
+    if (!this.#isProbe) this.#host.send(request);
+    else if (!since) this.#host.send({ ...request, after: undefined, last: bulkEventsMin });
+    else {
+      this.#host.send({ ...request, keyPrefix: "streamld:probe" });
+      this.#unsubscribe();
+    }
+  }
+
+  cancel(): void {
+    this.#cancelled.abort();
+  }
+
+  /** Examines a message about the stream. Returns true if the readers must not receive it. */
+  intercept(message: ServerMessage): boolean {
+    const type = message["@type"];
+    if (type === "ReplicationFrame") {
+      if (!this.#answer || this.#isProbe) return true;
+      this.#cursor = message.cursor;
+      this.#received += 1;
+    } else if (!("ref" in message) || message.ref !== this.#request.ref) {
+      return false;
+    } else if (type === "Subscribed") {
+      this.#accept(message as Subscribed);
+    } else if (type === "Unsubscribed") {
+      if (this.#answer) void this.#load(this.#answer);
+    } else if (type === "Error" || type === "GapSignal") {
+      // An earlier gateway may reject the probe but accept the request.
+      const mustRepeat = this.#isProbe && (type !== "Error" || message.type.startsWith("invalid"));
+      if (mustRepeat) this.#host.resume();
+      return mustRepeat;
+    }
+    if (this.#phase === "socket" && (this.#isProbe || this.#isLong)) this.#unsubscribe();
+    return this.#isProbe || (this.#phase !== "socket" && (type === "CaughtUp" || type === "StreamEnded"));
+  }
+
+  get #isLong(): boolean {
+    const { after = 0, head = 0, epoch } = this.#answer ?? {};
+    if (!epoch || (!this.#isDense && this.#received < sampleEvents)) return false;
+    const density = this.#isDense ? 1 : this.#received / (this.#cursor - after);
+    return (head - this.#cursor) * density >= bulkEventsMin;
+  }
+
+  #accept(answer: Subscribed): void {
+    const { since, last } = this.#request;
+    const { after, head = Infinity } = answer;
+    this.#answer = answer;
+    this.#cursor = after;
+    // If the newest events are the entire backlog, the probe is the requested subscription.
+    if (!since && (after === 0 || (last && head - after < bulkEventsMin))) this.#isProbe = false;
+  }
+
+  #unsubscribe(): void {
+    const { stream, ref } = this.#request;
+    this.#phase = "unsubscribing";
+    this.#host.send({ "@type": "Unsubscribe", stream, ref });
+  }
+
+  async #load(answer: Subscribed): Promise<void> {
+    this.#phase = "range";
+    if (this.#isLong) await this.#download(answer);
+    else if (this.#isProbe && this.#request.since) this.#host.deliver(answer, 0);
+    if (!this.#cancelled.signal.aborted) this.#host.resume();
+  }
+
+  /**
+   * A range silently skips events that were trimmed before it started; a later trim aborts it. If the sequence numbers
+   * cannot show such a hole, the range must begin by repeating the last event delivered.
+   */
+  #download(answer: Subscribed): Promise<void> {
+    const request = this.#request;
+    const { stream, epoch, head = 0, latestThrough = request.latestThrough } = answer;
+    const { signal } = this.#cancelled;
+    if (this.#isProbe && !request.since) this.#cursor = Math.max(head - (request.last ?? head), 0);
+    let mustRepeat = !this.#isDense;
+    const query = { after: this.#cursor - Number(mustRepeat), epoch, latestThrough, ...viewOf(request) };
+    return this.#ranges.read(stream, query, signal, (event, size) => {
+      if (event.streamId !== stream) return false;
+      if (!mustRepeat) return this.#deliver(answer, event, size);
+      mustRepeat = false;
+      return event.sequence === this.#cursor;
+    });
+  }
+
+  #deliver(answer: Subscribed, event: Envelope, size: number): boolean {
+    const { sequence } = event;
+    if (!(sequence > this.#cursor)) return false;
+    // `since` and `last` start at the first event that is still available.
+    if (this.#isProbe && this.#request.after !== 0) this.#cursor = sequence - 1;
+    if (this.#isDense && sequence !== this.#cursor + 1) return false;
+    if (this.#isProbe) this.#host.deliver({ ...answer, after: this.#cursor }, 0);
+    this.#isProbe = false;
+    this.#cursor = sequence;
+    this.#host.deliver({ "@type": "ReplicationFrame", cursor: sequence, event }, size);
+    return true;
+  }
+}
