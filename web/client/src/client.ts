@@ -1,5 +1,6 @@
 import { callOut } from "./callout.js";
-import { Connection, type Settings } from "./connection.js";
+import type { Connection, Settings } from "./connection.js";
+import { ConnectionSet } from "./connection_set.js";
 import { StreamldError } from "./errors.js";
 import { Http } from "./http.js";
 import { readEvents, readMatching } from "./pages.js";
@@ -49,7 +50,7 @@ export function createClient<Streams extends object = AnyStreams>(
 
 class StreamldClient implements Required<Client>, Carrier {
   readonly #settings: Settings;
-  readonly #connections: Connection[] = [];
+  readonly #connections: ConnectionSet;
   readonly #main: Connection;
   /** Until they are over: one that is full, or behind a gap, is on no connection. */
   readonly #readers = new Set<Reader>();
@@ -61,7 +62,8 @@ class StreamldClient implements Required<Client>, Carrier {
 
   constructor(options: ClientOptions) {
     this.#settings = settingsOf(options);
-    this.#main = this.#connect();
+    this.#connections = new ConnectionSet(this.#settings, () => this.#tellStatus());
+    this.#main = this.#connections.main;
     this.#watchSurroundings();
   }
 
@@ -177,7 +179,7 @@ class StreamldClient implements Required<Client>, Carrier {
 
   /** That of the first connection with something to do; there is seldom another. */
   get status(): ConnectionStatus {
-    const busy = this.#connections.find(({ status }) => status.state !== "idle");
+    const busy = this.#connections.all.find(({ status }) => status.state !== "idle");
     return (busy ?? this.#main).status;
   }
 
@@ -189,22 +191,16 @@ class StreamldClient implements Required<Client>, Carrier {
 
   close(): void {
     this.#over.abort(new StreamldError("closed", "the client was closed"));
-    for (const connection of this.#connections) connection.close();
+    for (const connection of this.#connections.all) connection.close();
     for (const reader of this.#readers) reader.close();
   }
 
-  /**
-   * The gateway has one subscription to a stream or pattern on each connection. A second reader of the same begins on
-   * another one, and moves to the first when both are live and have the same view.
-   */
   enter(reader: Reader): void {
-    if (this.#connections.some(({ traffic }) => traffic.include(reader))) return;
-    const free = this.#connections.find(({ traffic }) => traffic.hasRoomFor(reader.topic));
-    (free ?? this.#connect()).traffic.attach(reader);
+    this.#connections.enter(reader);
   }
 
   leave(reader: Reader): void {
-    for (const { traffic } of this.#connections) traffic.detach(reader);
+    this.#connections.leave(reader);
   }
 
   #begin<Kind extends Reader>(reader: Kind, signal: AbortSignal | undefined): Kind {
@@ -254,21 +250,6 @@ class StreamldClient implements Required<Client>, Carrier {
     ) as Promise<Told<"Published">>;
   }
 
-  #connect(): Connection {
-    const connection = new Connection(
-      this.#settings,
-      () => this.#tellStatus(),
-      (reader) => {
-        for (const earlier of this.#connections) {
-          if (earlier === connection) return;
-          if (earlier.traffic.adopt(reader)) connection.traffic.detach(reader);
-        }
-      },
-    );
-    this.#connections.push(connection);
-    return connection;
-  }
-
   #tellStatus(): void {
     const { status } = this;
     if (status === this.#told) return;
@@ -290,7 +271,7 @@ class StreamldClient implements Required<Client>, Carrier {
   #watchSurroundings(): void {
     const wake = () => {
       if (globalThis.document?.visibilityState === "hidden") return;
-      for (const connection of this.#connections) connection.wake();
+      for (const connection of this.#connections.all) connection.wake();
     };
     const { signal } = this.#over;
     for (const type of ["online", "offline", "pageshow"])

@@ -5,7 +5,6 @@ import { type HttpAccess, HttpLink } from "./http_link.js";
 import type { Link, LinkEnd, LinkEvents } from "./link.js";
 import { presenceRenewalMs } from "./presence.js";
 import { Ranges } from "./ranges.js";
-import type { Reader } from "./reader.js";
 import { openSharedLink } from "./shared_link.js";
 import { type Cancel, startRenewalTimer, startTimeout, startTimer } from "./timers.js";
 import { type Carriage, Traffic } from "./traffic.js";
@@ -59,7 +58,7 @@ export class Connection {
   #wasAdmitted = false;
   #heardAt = 0;
 
-  constructor(settings: Settings, onStatus: () => void, onLive: (reader: Reader) => void) {
+  constructor(settings: Settings, onStatus: () => void, onLive: Carriage["onLive"]) {
     this.#settings = settings;
     this.#onStatus = onStatus;
     this.traffic = new Traffic({

@@ -1,4 +1,5 @@
 import { callOut, deferred, report } from "./callout.js";
+import type { LocalFilter } from "./local_filter.js";
 import {
   ask,
   askAlong,
@@ -56,6 +57,8 @@ export abstract class Reader<Position = unknown> {
    * has been full, because it would abandon one download after another.
    */
   mayLoadInBulk = true;
+  /** Set if the reader's filters can also be applied in the client. */
+  filter: LocalFilter | undefined;
   protected progress: Progress;
   readonly #options: Options;
   readonly #carrier: Carrier;
@@ -207,6 +210,21 @@ export abstract class Reader<Position = unknown> {
       return false;
     this.progress = join(this.progress, peer.progress);
     return true;
+  }
+
+  get #isTable(): boolean {
+    return this.progress.latestThrough !== undefined;
+  }
+
+  /** Removals include compacted events, which a subscription without `where` gets only if it reads a table. */
+  get canMerge(): boolean {
+    return this.filter !== undefined && (this.#isTable || !this.view.removals);
+  }
+
+  /** True if one subscription with a wider view can serve both readers. */
+  canMergeWith(peer: Reader): boolean {
+    const areReady = [this, peer].every((one) => one.canMerge && one.state === "live");
+    return areReady && this.#isTable === peer.#isTable && this.progress.epoch === peer.progress.epoch;
   }
 
   enterAgain(): void {

@@ -1,5 +1,6 @@
 import { reportGap } from "./callout.js";
 import { GapError } from "./errors.js";
+import { LocalFilter } from "./local_filter.js";
 import { type Carrier, Reader } from "./reader.js";
 import {
   accept,
@@ -36,10 +37,19 @@ export class StreamReader extends Reader<number> implements Subscription {
     this.stream = stream;
     this.#options = options;
     this.position = options.after;
+    if (isSparse(this.view) && !this.view.conflate) {
+      const filter = new LocalFilter(this.view, options.from === "latest");
+      if (filter.isExact) this.filter = filter;
+    }
   }
 
   get epoch(): string | undefined {
     return this.progress.epoch;
+  }
+
+  /** Unlike `position`, this includes the events that a filter has skipped. */
+  get cursor(): number | undefined {
+    return this.progress.cursor;
   }
 
   get latestThrough(): number | undefined {
@@ -104,6 +114,7 @@ export class StreamReader extends Reader<number> implements Subscription {
     if (verdict === "next") {
       this.#isUnsure = this.epoch === undefined;
       this.progress = advance(this.progress, event.sequence);
+      this.filter?.track(event);
       this.handOut(toStreamEvent(event), event.sequence, size);
     }
     return verdict !== "missing";

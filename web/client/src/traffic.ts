@@ -4,6 +4,7 @@ import { Backlog, suitsRange } from "./backlog.js";
 import { type Backoff, retryDelay } from "./backoff.js";
 import { type Deferred, deferred } from "./callout.js";
 import { StreamldError, willPass } from "./errors.js";
+import { unionOf } from "./local_filter.js";
 import { isPresence, Presence } from "./presence.js";
 import type { Ranges } from "./ranges.js";
 import type { Reader } from "./reader.js";
@@ -30,8 +31,8 @@ export interface Carriage {
   onLoad(isIdle: boolean): void;
   /** The link gave what it must not. */
   onFault(reason: string): void;
-  /** A subscription is at the head. */
-  onLive(reader: Reader): void;
+  /** A subscription is at the head. `hasCaughtUp` is true if it has just arrived there. */
+  onLive(reader: Reader, hasCaughtUp: boolean): void;
 }
 
 /** What the gateway takes on one connection. */
@@ -52,6 +53,8 @@ export class Traffic {
   readonly #carriage: Carriage;
   /** By topic. Those who read the same share one subscription of the gateway's. */
   readonly #groups = new Map<string, Set<Reader>>();
+  /** The groups whose readers have different views, and filter locally. */
+  readonly #merged = new WeakSet<ReadonlySet<Reader>>();
   readonly #requests = new Map<number, Pending>();
   readonly #closes = new Map<string | undefined, Promise<void>>(); // The newest of each stream, until it is answered.
   readonly #retries = new Set<ReturnType<typeof setTimeout>>();
@@ -67,6 +70,21 @@ export class Traffic {
 
   get isIdle(): boolean {
     return this.#groups.size === 0 && this.#requests.size === 0 && this.#presence.isEmpty;
+  }
+
+  has(topic: string): boolean {
+    return this.#groups.has(topic);
+  }
+
+  isMerged(topic: string): boolean {
+    const group = this.#groups.get(topic);
+    return group !== undefined && this.#merged.has(group);
+  }
+
+  /** True if a reader of the topic is catching up, and may leave this connection afterwards. */
+  isLoading(topic: string): boolean {
+    const [reader] = this.#groups.get(topic) ?? [];
+    return reader?.canMerge === true && reader.state !== "live";
   }
 
   hasRoomFor(topic: string): boolean {
@@ -97,8 +115,19 @@ export class Traffic {
   adopt(reader: Reader): boolean {
     const group = this.#groups.get(reader.topic);
     const [peer] = group ?? [];
-    if (!peer || peer === reader || !reader.join(peer)) return false;
+    if (!peer || peer === reader || this.isMerged(reader.topic) || !reader.join(peer)) return false;
     group?.add(reader);
+    return true;
+  }
+
+  /** Adds a live reader with another view, and widens the subscription. Returns false if that is not possible. */
+  merge(reader: Reader): boolean {
+    const group = this.#groups.get(reader.topic);
+    const peers = this.#group(reader.topic);
+    if (!group || !peers.every((peer) => reader.canMergeWith(peer))) return false;
+    if (!unionOf([...peers, reader].map(({ view }) => view))) return false;
+    this.#merged.add(group.add(reader));
+    this.#subscribe(group);
     return true;
   }
 
@@ -265,15 +294,17 @@ export class Traffic {
 
   #hand(topic: string, news: News, size: number): void {
     const group = this.#group(topic);
+    const mustFilter = news["@type"] === "ReplicationFrame" && this.isMerged(topic);
     for (const reader of group) {
       reader.trackStaleness(news);
-      if (!reader.take(news, size) && "cursor" in news) {
+      const filtered = (mustFilter && reader.filter?.apply(news, reader.view)) || news;
+      if (!reader.take(filtered, size) && "cursor" in news) {
         this.#carriage.onFault(`an event before ${news.cursor} is missing from "${topic}"`);
         return;
       }
       if (reader.state !== "live") continue;
       this.#dropBacklog(topic);
-      this.#carriage.onLive(reader);
+      this.#carriage.onLive(reader, news["@type"] === "CaughtUp");
     }
     // A stream that came into being under its subscription: asked again, the gateway says which log it is.
     const shared = this.#groups.get(topic);
@@ -316,7 +347,8 @@ export class Traffic {
       if (!slowest || reader.isBehind(slowest)) slowest = reader;
     }
     if (!slowest) return;
-    const { topic, subject, view, nextStart } = slowest;
+    const { topic, subject, nextStart } = slowest;
+    const view = this.#merged.has(group) ? unionOf([...group].map((one) => one.view)) : slowest.view;
     const request = { "@type": "SubscriptionRequest", ...subject, ...nextStart, ...view, ref } as const;
     this.#dropBacklog(topic);
     if (!mayLoadInBulk || !slowest.mayLoadInBulk || !this.#ranges?.isAvailable || !suitsRange(request)) {
@@ -341,8 +373,16 @@ export class Traffic {
     for (const reader of readers) {
       if (willPass(type) || type === "internal")
         this.#later(reader.refuse(), () => this.#askAgain(reader, ref));
+      else if (this.isMerged(reader.topic) && /^(invalid|http)-/.test(type)) this.#separate(reader);
       else reader.fail(error);
     }
+  }
+
+  /** An earlier gateway can reject a list of keys, and a proxy can reject a long URL. */
+  #separate(reader: Reader): void {
+    reader.filter = undefined;
+    this.detach(reader);
+    reader.enterAgain();
   }
 
   #repeat(ref: number): void {

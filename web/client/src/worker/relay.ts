@@ -5,7 +5,7 @@ import { PatternReader } from "../pattern_reader.js";
 import type { Carrier, Reader } from "../reader.js";
 import { StreamReader } from "../stream_reader.js";
 import type { Client, PatternOptions, StreamEvent, SubscribeOptions } from "../types.js";
-import type { Frame, Refusal, Request, ServerMessage, SubscriptionRequest } from "../wire.js";
+import type { Frame, Refusal, Request, ServerMessage, StreamNews, SubscriptionRequest } from "../wire.js";
 
 export interface Recipient extends Carrier {
   tell(message: ServerMessage): void;
@@ -57,6 +57,21 @@ function callClient(client: Required<Client>, request: Write, signal: AbortSigna
     : client.savePosition(match, consumer, position as string);
 }
 
+/** Also passes positions on, because a tab subscribes again from its own cursor when it merges views. */
+class RelayedReader extends StreamReader {
+  readonly #tab: Recipient;
+
+  constructor(stream: string, options: SubscribeOptions, tab: Recipient) {
+    super(stream, options, tab);
+    this.#tab = tab;
+  }
+
+  override take(news: StreamNews, size: number): boolean {
+    if (news["@type"] === "Position" && this.isAccepted && this.state === "live") this.#tab.tell(news);
+    return super.take(news, size);
+  }
+}
+
 export function relay(request: SubscriptionRequest, tab: Recipient): Reader {
   const { "@type": _, stream = "", ref, ...requested } = request;
   const onStale = (stale: boolean) => tab.tell({ "@type": "Staleness", stream, stale });
@@ -81,10 +96,10 @@ export function relay(request: SubscriptionRequest, tab: Recipient): Reader {
           snapshotTrimmed,
         });
       if (state === "catching-up" && subscription.stale) onStale(true);
-      if (state === "live") tab.tell({ "@type": "CaughtUp", stream, cursor: after });
+      if (state === "live") tab.tell({ "@type": "CaughtUp", stream, cursor: subscription.cursor ?? after });
     },
   };
-  const subscription = new StreamReader(stream, options, tab);
+  const subscription: RelayedReader = new RelayedReader(stream, options, tab);
   subscription.closed.then(
     () => {
       const { hasEnded, endReason: reason, position: cursor = 0 } = subscription;
