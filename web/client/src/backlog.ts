@@ -5,7 +5,16 @@
 
 import type { Ranges } from "./ranges.js";
 import { isSparse, viewOf } from "./view.js";
-import type { ClientMessage, Envelope, ServerMessage, StreamNews, Subscribed, SubscriptionRequest } from "./wire.js";
+import type {
+  ClientMessage,
+  Envelope,
+  GapSignal,
+  Refusal,
+  ServerMessage,
+  StreamNews,
+  Subscribed,
+  SubscriptionRequest,
+} from "./wire.js";
 
 /** Fewer events do not repay the additional round trips. */
 const bulkEventsMin = 2000;
@@ -37,14 +46,19 @@ export class Backlog {
   #answer: Subscribed | undefined;
   /** The last event delivered, or the start. */
   #cursor = 0;
-  #received = 0;
+  /** The share of the sequence numbers that had an event in the last sample. A table is denser near the head. */
+  #density = 0;
+  #sample = { after: 0, events: 0 };
 
   constructor(request: SubscriptionRequest, ranges: Ranges, host: BacklogHost) {
     this.#request = request;
     this.#ranges = ranges;
     this.#host = host;
     this.#isDense =
-      !isSparse(request) && !request.removals && request.from !== "latest" && request.latestThrough === undefined;
+      !isSparse(request) &&
+      !request.removals &&
+      request.from !== "latest" &&
+      request.latestThrough === undefined;
   }
 
   get isDownloading(): boolean {
@@ -59,13 +73,14 @@ export class Backlog {
     const request = this.#request;
     const { after, last, since, from, epoch } = request;
     const starts = [after, last, since, from, epoch].filter((value) => value !== undefined);
-    const mayBeLong = after === 0 || !!since || (Number.isSafeInteger(last) && Number(last) > bulkEventsMin);
+    const mayBeLong =
+      after === 0 || !!since || (Number.isSafeInteger(last) && Number(last) > bulkEventsMin);
     this.#isProbe = this.#isDense && starts.length === 1 && mayBeLong;
     if (!this.#isProbe) this.#host.send(request);
     else if (!since) this.#host.send({ ...request, after: undefined, last: bulkEventsMin });
     else {
       this.#host.send({ ...request, keyPrefix: "streamld:probe" });
-      this.#unsubscribe();
+      this.#unsubscribeIfLong();
     }
   }
 
@@ -78,47 +93,63 @@ export class Backlog {
     const type = message["@type"];
     if (type === "ReplicationFrame") {
       if (!this.#answer || this.#isProbe) return true;
-      this.#cursor = message.cursor;
-      this.#received += 1;
+      this.#advance(message.cursor);
     } else if (!("ref" in message) || message.ref !== this.#request.ref) {
       return false;
-    } else if (type === "Subscribed") {
-      this.#accept(message as Subscribed);
-    } else if (type === "Unsubscribed") {
-      if (this.#answer) void this.#load(this.#answer);
-    } else if (type === "Error" || type === "GapSignal") {
-      // An earlier gateway may reject the probe but accept the request.
-      const mustRepeat = this.#isProbe && (type !== "Error" || message.type.startsWith("invalid"));
-      if (mustRepeat) this.#host.resume();
-      return mustRepeat;
     }
-    if (this.#phase === "socket" && (this.#isProbe || this.#isLong)) this.#unsubscribe();
-    return this.#isProbe || (this.#phase !== "socket" && (type === "CaughtUp" || type === "StreamEnded"));
+    if (type === "Error" || type === "GapSignal") return this.#retryWithoutProbe(message);
+    if (type === "Subscribed") this.#accept(message as Subscribed);
+    if (type === "Unsubscribed") void this.#load();
+    this.#unsubscribeIfLong();
+    return this.#isWithheld(type);
+  }
+
+  /** After an Unsubscribe, only the next subscription may report the head or the end. */
+  #isWithheld(type: string): boolean {
+    return (
+      this.#isProbe || (this.#phase !== "socket" && ["CaughtUp", "StreamEnded"].includes(type))
+    );
+  }
+
+  /** An earlier gateway may reject the probe but accept the request. */
+  #retryWithoutProbe(failure: Refusal | GapSignal): boolean {
+    const mustRetry = this.#isProbe && (!("type" in failure) || failure.type.startsWith("invalid"));
+    if (mustRetry) this.#host.resume();
+    return mustRetry;
   }
 
   get #isLong(): boolean {
-    const { after = 0, head = 0, epoch } = this.#answer ?? {};
-    if (!epoch || (!this.#isDense && this.#received < sampleEvents)) return false;
-    const density = this.#isDense ? 1 : this.#received / (this.#cursor - after);
-    return (head - this.#cursor) * density >= bulkEventsMin;
+    const { head = 0, epoch } = this.#answer ?? {};
+    return !!epoch && (head - this.#cursor) * (this.#isDense ? 1 : this.#density) >= bulkEventsMin;
+  }
+
+  #advance(cursor: number): void {
+    this.#cursor = cursor;
+    if (++this.#sample.events < sampleEvents) return;
+    this.#density = sampleEvents / (cursor - this.#sample.after);
+    this.#sample = { after: cursor, events: 0 };
   }
 
   #accept(answer: Subscribed): void {
     const { since, last } = this.#request;
     const { after, head = Infinity } = answer;
     this.#answer = answer;
-    this.#cursor = after;
+    this.#cursor = this.#sample.after = after;
     // If the newest events are the entire backlog, the probe is the requested subscription.
     if (!since && (after === 0 || (last && head - after < bulkEventsMin))) this.#isProbe = false;
   }
 
-  #unsubscribe(): void {
+  /** Also ends a probe. */
+  #unsubscribeIfLong(): void {
+    if (this.#phase !== "socket" || !(this.#isProbe || this.#isLong)) return;
     const { stream, ref } = this.#request;
     this.#phase = "unsubscribing";
     this.#host.send({ "@type": "Unsubscribe", stream, ref });
   }
 
-  async #load(answer: Subscribed): Promise<void> {
+  async #load(): Promise<void> {
+    const answer = this.#answer;
+    if (!answer) return; // The request has failed.
     this.#phase = "range";
     if (this.#isLong) await this.#download(answer);
     else if (this.#isProbe && this.#request.since) this.#host.deliver(answer, 0);
@@ -135,7 +166,12 @@ export class Backlog {
     const { signal } = this.#cancelled;
     if (this.#isProbe && !request.since) this.#cursor = Math.max(head - (request.last ?? head), 0);
     let mustRepeat = !this.#isDense;
-    const query = { after: this.#cursor - Number(mustRepeat), epoch, latestThrough, ...viewOf(request) };
+    const query = {
+      after: this.#cursor - Number(mustRepeat),
+      epoch,
+      latestThrough,
+      ...viewOf(request),
+    };
     return this.#ranges.read(stream, query, signal, (event, size) => {
       if (event.streamId !== stream) return false;
       if (!mustRepeat) return this.#deliver(answer, event, size);

@@ -259,7 +259,9 @@ class StreamldClient implements Required<Client>, Carrier {
 
   #requireUrl(): void {
     if (!this.#settings.addresses.base)
-      throw new TypeError("outside a page, the url option must be the gateway's http:// or https:// URL");
+      throw new TypeError(
+        "outside a page, the url option must be the gateway's http:// or https:// URL",
+      );
   }
 
   #throwIfUnusable(): void {

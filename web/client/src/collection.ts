@@ -179,11 +179,11 @@ class Collection<Row> implements StreamCollection<Row> {
     } finally {
       this.#changes.delete(change);
       if (this.#changes.size > immediateResultsMax) {
-this.#view = this.#look(this.#view);
-this.#tellSoon();
-} else {
-this.#tell();
-}
+        this.#view = this.#look(this.#view);
+        this.#tellSoon();
+      } else {
+        this.#tell();
+      }
     }
   }
 
@@ -206,9 +206,9 @@ this.#tell();
       this.#readBy = this.#client;
       this.#mirror = new Mirror<Row>(this.#readBy, this.#source, this.#options, {
         onChanges: (changes) => {
- const rows = this.#mirror?.rows;
- if (rows === this.#stored?.table) this.#stored?.record(changes);
- else this.#stored = rows && new RowSnapshots(rows);
+          const rows = this.#mirror?.rows;
+          if (rows === this.#stored?.table) this.#stored?.record(changes);
+          else this.#stored = rows && new RowSnapshots(rows);
           this.#tellSoon();
         },
         onState: () => this.#tellSoon(),
@@ -243,14 +243,14 @@ this.#tell();
       endReason,
     } = this.#mirror ?? {};
     return {
-get rows() {
-rows ??= buildRows();
-return rows;
-},
-get pending() {
-pending ??= new Set(changes.map(({ key }) => key));
-return pending;
-},
+      get rows() {
+        rows ??= buildRows();
+        return rows;
+      },
+      get pending() {
+        pending ??= new Set(changes.map(({ key }) => key));
+        return pending;
+      },
       isReady: this.#stored !== undefined,
       state,
       // Stale rows remain visible while a new subscription catches up.

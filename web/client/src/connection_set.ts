@@ -44,13 +44,17 @@ export class ConnectionSet {
   #place(reader: Reader): boolean {
     const { topic } = reader;
     if (this.all.some(({ traffic }) => traffic.include(reader))) return true;
-    if (reader.canMerge && this.all.filter(({ traffic }) => traffic.isLoading(topic)).length >= loadingMax)
+    if (
+      reader.canMerge &&
+      this.all.filter(({ traffic }) => traffic.isLoading(topic)).length >= loadingMax
+    )
       return false;
     const free = this.all.find(({ traffic }) => traffic.hasRoomFor(topic));
     if (free || !globalThis.location || this.all.length < browserConnectionsMax) {
       (free ?? this.#connect()).traffic.attach(reader);
     } else {
-      const detail = "too many different views of one stream or pattern; subscribe once, and pass the data on";
+      const detail =
+        "too many different views of one stream or pattern; subscribe once, and pass the data on";
       // The caller does not have its subscription yet.
       queueMicrotask(() => reader.fail(new StreamldError("too-many-requests", detail)));
     }
@@ -70,18 +74,24 @@ export class ConnectionSet {
   }
 
   #connect(): Connection {
-    const connection: Connection = new Connection(this.#settings, this.#onStatus, (reader, hasCaughtUp) => {
-      if (this.#join(reader, connection) || (hasCaughtUp && this.#merge(reader, connection)))
-        connection.traffic.detach(reader);
-      this.#admitWaiting(reader.topic);
-    });
+    const connection: Connection = new Connection(
+      this.#settings,
+      this.#onStatus,
+      (reader, hasCaughtUp) => {
+        if (this.#join(reader, connection) || (hasCaughtUp && this.#merge(reader, connection)))
+          connection.traffic.detach(reader);
+        if (hasCaughtUp) this.#admitWaiting(reader.topic);
+      },
+    );
     this.all.push(connection);
     return connection;
   }
 
   #join(reader: Reader, current: Connection): boolean {
     if (current.traffic.isMerged(reader.topic)) return false;
-    return this.all.slice(0, this.all.indexOf(current)).some(({ traffic }) => traffic.adopt(reader));
+    return this.all
+      .slice(0, this.all.indexOf(current))
+      .some(({ traffic }) => traffic.adopt(reader));
   }
 
   #merge(reader: Reader, current: Connection): boolean {

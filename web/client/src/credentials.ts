@@ -9,9 +9,10 @@ const delayMax = 2 ** 31 - 1;
 /** Rejects if the token does not arrive in time, so that the client can call the token function again. */
 function withTimeout<T>(token: T | Promise<T>): Promise<T> {
   return new Promise((resolve, reject) => {
-    const cancel = startTimeout(tokenTimeout, () => reject(new Error("the token function timed out")));
-    Promise.resolve(token).finally(cancel)
-      .then(resolve, reject);
+    const cancel = startTimeout(tokenTimeout, () =>
+      reject(new Error("the token function timed out")),
+    );
+    Promise.resolve(token).finally(cancel).then(resolve, reject);
   });
 }
 

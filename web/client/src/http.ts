@@ -24,11 +24,7 @@ export class Http {
   }
 
   /** One try: the JSON of the answer, if it has a body. A refusal is thrown. */
-  async ask<Body = void>(
-    url: string,
-    signal?: AbortSignal,
-    init: RequestInit = {},
-  ): Promise<Body> {
+  async ask<Body = void>(url: string, signal?: AbortSignal, init: RequestInit = {}): Promise<Body> {
     if (!signal) return withTimeout(30_000, (timeout) => this.ask(url, timeout, init));
     try {
       const response = await this.send(url, { ...init, signal });

@@ -39,7 +39,9 @@ export class LocalFilter {
   /** False if JavaScript would round a number, or if a condition could match the wrapper of a Base64 payload. */
   get isExact(): boolean {
     return this.#conditions.every(({ path, value }) =>
-      typeof value === "number" ? Number.isSafeInteger(value) : path[0] !== "@value" && value !== "xsd:base64Binary",
+      typeof value === "number"
+        ? Number.isSafeInteger(value)
+        : path[0] !== "@value" && value !== "xsd:base64Binary",
     );
   }
 
@@ -54,7 +56,10 @@ export class LocalFilter {
     const { event, cursor } = frame;
     const { key = "", deleted, payload } = event;
     if (key.startsWith(this.#keyPrefix) && (this.#keys?.includes(key) ?? true)) {
-      if (deleted || this.#conditions.every(({ path, value }) => path.reduce(childOf, payload) === value))
+      if (
+        deleted ||
+        this.#conditions.every(({ path, value }) => path.reduce(childOf, payload) === value)
+      )
         return frame;
       if (removals && key && (this.#rows?.has(key) ?? true)) {
         const { contentType: _, ...rest } = event;
@@ -67,7 +72,10 @@ export class LocalFilter {
 
 function parseCondition(text: string): Condition {
   const [pointer = ""] = text.split("=");
-  const path = pointer.split("/").slice(1).map((name) => name.replaceAll("~1", "/").replaceAll("~0", "~"));
+  const path = pointer
+    .split("/")
+    .slice(1)
+    .map((name) => name.replaceAll("~1", "/").replaceAll("~0", "~"));
   const value = text.slice(pointer.length + 1);
   try {
     return { path, value: JSON.parse(value) };

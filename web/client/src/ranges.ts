@@ -28,7 +28,12 @@ export class Ranges extends Http {
     signal.addEventListener("abort", () => request.abort());
     try {
       const url = `${this.addresses.find("events", { stream })}?${queryOf(query)}`;
-      if (this.isAvailable && !signal.aborted) await this.#download(url, request.signal, onEvent);
+      if (this.isAvailable && !signal.aborted)
+        await this.#download(
+          url,
+          request.signal,
+          (event, size) => !signal.aborted && onEvent(event, size),
+        );
     } catch {
       if (!signal.aborted) this.isAvailable = false;
     }
@@ -42,23 +47,30 @@ export class Ranges extends Http {
       this.send(url, { headers: { Accept: mediaType }, redirect: "error", signal }),
     );
     if (!ok || !body || !headers.get("Content-Type")?.startsWith(mediaType)) return;
-    const reader = body.pipeThrough(new TextDecoderStream()).getReader();
-    let partialLine = "";
     let characters = 0;
-    for (;;) {
-      const { done, value } = await rejectIfStalled(reader.read());
-      if (done) return;
-      const lines = value.split("\n");
-      lines[0] = partialLine + lines[0];
-      partialLine = lines.pop() ?? "";
+    for await (const lines of readLines(body)) {
       for (const line of lines) {
-        if (signal.aborted || !onEvent(JSON.parse(line), line.length)) return;
+        if (!onEvent(JSON.parse(line), line.length)) return;
         characters += line.length;
         if (characters < charactersPerTask) continue;
         characters = 0;
         await nextTask();
       }
     }
+  }
+}
+
+/** Yields the complete lines of each chunk, and drops an incomplete last line. */
+async function* readLines(body: NonNullable<Response["body"]>): AsyncGenerator<string[]> {
+  const reader = body.pipeThrough(new TextDecoderStream()).getReader();
+  let partialLine = "";
+  for (;;) {
+    const { done, value } = await rejectIfStalled(reader.read());
+    if (done) return;
+    const lines = value.split("\n");
+    lines[0] = partialLine + lines[0];
+    partialLine = lines.pop() ?? "";
+    yield lines;
   }
 }
 

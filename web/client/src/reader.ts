@@ -224,7 +224,9 @@ export abstract class Reader<Position = unknown> {
   /** True if one subscription with a wider view can serve both readers. */
   canMergeWith(peer: Reader): boolean {
     const areReady = [this, peer].every((one) => one.canMerge && one.state === "live");
-    return areReady && this.#isTable === peer.#isTable && this.progress.epoch === peer.progress.epoch;
+    return (
+      areReady && this.#isTable === peer.#isTable && this.progress.epoch === peer.progress.epoch
+    );
   }
 
   enterAgain(): void {

@@ -32,7 +32,8 @@ export function settingsOf(options: InternalOptions): Settings {
 }
 
 /** True during server rendering, which evaluates a page's modules. Such a client can be created, but not used. */
-const lacksOrigin = ({ url = "/" }: ClientOptions) => `${url}`.startsWith("/") && !globalThis.location;
+const lacksOrigin = ({ url = "/" }: ClientOptions) =>
+  `${url}`.startsWith("/") && !globalThis.location;
 
 /** In a page, a path is enough. */
 function baseOf(url: string | URL = "/"): string {

@@ -247,7 +247,8 @@ class Store<Payload> implements StreamStore<Payload> {
     this.#firstReceived ??= event.sequence;
     this.#fresh.push(event);
     // What the view has is further back than the newest of these: a hidden page is seldom told.
-    if (!this.#periodMs && this.#fresh.length >= 2 * this.#max) this.#beginAnew(this.#fresh.slice(-this.#max));
+    if (!this.#periodMs && this.#fresh.length >= 2 * this.#max)
+      this.#beginAnew(this.#fresh.slice(-this.#max));
     this.#noticeSoon();
   }
 

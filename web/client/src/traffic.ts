@@ -55,6 +55,8 @@ export class Traffic {
   readonly #groups = new Map<string, Set<Reader>>();
   /** The groups whose readers have different views, and filter locally. */
   readonly #merged = new WeakSet<ReadonlySet<Reader>>();
+  /** The topics whose widened subscription is catching up. True if further readers wait for the next request. */
+  readonly #widening = new Map<string, boolean>();
   readonly #requests = new Map<number, Pending>();
   readonly #closes = new Map<string | undefined, Promise<void>>(); // The newest of each stream, until it is answered.
   readonly #retries = new Set<ReturnType<typeof setTimeout>>();
@@ -127,8 +129,28 @@ export class Traffic {
     if (!group || !peers.every((peer) => reader.canMergeWith(peer))) return false;
     if (!unionOf([...peers, reader].map(({ view }) => view))) return false;
     this.#merged.add(group.add(reader));
-    this.#subscribe(group);
+    // A request for each reader would restart the subscription before it delivers anything.
+    const mustWait = this.#widening.has(reader.topic);
+    this.#widening.set(reader.topic, mustWait);
+    if (mustWait) reader.ask(++this.#refs);
+    else this.#subscribe(group);
     return true;
+  }
+
+  /** Sends the next request once the previous one has caught up or ended. The gateway then repeats that outcome. */
+  #continueWidening(message: ServerMessage): void {
+    const type = message["@type"];
+    if (!["CaughtUp", "GapSignal", "StreamEnded", "Error"].includes(type)) return;
+    for (const [topic, isAwaited] of this.#widening) {
+      if (type !== "Error" && topic !== topicOf(message as Subject)) continue;
+      const group = this.#groups.get(topic);
+      if (group && isAwaited) {
+        this.#widening.set(topic, false);
+        this.#subscribe(group);
+      } else {
+        this.#widening.delete(topic);
+      }
+    }
   }
 
   detach(reader: Reader): void {
@@ -136,6 +158,7 @@ export class Traffic {
     const group = this.#groups.get(topic);
     if (!group?.delete(reader) || group.size > 0) return;
     this.#groups.delete(topic);
+    this.#widening.delete(topic);
     this.#dropBacklog(topic);
     this.#send?.({ "@type": "Unsubscribe", ...subject });
     this.#carriage.onLoad(this.isIdle);
@@ -209,6 +232,7 @@ export class Traffic {
 
   interrupt(): void {
     this.#send = undefined;
+    this.#widening.clear();
     for (const topic of this.#backlogs.keys()) this.#dropBacklog(topic);
     for (const retry of this.#retries) clearTimeout(retry);
     this.#retries.clear();
@@ -227,7 +251,8 @@ export class Traffic {
   }
 
   take(message: ServerMessage, size: number): void {
-    if (this.#backlogs.size > 0 && this.#isIntercepted(message)) return;
+    if (this.#isIntercepted(message)) return;
+    this.#continueWidening(message);
     switch (message["@type"]) {
       case "ReplicationFrame":
         this.#hand("match" in message ? topicOf(message) : message.event.streamId, message, size);
@@ -252,7 +277,10 @@ export class Traffic {
         // The response tells a table over a pattern whether the new token may read other streams.
         // A download must not continue with the permissions of the old token.
         for (const [topic, group] of this.#groups)
-          if (this.#backlogs.get(topic)?.isDownloading || [...group].some((one) => one.subject.match && one.view.removals && one.isAccepted))
+          if (
+            this.#backlogs.get(topic)?.isDownloading ||
+            [...group].some((one) => one.subject.match && one.view.removals && one.isAccepted)
+          )
             this.#subscribe(group);
         break;
       case "Published":
@@ -280,6 +308,7 @@ export class Traffic {
   }
 
   #isIntercepted(message: ServerMessage): boolean {
+    if (this.#backlogs.size === 0) return false;
     if (message["@type"] === "Error")
       return [...this.#backlogs.values()].some((backlog) => backlog.intercept(message));
     const isFrame = message["@type"] === "ReplicationFrame" && !("match" in message);
@@ -302,7 +331,7 @@ export class Traffic {
         this.#carriage.onFault(`an event before ${news.cursor} is missing from "${topic}"`);
         return;
       }
-      if (reader.state !== "live") continue;
+      if (mustFilter || reader.state !== "live") continue;
       this.#dropBacklog(topic);
       this.#carriage.onLive(reader, news["@type"] === "CaughtUp");
     }
@@ -348,10 +377,23 @@ export class Traffic {
     }
     if (!slowest) return;
     const { topic, subject, nextStart } = slowest;
-    const view = this.#merged.has(group) ? unionOf([...group].map((one) => one.view)) : slowest.view;
-    const request = { "@type": "SubscriptionRequest", ...subject, ...nextStart, ...view, ref } as const;
+    const view = this.#merged.has(group)
+      ? unionOf([...group].map((one) => one.view))
+      : slowest.view;
+    const request = {
+      "@type": "SubscriptionRequest",
+      ...subject,
+      ...nextStart,
+      ...view,
+      ref,
+    } as const;
     this.#dropBacklog(topic);
-    if (!mayLoadInBulk || !slowest.mayLoadInBulk || !this.#ranges?.isAvailable || !suitsRange(request)) {
+    if (
+      !mayLoadInBulk ||
+      !slowest.mayLoadInBulk ||
+      !this.#ranges?.isAvailable ||
+      !suitsRange(request)
+    ) {
       this.#send?.(request);
       return;
     }

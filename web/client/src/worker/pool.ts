@@ -75,13 +75,15 @@ export class Pool {
    */
   async #isGatewayOpen(): Promise<boolean> {
     if (this.#requiresCredentials) return false;
-    const response = await withTimeout(probeTimeoutMs, (signal) => fetch(`${this.options.url}streamld/status?access_token=probe`, {
-      method: "HEAD",
-      cache: "no-store",
-      credentials: "omit",
-      redirect: "error",
-      signal,
-    })).catch(() => undefined);
+    const response = await withTimeout(probeTimeoutMs, (signal) =>
+      fetch(`${this.options.url}streamld/status?access_token=probe`, {
+        method: "HEAD",
+        cache: "no-store",
+        credentials: "omit",
+        redirect: "error",
+        signal,
+      }),
+    ).catch(() => undefined);
     this.#requiresCredentials ||= response?.status === 401;
     return response?.status === 200 && response.headers.get("Content-Type") === "application/json";
   }

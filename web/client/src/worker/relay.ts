@@ -5,7 +5,14 @@ import { PatternReader } from "../pattern_reader.js";
 import type { Carrier, Reader } from "../reader.js";
 import { StreamReader } from "../stream_reader.js";
 import type { Client, PatternOptions, StreamEvent, SubscribeOptions } from "../types.js";
-import type { Frame, Refusal, Request, ServerMessage, StreamNews, SubscriptionRequest } from "../wire.js";
+import type {
+  Frame,
+  Refusal,
+  Request,
+  ServerMessage,
+  StreamNews,
+  SubscriptionRequest,
+} from "../wire.js";
 
 export interface Recipient extends Carrier {
   tell(message: ServerMessage): void;
@@ -67,7 +74,8 @@ class RelayedReader extends StreamReader {
   }
 
   override take(news: StreamNews, size: number): boolean {
-    if (news["@type"] === "Position" && this.isAccepted && this.state === "live") this.#tab.tell(news);
+    if (news["@type"] === "Position" && this.isAccepted && this.state === "live")
+      this.#tab.tell(news);
     return super.take(news, size);
   }
 }
@@ -96,7 +104,8 @@ export function relay(request: SubscriptionRequest, tab: Recipient): Reader {
           snapshotTrimmed,
         });
       if (state === "catching-up" && subscription.stale) onStale(true);
-      if (state === "live") tab.tell({ "@type": "CaughtUp", stream, cursor: subscription.cursor ?? after });
+      if (state === "live")
+        tab.tell({ "@type": "CaughtUp", stream, cursor: subscription.cursor ?? after });
     },
   };
   const subscription: RelayedReader = new RelayedReader(stream, options, tab);
