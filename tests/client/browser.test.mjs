@@ -160,6 +160,43 @@ describe("in a browser, the client", () => {
     await until(async () => (await subscriptionCount(gateway, "s")) === 0, "the end of the last subscription", 60);
   });
 
+  it("loads a long backlog through the shared worker", async (t) => {
+    const gateway = await startGateway(t);
+    await fill(gateway, "s", 12_000);
+    const proxy = await CutProxy.open(t, gateway);
+    const sockets = [];
+    proxy.server.on("connection", (socket) => sockets.push(socket));
+    const page = await open(t, plain(proxy));
+
+    await begin(page, { shared: true });
+    await isLive(page);
+    await reached(page, await publish(gateway, "s", 0));
+
+    assertDense(await numbers(page), 1, 12_001);
+    assert.ok(sockets.reduce((bytes, socket) => bytes + socket.bytesWritten, 0) < 1_000_000);
+  });
+
+  for (const options of [{ transport: "sse" }, { shared: true }]) {
+    it(`keeps 300 rows with their own filters live with ${JSON.stringify(options)}`, async (t) => {
+      const gateway = await startGateway(t);
+      const page = await open(t, plain(gateway));
+      await page.evaluate(async (given) => {
+        const client = (await import("/streamld/client.js")).createClient(given);
+        const { createStreamCollection } = await import("/streamld/collection.js");
+        const keys = Array.from({ length: 300 }, (_, n) => `${n}`);
+        window.setAll = (payload) => client.publishMany(keys.map((key) => ({ stream: "s", key, payload })));
+        await window.setAll(1);
+        window.rows = keys.map((key) => createStreamCollection("s", { client, key }));
+        for (const row of window.rows) row.subscribe(() => {});
+      }, options);
+      const allShow = (value) => page.waitForFunction((v) => window.rows.every((row, n) => `${[...row.getSnapshot().rows]}` === `${n},${v}`), value);
+
+      await allShow(1);
+      await page.evaluate(() => window.setAll(2));
+      await allShow(2);
+    });
+  }
+
   it("has a connection of its own to a gateway of another origin, though it is to share", async (t) => {
     const site = await startGateway(t);
     const gateway = await startGateway(t, { args: ["--allow-origin", site.base] });

@@ -66,8 +66,15 @@ describe("the client", () => {
     assert.ok(reasons.includes('an event before 5 is missing from "hole"'), `${reasons}`);
   });
 
-  it("says at once what it was not given", () => {
-    assert.throws(() => createClient(), { name: "TypeError", message: /url/ });
+  it("says at once what it was not given", async () => {
+    // Server rendering creates these clients, but does not use them.
+    for (const client of [createClient(), createClient({ url: "/live", shared: true, transport: "websocket" })]) {
+      const lacksUrl = { name: "TypeError", message: /url/ };
+      assert.throws(() => client.subscribe("s"), lacksUrl);
+      await assert.rejects(client.publish("s", 1), lacksUrl);
+      await assert.rejects(client.publishMany([{ stream: "s", payload: 1 }]), lacksUrl);
+      await assert.rejects(client.saveOffset("s", "c", 1), lacksUrl);
+    }
     assert.throws(() => createClient({ url: "localhost:8080" }), { name: "TypeError", message: /http/ });
   });
 

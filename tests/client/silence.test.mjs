@@ -74,6 +74,26 @@ describe("a silent connection", () => {
     assert.equal(client.status.state, "open");
   });
 
+  for (const transport of transports) {
+    it(`over ${transport} is kept if the client's own timers are late`, async (t) => {
+      const clock = new Clock(t);
+      const client = connect(t, gateway, { transport, token: async () => "unused" });
+      const reasons = [];
+      client.onStatus(({ reason }) => reason && reasons.push(reason));
+      const reader = record(client, `late-${transport}`);
+      clock.pause(60_000);
+      await reader.isIn("live");
+
+      for (let round = 0; round < 3; round += 1) {
+        clock.pause(60_000);
+        clock.pause(60_000);
+        await reader.reached(await publish(gateway, `late-${transport}`, round));
+      }
+
+      assert.deepEqual([reasons, reader.states], [[], ["catching-up", "live"]]);
+    });
+  }
+
   it("that never opens is given up, too", async (t) => {
     const proxy = await CutProxy.open(t, gateway);
     proxy.goSilent();

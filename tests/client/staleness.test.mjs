@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { createStreamCollection } from "../../web/client/dist/collection.js";
 import { createStreamStore } from "../../web/client/dist/store.js";
+import { captureTools } from "../integration/support/capture.mjs";
 import { sharedGateway } from "../integration/support/gateway.mjs";
 import { capturedTable } from "../integration/support/staleness.mjs";
 import { until } from "../integration/support/wait.mjs";
@@ -12,6 +13,18 @@ import { connect, record, transports } from "./support/client.mjs";
 
 describe("staleness", () => {
   const gateway = sharedGateway({ args: ["--poll-interval", "50ms"] });
+
+  it("is reported once, before a long backlog has caught up", async (t) => {
+    const table = await capturedTable(gateway, "backlog");
+    const { sql, drained } = captureTools(gateway);
+    await sql(`INSERT INTO backlog (id) VALUES ${Array.from({ length: 3000 }, (_, n) => `(${n + 2})`)}`);
+    await drained("backlog");
+    await table.drop();
+    const changes = [];
+    const seen = record(connect(t, gateway), "backlog", { since: "-1h", onStale: (stale) => changes.push([stale, seen.subscription.state]) });
+    await seen.isIn("live");
+    assert.deepEqual(changes, [[true, "catching-up"]]);
+  });
 
   for (const transport of transports) {
     it(`${transport}: collections and lists show it`, async (t) => {

@@ -29,6 +29,12 @@ export class Clock {
     this.#ahead += Math.max(target - Date.now(), 0);
   }
 
+  /** As a hidden tab does: the time passes first, and then the timers that are due run once. */
+  pause(milliseconds) {
+    this.#ahead += milliseconds;
+    this.advance(0);
+  }
+
   /** As whoever corrects a clock does: timers do not mind. */
   setBack(milliseconds) {
     this.#ahead -= milliseconds;
