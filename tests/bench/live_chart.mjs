@@ -3,7 +3,7 @@
 //   STREAMLD_BIN=build/release/streamld node tests/bench/live_chart.mjs [RUNS]
 
 import { spawn } from "node:child_process";
-import { once } from "node:events";
+import { on } from "node:events";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -34,8 +34,12 @@ async function measure(url, sockets) {
   async function cpuSecondsAt(mark) {
     await log.take((line) => line.includes(`"${mark}"`), mark, 300);
     browser.stdio[3].write('{"id":1,"method":"SystemInfo.getProcessInfo"}\0');
-    const [reply] = await once(browser.stdio[4], "data");
-    return sum(JSON.parse(reply.subarray(0, -1)).result.processInfo.map(({ cpuTime }) => cpuTime));
+    let reply = "";
+    for await (const [chunk] of on(browser.stdio[4], "data")) {
+      reply += chunk;
+      if (reply.endsWith("\0")) break;
+    }
+    return sum(JSON.parse(reply.slice(0, -1)).result.processInfo.map(({ cpuTime }) => cpuTime));
   }
   try {
     const before = await cpuSecondsAt("start");
