@@ -49,6 +49,9 @@ answer_t echo_request(exchange& request) {
     // Only its scheme: what follows is a secret.
     if (const auto value = request.header("Authorization"))
         arrived.text("Authorization", mask_non_ascii(value->substr(0, value->find(' '))));
+    // These identify the proxy. Their values are omitted, because they can name internal hosts.
+    for (const std::string_view name : {"X-Forwarded-Server", "X-Real-IP"})
+        if (request.header(name)) arrived.text(name, "");
     arrived.close();
 
     net::response answer;

@@ -90,7 +90,8 @@ describe("doctor, through a Traefik that", { concurrency: 2, skip: needsRight("t
 
   const visit = async (t, settings) => {
     const traefik = await labelledTraefik(t, gateway, settings);
-    const { findings } = JSON.parse((await runToEnd(["doctor", traefik.base, "--json"])).stdout);
+    const { findings, proxy } = JSON.parse((await runToEnd(["doctor", traefik.base, "--json"])).stdout);
+    assert.equal(proxy, "Traefik");
     return findings.filter(({ verdict }) => verdict === "fault");
   };
 
