@@ -59,6 +59,16 @@ describe("the rows view", () => {
     assert.equal((await streamInfo(gateway, "teas.a")).head, 2);
   });
 
+  test("is offered by the empty event list of a compacted stream", async (t) => {
+    const gateway = await startGateway(t);
+    await publish(gateway, "s", { stock: 12 }, { query: "?key=tea" });
+    await call(gateway, "DELETE", at("s", "/events?through=1&keep-latest=true"));
+    const page = await open(t, linkTo(gateway, "s"));
+
+    await page.getByRole("link", { name: "Show the current rows" }).click();
+    await showsTable(page, "Key|stock", "tea|12");
+  });
+
   test("shows any key, field and payload as the text that was published", async (t) => {
     const gateway = await startGateway(t);
     await publish(gateway, "s", '{"__proto__":12345678901234567891,"<b>a/b,</b>":{"c":[1.10]}}', { query: "?key=2" });

@@ -46,7 +46,7 @@ const charts: readonly ChartOptions<Point>[] = [
 
 const figures: readonly (readonly [string, (metrics: Metrics) => string])[] = [
   ["Connections", (metrics) => count(total(metrics, "connections"))],
-  ["Publishes rejected", (metrics) => count(total(metrics, "publishes_refused_total"))],
+  ["Publishes rejected", (metrics) => count(total(metrics, "publishes_rejected_total"))],
   ["Gaps reported", (metrics) => count(total(metrics, "gaps_total"))],
   ["Store size", (metrics) => bytes(storeBytes(metrics))],
   ["Memory", (metrics) => bytes(total(metrics, "process_resident_memory_bytes"))],

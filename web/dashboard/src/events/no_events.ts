@@ -17,16 +17,17 @@ export function emptiness(
   let said = "";
   let table = "";
   const show = () => {
-    const { head = 0, capture } = facts.value?.info ?? {};
+    const { head = 0, capture, compacted } = facts.value?.info ?? {};
     table = capture?.table ?? table;
     const words = list.isEmpty ? whyEmpty(route, head) : "";
-    if (words + table === said) return;
-    said = words + table;
+    const state = JSON.stringify([words, table, compacted]);
+    if (state === said) return;
+    said = state;
     place.hidden = !words;
     list.grid.element.hidden = !place.hidden;
     const { stream, key, keyPrefix, where, find } = route;
     if (find || keyPrefix || where) place.replaceChildren(nothingFound(words, stream));
-    else if (table) place.replaceChildren(noChanges(stream, table));
+    else if (table || compacted) place.replaceChildren(noChanges(stream, table));
     else place.replaceChildren(firstSteps(words, stream, key));
   };
   return { element: place, show };
@@ -47,7 +48,8 @@ function noChanges(stream: string, table: string): HTMLElement {
     { href: formatRoute({ view: "rows", stream }) },
     "Show the current rows",
   );
-  const hint = element("p", "", {}, `Changes to the table ${table} will appear here. `, rows);
+  const subject = table ? `Changes to the table ${table}` : "New events";
+  const hint = element("p", "", {}, `${subject} will appear here. `, rows);
   return element("section", "first", {}, title, hint);
 }
 

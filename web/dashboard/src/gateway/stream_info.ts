@@ -15,6 +15,8 @@ export interface StreamInfo {
   readonly count: number;
   readonly createdAt: number;
   readonly lastEventAt?: number;
+  /** Trims have kept the newest event of each key. */
+  readonly compacted?: boolean;
   /** It has ended: no event will follow. */
   readonly closed?: boolean;
   readonly reason?: "abandoned";

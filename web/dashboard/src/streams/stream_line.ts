@@ -36,7 +36,7 @@ export function streamLine(): RowView<CatalogueEntry> {
 }
 
 /** Which events can still be read. */
-export function retainedRange({ head, oldestAvailable, capture, stale }: StreamInfo): string {
-  if (oldestAvailable === undefined) return capture && !stale ? "current rows" : "none";
+export function retainedRange({ head, oldestAvailable, compacted }: StreamInfo): string {
+  if (oldestAvailable === undefined) return compacted ? "current rows" : "none";
   return `${count(oldestAvailable)} – ${count(head)}`;
 }
