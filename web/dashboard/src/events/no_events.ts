@@ -14,6 +14,8 @@ export function emptiness(
   facts: WatchedFacts,
 ): { readonly element: HTMLElement; readonly show: () => void } {
   const place = element("div", "split__empty", { hidden: true });
+  const { stream, key, keyPrefix, where, find } = route;
+  const isSearch = Boolean(find || keyPrefix || where);
   let said = "";
   let table = "";
   const show = () => {
@@ -25,8 +27,7 @@ export function emptiness(
     said = state;
     place.hidden = !words;
     list.grid.element.hidden = !place.hidden;
-    const { stream, key, keyPrefix, where, find } = route;
-    if (find || keyPrefix || where) place.replaceChildren(nothingFound(words, stream));
+    if (isSearch) place.replaceChildren(nothingFound(words, stream));
     else if (table || compacted) place.replaceChildren(noChanges(stream, table));
     else place.replaceChildren(firstSteps(words, stream, key));
   };
