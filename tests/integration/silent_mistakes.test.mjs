@@ -49,6 +49,12 @@ describe("a mistake", () => {
     }
   });
 
+  test("in a read or a batch: the error names the pattern route or the right field", async () => {
+    assert.match((await call(gateway, "GET", at("nothing.*", "/events"))).json.detail, /literally.*match=/);
+    const batch = { body: '{"stream":"a","payload":1}', headers: { "content-type": "application/x-ndjson" } };
+    assert.match((await call(gateway, "POST", "/events", batch)).json.detail, /`streamId`/);
+  });
+
   const stderrOf = async (line) => (await runToEnd([...line.split(" "), "--url", gateway.base])).stderr;
 
   test("in a command: a `*` that is taken literally gets a warning", async () => {

@@ -135,6 +135,8 @@ std::string_view read_envelope(
             throw place.fault(
                 "a batch cannot contain tombstones; publish each one with ?tombstone=true"
             );
+        else if (member.name == "stream")
+            throw place.fault("unknown field `stream`; POST /events takes the name in `streamId`");
         else if (!is_of_the_log(member.name))
             throw place.fault("unknown field " + quote_input(member.name));
     }

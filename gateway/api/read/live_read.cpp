@@ -46,7 +46,11 @@ boost::asio::awaitable<opening> open_stream(
     if (is_range && !found.bounds.exists)
         throw problem(
             kind::unknown_stream,
-            "the stream does not exist; check the name, or subscribe to wait for its first event"
+            request.stream.find('*') != std::string::npos
+                ? "the stream does not exist, and a * in its name is taken literally; for a "
+                  "pattern, use /events?match=PATTERN"
+                : "the stream does not exist; check the name, or subscribe to wait for its first "
+                  "event"
         );
     co_return found;
 }

@@ -110,7 +110,8 @@ void parse_where(const std::string& text, subscribe_request& into) {
     if (equals == std::string::npos || !is_where_pointer(condition.pointer))
         throw problem(
             kind::invalid_parameter,
-            "`where` must be a JSON Pointer, `=` and a value, such as /status=paid"
+            "`where` must be a JSON Pointer, `=` and a value, such as /status=paid; there are no "
+            "other operators"
         );
     const auto value = std::string_view(text).substr(equals + 1);
     if (is_other_operator(condition.pointer, value))
