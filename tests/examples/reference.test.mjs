@@ -68,7 +68,7 @@ test("payloads.md: the examples", async (t) => {
 test("filters.md: the examples, and `where` tests only equality", async (t) => {
   const page = await runPage(t, "filters.md");
 
-  assert.equal(await statusOf(page, "", "/streams/orders/events?where=/total%3E=5"), 400);
+  assert.equal(await statusOf(page, "", "/streams/orders/events?where=/status!=open"), 400);
   assert.equal(await statusOf(page, "", "/streams/orders/events?where=/total=%22%3E5%22"), 200);
 });
 
