@@ -262,7 +262,7 @@ describe("the end of the process", () => {
   ];
   const needsFilter = needsRight(python, "-c", attachFilter.join("; "));
 
-  test("who connects between its last accept and the close is refused, not reset", { skip: needsFilter }, async (t) => {
+  test("a client that connects while the listener closes is refused, not reset", { skip: needsFilter }, async (t) => {
     // Without clients the shard accepts twice, at its start and at its end. It is halted behind the second time.
     const halt = ["-e", "trace=accept,accept4", "-e", "inject=accept,accept4:signal=SIGSTOP:when=2"];
     const gateway = await startGateway(t, { args: ["--shards", "1"], ...underStrace(halt) });

@@ -70,18 +70,18 @@ const ofTraefik = {
 
 /** With what the doctor prints for Traefik: each line is added, in place of one for the same, or removed. */
 function treat({ labels = [], flags = [] }, cures) {
-  const mended = { labels, flags };
+  const fixed = { labels, flags };
   for (const { program, place, lines } of cures) {
     if (program !== "Traefik") continue;
     for (const line of lines.replaceAll("NAME", "site").split("\n")) {
       const isSame = (one) => one.startsWith(line.split("=")[0]);
       const kind = line.startsWith("--") ? "flags" : "labels";
       assert.ok(place !== "remove" || labels.some(isSame), `${line} is there`);
-      mended[kind] = mended[kind].filter((one) => !isSame(one));
-      if (place !== "remove") mended[kind].push(line);
+      fixed[kind] = fixed[kind].filter((one) => !isSame(one));
+      if (place !== "remove") fixed[kind].push(line);
     }
   }
-  return mended;
+  return fixed;
 }
 
 // Debian has no Traefik; conda-forge has.
@@ -103,12 +103,12 @@ describe("doctor, through a Traefik that", { concurrency: 2, skip: needsRight("t
         JSON.stringify(found),
       );
 
-      const mended = treat(
+      const fixed = treat(
         settings,
         found.flatMap(({ cures = [] }) => cures),
       );
 
-      assert.deepEqual(await visit(t, mended), [], JSON.stringify(mended));
+      assert.deepEqual(await visit(t, fixed), [], JSON.stringify(fixed));
     });
   }
 });
