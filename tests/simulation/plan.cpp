@@ -46,6 +46,8 @@ constexpr verb_row verb_rows[] = {
     {verb::expire, "expire", 6},
     {verb::back_up, "back_up", 2},
     {verb::restore, "restore", 2},
+    {verb::break_capture, "break_capture", 5},
+    {verb::repair_capture, "repair_capture", 12},
     {verb::tell, "tell", 70, true},
     {verb::lose_hint, "lose_hint", 6},
     {verb::delay_hint, "delay_hint", 8},

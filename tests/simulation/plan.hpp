@@ -36,6 +36,8 @@ enum class verb {
     expire,
     back_up,
     restore,
+    break_capture,
+    repair_capture,
     // What the store says unasked.
     tell,
     lose_hint,

@@ -39,6 +39,8 @@ enum class sight {
     pattern_deleted,
     pattern_end,
     pattern_gap,
+    stale,
+    repaired,
     held_back,
     left,
     token_expired,
@@ -50,14 +52,14 @@ enum class sight {
 };
 
 inline constexpr std::array sight_names{
-    "handlers_run",    "store_read",  "call_failed", "stored",        "acknowledged",
-    "refused",         "trimmed",     "compacted",   "closed",        "expired",
-    "restored",        "told",        "hint_lost",   "hint_late",     "hint_doubled",
-    "connected",       "opened",      "event",       "latest_event",  "overtaken",
-    "moved",           "gap",         "end",         "pattern_event", "pattern_trimmed",
-    "pattern_deleted", "pattern_end", "pattern_gap", "held_back",     "left",
-    "token_expired",   "gave_up",     "drained",     "cut_off",       "finished",
-    "complete"};
+    "handlers_run",    "store_read",  "call_failed",   "stored",        "acknowledged",
+    "refused",         "trimmed",     "compacted",     "closed",        "expired",
+    "restored",        "told",        "hint_lost",     "hint_late",     "hint_doubled",
+    "connected",       "opened",      "event",         "latest_event",  "overtaken",
+    "moved",           "gap",         "end",           "pattern_event", "pattern_trimmed",
+    "pattern_deleted", "pattern_end", "pattern_gap",   "stale",         "repaired",
+    "held_back",       "left",        "token_expired", "gave_up",       "drained",
+    "cut_off",         "finished",    "complete"};
 static_assert(sight_names.size() == static_cast<std::size_t>(sight::complete) + 1);
 
 struct trace {

@@ -49,6 +49,22 @@ bool ledger::has_ever_ended_at(const std::string& stream, offset_t head) const {
     return false;
 }
 
+std::optional<std::size_t> ledger::current_stale_period(const std::string& stream) const {
+    for (std::size_t i = 0; i < stale_periods_.size(); ++i)
+        if (stale_periods_[i].stream == stream && !stale_periods_[i].is_repaired) return i;
+    return std::nullopt;
+}
+
+void ledger::begin_stale_period(const std::string& stream) {
+    stale_periods_.push_back({stream});
+}
+
+void ledger::end_stale_period(const std::string& stream, bool has_events) {
+    const store::stream_bounds& bounds = log_of(stream).bounds;
+    stale_periods_.at(current_stale_period(stream).value()
+    ) = {stream, true, bounds.epoch, has_events ? bounds.head : 0};
+}
+
 void ledger::create(const std::string& stream) {
     stream_log& log = eras_.back().streams.at(stream);
     if (log.bounds.exists) return;

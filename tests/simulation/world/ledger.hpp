@@ -54,6 +54,14 @@ struct era {
     std::set<std::int64_t> kept_entries;       // The others are left out (store/journal.hpp).
 };
 
+/// A time during which a captured stream differs from its table.
+struct stale_period {
+    std::string stream;
+    bool is_repaired = false;
+    std::string epoch = {};
+    offset_t repair_event = 0; // The last one. Zero if the repair needed no events.
+};
+
 class ledger {
 public:
     explicit ledger(const std::vector<std::string>& streams);
@@ -67,6 +75,13 @@ public:
     [[nodiscard]] const era& era_of(const std::string& epoch) const;
     [[nodiscard]] const stream_life& life_of(const std::string& epoch) const;
     [[nodiscard]] bool has_ever_ended_at(const std::string& stream, offset_t head) const;
+
+    [[nodiscard]] const std::vector<stale_period>& stale_periods() const { return stale_periods_; }
+
+    [[nodiscard]] std::optional<std::size_t> current_stale_period(const std::string& stream) const;
+    void begin_stale_period(const std::string& stream);
+    /// With `has_events`, the stream's newest events are the repair.
+    void end_stale_period(const std::string& stream, bool has_events);
 
     void create(const std::string& stream);
     /// The stream is not closed.
@@ -87,6 +102,7 @@ private:
     std::deque<era> eras_;
     era backup_;
     std::map<std::string, stream_life> lives_; // By epoch.
+    std::vector<stale_period> stale_periods_;
     int epochs_ = 0;
 };
 

@@ -7,7 +7,7 @@ namespace streamld::simulation {
 pattern_reader::pattern_reader(
     trace& seen, const ledger& truth, std::string name, pattern_interest wanted
 )
-    : reader(seen, std::move(name)), connected_sink(connection_), ledger_(truth),
+    : reader(seen, truth, std::move(name)), connected_sink(connection_),
       wanted_(std::move(wanted)) {}
 
 boost::asio::awaitable<ending> pattern_reader::subscribe(shard& at, choices how) {
@@ -25,7 +25,7 @@ boost::asio::awaitable<ending> pattern_reader::subscribe(shard& at, choices how)
     }
     const pattern_options options = begin(found, how);
     pattern_subscription reading(at.shard_hub, std::move(found), *this, options);
-    subscription_ = &reading;
+    attach(reading, at, wanted_.forbidden);
     const ending why = co_await reading.run();
     if (why == ending::finished) moved(reading.position()); // A page's `next`.
     co_return why;
@@ -44,16 +44,6 @@ pattern_options pattern_reader::begin(const pattern_opening& found, choices how)
     }
     is_answer_due_ = options.extent == read_extent::to_head;
     return options;
-}
-
-bool pattern_reader::ask_position() {
-    if (!connection_.waiting) return false;
-    subscription_->report_position();
-    return true;
-}
-
-void pattern_reader::stop(ending why) {
-    subscription_->stop(why);
 }
 
 void pattern_reader::check_is_complete() const {

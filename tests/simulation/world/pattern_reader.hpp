@@ -12,12 +12,9 @@ class pattern_reader final : public reader, connected_sink<pattern_sink> {
 public:
     pattern_reader(trace& seen, const ledger& truth, std::string name, pattern_interest wanted);
 
-    bool ask_position() override;
-
 private:
     boost::asio::awaitable<ending> subscribe(shard& at, choices how) override;
     pattern_options begin(const pattern_opening& found, choices how);
-    void stop(ending why) override;
     void check_is_complete() const override;
 
     [[nodiscard]] bool wants_more() const noexcept override { return room_ > 0; }
@@ -25,14 +22,17 @@ private:
     std::size_t items(const feed_block_ptr& block, std::size_t from, std::size_t to) override;
     void caught_up(const journal_position& at) override;
     void moved(const journal_position& to) override;
+
+    void staleness(bool is_stale, const journal_position& /*at*/) override {
+        check_staleness(is_stale);
+    }
+
     void gap(store::verdict why) override;
 
-    const ledger& ledger_;
     pattern_interest wanted_;
-    std::optional<pattern_account> account_;       // Empty: it begins anew.
-    pattern_subscription* subscription_ = nullptr; // Valid while it watches the connection.
-    std::size_t room_ = 0;                         // For items in this answer.
-    bool is_answer_due_ = false;                   // A range, or a page that has items.
+    std::optional<pattern_account> account_; // Empty: it begins anew.
+    std::size_t room_ = 0;                   // For items in this answer.
+    bool is_answer_due_ = false;             // A range, or a page that has items.
 };
 
 } // namespace streamld::simulation

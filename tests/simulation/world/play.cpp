@@ -1,5 +1,6 @@
 #include "simulation/world/play.hpp"
 
+#include "base/log.hpp"
 #include "simulation/manual_clock.hpp"
 #include "simulation/world/pattern_reader.hpp"
 #include "simulation/world/stream_reader.hpp"
@@ -29,6 +30,7 @@ private:
     );
     bool take_for_store(const plan_step& next);
     bool take_for_reader(const plan_step& next);
+    bool set_stale(const std::string& stream, bool is_stale, choices how);
     bool commit();
     bool settle();
     void rest();
@@ -150,6 +152,9 @@ bool world::take_for_store(const plan_step& next) {
     case verb::restore:
         writers_.restore();
         return true;
+    case verb::break_capture:
+    case verb::repair_capture:
+        return set_stale(stream, next.what == verb::break_capture, how);
     case verb::tell:
         return notices_.tell_next(gateway_->all_shards());
     case verb::lose_hint:
@@ -191,6 +196,19 @@ bool world::take_for_reader(const plan_step& next) {
     default:
         return false;
     }
+}
+
+/// The new status overtakes the notification of the repair's events.
+bool world::set_stale(const std::string& stream, bool is_stale, choices how) {
+    if (ledger_.current_stale_period(stream).has_value() == is_stale) return false;
+    if (is_stale)
+        ledger_.begin_stale_period(stream);
+    else
+        ledger_.end_stale_period(
+            stream, !how.is_one_in(4) && writers_.commit_elsewhere(stream, how)
+        );
+    gateway_->all_shards().captures_inspected(capture_statuses(ledger_));
+    return true;
 }
 
 /// All publishes that wait become durable together.
@@ -265,6 +283,8 @@ bool world::restart(bool cuts_off) {
     gateway_->check_nothing_is_left();
     notices_.clear();
     gateway_.emplace(trace_, engine_, limits_);
+    if (!ledger_.stale_periods().empty())
+        gateway_->all_shards().captures_inspected(capture_statuses(ledger_));
     return true;
 }
 
@@ -287,6 +307,7 @@ void world::finish() {
 } // namespace
 
 void play(const plan& whole, trace& seen) {
+    log::set_level(log::level::warning);
     world all(seen, choices(whole.limits));
     for (const plan_step& next : whole.steps) {
         seen.begin(next);

@@ -54,7 +54,7 @@ bool reader::disconnect() {
 
 bool reader::expire_token() {
     if (!connection_.waiting || std::exchange(connection_.is_expired, true)) return false;
-    stop(ending::expired);
+    subscription_->stop(ending::expired);
     return true;
 }
 
@@ -71,6 +71,23 @@ bool reader::take_batch() {
 bool reader::unstall() {
     take_batch();
     return std::exchange(connection_.is_stalled, false);
+}
+
+bool reader::ask_position() {
+    if (connection_.waiting == nullptr) return false;
+    subscription_->report_position();
+    return true;
+}
+
+void reader::attach(subscription& source, const shard& at, const std::string& forbidden) {
+    subscription_ = &source;
+    staleness_.emplace(ledger_, at.shard_hub, source, forbidden);
+}
+
+void reader::check_staleness(bool is_stale) {
+    trace_.note(is_stale ? sight::stale : sight::repaired, name_);
+    check_may_be_told();
+    staleness_->check_signal(is_stale);
 }
 
 void reader::end_batch() {
@@ -90,6 +107,7 @@ void reader::check_at_rest() const {
         connection_.is_gone || connection_.is_expired || connection_.has_gap || connection_.has_end;
     require(!is_over, "ends: a subscription that is over goes on", name_);
     check_is_complete();
+    if (connection_.is_endless) staleness_->check_at_rest();
     require(connection_.is_caught_up, "live: not told that it has caught up", name_);
     trace_.note(sight::complete, name_);
 }

@@ -5,6 +5,7 @@
 
 #include "hub/sink.hpp"
 #include "simulation/world/gateway.hpp"
+#include "simulation/world/staleness.hpp"
 
 namespace streamld::simulation {
 
@@ -34,13 +35,16 @@ public:
 
     [[nodiscard]] bool is_gone() const noexcept override { return state_.is_gone; }
 
+    [[nodiscard]] bool reports_staleness() const noexcept override { return state_.is_endless; }
+
 private:
     connection_state& state_;
 };
 
 class reader {
 public:
-    reader(trace& seen, std::string name) : trace_(seen), name_(std::move(name)) {}
+    reader(trace& seen, const ledger& truth, std::string name)
+        : trace_(seen), ledger_(truth), name_(std::move(name)) {}
 
     virtual ~reader() = default;
 
@@ -51,8 +55,7 @@ public:
     bool stall();
     bool take_batch();
     bool unstall();
-
-    virtual bool ask_position() { return false; }
+    bool ask_position();
 
     /// If it is connected, it has all that there is, and a reason to wait for more.
     void check_at_rest() const;
@@ -62,20 +65,25 @@ public:
 protected:
     /// Opens a subscription and runs it. Throws store::error.
     virtual boost::asio::awaitable<ending> subscribe(shard& at, choices how) = 0;
-    virtual void stop(ending why) = 0;
     virtual void check_is_complete() const = 0;
 
+    /// Call this before `source` runs. The reader may not read the stream `forbidden`.
+    void attach(subscription& source, const shard& at, const std::string& forbidden = {});
+    void check_staleness(bool is_stale);
     void check_may_be_told() const;
     void end_batch();
 
     trace& trace_;
+    const ledger& ledger_;
     const std::string name_;
     connection_state connection_;
+    std::optional<staleness_checker> staleness_;
 
 private:
     boost::asio::awaitable<void> run_session(shard& at, choices how);
     void check_ending(ending why, const hub& by, std::chrono::nanoseconds lasted) const;
 
+    subscription* subscription_ = nullptr; // Valid while it watches the connection.
     bool is_connected_ = false;
 };
 

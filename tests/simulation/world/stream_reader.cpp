@@ -16,7 +16,7 @@ tail_format format_for_key(wire_format wire, const std::string& key) {
 stream_reader::stream_reader(
     trace& seen, const ledger& truth, const std::string& name, std::string stream, std::string key
 )
-    : reader(seen, name), connected_sink(connection_), stream_(std::move(stream)),
+    : reader(seen, truth, name), connected_sink(connection_), stream_(std::move(stream)),
       key_(std::move(key)), account_(truth, name, stream_, key_) {}
 
 boost::asio::awaitable<ending> stream_reader::subscribe(shard& at, choices how) {
@@ -24,14 +24,18 @@ boost::asio::awaitable<ending> stream_reader::subscribe(shard& at, choices how) 
     wire_format format;
     if (how.is_one_in(4)) format.how = framing::sse;
     if (asked == form::range && how.is_one_in(2)) asked = form::latest_range;
+    // SSE reports the staleness at the start itself, and WebSocket leaves it to the subscription.
+    const bool starts_stale = format.how == framing::sse && at.shard_hub.is_stale(stream_);
     opening found = co_await open(at, asked, format);
+    found.is_stale = starts_stale;
     if (found.gap) {
         gap(*found.gap);
         co_return ending::gap;
     }
     const subscription_options options = begin(found, asked);
     stream_subscription reading(at.shard_hub, std::move(found), *this, options);
-    subscription_ = &reading;
+    attach(reading, at);
+    if (starts_stale) staleness_->start_stale();
     const ending why = co_await reading.run();
     if (options.is_read && why == ending::finished) {
         const offset_t end = account_.place().after;
@@ -79,10 +83,6 @@ subscription_options stream_reader::begin(const opening& found, form asked) {
     connection_.is_endless = !options.is_read && !options.is_page;
     is_answer_due_ = options.is_read;
     return options;
-}
-
-void stream_reader::stop(ending why) {
-    subscription_->stop(why);
 }
 
 void stream_reader::check_is_complete() const {

@@ -24,21 +24,22 @@ private:
     boost::asio::awaitable<ending> subscribe(shard& at, choices how) override;
     boost::asio::awaitable<opening> open(shard& at, form asked, wire_format wire);
     subscription_options begin(const opening& found, form asked);
-    void stop(ending why) override;
     void check_is_complete() const override;
 
     void frames(const frame_slice& slice) override;
     void moved(offset_t scanned) override;
     void overtaken(offset_t horizon) override;
     void caught_up(offset_t head) override;
+
+    void staleness(bool is_stale) override { check_staleness(is_stale); }
+
     void gap(const gap_signal& signal) override;
     void ended(offset_t head, bool is_abandoned) override;
 
     std::string stream_;
     std::string key_;
     stream_account account_;
-    subscription* subscription_ = nullptr; // Valid while it watches the connection.
-    bool is_answer_due_ = false;           // A range, or a page that has events.
+    bool is_answer_due_ = false; // A range, or a page that has events.
 };
 
 } // namespace streamld::simulation

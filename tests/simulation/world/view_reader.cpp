@@ -4,12 +4,6 @@
 
 namespace streamld::simulation {
 
-bool view_reader::ask_position() {
-    if (connection_.waiting == nullptr) return false;
-    subscription_->report_position();
-    return true;
-}
-
 void view_reader::take_frame(const std::string& stream, std::string_view frame) {
     check_may_be_told();
     table& own = tables_[stream];
@@ -64,7 +58,7 @@ boost::asio::awaitable<ending> stream_view_reader::subscribe(shard& at, choices 
     after_ = found.after;
     latest_through_ = found.latest_through.value_or(0);
     stream_subscription reading(at.shard_hub, std::move(found), *this, {.key = view_.only_key()});
-    subscription_ = &reading;
+    attach(reading, at);
     co_return co_await reading.run();
 }
 
@@ -98,7 +92,7 @@ boost::asio::awaitable<ending> pattern_view_reader::subscribe(shard& at, choices
         co_return ending::gap;
     }
     pattern_subscription reading(at.shard_hub, std::move(found), *this, {});
-    subscription_ = &reading;
+    attach(reading, at);
     co_return co_await reading.run();
 }
 

@@ -12,10 +12,8 @@ namespace streamld::simulation {
 class view_reader : public reader {
 public:
     view_reader(trace& seen, const ledger& truth, const std::string& names, view_options view)
-        : reader(seen, "view of " + names), names_(name_pattern::of(names)), view_(std::move(view)),
-          ledger_(truth) {}
-
-    bool ask_position() override;
+        : reader(seen, truth, "view of " + names), names_(name_pattern::of(names)),
+          view_(std::move(view)) {}
 
 protected:
     struct table {
@@ -26,16 +24,10 @@ protected:
     void take_frame(const std::string& stream, std::string_view frame);
     void check_is_complete() const override;
 
-    void stop(ending why) override { subscription_->stop(why); }
-
     name_pattern names_;
     view_options view_;
     std::map<std::string, table> tables_;     // By stream.
     std::set<std::string> streams_with_gaps_; // Of a pattern, until the next load.
-    subscription* subscription_ = nullptr;
-
-private:
-    const ledger& ledger_;
 };
 
 class stream_view_reader final : public view_reader, connected_sink<stream_sink> {
@@ -49,6 +41,9 @@ private:
     boost::asio::awaitable<ending> subscribe(shard& at, choices how) override;
     void frames(const frame_slice& slice) override;
     void moved(offset_t scanned) override;
+
+    void staleness(bool is_stale) override { check_staleness(is_stale); }
+
     void gap(const gap_signal& signal) override;
 
     void caught_up(offset_t /*head*/) override { connection_.is_caught_up = true; }
@@ -71,6 +66,11 @@ private:
     boost::asio::awaitable<ending> subscribe(shard& at, choices how) override;
     std::size_t items(const feed_block_ptr& block, std::size_t from, std::size_t to) override;
     void caught_up(const journal_position& at) override;
+
+    void staleness(bool is_stale, const journal_position& /*at*/) override {
+        check_staleness(is_stale);
+    }
+
     void gap(store::verdict why) override;
 
     void moved(const journal_position& to) override { position_ = position_text(to); }
