@@ -8,7 +8,7 @@
 
 namespace streamld {
 
-class ndjson_sink final : public writer_sink<stream_sink> {
+class ndjson_sink final : public writer_sink {
 public:
     ndjson_sink(net::stream_writer& out, std::uint64_t limit) noexcept
         : writer_sink(out), left_(limit) {}

@@ -16,4 +16,27 @@ void page_sink::frames(const frame_slice& slice) {
     }
 }
 
+void page_sink::signal(const read_signal& signal) {
+    if (signal.kind == signal_kind::caught_up) was_caught_up_ = true;
+    if (signal.kind == signal_kind::stale) staleness_change_ = true;
+    if (signal.kind == signal_kind::repaired) staleness_change_ = false;
+    if (signal.kind == signal_kind::gap) gap_ = signal;
+}
+
+std::size_t
+pattern_page_sink::items(const feed_block_ptr& block, std::size_t from, std::size_t to) {
+    for (std::size_t i = from; i < to; ++i) {
+        const feed_item& item = block->items()[i];
+        const bool is_gap = item.kind == item_kind::trimmed || item.kind == item_kind::deleted;
+        is_full_ |= is_gap && streams_.contains(item.stream);
+        if (is_full_) return i;
+        streams_.insert(item.stream);
+        list& into = is_one_list_ || item.kind == item_kind::event ? events_ : signals_;
+        if (into.size++ > 0) into.json += ',';
+        into.json += block->bytes(i, i + 1);
+        is_full_ = into.size >= limit_ || into.json.size() >= bytes_max_;
+    }
+    return to;
+}
+
 } // namespace streamld

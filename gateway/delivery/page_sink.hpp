@@ -1,16 +1,18 @@
 #pragma once
-// Collects a page of at most `limit` events and about `bytes_max`. Single thread.
+// The sinks that collect a page of at most `limit` events and about `bytes_max`. Single thread.
 
+#include "hub/pattern/feed_block.hpp"
 #include "hub/sink.hpp"
 
 #include <algorithm>
 #include <cstddef>
 #include <optional>
+#include <set>
 #include <string>
 
 namespace streamld {
 
-class page_sink final : public stream_sink {
+class page_sink final : public sink {
 public:
     page_sink(std::size_t limit, std::size_t bytes_max) : limit_(limit), bytes_max_(bytes_max) {}
 
@@ -19,25 +21,18 @@ public:
     }
 
     void frames(const frame_slice& slice) override;
-
-    void moved(offset_t scanned) override { scanned_ = std::max(scanned_, scanned); }
+    void signal(const read_signal& signal) override;
 
     void overtaken(offset_t horizon) override { overtaken_at_ = horizon; }
-
-    void caught_up(offset_t) override { was_caught_up_ = true; }
 
     [[nodiscard]] bool reports_staleness() const noexcept override { return true; }
 
     /// A change ends a long-poll.
-    void staleness(bool is_stale) override { staleness_change_ = is_stale; }
-
     [[nodiscard]] std::optional<bool> staleness_change() const noexcept {
         return staleness_change_;
     }
 
-    void gap(const gap_signal& signal) override { gap_ = signal; }
-
-    [[nodiscard]] const std::string& items() const noexcept { return items_; }
+    [[nodiscard]] const std::string& events() const noexcept { return items_; }
 
     /// Nothing was there, and nothing has come yet.
     [[nodiscard]] bool is_waiting() const noexcept { return was_caught_up_ && count_ == 0; }
@@ -48,11 +43,9 @@ public:
 
     [[nodiscard]] offset_t last() const noexcept { return last_; }
 
-    [[nodiscard]] offset_t scanned() const noexcept { return scanned_; }
-
     [[nodiscard]] offset_t overtaken_at() const noexcept { return overtaken_at_; }
 
-    [[nodiscard]] const std::optional<gap_signal>& told_gap() const noexcept { return gap_; }
+    [[nodiscard]] const std::optional<read_signal>& told_gap() const noexcept { return gap_; }
 
 private:
     std::size_t limit_;
@@ -62,9 +55,47 @@ private:
     bool was_caught_up_ = false;
     std::optional<bool> staleness_change_;
     offset_t last_ = 0;
-    offset_t scanned_ = 0;
     offset_t overtaken_at_ = 0;
-    std::optional<gap_signal> gap_;
+    std::optional<read_signal> gap_;
+};
+
+/// A pattern's page also has up to `limit` signals, in a separate list. To keep the order within a
+/// stream, it ends before a gap in a stream of which it already has an item.
+class pattern_page_sink final : public sink {
+public:
+    /// `is_one_list`: the signals stand among the events.
+    pattern_page_sink(std::size_t limit, std::size_t bytes_max, bool is_one_list) noexcept
+        : limit_(limit), bytes_max_(bytes_max), is_one_list_(is_one_list) {}
+
+    [[nodiscard]] bool wants_more() const noexcept override { return !is_full_; }
+
+    std::size_t items(const feed_block_ptr& block, std::size_t from, std::size_t to) override;
+
+    void signal(const read_signal& signal) override {
+        if (signal.kind == signal_kind::gap) gap_ = signal;
+    }
+
+    /// As JSON lists.
+    [[nodiscard]] std::string events() const { return '[' + events_.json + ']'; }
+
+    [[nodiscard]] std::string signals() const { return '[' + signals_.json + ']'; }
+
+    [[nodiscard]] const std::optional<read_signal>& told_gap() const noexcept { return gap_; }
+
+private:
+    struct list {
+        std::string json;
+        std::size_t size = 0;
+    };
+
+    std::size_t limit_;
+    std::size_t bytes_max_;
+    list events_;
+    list signals_;
+    std::set<std::string> streams_;
+    bool is_one_list_;
+    bool is_full_ = false;
+    std::optional<read_signal> gap_;
 };
 
 } // namespace streamld

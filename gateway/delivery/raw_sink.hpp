@@ -10,18 +10,14 @@
 
 namespace streamld {
 
-class raw_sink final : public writer_sink<stream_sink> {
+class raw_sink final : public writer_sink {
 public:
     /// Calls `on_complete` after the last event of a stream that is closed and not abandoned.
     raw_sink(net::stream_writer& out, std::function<void()> on_complete) noexcept
         : writer_sink(out), on_complete_(std::move(on_complete)) {}
 
-    void frames(const frame_slice& slice) override {
-        out_.push(net::piece{slice.block, slice.bytes()});
-    }
-
-    void ended(offset_t /*head*/, bool is_abandoned) override {
-        if (!is_abandoned) on_complete_();
+    void signal(const read_signal& signal) override {
+        if (signal.kind == signal_kind::ended && !signal.bounds.is_abandoned) on_complete_();
     }
 
 private:

@@ -26,8 +26,24 @@ std::string retry_line(int least, int most) {
     return "retry: " + std::to_string(spread(random)) + "\n";
 }
 
+void push_sse_signal(
+    net::stream_writer& out,
+    const sse_options& options,
+    signal_kind kind,
+    const std::string& id_line,
+    std::string_view json
+) {
+    const bool is_final = kind == signal_kind::gap || kind == signal_kind::ended;
+    const bool is_event = kind == signal_kind::position ? options.position == position_form::event
+                                                        : !is_final || options.sends_gap_event();
+    if (is_event) return out.push_copy(sse_signal(kind, id_line, json));
+    // No event follows a gap, and parsers discard an unfinished block.
+    const bool ends_block = options.position != position_form::line || kind == signal_kind::gap;
+    if (!id_line.empty()) out.push_copy(ends_block ? id_line + '\n' : id_line);
+}
+
 /// One stream's part of the response.
-class sse_response::stream_part final : public writer_sink<stream_sink> {
+class sse_response::stream_part final : public writer_sink {
 public:
     stream_part(std::shared_ptr<sse_response> response, std::size_t index) noexcept
         : writer_sink(response->out_), response_(std::move(response)), index_(index) {}
@@ -45,12 +61,6 @@ public:
         response_->has_moved_ = true;
     }
 
-    bool report_position() override {
-        if (!response_->options_.is_filtered || !response_->has_moved_) return false;
-        response_->push_position();
-        return true;
-    }
-
     /// A client considers its table complete at the head that it was told, so it needs the new one.
     void overtaken(offset_t horizon) override {
         if (horizon <= own().head) return;
@@ -58,23 +68,11 @@ public:
         if (response_->options_.has_gap_event) response_->push_position(true);
     }
 
-    void passed_latest() override {
-        if (response_->has_moved_) response_->push_position();
-    }
-
-    void caught_up(offset_t /*head*/) override { report_position(); }
-
     [[nodiscard]] bool reports_staleness() const noexcept override {
         return response_->options_.has_staleness_event;
     }
 
-    void staleness(bool is_stale) override { response_->staleness(own().stream, is_stale); }
-
-    void gap(const gap_signal& signal) override { response_->gap(signal); }
-
-    void ended(offset_t head, bool is_abandoned) override {
-        response_->ended(index_, head, is_abandoned);
-    }
+    void signal(const read_signal& signal) override { response_->signal(signal); }
 
 private:
     place& own() noexcept { return response_->places_[index_]; }
@@ -125,19 +123,10 @@ std::string sse_response::by_stream(offset_t place::*number) const {
     return out;
 }
 
-void sse_response::append_position(std::string& out, bool has_heads) const {
-    const bool is_event = options_.position == position_form::event;
-    if (is_event) out += "event: position\n";
-    append_id(out, options_.has_epoch_id);
-    if (is_event) append_position_data(out, has_heads);
-    if (options_.position != position_form::line) out += '\n';
-}
-
-void sse_response::append_position_data(std::string& out, bool has_heads) const {
-    out += "data: ";
-    json_object data{out};
-    if (options_.format.is_jsonld()) data.text("@context", jsonld_context_url());
-    data.text("@type", "Position");
+void sse_response::push_position(bool has_heads) {
+    has_moved_ = false;
+    std::string json;
+    json_object data = begin_signal(json, {signal_kind::position}, options_.format.is_jsonld());
     if (is_multiple()) {
         data.raw("cursors", by_stream(&place::cursor));
         if (has_heads) data.raw("heads", by_stream(&place::head));
@@ -149,7 +138,9 @@ void sse_response::append_position_data(std::string& out, bool has_heads) const 
     }
     if (is_snapshot_trimmed_) data.boolean("snapshotTrimmed", true);
     data.close();
-    out += '\n';
+    std::string id;
+    append_id(id, options_.has_epoch_id);
+    push_sse_signal(out_, options_, signal_kind::position, id, json);
 }
 
 void sse_response::frames(std::size_t index, const frame_slice& slice) {
@@ -176,55 +167,23 @@ void sse_response::frames(std::size_t index, const frame_slice& slice) {
     }
 }
 
-void sse_response::push_position(bool has_heads) {
-    has_moved_ = false;
-    std::string block;
-    append_position(block, has_heads);
-    out_.push_copy(block);
-}
-
-void sse_response::staleness(const std::string& stream, bool is_stale) {
-    std::string block = "event: staleness\n";
-    append_id(block, options_.has_epoch_id);
-    block += "data: ";
-    json_object data{block};
-    if (options_.format.is_jsonld()) data.text("@context", jsonld_context_url());
-    data.text("@type", "Staleness").text("stream", stream).boolean("stale", is_stale);
-    // Earlier clients read `event` from every message whose name they do not know.
-    if (!options_.format.is_jsonld()) data.raw("event", "{}");
-    data.close();
-    out_.push_copy(block + "\n\n");
-}
-
-void sse_response::gap(const gap_signal& signal) {
-    // A browser returns by itself, with the last id. If that were a number alone, it would be
-    // served from another log as if nothing had happened.
-    std::string id;
-    if (signal.reason == store::verdict::foreign) append_id(id, true);
-    if (options_.sends_gap_event())
-        out_.push_copy(
-            "event: gap\n" + id + "data: " + gap_json(signal, {}, options_.format.is_jsonld()) +
-            "\n\n"
-        );
-    else if (!id.empty()) // Even with position=none, because parsers discard an unfinished block.
-        out_.push_copy(id + '\n');
-}
-
-/// A browser that returns by itself shows this id, and learns that there is no more.
-void sse_response::ended(std::size_t index, offset_t head, bool is_abandoned) {
-    places_[index].cursor = head;
-    std::string id;
-    append_id(id, options_.has_epoch_id);
-    if (!options_.sends_gap_event()) {
-        out_.push_copy(options_.position == position_form::line ? id : id + '\n');
+void sse_response::signal(const read_signal& signal) {
+    const signal_kind kind = signal.kind;
+    if (kind == signal_kind::position || kind == signal_kind::caught_up) {
+        if (has_moved_ && (kind == signal_kind::position || options_.is_filtered)) push_position();
         return;
     }
-    std::string data =
-        end_json(places_[index].stream, head, is_abandoned, {}, options_.format.is_jsonld());
-    // Clients that know no ends take each named event for a frame, and would stumble over one
-    // without an event.
-    if (!options_.format.is_jsonld()) data.insert(data.size() - 1, R"(,"event":{})");
-    out_.push_copy("event: end\n" + id + "data: " + data + "\n\n");
+    // A browser reconnects by itself, with the last id. If the epoch has changed, that id must
+    // contain the old one, or the browser would continue in another log.
+    std::string id;
+    if (kind != signal_kind::gap) append_id(id, options_.has_epoch_id);
+    if (signal.reason == store::verdict::foreign) append_id(id, true);
+    std::string json;
+    json_object data = begin_signal(json, signal, options_.format.is_jsonld());
+    // Earlier clients read `event` from every message whose name they do not know.
+    if (kind != signal_kind::gap && !options_.format.is_jsonld()) data.raw("event", "{}");
+    data.close();
+    push_sse_signal(out_, options_, kind, id, json);
 }
 
 } // namespace streamld

@@ -28,7 +28,7 @@ struct sse_options {
     bool has_staleness_event = false;  // safe=true or gap=event
     bool has_heartbeat_event = false;  // heartbeat=event
     bool has_disconnect_event = false; // disconnect=event
-    bool is_filtered = false;          // With a key filter, the position moves without events.
+    bool is_filtered = false;          // Named streams are filtered or conflated.
     bool sends_retry = true;           // Durable Streams has no `retry:` lines.
 
     /// If false, the client wants only data: it gets no `end` event, and a gap aborts the response.
@@ -48,8 +48,8 @@ public:
     /// Queues the first position. Call it after the last add(), and before any sink is used.
     void begin();
 
-    /// Queues a `staleness` event. Call it only after the last add().
-    void staleness(const std::string& stream, bool is_stale);
+    /// Call this only after the last add().
+    void signal(const read_signal& signal);
 
 private:
     class stream_part;
@@ -66,11 +66,7 @@ private:
     [[nodiscard]] bool is_multiple() const noexcept { return places_.size() > 1; }
 
     void frames(std::size_t index, const frame_slice& slice);
-    void gap(const gap_signal& signal);
-    void ended(std::size_t index, offset_t head, bool is_abandoned);
     void append_id(std::string& out, bool has_epochs) const;
-    void append_position(std::string& out, bool has_heads) const;
-    void append_position_data(std::string& out, bool has_heads) const;
     [[nodiscard]] std::string by_stream(offset_t place::*number) const;
     void push_position(bool has_heads = false);
 
@@ -80,6 +76,15 @@ private:
     bool is_snapshot_trimmed_ = false; // In any stream. Only the first position reports it.
     std::vector<place> places_;
 };
+
+/// Queues a signal as a named event, or only its id if the client does not want that event.
+void push_sse_signal(
+    net::stream_writer& out,
+    const sse_options& options,
+    signal_kind kind,
+    const std::string& id_line,
+    std::string_view json
+);
 
 [[nodiscard]] net::response event_stream_head();
 

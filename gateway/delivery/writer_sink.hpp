@@ -1,16 +1,15 @@
 #pragma once
-// The part of a sink that writes into a stream_writer. Single thread.
+// A sink that writes the shared bytes of events into a stream_writer. Single thread.
 
 #include "base/fetch_ahead.hpp"
+#include "hub/pattern/feed_block.hpp"
 #include "hub/sink.hpp"
 #include "net/outbox.hpp"
 #include "net/stream_writer.hpp"
 
 namespace streamld {
 
-/// `Sink` is `stream_sink` or `pattern_sink`.
-template <class Sink>
-class writer_sink : public Sink {
+class writer_sink : public sink {
 public:
     explicit writer_sink(net::stream_writer& out) noexcept : out_(out) {}
 
@@ -25,6 +24,15 @@ public:
     [[nodiscard]] bool is_gone() const noexcept final { return out_.is_closed(); }
 
     [[nodiscard]] ending why_gone() const noexcept final { return out_.why_closed(); }
+
+    void frames(const frame_slice& slice) override {
+        out_.push(net::piece{slice.block, slice.bytes()});
+    }
+
+    std::size_t items(const feed_block_ptr& block, std::size_t from, std::size_t to) final {
+        out_.push(net::piece{block, block->bytes(from, to)});
+        return to;
+    }
 
 protected:
     net::stream_writer& out_; // The connection's.

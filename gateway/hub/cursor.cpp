@@ -4,21 +4,6 @@
 
 namespace streamld {
 
-step cursor::next(const tail_view& tail) const noexcept {
-    if (position_ >= through_) return step::finish;
-    const bool is_tail_behind = position_ >= tail.last && position_ < complete_at_;
-    if (!tail.is_placed || is_among_latest() || is_tail_behind)
-        return tail.is_closing ? step::finish : step::read_page;
-    if (position_ >= tail.last) {
-        if (tail.is_ended) return step::end;
-        return tail.is_closing ? step::finish : step::wait_for_more;
-    }
-    if (position_ >= tail.first - 1) return step::send_frames;
-    // While draining, a reader far behind goes on elsewhere from its cursor: reading history would
-    // hold up the end.
-    return tail.is_closing ? step::finish : step::read_page;
-}
-
 store::verdict
 cursor::judge(const std::string& epoch, const store::stream_bounds& bounds) const noexcept {
     using store::verdict;

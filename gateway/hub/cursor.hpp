@@ -1,5 +1,5 @@
 #pragma once
-// A position and one question: what next? Pure: no clock, no I/O; tested by plain calls.
+// A reader's position in one stream, and whether the store can continue from it. A value.
 
 #include "store/cursor_verdict.hpp"
 #include "store/event.hpp"
@@ -10,25 +10,6 @@
 namespace streamld {
 
 using store::offset_t;
-
-/// What a tail holds and knows at this moment. The tail's frames are first..last without holes; an
-/// empty tail that knows its place has first = last + 1.
-struct tail_view {
-    bool is_placed = false; // False: nothing is known yet; the store must be read.
-    offset_t first = 1;
-    offset_t last = 0;
-    bool is_closing = false; // The gateway drains.
-    bool is_ended = false;   // The stream is closed, and `last` is its last event.
-};
-
-enum class step {
-    send_frames,   // The next event is in the tail.
-    read_page,     // It is older than the tail: that is catch-up (or the tail knows nothing yet).
-    wait_for_more, // At the end of all that is known.
-    wait_for_gate, // The subscriber may receive nothing at the moment; see delivery_gate.
-    end,           // At the end of a closed stream: nothing will ever follow.
-    finish, // Everything asked for was given, or the gateway drains and nothing known is left.
-};
 
 /// A cursor with `latest_through` belongs to a table reader (from=latest). Up to that number, the
 /// reader gets only the newest event of each key. After it, the reader gets every event that is
@@ -44,8 +25,6 @@ public:
     ) noexcept
         : position_(position), through_(through),
           latest_through_(keeps_table ? latest_through.value_or(0) : latest_through) {}
-
-    [[nodiscard]] step next(const tail_view& tail) const noexcept;
 
     /// Can a log with these bounds serve it? An empty epoch: any.
     [[nodiscard]] store::verdict

@@ -106,7 +106,6 @@ tail_lease hub::attach(const std::string& stream, const tail_format& format) {
             tail->timer = std::make_shared<conflation_timer>(
                 turn_.loop(), format.view->conflate, [&ticking = *tail] { ticking.notify_all(); }
             );
-        if (is_draining_) tail->close();
     }
     return tail_lease{*this, tail};
 }
@@ -160,6 +159,7 @@ void hub::abandon(stream_tail& tail) noexcept {
 }
 
 void hub::restored() {
+    ++captures_version_; // The restore may have undone the repair that a subscriber waits for.
     look_at_journal();
     reads_.share_none_begun();
     for (const auto& [stream, tails] : tails_)
@@ -307,7 +307,7 @@ void hub::begin_drain() {
     if (journal_ != nullptr) journal_->notify_all();
     for (const auto& [stream, tails] : tails_)
         for (const auto& [format, tail] : tails)
-            tail->close();
+            tail->notify_all();
     for (boost::asio::steady_timer* const timer : pauses_)
         timer->cancel();
 }

@@ -3,11 +3,12 @@
 // begin. Owned by the shard. Single thread.
 
 #include "base/nursery.hpp"
-#include "hub/gap.hpp"
 #include "hub/hub_limits.hpp"
 #include "hub/name_map.hpp"
+#include "hub/next_step.hpp"
 #include "hub/row_numbers.hpp"
 #include "hub/shared_reads.hpp"
+#include "hub/signal.hpp"
 #include "hub/stream_tail.hpp"
 #include "metrics/probes.hpp"
 #include "store/capture_status.hpp"
@@ -76,24 +77,26 @@ struct open_request {
     tail_format format;
     // Set for a table reader; see cursor. offset_max stands for from=latest.
     std::optional<offset_t> latest_through;
-    // Set for a range, which ends here or at the head. Unlike a subscription, a range always asks
-    // the store, does not wait for a mirror, and skips the events that were trimmed before it
-    // starts.
-    std::optional<offset_t> through;
-    std::optional<read_size> page; // Set for a range that fills one page of this size.
+    // A range or a page always asks the store, does not wait for a mirror, and skips the events
+    // that were trimmed before it starts. It ends at `through` or at the head.
+    read_kind kind = read_kind::live;
+    offset_t through = store::offset_max;
+    read_size page_size = {};
 };
 
 /// Where a subscription begins, or the gap that keeps it from there.
 struct opening {
+    read_kind kind = read_kind::live;
+    std::string key;
     tail_lease tail;
     offset_t after = 0;
     std::optional<offset_t> latest_through; // Set for a table reader; see cursor.
     bool is_snapshot_trimmed = false;       // from=snapshot found no snapshot, and one was trimmed.
     bool is_stale = false; // The caller reports this, and the subscription reports changes.
     store::stream_bounds bounds;
-    std::optional<gap_signal> gap;        // To be told; it is counted already.
+    std::optional<read_signal> gap;       // To be told; it is counted already.
     offset_t through = store::offset_max; // The end of a range.
-    page_ptr first_page; // For open_request::page. It is of the same snapshot as `bounds`.
+    page_ptr first_page; // For read_kind::page. It is of the same snapshot as `bounds`.
 };
 
 class hub {

@@ -15,8 +15,7 @@ namespace {
 /// since another may have trimmed: so only a yes is taken from memory, and only if the next frames
 /// are there, too.
 bool is_at_hand(const stream_tail& tail, const opening& found, const std::string& epoch) {
-    const cursor reader{found.after, store::offset_max};
-    return found.bounds.exists && reader.next(tail.view()) != step::read_page &&
+    return found.bounds.exists && tail.view().is_placed && found.after >= tail.view().first - 1 &&
            store::judge(found.after, epoch, found.bounds) == store::verdict::resolvable;
 }
 
@@ -38,7 +37,7 @@ store::verdict judge_range(const opening& found, const open_request& request) {
     if (!request.epoch.empty() && request.epoch != found.bounds.epoch) return verdict::foreign;
     const cursor reader = cursor_at(found);
     // A batch of CloudEvents has no `oldestAvailable`.
-    const bool hides_trim = request.page && request.format.is_cloud_event() &&
+    const bool hides_trim = request.kind == read_kind::page && request.format.is_cloud_event() &&
                             !reader.is_among_latest() && found.after > 0 &&
                             reader.judge({}, found.bounds) == verdict::trimmed;
     return hides_trim || reader.has_compaction_gap(found.bounds) ? verdict::trimmed
@@ -48,13 +47,12 @@ store::verdict judge_range(const opening& found, const open_request& request) {
 } // namespace
 
 boost::asio::awaitable<opening> hub::open(open_request request) {
-    const bool is_range = request.through.has_value();
+    const bool is_range = has_fixed_end(request.kind);
     if (!is_range) refuse_diverged(request.stream);
-    opening found;
-    found.tail = attach(request.stream, request.format);
+    opening found{request.kind, request.key, attach(request.stream, request.format)};
     found.after = request.start.value;
     found.latest_through = request.latest_through;
-    found.through = request.through.value_or(store::offset_max);
+    found.through = request.through;
     stream_tail& tail = *found.tail;
     // A table reader cannot use bounds from memory: it may have skipped rows under a newer horizon.
     if (request.start.kind == store::start_kind::after && !is_range && !request.latest_through) {
@@ -67,7 +65,8 @@ boost::asio::awaitable<opening> hub::open(open_request request) {
         }
         if (is_at_hand(tail, found, request.epoch)) co_return found;
     }
-    auto locating = request.page ? read_first_page(found, request) : locate(found, request);
+    auto locating =
+        request.kind == read_kind::page ? read_first_page(found, request) : locate(found, request);
     co_await std::move(locating);
     const offset_t known = std::max(found.after, found.latest_through.value_or(0));
     if (known > found.bounds.head && !is_range)
@@ -96,8 +95,8 @@ boost::asio::awaitable<void> hub::locate(opening& found, const open_request& req
         found.is_snapshot_trimmed = kind == start_kind::snapshot && !place.is_before_snapshot &&
                                     found.bounds.has_trimmed_snapshot;
     }
-    if (!request.through) co_return;
-    found.through = std::min(*request.through, found.bounds.head);
+    if (!has_fixed_end(request.kind)) co_return;
+    found.through = std::min(request.through, found.bounds.head);
     if (found.latest_through > found.through) found.latest_through = found.through;
 }
 
@@ -108,7 +107,7 @@ boost::asio::awaitable<void> hub::read_first_page(opening& found, const open_req
     const bool is_new_table = request.latest_through == store::offset_max;
     const bool starts_at_horizon =
         request.start.kind == start_kind::oldest && !cursor_at(found).reads_table();
-    read_size size = *request.page;
+    read_size size = request.page_size;
     if (request.format.view) size = {limits_.page_events_max, limits_.page_bytes_max};
     // If a trim overtakes the first page of a table, another attempt keeps a small table on one
     // page.
@@ -172,12 +171,12 @@ hub::continued_epoch(std::string stream, std::string epoch, offset_t position) {
 /// Its bounds were just read.
 void hub::judge(opening& found, const open_request& request) {
     learn(*found.tail, found.bounds);
-    const store::verdict verdict = request.through
+    const store::verdict verdict = has_fixed_end(request.kind)
                                        ? judge_range(found, request)
                                        : cursor_at(found).judge(request.epoch, found.bounds);
     if (verdict == store::verdict::resolvable) return;
-    found.gap.emplace(found.tail->stream(), verdict, found.bounds);
-    probes_.gap_told(reason_of(*found.gap));
+    found.gap = stream_gap(found.tail->stream(), verdict, found.bounds);
+    probes_.gap_told(reason_of(verdict));
 }
 
 boost::asio::awaitable<store::stream_bounds> hub::look(std::string stream) {

@@ -4,14 +4,17 @@
 
 #include "base/wakeup.hpp"
 #include "encoding/frame.hpp"
-#include "hub/gap.hpp"
+#include "hub/signal.hpp"
 #include "metrics/probes.hpp"
+
+#include <boost/assert.hpp>
 
 namespace streamld {
 
+class feed_block;
 class stream_subscription;
 
-/// The flow control of every sink. The defaults suit a sink that collects events in memory.
+/// The default flow control suits a sink that collects events in memory.
 class sink {
 public:
     virtual ~sink() = default;
@@ -37,38 +40,30 @@ public:
 
     /// Whether the sink tells its client when a captured stream becomes stale, and when that ends.
     [[nodiscard]] virtual bool reports_staleness() const noexcept { return false; }
-};
 
-class stream_sink : public sink {
-public:
-    /// The first call. `source` is valid during all later ones.
+    /// Takes events of a stream. Only the sinks of patterns need not implement this.
+    virtual void frames(const frame_slice& /*slice*/) { BOOST_ASSERT(false); }
+
+    /// Takes the items [from, to) of a pattern, and returns the index of the first one that it has
+    /// no room for. Only the sinks of streams need not implement this.
+    virtual std::size_t items(
+        const std::shared_ptr<const feed_block>& /*block*/, std::size_t from, std::size_t /*to*/
+    ) {
+        BOOST_ASSERT(false);
+        return from;
+    }
+
+    /// A sink ignores the signals that its protocol lacks. No call follows a final signal.
+    virtual void signal(const read_signal& /*signal*/) {}
+
+    /// The first call from a stream. `source` is valid during all later ones.
     virtual void opened(const stream_subscription& /*source*/) {}
 
-    virtual void frames(const frame_slice& slice) = 0;
-
-    /// The cursor has moved to `scanned`, possibly past events that the key filter omits.
+    /// A stream's cursor has moved to `scanned`, possibly past events that do not match.
     virtual void moved(offset_t /*scanned*/) {}
-
-    /// See subscription::report_position().
-    virtual bool report_position() { return false; }
 
     /// Compaction has overtaken a table reader, whose table is complete only at `horizon`.
     virtual void overtaken(offset_t /*horizon*/) {}
-
-    /// A table reader has reached the end of its first phase, or of a compacted range.
-    virtual void passed_latest() {}
-
-    /// The cursor has reached the head for the first time.
-    virtual void caught_up(offset_t /*head*/) {}
-
-    /// Called only if reports_staleness().
-    virtual void staleness(bool /*is_stale*/) {}
-
-    /// The subscription cannot continue, and ends with ending::gap.
-    virtual void gap(const gap_signal& /*signal*/) {}
-
-    /// The stream is closed, and the cursor has reached its last event. No call follows.
-    virtual void ended(offset_t /*head*/, bool /*is_abandoned*/) {}
 };
 
 } // namespace streamld

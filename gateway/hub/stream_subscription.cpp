@@ -5,143 +5,174 @@
 
 namespace streamld {
 
-stream_subscription::stream_subscription(
-    hub& owner, opening found, stream_sink& to, subscription_options options
-)
-    : subscription(owner, to, options.by), tail_(std::move(found.tail)), sink_(to),
-      options_(std::move(options)),
-      cursor_(found.after, options_.through, found.latest_through, tail_->format().keeps_table()),
-      began_at_(found.after) {
-    cursor_.expect_rows_through(found.bounds.head);
-    if (options_.epoch.empty()) options_.epoch = std::move(found.bounds.epoch);
-    if (found.is_stale) staleness_ = staleness::stale;
+stream_subscription::stream_subscription(hub& owner, opening start, sink& output, transport by)
+    : subscription(owner, output, start.kind, by, start.is_stale), tail_(std::move(start.tail)),
+      cursor_(start.after, start.through, start.latest_through, tail_->format().keeps_table()),
+      key_(std::move(start.key)), epoch_(std::move(start.bounds.epoch)), start_(start.after) {
+    cursor_.expect_rows_through(start.bounds.head);
     if (tail_->timer)
-        round_ = std::make_unique<conflation_round>(std::min(found.bounds.head, through()));
+        round_ = std::make_unique<conflation_round>(std::min(start.bounds.head, through()));
     tail_->subscribers.add(wakeup_, sink_);
     sink_.opened(*this);
-    if (!found.first_page) return;
-    events_read_ = 0;
-    give_page(*found.first_page);
+    if (start.first_page) send_page(*start.first_page);
 }
 
 stream_subscription::~stream_subscription() {
     tail_->subscribers.remove(wakeup_);
 }
 
-store::stream_bounds stream_subscription::bounds() const {
-    return hub::known_bounds(*tail_);
+subscription::source_state stream_subscription::poll() {
+    // A tail that restarts after a trim moves without notifying its timer.
+    if (round_ && tail_->view().last > std::max(timer().newest(), position()))
+        timer().set_newest(tail_->view().last);
+    const next_item item = find_next();
+    const bool is_waiting = item == next_item::none_yet || item == next_item::in_transit;
+    return {item, is_waiting || item == next_item::end_of_stream};
 }
 
-std::int64_t stream_subscription::lag() const {
-    return std::max<offset_t>(0, bounds().head - unmatched_through());
+next_item stream_subscription::find_next() const noexcept {
+    if (position() >= through()) return next_item::end_of_range;
+    // The tail can still have trimmed events, which a page must not return.
+    if (kind_ == read_kind::page)
+        return is_page_complete() ? next_item::end_of_range : next_item::stored;
+    if (tail_->is_abandoned()) return next_item::in_doubt;
+
+    const tail_view tail = tail_->view();
+    if (!tail.is_placed || cursor_.is_among_latest()) return next_item::stored;
+    // A filtered tail does not repeat a removal. Compaction may have hidden the first one from a
+    // table reader, which therefore reads the store until its table is complete.
+    if (position() < cursor_.complete_at() && (tail_->format().view || position() >= tail.last))
+        return next_item::stored;
+    if (round_ && position() < round_->end()) return next_item::stored;
+    if (tail.is_ended && position() >= tail.last) return next_item::end_of_stream;
+    if (round_) return next_item::none_yet;
+    if (position() < tail.first - 1) return next_item::stored;
+    if (position() < tail.last) return next_item::cached;
+    return position() < tail_->bounds.head ? next_item::in_transit : next_item::none_yet;
 }
 
-view_options stream_subscription::view() const {
-    if (tail_->format().view) return *tail_->format().view;
-    return options_.key.empty() ? view_options() : view_options{.keys = {options_.key}};
+/// Without a view, the first read fills a page. A page does not mix a table's rows with later
+/// changes.
+bool stream_subscription::is_page_complete() const noexcept {
+    const bool has_loaded_table = start_ < cursor_.latest_through() && !cursor_.is_among_latest();
+    return !tail_->format().view || has_loaded_table || events_scanned_ >= scanned_events_max;
 }
 
-bool stream_subscription::report_position() {
-    if (!blocked_by_sink()) skip_unmatched();
-    return sink_.report_position();
+void stream_subscription::send_cached() {
+    const auto [block, from] =
+        tail_->format().view ? tail_->find_after(position()) : tail_->find(position() + 1);
+    if (block == nullptr || (*block)->sequence(from) > through())
+        return skip_to(std::min(tail_->view().last, through()));
+    const auto noticed = (*block)->noticed_at();
+    send_frames(*block, from);
+    if (noticed != std::chrono::steady_clock::time_point{})
+        hub_.shard_probes().reached_the_wire(hub_.shard_turn().now() - noticed);
+    hub_.release_delivered(*tail_, position());
 }
 
-/// Events that fail a filter do not wake its readers, so the cursor can be behind them.
-offset_t stream_subscription::unmatched_through() const noexcept {
-    const bool is_idle = was_caught_up_ && tail_->format().view &&
-                         tail_->last_frame() <= position() && next_step() == step::send_frames;
-    return is_idle ? std::min(tail_->view().last, cursor_.through()) : position();
+boost::asio::awaitable<std::optional<read_signal>> stream_subscription::send_stored() {
+    if (!has_fixed_end(kind_) && hub_.limits().mirrored.state_of(name()) == copy_state::diverged) {
+        stop(ending::store_failed);
+        co_return std::nullopt;
+    }
+    // A reader that started before its stream existed has the epoch of the frames that it passed.
+    if (epoch_.empty() && position() != start_) epoch_ = tail_->bounds.epoch;
+    // A new tail may have another epoch, so the reader joins it only if the page shows no gap.
+    tail_lease new_tail;
+    if (tail_->is_abandoned()) new_tail = hub_.attach(name(), tail_->format());
+    stream_tail& tail = new_tail ? *new_tail : *tail_;
+    const offset_t round_end = round_ ? round_->end() : 0;
+    const page_ptr page = co_await hub_.catch_up(tail, cursor_, key_, round_end);
+
+    const std::optional<store::verdict> gap = find_gap(page->bounds);
+    if (gap == store::verdict::foreign) {
+        // A shared page may have been read before this reader's epoch began.
+        const store::stream_bounds current = co_await hub_.look(name());
+        if (current.epoch == epoch_) co_return std::nullopt;
+        const offset_t known = std::max(position(), cursor_.latest_through());
+        const std::string continued = co_await hub_.continued_epoch(name(), epoch_, known);
+        if (std::exchange(epoch_, continued) != continued) co_return std::nullopt;
+    }
+    if (!may_send()) co_return std::nullopt;
+    if (gap) co_return stream_gap(name(), *gap, page->bounds);
+
+    if (new_tail) {
+        tail_->subscribers.remove(wakeup_);
+        tail_ = std::move(new_tail);
+        tail_->subscribers.add(wakeup_, sink_);
+    }
+    if (epoch_.empty()) epoch_ = page->bounds.epoch;
+    // A reader that has received nothing yet survives a restore, which can lower the head.
+    if (round_end > page->bounds.head) *round_ = conflation_round(page->bounds.head);
+    send_page(*page);
+    co_return std::nullopt;
+}
+
+std::optional<store::verdict> stream_subscription::find_gap(const store::stream_bounds& bounds
+) const {
+    // The table was empty because its stream was deleted, and a restore has brought its rows back.
+    const bool is_undeleted = epoch_.empty() && bounds.exists && bounds.floor() < start_;
+    if (is_undeleted && cursor_.reads_table()) return store::verdict::foreign;
+    const store::verdict verdict = cursor_.judge(epoch_, bounds);
+    if (verdict == store::verdict::resolvable) return std::nullopt;
+    if (verdict == store::verdict::foreign || cursor_.has_compaction_gap(bounds)) return verdict;
+    // A range starts at the oldest event that is left, and skips nothing after that.
+    const bool may_skip = has_fixed_end(kind_) && position() == start_;
+    return may_skip ? std::nullopt : std::optional(verdict);
+}
+
+void stream_subscription::send_page(const frame_page& page) {
+    // Up to here, a table reader skips events.
+    const offset_t sparse_through =
+        cursor_.reads_table() ? std::max(cursor_.latest_through(), page.bounds.horizon) : 0;
+    const bool was_sparse = position() < sparse_through;
+    if (was_sparse && sparse_through > cursor_.latest_through()) sink_.overtaken(sparse_through);
+    cursor_.extend_to_horizon(page.bounds);
+    events_scanned_ += std::max<std::size_t>(page.events_read, 1);
+    if (page.block) send_frames(page.block, 0);
+    skip_to(page.scanned);
+    // The position shows the client that its table is complete.
+    if (was_sparse && position() >= sparse_through && has_skipped_)
+        send_signal(signal_kind::position);
+}
+
+/// Sends the matching frames from the index `from`, with one call for each contiguous run. A sink
+/// changes nothing in the hub, so the tail keeps `block` meanwhile.
+void stream_subscription::send_frames(const block_ptr& block, std::size_t from) {
+    std::size_t to = block->size();
+    while (to > from && block->sequence(to - 1) > through())
+        --to;
+    for (std::size_t begin = from; begin < to; ++begin) {
+        std::size_t end = key_.empty() ? to : begin;
+        while (end < to && block->key(end) == key_)
+            ++end;
+        if (end == begin) continue;
+        sink_.frames({block, begin, end});
+        cursor_.advance(block->sequence(end - 1));
+        count_sent(end - begin);
+        begin = end;
+    }
+    if (to > from) skip_to(block->sequence(to - 1));
+}
+
+void stream_subscription::skip_to(offset_t target) {
+    has_skipped_ |= target > position();
+    cursor_.advance(target);
+    sink_.moved(position());
 }
 
 void stream_subscription::skip_unmatched() {
-    const offset_t through = unmatched_through();
-    if (through == position()) return;
-    cursor_.advance(through);
-    sink_.moved(through);
+    if (scanned() > position()) skip_to(scanned());
 }
 
-/// A filtered tail does not repeat a removal. Compaction may have hidden the first one from a table
-/// reader, which therefore stays with the store until its table is complete.
-[[gnu::flatten]] step stream_subscription::next_step() const noexcept {
-    tail_view seen = tail_->view();
-    if (tail_->format().view) seen.first = std::max(seen.first, cursor_.complete_at() + 1);
-    return cursor_.next(seen);
+offset_t stream_subscription::scanned() const noexcept {
+    const bool is_idle = tail_->format().view && tail_->last_frame() <= position() &&
+                         find_next() == next_item::cached;
+    return is_idle ? std::min(tail_->view().last, through()) : position();
 }
 
-/// A conflated reader sees the tail only up to the end of its round.
-step stream_subscription::next_conflated_step() {
-    conflation_timer& timer = *tail_->timer;
-    tail_view seen = tail_->view();
-    if (seen.last > std::max(timer.newest(), position())) timer.set_newest(seen.last);
-    const bool is_response_complete = options_.is_read || (options_.is_page && has_delivered_);
-    if (was_caught_up_ && position() >= round_->end() && !is_response_complete)
-        round_->start_next(timer, position(), has_delivered_);
-    round_->skip_tick(timer);
-    seen.is_ended &= position() >= seen.last;
-    seen.last = round_->end();
-    seen.first = seen.last + 1;
-    return cursor_.next(seen);
-}
-
-/// A page reads only the store, because the tail can still have trimmed events. Without a view, its
-/// first read has filled it. It does not mix a table's rows with later changes.
-step stream_subscription::next_page_step() const noexcept {
-    const bool has_loaded_table =
-        began_at_ < cursor_.latest_through() && !cursor_.is_among_latest();
-    const bool is_complete = !tail_->format().view || has_loaded_table || position() >= through() ||
-                             events_read_ >= scanned_events_max;
-    return is_complete ? step::finish : step::read_page;
-}
-
-boost::asio::awaitable<std::optional<ending>> stream_subscription::deliver() {
-    for (;;) {
-        const step next = send_cached();
-        if (next == step::wait_for_more) co_return std::nullopt;
-        if (next == step::finish) co_return why_over();
-        if (next == step::end) co_return tell_end();
-        if (next == step::wait_for_gate) {
-            co_await wait_for_gate();
-            continue;
-        }
-        if (staleness_ == staleness::locating_repair) {
-            co_await locate_repair();
-            continue;
-        }
-        const std::optional<ending> ended = co_await take_page();
-        if (ended) co_return ended;
-    }
-}
-
-/// Invariant: the sink has received exactly the matching events up to cursor_.
-step stream_subscription::send_cached() {
-    for (;;) {
-        if (const auto blocked = blocked_by_sink()) {
-            if (round_) round_->skip_tick(*tail_->timer);
-            if (stopped_ == ending::finished) skip_unmatched(); // A long-poll has timed out.
-            return *blocked;
-        }
-        if (events_read_) return next_page_step();
-        if (track_staleness()) return step::read_page;
-        const step next = round_ ? next_conflated_step() : next_step();
-        if (next == step::send_frames) {
-            send_from_tail();
-        } else if ((next == step::wait_for_more || next == step::end) && !was_caught_up_) {
-            was_caught_up_ = true;
-            sink_.caught_up(cursor_.position());
-        } else if (next == step::wait_for_more && options_.is_page && is_whole_page()) {
-            return step::finish;
-        } else {
-            // A range, a page or a repair ends at a known head, even if its events do not match.
-            if (cursor_.through() != store::offset_max ||
-                staleness_ == staleness::delivering_repair || (options_.is_page && has_delivered_))
-                tail_->wake_on_any_event();
-            return next;
-        }
-    }
-}
-
-bool stream_subscription::reads_stale_stream() const {
-    return hub_.is_stale(name());
+read_signal stream_subscription::signal_at_cursor(signal_kind kind) const {
+    return {kind, name(), position(), tail_->bounds};
 }
 
 boost::asio::awaitable<std::int64_t> stream_subscription::read_head() {
@@ -153,167 +184,13 @@ bool stream_subscription::has_reached(std::int64_t head) const noexcept {
     return position() >= std::max(head, cursor_.complete_at());
 }
 
-void stream_subscription::report_staleness(bool is_stale) {
-    sink_.staleness(is_stale);
-    if (!sink_.wants_more()) wake().notify(); // The signal has completed a long-poll.
+std::int64_t stream_subscription::lag() const {
+    return std::max<offset_t>(0, bounds().head - scanned());
 }
 
-/// The tail grows piece by piece where a commit is large. The head that the store told is never in
-/// the middle of one.
-bool stream_subscription::is_whole_page() const noexcept {
-    return has_delivered_ && position() >= (round_ ? round_->end() : tail_->bounds.head);
-}
-
-/// Why send_cached() said `finish`.
-ending stream_subscription::why_over() const noexcept {
-    if (stopped_) return *stopped_;
-    if (sink_.is_gone()) return sink_.why_gone();
-    const bool is_complete = !sink_.wants_more() || cursor_.position() >= cursor_.through() ||
-                             events_read_ || (options_.is_page && is_whole_page());
-    return is_complete ? ending::finished : ending::shutdown;
-}
-
-ending stream_subscription::tell_end() {
-    sink_.ended(cursor_.position(), tail_->bounds.is_abandoned);
-    return ending::finished;
-}
-
-void stream_subscription::send_from_tail() {
-    const auto [block, from] =
-        tail_->format().view ? tail_->find_after(position()) : tail_->find(position() + 1);
-    if (block == nullptr || (*block)->sequence(from) > cursor_.through()) {
-        cursor_.advance(std::min(tail_->view().last, cursor_.through()));
-        return sink_.moved(position());
-    }
-    const auto noticed = (*block)->noticed_at();
-    give(*block, from);
-    if (noticed != std::chrono::steady_clock::time_point{})
-        hub_.shard_probes().reached_the_wire(hub_.shard_turn().now() - noticed);
-    hub_.release_delivered(*tail_, position());
-}
-
-/// Gives the frames from index `from` on, up to `through`, in runs that the key lets pass. The
-/// tail keeps the block meanwhile, since a sink changes nothing in the hub.
-void stream_subscription::give(const block_ptr& block, std::size_t from) {
-    std::size_t to = block->size();
-    while (to > from && block->sequence(to - 1) > cursor_.through())
-        --to;
-    std::size_t given = 0;
-    const auto passes = [&](std::size_t i) {
-        return options_.key.empty() || block->key(i) == options_.key;
-    };
-    for (std::size_t begin = from; begin < to;) {
-        if (!passes(begin)) {
-            ++begin;
-            continue;
-        }
-        std::size_t end = options_.key.empty() ? to : begin + 1;
-        while (end < to && passes(end))
-            ++end;
-        sink_.frames({block, begin, end});
-        given += end - begin;
-        begin = end;
-    }
-    if (to > from) cursor_.advance(block->sequence(to - 1));
-    sink_.moved(cursor_.position());
-    has_delivered_ |= given > 0;
-    hub_.shard_probes().delivered(options_.by, given);
-}
-
-void stream_subscription::move_to(tail_lease successor) {
-    tail_->subscribers.remove(wakeup_);
-    tail_ = std::move(successor);
-    tail_->subscribers.add(wakeup_, sink_);
-}
-
-boost::asio::awaitable<std::optional<ending>> stream_subscription::take_page() {
-    if (!options_.is_read && hub_.limits().mirrored.state_of(name()) == copy_state::diverged)
-        co_return ending::store_failed;
-    // A reader that began before its stream belongs to the log whose frames it has passed.
-    if (options_.epoch.empty() && cursor_.position() != began_at_)
-        options_.epoch = tail_->bounds.epoch;
-    // In place of an abandoned tail. It may hold another log's frames, so this reader follows it
-    // only once a page has told that the log is still its own.
-    tail_lease successor;
-    if (tail_->is_abandoned()) successor = hub_.attach(tail_->stream(), tail_->format());
-    stream_tail& tail = successor ? *successor : *tail_;
-    const offset_t round_end = round_ ? round_->end() : 0;
-    page_ptr page;
-    std::optional<store::errc> fault;
-    try {
-        page = co_await hub_.catch_up(tail, cursor_, options_.key, round_end);
-        if (lost_in(*page) == store::verdict::foreign) {
-            // A shared page may have been read before this reader's epoch began.
-            const store::stream_bounds now = co_await hub_.look(tail.stream());
-            if (now.epoch == options_.epoch) co_return std::nullopt;
-            const offset_t known = std::max(cursor_.position(), cursor_.latest_through());
-            std::string epoch = co_await hub_.continued_epoch(name(), options_.epoch, known);
-            if (epoch != options_.epoch) {
-                options_.epoch = std::move(epoch);
-                co_return std::nullopt;
-            }
-        }
-    } catch (const store::error& caught) {
-        fault = caught.which(); // Not logged here: the store's trouble is, once.
-    }
-    if (fault) {
-        const std::optional<ending> ended = co_await wait_out(*fault);
-        co_return ended;
-    }
-    outage_.end();
-    if (stopped_ || sink_.is_gone() || is_held_back()) co_return std::nullopt;
-    if (const auto lost = lost_in(*page)) co_return tell_gap(*lost, page->bounds);
-    if (successor) move_to(std::move(successor));
-    if (options_.epoch.empty()) options_.epoch = page->bounds.epoch;
-    // A reader that has received nothing yet survives a restore, which can lower the head.
-    if (round_end > page->bounds.head) *round_ = conflation_round(page->bounds.head);
-    if (staleness_ == staleness::delivering_repair && repair_end_ > page->bounds.head)
-        recheck_staleness();
-    give_page(*page);
-    co_return std::nullopt;
-}
-
-void stream_subscription::give_page(const frame_page& page) {
-    // Up to here, a table reader skips events.
-    const offset_t sparse_through =
-        cursor_.reads_table() ? std::max(cursor_.latest_through(), page.bounds.horizon) : 0;
-    const bool was_sparse = cursor_.position() < sparse_through;
-    if (was_sparse && sparse_through > cursor_.latest_through()) sink_.overtaken(sparse_through);
-    cursor_.extend_to_horizon(page.bounds);
-    if (events_read_) *events_read_ += std::max<std::size_t>(page.events_read, 1);
-    if (page.block) give(page.block, 0);
-    cursor_.advance(page.scanned);
-    sink_.moved(cursor_.position());
-    if (was_sparse && cursor_.position() >= sparse_through) sink_.passed_latest();
-}
-
-/// A subscription keeps its place while the store is away for a while; then, and a read at once, it
-/// is told to come back.
-boost::asio::awaitable<std::optional<ending>> stream_subscription::wait_out(store::errc fault) {
-    const auto pause = outage_.next_pause(fault, hub_.limits().outage_patience);
-    if (!pause || options_.is_read || hub_.is_draining()) co_return ending::store_failed;
-    co_await hub_.pause(*pause);
-    co_return std::nullopt;
-}
-
-std::optional<store::verdict> stream_subscription::lost_in(const frame_page& page) const {
-    // The table was empty because its stream was deleted, and a restore has brought its rows back.
-    const bool is_undeleted =
-        options_.epoch.empty() && page.bounds.exists && page.bounds.floor() < began_at_;
-    if (is_undeleted && cursor_.reads_table()) return store::verdict::foreign;
-    const store::verdict now = cursor_.judge(options_.epoch, page.bounds);
-    if (cursor_.has_compaction_gap(page.bounds)) return now;
-    const bool may_skip = options_.is_read && cursor_.position() == began_at_;
-    const bool goes_on =
-        now == store::verdict::resolvable || (may_skip && now != store::verdict::foreign);
-    return goes_on ? std::nullopt : std::optional{now};
-}
-
-ending stream_subscription::tell_gap(store::verdict why, const store::stream_bounds& bounds) {
-    const gap_signal signal{tail_->stream(), why, bounds};
-    sink_.gap(signal);
-    hub_.shard_probes().gap_told(reason_of(signal));
-    return ending::gap;
+view_options stream_subscription::view() const {
+    if (tail_->format().view) return *tail_->format().view;
+    return key_.empty() ? view_options() : view_options{.keys = {key_}};
 }
 
 } // namespace streamld

@@ -122,9 +122,4 @@ void stream_tail::notify_extended(offset_t previous_last) noexcept {
     if (last_frame_ > previous_last || is_awaited || view().is_ended) notify_all();
 }
 
-void stream_tail::close() noexcept {
-    is_closing_ = true;
-    notify_all();
-}
-
 } // namespace streamld

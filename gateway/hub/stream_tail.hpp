@@ -23,6 +23,14 @@
 
 namespace streamld {
 
+/// A tail has the frames from `first` to `last`, without holes. If it is empty, first = last + 1.
+struct tail_view {
+    bool is_placed = false; // False until the tail knows the stream's head.
+    offset_t first = 1;
+    offset_t last = 0;
+    bool is_ended = false; // The stream is closed, and `last` is its last event.
+};
+
 enum class tail_change {
     extended, // The block stands at the end now.
     known,    // Nothing new in it.
@@ -62,8 +70,6 @@ public:
         seen.last = last_;
         seen.first = blocks_.empty() ? last_ + 1 : blocks_.front()->first();
         if (filter_) seen.first = dropped_through_ + 1;
-        // A gap is told in a drain, too: elsewhere the reader would go on as if there were none.
-        seen.is_closing = is_closing_ && !is_abandoned_;
         seen.is_ended = bounds.is_closed && last_ >= bounds.head;
         return seen;
     }
@@ -89,8 +95,6 @@ public:
 
     /// Makes the next event wake the readers even if it does not match their view.
     void wake_on_any_event() noexcept { wakes_on_any_event_ = true; }
-
-    void close() noexcept; // Cursors send what is left, then finish.
 
     /// Forgets every frame and stands at `head`: the log moved on past what can be read.
     void restart(offset_t head);
@@ -131,7 +135,6 @@ private:
     offset_t last_frame_ = 0;
     bool wakes_on_any_event_ = false;
     bool is_placed_ = false;
-    bool is_closing_ = false;
     bool is_abandoned_ = false;
 };
 

@@ -1,21 +1,15 @@
 #pragma once
-// The interface of the two delivery loops, stream_subscription and pattern_subscription. A
-// subscription is a cursor that feeds a sink, from memory if possible and from the store otherwise.
-// A slow subscriber only falls behind; see blocked_by_sink(). Single thread.
+// The delivery loop. A subscription is a cursor that feeds a sink, from the cache if possible and
+// from the store otherwise, so a slow subscriber only falls behind. next_step() makes the
+// decisions, and the subclasses for streams and patterns only supply the items. Single thread.
 
-#include "hub/cursor.hpp"
 #include "hub/hub.hpp"
+#include "hub/next_step.hpp"
 #include "hub/outage.hpp"
 #include "hub/sink.hpp"
 #include "hub/subscriber_list.hpp"
 
 namespace streamld {
-
-enum class read_extent {
-    endless,
-    to_head,      // Ends at the head that the read found when it opened.
-    first_events, // Ends at the head once it has delivered something.
-};
 
 /// Holds back a subscription's events while it is uncertain whether the client may receive them.
 class delivery_gate {
@@ -48,9 +42,9 @@ public:
     /// Stops the delivery, and lets advance() return. The first reason counts.
     void stop(ending why) noexcept;
 
-    /// Has the sink send the position if it has moved past events that the client does not receive,
-    /// so that a reconnect does not scan them again. Returns true if that has happened immediately.
-    virtual bool report_position() = 0;
+    /// Call this at each heartbeat. It signals the position if the cursor has skipped events, so
+    /// that a reconnect does not scan them again.
+    void report_position();
 
     [[nodiscard]] virtual bool is_pattern() const noexcept = 0;
     /// The stream's name, or the pattern.
@@ -61,67 +55,72 @@ public:
     [[nodiscard]] virtual std::int64_t lag() const = 0;
 
 protected:
-    /// `output` must outlive the subscription.
-    subscription(hub& owner, sink& output, transport by);
+    struct source_state {
+        next_item item;
+        bool is_caught_up;
+    };
 
-    /// Sends the events that are in memory, and returns the next step, which is never send_frames.
-    [[nodiscard]] virtual step send_cached() = 0;
-    virtual boost::asio::awaitable<std::optional<ending>> deliver() = 0;
+    /// `output` must outlive the subscription. With `is_stale`, the client has already been told.
+    subscription(hub& owner, sink& output, read_kind kind, transport by, bool is_stale = false);
 
-    /// Returns the step to take if nothing can be sent now. A slow client pauses the loop here.
-    [[nodiscard]] std::optional<step> blocked_by_sink() const noexcept {
-        if (stopped_ || output_.is_gone() || !output_.wants_more()) return step::finish;
-        if (!output_.is_ready()) return step::wait_for_more;
-        if (is_held_back()) return step::wait_for_gate;
-        return std::nullopt;
-    }
+    // What a subclass supplies. Invariant: the sink has exactly the matching items up to the
+    // cursor.
 
-    [[nodiscard]] bool is_held_back() const noexcept {
-        return gate_ != nullptr && !gate_->is_open();
-    }
+    /// Brings the cursor up to date with the cache, but sends nothing.
+    [[nodiscard]] virtual source_state poll() = 0;
+    /// Sends one block from the cache.
+    virtual void send_cached() = 0;
+    /// Reads one page and, if may_send(), sends it or returns its gap. Throws store::error.
+    virtual boost::asio::awaitable<std::optional<read_signal>> send_stored() = 0;
+    /// Events that do not match wake nobody. This moves an idle cursor past them.
+    virtual void skip_unmatched() = 0;
 
-    /// A gate that stays closed stops the subscription, as an outage of the store does.
-    boost::asio::awaitable<void> wait_for_gate();
+    virtual void wake_on_any_event() {}
 
-    /// Tells the sink when staleness begins, and when it has ended and the sink has the repair's
-    /// events. Returns true if deliver() must call locate_repair().
-    [[nodiscard]] bool track_staleness() {
-        if (staleness_ <= staleness::stale && captures_version_ == hub_.captures_version())
-            return false;
-        return update_staleness();
-    }
-
-    boost::asio::awaitable<void> locate_repair();
-
-    void recheck_staleness() noexcept { captures_version_ = hub_.captures_version() - 1; }
+    /// Called only if there is a round_.
+    [[nodiscard]] virtual conflation_timer& timer() const noexcept = 0;
+    [[nodiscard]] virtual read_signal signal_at_cursor(signal_kind kind) const = 0;
 
     [[nodiscard]] virtual bool reads_stale_stream() const = 0;
-    /// Returns a position that follows every committed event of the subscription. Throws
-    /// store::error.
+    /// Returns a position that follows all committed events. Throws store::error.
     virtual boost::asio::awaitable<std::int64_t> read_head() = 0;
     [[nodiscard]] virtual bool has_reached(std::int64_t head) const noexcept = 0;
-    virtual void report_staleness(bool is_stale) = 0;
 
-    /// In all states but the first, the client has been told that its stream is stale.
-    enum class staleness : std::uint8_t { none, stale, locating_repair, delivering_repair };
+    // What a subclass uses.
+
+    [[nodiscard]] bool may_send() const noexcept;
+    /// Call this when the sink has taken items, with the number of events among them.
+    void count_sent(std::size_t events) noexcept;
+    void send_signal(signal_kind kind);
 
     subscriber_list::member wakeup_; // First, because the list prefetches what follows it.
     hub& hub_;
-    std::int64_t repair_end_ = 0; // Valid in the state delivering_repair.
-    std::optional<ending> stopped_;
-    bool was_caught_up_ = false;
-    bool has_delivered_ = false;
-    staleness staleness_ = staleness::none;
+    sink& sink_;
+    std::unique_ptr<conflation_round> round_; // Only for a conflated view.
+    const read_kind kind_;
+    bool has_skipped_ = false; // The cursor is past the last position that the client received.
 
 private:
-    [[nodiscard]] bool update_staleness();
-    void count_end(ending why) noexcept;
+    [[nodiscard]] step take_immediate_steps();
+    [[nodiscard]] delivery_state observe();
+    [[nodiscard]] client_state observe_client() const noexcept;
+    [[nodiscard]] staleness observe_staleness();
+    boost::asio::awaitable<void> query_store(step query);
+    boost::asio::awaitable<void> wait_for_gate();
+    ending end(ending why) noexcept;
 
+    bool has_sent_items_ = false;
+    bool has_sent_caught_up_ = false;
     bool has_ended_ = false;
+    const bool tracks_staleness_;
+    bool has_sent_stale_;
+    bool is_stale_ = false; // As of captures_version_.
+    std::optional<std::uint32_t> captures_version_;
     transport transport_;
-    std::uint32_t captures_version_ = 0;
-    sink& output_;
+    std::optional<ending> stopped_;
+    std::optional<std::int64_t> repair_end_;
     const delivery_gate* gate_ = nullptr;
+    outage outage_;
 };
 
 } // namespace streamld

@@ -22,7 +22,7 @@ std::string_view event_stream_type(const content_type& of_stream) {
     return is_utf8 ? "text/event-stream; charset=utf-8" : "text/event-stream";
 }
 
-class event_sink final : public writer_sink<stream_sink> {
+class event_sink final : public writer_sink {
 public:
     event_sink(net::stream_writer& out, const read_start& start)
         : writer_sink(out), text_(start), head_at_start_(start.state.bounds.head) {}
@@ -34,9 +34,11 @@ public:
         out_.push_copy(text_.data(slice.bytes()) + text_.control(slice.last(), *reported_));
     }
 
-    void caught_up(offset_t head) override { report(head, progress_at(head)); }
-
-    void ended(offset_t head, bool /*is_abandoned*/) override { report(head, progress::closed); }
+    void signal(const read_signal& signal) override {
+        if (signal.kind == signal_kind::caught_up)
+            report(signal.cursor, progress_at(signal.cursor));
+        if (signal.kind == signal_kind::ended) report(signal.cursor, progress::closed);
+    }
 
 private:
     /// The hub may not yet know all events that the store had at the start.

@@ -10,7 +10,7 @@ namespace streamld::api::durable {
 
 namespace {
 
-struct part_sink final : stream_sink {
+struct part_sink final : sink {
     explicit part_sink(const content_type& type) noexcept : content(type) {}
 
     [[nodiscard]] bool wants_more() const noexcept override {
@@ -19,20 +19,20 @@ struct part_sink final : stream_sink {
 
     void frames(const frame_slice& slice) override { content.add(slice.bytes()); }
 
-    void gap(const gap_signal& signal) override { found_gap = signal; }
-
-    void ended(offset_t /*head*/, bool /*is_abandoned*/) override { has_ended = true; }
+    void signal(const read_signal& signal) override {
+        if (signal.kind == signal_kind::gap) found_gap = signal;
+        if (signal.kind == signal_kind::ended) has_ended = true;
+    }
 
     read_content content;
-    std::optional<gap_signal> found_gap;
+    std::optional<read_signal> found_gap;
     bool has_ended = false;
 };
 
 } // namespace
 
 boost::asio::awaitable<read_part> wait_for_part(exchange& request, const read_start& start) {
-    opened_read opened = co_await open_live(request, start);
-    opened.extent = read_extent::first_events;
+    opened_read opened = co_await open_live(request, start, read_kind::long_poll);
     part_sink output(start.state.type);
     bounded_read read(request, transport::longpoll, std::move(opened), output);
     const auto wait = request.shard.settings.heartbeat;

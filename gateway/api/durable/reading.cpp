@@ -18,9 +18,11 @@ problem lost_place(store::verdict why, const store::stream_bounds& bounds) {
     return {kind::event_gone, reason + "; use offset=-1 to read from the oldest available event"};
 }
 
-boost::asio::awaitable<opened_read> open_live(exchange& request, const read_start& start) {
+boost::asio::awaitable<opened_read>
+open_live(exchange& request, const read_start& start, read_kind kind) {
     subscribe_request wanted{
         request.names[0], {store::start_kind::after, start.after}, start.state.bounds.epoch};
+    wanted.kind = kind;
     const auto format = read_content(start.state.type).format();
     opened_read opened =
         co_await open_read(request.shard, request.rights, std::move(wanted), format);

@@ -35,7 +35,8 @@ struct read_part {
 [[nodiscard]] problem lost_place(store::verdict why, const store::stream_bounds& bounds);
 
 /// Where a live read begins. Throws problem.
-boost::asio::awaitable<opened_read> open_live(exchange& request, const read_start& start);
+boost::asio::awaitable<opened_read>
+open_live(exchange& request, const read_start& start, read_kind kind);
 
 /// The next events, or none when the time is over or the stream closed. Throws problem.
 boost::asio::awaitable<read_part> wait_for_part(exchange& request, const read_start& start);

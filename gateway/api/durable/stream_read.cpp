@@ -42,7 +42,7 @@ void require_place(
 ) {
     const auto verdict = store::judge(place.after, place.epoch, bounds);
     if (verdict == store::verdict::resolvable) return;
-    request.shard.counters.gap_told(reason_of(gap_signal(request.names[0], verdict, bounds)));
+    request.shard.counters.gap_told(reason_of(verdict));
     throw lost_place(verdict, bounds);
 }
 
@@ -192,7 +192,7 @@ answer_t read_stream(exchange& request) {
     if (mode == read_mode::event_stream) {
         if (start.state.type.essence.starts_with("text/") && start.after > bounds.horizon)
             start.partial_character = co_await read_partial_character(request, start.after);
-        opened_read opened = co_await open_live(request, start);
+        opened_read opened = co_await open_live(request, start, read_kind::live);
         begin_event_stream(request, start, std::move(opened));
         co_return std::nullopt;
     }

@@ -7,7 +7,7 @@
 #include "api/read/event_stream_session.hpp"
 #include "api/read/filtered_reads.hpp"
 #include "api/read/gap_answer.hpp"
-#include "delivery/pattern_sinks.hpp"
+#include "delivery/pattern_sse_sink.hpp"
 #include "delivery/raw_sink.hpp"
 
 #include <algorithm>
@@ -52,9 +52,14 @@ void follow_raw(event_stream_session& session, opened_read read) {
 
 void follow_pattern(event_stream_session& session, opened_read read, const sse_options& options) {
     const pattern_opening& start = read.pattern;
-    auto output = std::make_unique<pattern_sse_sink>(session.out(), start.feed->key, options);
+    auto output = std::make_unique<pattern_sse_sink>(session.out(), options);
     // At the head, the subscription itself reports the position at once.
-    if (start.from.place < start.head) output->moved(start.from);
+    if (start.from.place < start.head)
+        output->signal(
+            {.kind = signal_kind::position,
+             .pattern = read.request.name(),
+             .position = position_text(start.from)}
+        );
     session.subscribe(std::move(read), std::move(output));
 }
 
@@ -68,7 +73,7 @@ void follow_named(
     // This precedes the first position, which can tell the client that it has caught up.
     for (const opened_read& read : reads)
         if (read.stream.is_stale && options.has_staleness_event)
-            response->staleness(read.request.stream, true);
+            response->signal({signal_kind::stale, read.request.stream});
     response->begin();
     for (std::size_t i = 0; i < reads.size(); ++i)
         session.subscribe(std::move(reads[i]), std::move(outputs[i]));
@@ -92,11 +97,10 @@ answer_t answer_event_stream(exchange& request, std::vector<std::string> streams
     for (subscribe_request& wanted : start.requests) {
         opened_read read =
             co_await open_read(request.shard, request.rights, std::move(wanted), options.format);
-        if (read.has_gap()) {
-            if (!options.has_gap_event || request.is_head)
-                co_return gap_response(read.gap_json(false), false);
+        if (const auto gap = read.gap()) {
+            if (!options.has_gap_event || request.is_head) co_return gap_response(*gap, false);
             head.problem = "gap";
-            head.body = "event: gap\ndata: " + read.gap_json(options.format.is_jsonld()) + "\n\n";
+            head.body = sse_signal(gap->kind, {}, signal_json(*gap, options.format.is_jsonld()));
             co_return head;
         }
         reads.push_back(std::move(read));

@@ -205,7 +205,7 @@ read_event_stream_start(const exchange& request, const std::vector<std::string>&
         start.requests.push_back(read_subscribe_request(stream, request.query, when_absent));
     }
     const view_options& view = start.requests.front().view;
-    start.options.is_filtered = view.is_filtered() || view.is_conflated();
+    start.options.is_filtered = !streams.empty() && (view.is_filtered() || view.is_conflated());
     const std::string id = last_event_id(request);
     start.is_reconnect = !id.empty();
     if (start.is_reconnect) apply_last_event_id(start, id);

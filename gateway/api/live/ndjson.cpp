@@ -8,7 +8,6 @@
 #include "api/read/page.hpp"
 #include "delivery/gzip_writer.hpp"
 #include "delivery/ndjson_sink.hpp"
-#include "delivery/pattern_sinks.hpp"
 
 #include <limits>
 
@@ -36,12 +35,12 @@ wire_format line_format(const parameters& query) {
 } // namespace
 
 answer_t answer_ndjson(exchange& request) {
-    const subscribe_request wanted = requested_read(request, store::start_kind::oldest);
+    subscribe_request wanted = requested_read(request, store::start_kind::oldest);
+    wanted.kind = read_kind::range;
     const std::uint64_t limit = line_limit(request.query);
     const wire_format format = line_format(request.query);
-    opened_read opened =
-        co_await open_read(request.shard, request.rights, wanted, format, read_extent::to_head);
-    if (opened.has_gap()) co_return gap_response(opened.gap_json(false), false);
+    opened_read opened = co_await open_read(request.shard, request.rights, wanted, format);
+    if (const auto gap = opened.gap()) co_return gap_response(*gap, false);
 
     net::response head{200};
     head.set("Content-Type", "application/x-ndjson");
@@ -58,7 +57,7 @@ answer_t answer_ndjson(exchange& request) {
         const journal_position& from = opened.pattern.from;
         const journal_position next{from.epoch, opened.pattern.head, 0, from.origins};
         head.set("Link", next_pattern_link(request.query, next, format));
-        lines = std::make_unique<pattern_writer_sink>(out);
+        lines = std::make_unique<writer_sink>(out);
     } else {
         lines = std::make_unique<ndjson_sink>(out, limit);
     }

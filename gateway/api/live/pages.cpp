@@ -53,10 +53,10 @@ page_facts facts_at_start(const opened_read& opened, wire_format format, std::si
     };
 }
 
-void count_events(page_facts& facts, const page_sink& page) {
+void count_events(page_facts& facts, const page_sink& page, const stream_subscription& source) {
     facts.last = page.last();
     facts.count = page.count();
-    facts.scanned = page.scanned();
+    facts.scanned = page.wants_more() ? source.scanned() : source.position();
     facts.is_stale = page.staleness_change().value_or(facts.is_stale);
 }
 
@@ -64,7 +64,8 @@ void count_events(page_facts& facts, const page_sink& page) {
 subscribe_request requested_page(const exchange& request) {
     auto wanted = requested_read(request, store::start_kind::oldest);
     const std::size_t limit = page_limit(request.query);
-    wanted.page = {limit, page_bytes_max};
+    wanted.kind = read_kind::page;
+    wanted.page_size = {limit, page_bytes_max};
     if (const std::string* const text = request.query.find("before")) {
         const auto before = parse_offset(*text);
         if (!before) throw problem(kind::invalid_cursor, "`before` must be a sequence number");
@@ -79,8 +80,8 @@ boost::asio::awaitable<offset_t>
 fill_page(exchange& request, opened_read opened, page_sink& page, page_facts& facts) {
     bounded_read read(request, transport::longpoll, std::move(opened), page);
     co_await read.poll(nullptr);
-    count_events(facts, page);
     const auto& source = read.source<stream_subscription>();
+    count_events(facts, page, source);
     // If compaction has overtaken a table reader, its table is complete only at the new horizon.
     if (page.overtaken_at() > facts.bounds.horizon && source.bounds().epoch == facts.bounds.epoch)
         facts.bounds = source.bounds();
@@ -100,17 +101,16 @@ answer_t poll_stream(exchange& request, opened_read opened, page_options options
     };
     co_await read.poll(has_timed_out);
 
-    const bool is_jsonld = options.format.is_jsonld();
-    if (page.told_gap())
-        co_return gap_response(gap_json(*page.told_gap(), {}, is_jsonld), is_jsonld);
-    facts.bounds = read.source<stream_subscription>().bounds();
-    count_events(facts, page);
+    if (const auto& gap = page.told_gap()) co_return gap_response(*gap, options.format.is_jsonld());
+    const auto& source = read.source<stream_subscription>();
+    facts.bounds = source.bounds();
+    count_events(facts, page, source);
     co_await refresh_bounds(request.shard.hub, facts);
     // The "last" events are those at the start of the read, whatever was published since.
     if (reads_last && page.is_full()) facts.set_head(std::max(at_start.head, page.last()));
     if (at_start.is_closed && facts.after >= at_start.head)
         co_await request.shard.hub.pause(pause_at_end);
-    co_return page_response(request, facts, page.items());
+    co_return page_response(request, facts, page.events());
 }
 
 answer_t poll_pattern(exchange& request, opened_read opened, page_options options) {
@@ -125,9 +125,7 @@ answer_t poll_pattern(exchange& request, opened_read opened, page_options option
     };
     co_await read.poll(has_timed_out);
 
-    const bool is_jsonld = options.format.is_jsonld();
-    if (const auto gap = page.told_gap())
-        co_return gap_response(pattern_gap_json(source.name(), *gap, {}, is_jsonld), is_jsonld);
+    if (const auto& gap = page.told_gap()) co_return gap_response(*gap, options.format.is_jsonld());
     co_return pattern_page_response(request, source, page, options.format);
 }
 
@@ -140,11 +138,9 @@ answer_t answer_page(exchange& request, wire_format format) {
     if (!request.http->try_reserve(page_bytes_max))
         co_await reserve_response(request, page_bytes_max);
     for (;;) {
-        opened_read opened =
-            co_await open_read(request.shard, request.rights, wanted, format, read_extent::to_head);
-        if (opened.has_gap())
-            co_return gap_response(opened.gap_json(format.is_jsonld()), format.is_jsonld());
-        page_facts facts = facts_at_start(opened, format, wanted.page->events_max);
+        opened_read opened = co_await open_read(request.shard, request.rights, wanted, format);
+        if (const auto gap = opened.gap()) co_return gap_response(*gap, format.is_jsonld());
+        page_facts facts = facts_at_start(opened, format, wanted.page_size.events_max);
         page_sink page(facts.limit, page_bytes_max);
         const offset_t end = co_await fill_page(request, std::move(opened), page, facts);
         // A backward page that is too large must lose its oldest events, not its newest.
@@ -156,7 +152,7 @@ answer_t answer_page(exchange& request, wire_format format) {
             continue;
         }
         if (!wanted.through) facts.set_head(end);
-        auto answer = page_response(request, facts, page.items());
+        auto answer = page_response(request, facts, page.events());
         // A Link header in a 304 would replace the cached links, including the one to the next
         // page.
         if (answer.status == 200) add_addresses(request, answer);
@@ -171,11 +167,10 @@ answer_t answer_long_poll(exchange& request, wire_format format) {
         requested_read(request, waits ? store::start_kind::live : store::start_kind::oldest);
     wanted.view.conflate = std::min(wanted.view.conflate, poll_conflation_max);
     const std::size_t limit = page_limit(request.query);
-    const auto extent = waits ? read_extent::first_events : read_extent::to_head;
+    wanted.kind = waits ? read_kind::long_poll : read_kind::range;
     opened_read opened =
-        co_await open_read(request.shard, request.rights, std::move(wanted), format, extent);
-    if (opened.has_gap())
-        co_return gap_response(opened.gap_json(format.is_jsonld()), format.is_jsonld());
+        co_await open_read(request.shard, request.rights, std::move(wanted), format);
+    if (const auto gap = opened.gap()) co_return gap_response(*gap, format.is_jsonld());
     // A long-poll that has to wait for its first event must not delay other requests.
     const bool has_backlog = opened.request.pattern
                                  ? opened.pattern.from.place < opened.pattern.head

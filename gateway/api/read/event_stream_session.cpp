@@ -1,7 +1,6 @@
 #include "api/read/event_stream_session.hpp"
 
 #include "api/exchange/client.hpp"
-#include "base/ascii.hpp"
 #include "base/job_log.hpp"
 #include "base/json_string.hpp"
 
@@ -13,14 +12,12 @@ namespace streamld::api {
 
 namespace {
 
-std::string control_event(std::string_view type, bool is_jsonld, std::string_view reason = {}) {
-    std::string block = "event: " + lower_case(type) + "\ndata: ";
-    json_object data{block};
-    if (is_jsonld) data.text("@context", jsonld_context_url());
-    data.text("@type", type);
+std::string control_event(signal_kind kind, bool is_jsonld, std::string_view reason = {}) {
+    std::string json;
+    json_object data = begin_signal(json, {kind}, is_jsonld);
     if (!reason.empty()) data.text("reason", reason);
     data.close();
-    return block + "\n\n";
+    return sse_signal(kind, {}, json);
 }
 
 /// Empty if the client has left, or if another event has explained the end.
@@ -90,11 +87,14 @@ void event_stream_session::tick(watchdog::clock::time_point now) {
     if (floor<std::chrono::milliseconds>(now - client_.since) >= duration_max_)
         end(ending::finished);
     if (ended_ || !out().is_ready() || now - out().last_push() < silence_max_) return;
-    const bool has_sent_position = subscriptions_.report_positions();
+    // The position in named streams replaces the comment, and that in a pattern follows it.
+    const auto silent_since = out().last_push();
+    if (options_.is_filtered) subscriptions_.report_positions();
     if (options_.has_heartbeat_event)
-        out().push_copy(control_event("Heartbeat", options_.format.is_jsonld()));
-    else if (!has_sent_position)
+        out().push_copy(control_event(signal_kind::heartbeat, options_.format.is_jsonld()));
+    else if (out().last_push() == silent_since)
         out().push(net::piece{nullptr, ":\n"});
+    if (!options_.is_filtered) subscriptions_.report_positions();
 }
 
 void event_stream_session::read_ended(const subscription_set::entry& ended, ending why) {
@@ -152,7 +152,8 @@ boost::asio::awaitable<void> event_stream_session::finish_response(ending why) {
     if (is_temporary && options_.sends_retry) out().push_copy(retry_line(1000, 10'000) + "\n");
     const std::string_view reason = disconnect_reason(why);
     if (options_.has_disconnect_event && !reason.empty())
-        out().push_copy(control_event("Disconnect", options_.format.is_jsonld(), reason));
+        out().push_copy(control_event(signal_kind::disconnect, options_.format.is_jsonld(), reason)
+        );
     co_await http_->end_stream();
 }
 

@@ -13,9 +13,9 @@ namespace streamld::api {
 
 namespace {
 
-boost::asio::awaitable<opening> open_stream(
-    shard_services& shard, const subscribe_request& request, wire_format format, bool is_range
-) {
+boost::asio::awaitable<opening>
+open_stream(shard_services& shard, const subscribe_request& request, wire_format format) {
+    const bool is_range = has_fixed_end(request.kind);
     // This precedes all reads, so that a page without the repair's events is still marked as stale.
     const bool is_stale = shard.hub.is_stale(request.stream);
     open_request wanted{
@@ -25,7 +25,8 @@ boost::asio::awaitable<opening> open_stream(
         .key = request.view.only_key(),
         .format = {format, request.view},
         .latest_through = request.latest_through,
-        .page = request.page};
+        .kind = request.kind,
+        .page_size = request.page_size};
     offset_t through = request.through.value_or(store::offset_max);
     // The store can only count back from the head, and only all events or those of one key.
     const bool needs_search = request.through || !request.view.is_simple();
@@ -85,7 +86,7 @@ boost::asio::awaitable<pattern_opening> open_pattern(
 std::unique_ptr<subscription>
 make_subscription(hub& shard_hub, const live_client& client, opened_read& opened, sink& output) {
     if (opened.request.pattern) {
-        pattern_options options{opened.extent, client.by};
+        pattern_options options{opened.request.kind, client.by};
         if (client.token) { // Only an open gateway starts a read without one.
             options.may_read = [&client](std::string_view stream) {
                 return auth::decide(client.token.get(), auth::right::subscribe, stream) ==
@@ -97,49 +98,37 @@ make_subscription(hub& shard_hub, const live_client& client, opened_read& opened
             };
         }
         return std::make_unique<pattern_subscription>(
-            shard_hub, std::move(opened.pattern), dynamic_cast<pattern_sink&>(output), options
+            shard_hub, std::move(opened.pattern), output, options
         );
     }
-    const subscription_options options{
-        .through = opened.stream.through,
-        .is_read = opened.extent == read_extent::to_head,
-        .is_page = opened.extent == read_extent::first_events,
-        .by = client.by,
-        .key = opened.request.view.only_key(),
-        .epoch = opened.request.epoch,
-    };
     return std::make_unique<stream_subscription>(
-        shard_hub, std::move(opened.stream), dynamic_cast<stream_sink&>(output), options
+        shard_hub, std::move(opened.stream), output, client.by
     );
 }
 
 } // namespace
 
-std::string opened_read::gap_json(bool is_jsonld, std::string_view ref_json) const {
-    return stream.gap ? streamld::gap_json(*stream.gap, ref_json, is_jsonld)
-                      : pattern_gap_json(request.name(), pattern.verdict, ref_json, is_jsonld);
+std::optional<read_signal> opened_read::gap() const {
+    if (pattern.verdict == store::verdict::resolvable) return stream.gap;
+    return pattern_gap(request.name(), pattern.verdict);
 }
 
 boost::asio::awaitable<opened_read> open_read(
-    shard_services& shard,
-    const access& rights,
-    subscribe_request request,
-    wire_format format,
-    read_extent extent
+    shard_services& shard, const access& rights, subscribe_request request, wire_format format
 ) {
-    const bool is_range = extent == read_extent::to_head;
-    if (is_replica(shard) && !request.page) { // A page has waited before it reserved its memory.
+    const bool is_range = has_fixed_end(request.kind);
+    // A page has waited before it reserved its memory.
+    if (is_replica(shard) && request.kind != read_kind::page) {
         co_await await_start(shard, request, is_range);
         if (request.pattern && is_range)
             co_await await_loss_signals(shard, request.pattern->names.prefix);
     }
     if (may_be_comparison(request.view)) co_await reject_comparisons(shard, rights, request);
     opened_read opened{std::move(request)};
-    opened.extent = extent;
     if (opened.request.pattern)
         opened.pattern = co_await open_pattern(shard, rights, opened.request, format);
     else
-        opened.stream = co_await open_stream(shard, opened.request, format, is_range);
+        opened.stream = co_await open_stream(shard, opened.request, format);
     co_return opened;
 }
 

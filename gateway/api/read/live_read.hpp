@@ -13,29 +13,20 @@ struct opened_read {
     subscribe_request request;
     opening stream;          // Unused for a pattern.
     pattern_opening pattern; // Unused for a stream.
-    read_extent extent = read_extent::endless;
 
-    [[nodiscard]] bool has_gap() const noexcept {
-        return stream.gap || pattern.verdict != store::verdict::resolvable;
-    }
-
-    [[nodiscard]] std::string gap_json(bool is_jsonld, std::string_view ref_json = {}) const;
+    [[nodiscard]] std::optional<read_signal> gap() const;
 };
 
 /// The read will miss no event that is published after this call. Throws store::error, or problem
-/// if `extent` is to_head and the stream does not exist.
+/// if the stream of a range or page does not exist.
 boost::asio::awaitable<opened_read> open_read(
-    shard_services& shard,
-    const access& rights,
-    subscribe_request request,
-    wire_format format,
-    read_extent extent = read_extent::endless
+    shard_services& shard, const access& rights, subscribe_request request, wire_format format
 );
 
 /// A subscription that is listed in GET /subscriptions, and pauses while its grant is suspended.
 class live_read final : private delivery_gate {
 public:
-    /// `opened` must have no gap, and `output` must be a stream_sink or pattern_sink to match it.
+    /// `opened` must have no gap, and `output` must accept its frames or items.
     /// `client` and `output` must outlive the read. A pattern follows changes of the client's
     /// token.
     live_read(shard_services& shard, const live_client& client, opened_read opened, sink& output);

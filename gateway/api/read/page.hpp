@@ -3,7 +3,8 @@
 // A page without `wait` has an ETag, and becomes a 304 response if the client already has it.
 
 #include "api/exchange/exchange.hpp"
-#include "delivery/pattern_sinks.hpp"
+#include "delivery/page_sink.hpp"
+#include "hub/pattern/pattern_subscription.hpp"
 #include "net/response.hpp"
 #include "store/cursor_verdict.hpp"
 

@@ -4,6 +4,7 @@
 
 #include "api/http/parameters.hpp"
 #include "base/name_pattern.hpp"
+#include "hub/next_step.hpp"
 #include "hub/pattern/journal_position.hpp"
 #include "hub/shared_reads.hpp"
 #include "hub/view.hpp"
@@ -31,9 +32,10 @@ struct subscribe_request {
     std::optional<pattern_request> pattern; // Replaces `stream`.
     view_options view;
     std::chrono::steady_clock::time_point received_at = std::chrono::steady_clock::now();
-    // These apply only to a stream that is read with read_extent::to_head.
-    std::optional<store::offset_t> through; // The read ends here instead of at the head.
-    std::optional<read_size> page;          // The read fills one page of this size.
+    read_kind kind = read_kind::live;
+    // These apply only to read_kind::page.
+    std::optional<store::offset_t> through; // The page ends here instead of at the head.
+    read_size page_size;
 
     [[nodiscard]] bool is_from_latest() const noexcept {
         return latest_through == store::offset_max;

@@ -60,11 +60,9 @@ void subscription_set::stop_all(ending why) noexcept {
         one->read.source().stop(why);
 }
 
-bool subscription_set::report_positions() {
-    bool has_sent = false;
+void subscription_set::report_positions() {
     for (const entry* one : entries_)
-        has_sent |= one->read.source().report_position();
-    return has_sent;
+        one->read.source().report_position();
 }
 
 } // namespace streamld::api

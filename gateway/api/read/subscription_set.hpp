@@ -33,8 +33,7 @@ public:
     void remove_if(ending why, const std::function<bool(const entry&)>& matches);
     void stop_all(ending why) noexcept;
 
-    /// Returns true if any subscription has sent its position immediately.
-    bool report_positions();
+    void report_positions();
 
     [[nodiscard]] const std::vector<const entry*>& entries() const noexcept { return entries_; }
 

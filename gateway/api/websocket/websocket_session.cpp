@@ -9,7 +9,6 @@
 #include "api/websocket/websocket_answers.hpp"
 #include "auth/policy.hpp"
 #include "base/job_log.hpp"
-#include "delivery/pattern_sinks.hpp"
 #include "delivery/websocket_sink.hpp"
 #include "hub/pattern/saved_positions.hpp"
 #include "retention/rule_registry.hpp"
@@ -256,22 +255,16 @@ wire_format websocket_session::format() const noexcept {
 }
 
 void websocket_session::follow(opened_read opened, const std::string& ref_json) {
-    if (opened.has_gap()) return send(opened.gap_json(false, ref_json));
+    if (const auto gap = opened.gap()) return send(signal_json(*gap, false, ref_json));
     const std::string& name = opened.request.name();
-    std::unique_ptr<sink> output;
-    if (opened.request.pattern) {
-        if (!ref_json.empty())
-            send(pattern_subscribed_answer(
-                name, opened.pattern.from, rights_.fingerprint_for(name), ref_json
-            ));
-        output = std::make_unique<pattern_websocket_sink>(
-            *connection_, opened.pattern.feed->key, ref_json
-        );
-    } else {
-        if (!ref_json.empty()) send(subscribed_answer(name, opened.stream, ref_json));
-        opened.stream.is_stale = false; // The subscription then reports it as its first message.
-        output = std::make_unique<websocket_sink>(*connection_, name, ref_json, is_jsonld_);
-    }
+    if (!ref_json.empty() && opened.request.pattern)
+        send(pattern_subscribed_answer(
+            name, opened.pattern.from, rights_.fingerprint_for(name), ref_json
+        ));
+    else if (!ref_json.empty())
+        send(subscribed_answer(name, opened.stream, ref_json));
+    opened.stream.is_stale = false; // The subscription then reports it as its first message.
+    auto output = std::make_unique<websocket_sink>(*connection_, ref_json, is_jsonld_);
     subscriptions_.add(std::move(opened), std::move(output), ref_json);
 }
 

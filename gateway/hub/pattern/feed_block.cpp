@@ -4,7 +4,7 @@
 #include "base/json_string.hpp"
 #include "base/websocket_frame.hpp"
 #include "encoding/cloud_events.hpp"
-#include "hub/gap.hpp"
+#include "hub/signal.hpp"
 
 namespace streamld {
 
@@ -21,17 +21,18 @@ std::string feed_members(const feed_key& feed, std::string_view position) {
     return members.append(R"(,"position":")").append(position).append("\"");
 }
 
-std::string signal_json(item_kind kind, const journal_slice::piece& piece, bool has_context) {
+read_signal signal_of(item_kind kind, const journal_slice::piece& piece) {
     const store::journal_entry& entry = piece.entry;
     if (kind == item_kind::ended)
-        return end_json(entry.stream, entry.through, entry.is_abandoned, {}, has_context);
-    gap_signal gap{entry.stream, store::verdict::trimmed, piece.page.bounds};
+        return {
+            signal_kind::ended, entry.stream, entry.through, {.is_abandoned = entry.is_abandoned}};
+    read_signal gap = stream_gap(entry.stream, store::verdict::trimmed, piece.page.bounds);
     if (kind == item_kind::deleted) {
         gap.reason = store::verdict::foreign;
         gap.bounds.head = gap.bounds.horizon = entry.through;
         gap.is_deleted = true;
     }
-    return gap_json(gap, {}, has_context);
+    return gap;
 }
 
 } // namespace
@@ -99,13 +100,13 @@ void feed_block::add_signal(
                                           : journal_place{piece.entry.position};
     const framing how = feed.format.how;
     const std::string position = position_text(at);
-    std::string json = signal_json(kind, piece, feed.format.is_jsonld() && how != framing::item);
+    const read_signal signal = signal_of(kind, piece);
+    std::string json = signal_json(signal, feed.format.is_jsonld() && how != framing::item);
     json.insert(json.size() - 1, feed_members(feed, position));
-    const std::string name = kind == item_kind::ended ? "end" : "gap";
     if (how == framing::sse_bare) {
-        bytes_ += "event: " + name + "\nid: " + position + "\ndata: " + json + "\n\n";
+        bytes_ += sse_signal(signal.kind, "id: " + position + '\n', json);
     } else if (feed.format.is_cloud_event()) {
-        bytes_ += cloud_signal(piece.entry.stream, name, position, json);
+        bytes_ += cloud_signal(piece.entry.stream, sse_event_name(signal.kind), position, json);
     } else {
         if (how == framing::websocket || how == framing::websocket_deflate)
             append_text_frame_header(bytes_, json.size());

@@ -8,66 +8,102 @@
 namespace streamld {
 
 pattern_subscription::pattern_subscription(
-    hub& owner, pattern_opening found, pattern_sink& to, pattern_options options
+    hub& owner, pattern_opening start, sink& output, pattern_options options
 )
-    : subscription(owner, to, options.by), feed_(std::move(found.feed)), sink_(to),
-      options_(std::move(options)), position_(std::move(found.from)),
-      head_(found.head), through_{store::offset_max}, told_(position_.place) {
+    : subscription(owner, output, options.kind, options.by), feed_(std::move(start.feed)),
+      options_(std::move(options)), position_(std::move(start.from)), head_(start.head) {
+    if (feed_->timer) round_ = std::make_unique<conflation_round>(head_.entry);
     feed_->subscribers.add(wakeup_, sink_);
-    if (options_.extent == read_extent::to_head) through_ = head_;
 }
 
 pattern_subscription::~pattern_subscription() {
     feed_->subscribers.remove(wakeup_);
 }
 
-bool pattern_subscription::report_position() {
-    is_position_asked_ = true;
-    if (options_.may_read && staleness_ <= staleness::stale)
-        recheck_staleness(); // The token can change.
-    wake().notify();
-    return false;
+subscription::source_state pattern_subscription::poll() {
+    const next_item item = find_next();
+    if (item == next_item::none_yet && !round_) skip_to(feed_->owner->position().place);
+    return {item, is_caught_up()};
 }
 
-std::int64_t pattern_subscription::lag() const {
-    journal_place newest = std::max(head_, feed_->begin.value_or(head_));
-    if (!feed_->blocks.empty())
-        newest = std::max(newest, feed_->blocks.back()->items().back().place);
-    return std::max<std::int64_t>(
-        0, std::max(newest.entry, feed_->timer ? feed_->timer->newest() : 0) - position_.place.entry
-    );
+next_item pattern_subscription::find_next() const noexcept {
+    const journal_place& place = position_.place;
+    if (has_fixed_end(kind_)) return is_caught_up() ? next_item::end_of_range : next_item::stored;
+    if (position_.epoch != feed_->owner->position().epoch) return next_item::stored;
+    if (round_)
+        return place < journal_place{round_->end()} ? next_item::stored : next_item::none_yet;
+    if (!may_join_feed_ || !feed_->begin || place < *feed_->begin) return next_item::stored;
+    const bool has_more = !feed_->blocks.empty() && place < feed_->blocks.back()->last_place();
+    return has_more ? next_item::cached : next_item::none_yet;
 }
 
-boost::asio::awaitable<std::optional<ending>> pattern_subscription::deliver() {
-    for (step next = send_cached(); next != step::finish; next = send_cached()) {
-        if (next == step::wait_for_more) co_return std::nullopt;
-        if (next == step::wait_for_gate) {
-            co_await wait_for_gate();
-            continue;
-        }
-        auto reading = staleness_ == staleness::locating_repair ? locate_repair() : take_page();
-        co_await std::move(reading);
+void pattern_subscription::send_cached() {
+    const feed_block_ptr& block =
+        *std::ranges::upper_bound(feed_->blocks, position_.place, {}, &feed_block::last_place);
+    if (send_items(block)) skip_to(block->last_place());
+}
+
+boost::asio::awaitable<std::optional<read_signal>> pattern_subscription::send_stored() {
+    may_join_feed_ = false;
+    pattern_feeds& feeds = *feed_->owner;
+    auto reading =
+        position_.place.table_stream
+            ? feeds.load_table(feed_, position_, options_.may_read, options_.granted())
+            : feeds.catch_up(feed_, position_, round_ ? round_->end() : store::offset_max);
+    const feed_page page = co_await std::move(reading);
+    if (!may_send()) co_return std::nullopt;
+    if (page.verdict != store::verdict::resolvable) co_return pattern_gap(name(), page.verdict);
+    if (send_items(page.block)) {
+        skip_to(page.scanned);
+        may_join_feed_ = page.reaches_head && is_caught_up();
     }
-    stopped_ = why_over();
-    co_return stopped_;
+    co_return std::nullopt;
 }
 
-/// Invariant: the sink has received exactly the matching items up to position_.
-step pattern_subscription::send_cached() {
-    for (;;) {
-        if (const auto blocked = blocked_by_sink()) {
-            if (feed_->timer) round_.skip_tick(*feed_->timer);
-            return *blocked;
+/// Sends the matching items after the cursor, with one call for each contiguous run. Returns false
+/// if the sink did not take them all.
+bool pattern_subscription::send_items(const feed_block_ptr& block) {
+    const std::vector<feed_item>& items = block->items();
+    const auto index_after = [&items](const journal_place& place) {
+        const auto found = std::ranges::upper_bound(items, place, {}, &feed_item::place);
+        return static_cast<std::size_t>(found - items.begin());
+    };
+    const std::size_t to = has_fixed_end(kind_) ? index_after(head_) : items.size();
+    for (std::size_t at = index_after(position_.place); at < to; ++at) {
+        std::size_t end = at;
+        while (end < to && matches(items[end]))
+            ++end;
+        if (end == at) continue;
+        for (const std::size_t taken = sink_.items(block, at, end); at < taken; ++at) {
+            const item_kind kind = items[at].kind;
+            position_.place = items[at].place;
+            count_sent(kind == item_kind::event ? 1 : 0);
+            if (kind == item_kind::trimmed) hub_.shard_probes().gap_told(gap_reason::trimmed);
+            if (kind == item_kind::deleted) hub_.shard_probes().gap_told(gap_reason::epoch);
         }
-        if (position_.place < through_ && is_in_feed() && give_from_feed()) continue;
-        if (track_staleness()) return step::read_page;
-        tell_place();
-        if (position_.place >= through_ || hub_.is_draining()) return step::finish;
-        if (is_caught_up() && has_delivered_ && options_.extent == read_extent::first_events)
-            return step::finish;
-        if (feed_->timer) return has_round_to_read() ? step::read_page : step::wait_for_more;
-        return is_caught_up() && is_in_feed() ? step::wait_for_more : step::read_page;
+        if (at < end) return false;
     }
+    return true;
+}
+
+bool pattern_subscription::matches(const feed_item& item) const {
+    if (item.kind == item_kind::deleted && item.place.entry <= position_.began) return false;
+    return !options_.may_read || options_.may_read(item.stream);
+}
+
+void pattern_subscription::skip_to(const journal_place& target) {
+    const journal_place& end = has_fixed_end(kind_) ? std::min(target, head_) : target;
+    if (end <= position_.place) return;
+    position_.place = end;
+    has_skipped_ = true;
+}
+
+void pattern_subscription::skip_unmatched() {
+    std::ignore = poll();
+}
+
+read_signal pattern_subscription::signal_at_cursor(signal_kind kind) const {
+    return {.kind = kind, .pattern = name(), .position = position_text(position_)};
 }
 
 /// A template counts if the reader could read any of its streams, whether or not that one exists.
@@ -102,126 +138,12 @@ bool pattern_subscription::has_reached(std::int64_t head) const noexcept {
     return is_caught_up() && position_.place >= journal_place{head};
 }
 
-void pattern_subscription::report_staleness(bool is_stale) {
-    sink_.staleness(is_stale, position_);
-}
-
-bool pattern_subscription::is_in_feed() const noexcept {
-    return !feed_->timer && may_join_feed_ && feed_->begin && position_.place >= *feed_->begin &&
-           position_.epoch == feed_->owner->position().epoch;
-}
-
-/// Continues the current round, starts the next one, or asks to be woken for it.
-bool pattern_subscription::has_round_to_read() {
-    if (position_.epoch != feed_->owner->position().epoch) return true; // The read finds the gap.
-    if (position_.place >= journal_place{round_.end()})
-        return round_.start_next(*feed_->timer, position_.place.entry, has_delivered_);
-    round_.skip_tick(*feed_->timer);
-    return true;
-}
-
-/// False if it has no more.
-bool pattern_subscription::give_from_feed() {
-    const auto& blocks = feed_->blocks;
-    const auto is_given = [this](const feed_block_ptr& block) {
-        return block->items().back().place <= position_.place;
-    };
-    if (blocks.empty() || is_given(blocks.back())) {
-        pass_to(feed_->owner->position().place);
-        return false;
-    }
-    const feed_block_ptr& next = *std::ranges::partition_point(blocks, is_given);
-    if (give(next)) pass_to(next->items().back().place);
-    return true;
-}
-
-/// Gives the items behind the position, in runs that pass. False if the sink has left some.
-bool pattern_subscription::give(const feed_block_ptr& block) {
-    const std::vector<feed_item>& items = block->items();
-    const auto index_behind = [&items](const journal_place& place) {
-        return static_cast<std::size_t>(
-            std::ranges::upper_bound(items, place, {}, &feed_item::place) - items.begin()
-        );
-    };
-    const std::size_t to = index_behind(through_);
-    for (std::size_t at = index_behind(position_.place); at < to; ++at) {
-        std::size_t end = at;
-        while (end < to && passes(items[end]))
-            ++end;
-        if (end == at) continue;
-        for (const std::size_t taken = sink_.items(block, at, end); at < taken; ++at)
-            count(items[at]);
-        if (at < end) return false;
-    }
-    return true;
-}
-
-bool pattern_subscription::passes(const feed_item& item) const {
-    if (item.kind == item_kind::deleted && item.place.entry <= position_.began) return false;
-    return !options_.may_read || options_.may_read(item.stream);
-}
-
-void pattern_subscription::count(const feed_item& given) {
-    told_ = position_.place = given.place;
-    has_delivered_ = true;
-    probes& counters = hub_.shard_probes();
-    if (given.kind == item_kind::event) counters.delivered(options_.by, 1);
-    if (given.kind == item_kind::trimmed) counters.gap_told(gap_reason::trimmed);
-    if (given.kind == item_kind::deleted) counters.gap_told(gap_reason::epoch);
-}
-
-void pattern_subscription::pass_to(const journal_place& scanned) {
-    position_.place = std::max(position_.place, std::min(scanned, through_));
-}
-
-void pattern_subscription::tell_place() {
-    const bool is_asked = std::exchange(is_position_asked_, false);
-    if (is_caught_up() && !std::exchange(was_caught_up_, true))
-        sink_.caught_up(position_);
-    else if (is_asked && told_ < position_.place)
-        sink_.moved(position_);
-    else
-        return;
-    told_ = position_.place;
-}
-
-/// Why send_cached() said `finish`.
-ending pattern_subscription::why_over() const noexcept {
-    if (stopped_) return *stopped_;
-    if (sink_.is_gone()) return sink_.why_gone();
-    return hub_.is_draining() && position_.place < through_ ? ending::shutdown : ending::finished;
-}
-
-boost::asio::awaitable<void> pattern_subscription::take_page() {
-    may_join_feed_ = false;
-    feed_page page;
-    std::optional<store::errc> fault;
-    try {
-        auto reading =
-            position_.place.table_stream
-                ? feed_->owner->load_table(feed_, position_, options_.may_read, options_.granted())
-                : feed_->owner->catch_up(feed_, position_, round_.end());
-        page = co_await std::move(reading);
-    } catch (const store::error& caught) {
-        fault = caught.which();
-    }
-    if (stopped_) co_return;
-    if (fault) {
-        const auto pause = outage_.next_pause(*fault, hub_.limits().outage_patience);
-        if (!pause || options_.extent != read_extent::endless) stopped_ = ending::store_failed;
-        if (!stopped_) co_await hub_.pause(*pause);
-        co_return;
-    }
-    outage_.end();
-    if (is_held_back()) co_return;
-    if (page.verdict != store::verdict::resolvable) {
-        sink_.gap(page.verdict);
-        hub_.shard_probes().gap_told(reason_of(page.verdict));
-        stopped_ = ending::gap;
-    } else if (give(page.block)) {
-        pass_to(page.scanned);
-        may_join_feed_ = page.reaches_head;
-    }
+std::int64_t pattern_subscription::lag() const {
+    journal_place newest = std::max(head_, feed_->begin.value_or(head_));
+    if (!feed_->blocks.empty()) newest = std::max(newest, feed_->blocks.back()->last_place());
+    return std::max<std::int64_t>(
+        0, std::max(newest.entry, feed_->timer ? feed_->timer->newest() : 0) - position_.place.entry
+    );
 }
 
 } // namespace streamld

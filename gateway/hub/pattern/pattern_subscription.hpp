@@ -1,38 +1,16 @@
 #pragma once
-// The delivery loop for all streams of a pattern. It has one position in the journal, and no state
-// per stream. It sends from the feed, and reads the store whenever it is behind. Single thread.
+// Supplies the items of all streams of a pattern to the delivery loop (subscription.hpp). Its cache
+// is the pattern's feed, and its cursor is one position in the journal. Single thread.
 
 #include "hub/pattern/pattern_feeds.hpp"
 #include "hub/subscription.hpp"
 
 #include <functional>
-#include <list>
-#include <optional>
-#include <string>
 
 namespace streamld {
 
-class pattern_sink : public sink {
-public:
-    /// Items [from, to). Returns the index behind the last one that it took; if that is not `to`,
-    /// it wants no more.
-    virtual std::size_t items(const feed_block_ptr& block, std::size_t from, std::size_t to) = 0;
-
-    /// All that was there at the opening was given. At most once.
-    virtual void caught_up(const journal_position& /*at*/) {}
-
-    /// The answer to report_position(), where the last item does not say it.
-    virtual void moved(const journal_position& /*to*/) {}
-
-    /// Whether any stream that the client may read is stale. Called only if reports_staleness().
-    virtual void staleness(bool /*is_stale*/, const journal_position& /*at*/) {}
-
-    /// The store was put back to an earlier state. Last of all calls.
-    virtual void gap(store::verdict /*why*/) {}
-};
-
 struct pattern_options {
-    read_extent extent = read_extent::endless;
+    read_kind kind = read_kind::live;
     transport by = transport::websocket;
     stream_predicate may_read; // If empty, the reader can read all streams.
     /// Returns patterns that cover at least the streams that `may_read` accepts.
@@ -43,13 +21,9 @@ struct pattern_options {
 
 class pattern_subscription final : public subscription {
 public:
-    /// `found` has no gap.
-    pattern_subscription(
-        hub& owner, pattern_opening found, pattern_sink& to, pattern_options options
-    );
+    /// `start` must have no gap.
+    pattern_subscription(hub& owner, pattern_opening start, sink& output, pattern_options options);
     ~pattern_subscription() override;
-
-    bool report_position() override;
 
     [[nodiscard]] bool is_pattern() const noexcept override { return true; }
 
@@ -68,36 +42,30 @@ public:
     [[nodiscard]] bool is_caught_up() const noexcept { return position_.place >= head_; }
 
 private:
-    boost::asio::awaitable<std::optional<ending>> deliver() override;
-    [[nodiscard]] step send_cached() override;
+    [[nodiscard]] source_state poll() override;
+    void send_cached() override;
+    boost::asio::awaitable<std::optional<read_signal>> send_stored() override;
+    void skip_unmatched() override;
+
+    [[nodiscard]] conflation_timer& timer() const noexcept override { return *feed_->timer; }
+
+    [[nodiscard]] read_signal signal_at_cursor(signal_kind kind) const override;
     [[nodiscard]] bool reads_stale_stream() const override;
     boost::asio::awaitable<std::int64_t> read_head() override;
     [[nodiscard]] bool has_reached(std::int64_t head) const noexcept override;
-    void report_staleness(bool is_stale) override;
-    [[nodiscard]] bool is_in_feed() const noexcept;
-    [[nodiscard]] bool has_round_to_read();
-    bool give_from_feed();
-    bool give(const feed_block_ptr& block);
-    [[nodiscard]] bool passes(const feed_item& item) const;
-    void count(const feed_item& given);
-    void pass_to(const journal_place& scanned);
-    void tell_place();
-    [[nodiscard]] ending why_over() const noexcept;
-    boost::asio::awaitable<void> take_page();
+
+    [[nodiscard]] next_item find_next() const noexcept;
+    [[nodiscard]] bool matches(const feed_item& item) const;
+    bool send_items(const feed_block_ptr& block);
+    void skip_to(const journal_place& target);
 
     feed_ptr feed_;
-    pattern_sink& sink_;
     pattern_options options_;
     journal_position position_;
-    journal_place head_;    // At the opening.
-    journal_place through_; // Nothing beyond is given.
-    journal_place told_;    // The last place that the sink got, with an item or without.
-    conflation_round round_{feed_->timer ? head_.entry : store::offset_max};
-    outage outage_;
-    // The journal leaves out what is gone, and tells of it in a later entry. The feed may have that
-    // entry from before the loss, without a signal: so a reader joins it only at the store's head.
+    journal_place head_; // When the read opened. A range ends here.
+    // The journal omits removed events, and reports the loss in a later entry. The feed may have
+    // cached that entry before the loss, so a reader joins the feed only at the store's head.
     bool may_join_feed_ = is_caught_up();
-    bool is_position_asked_ = false;
 };
 
 } // namespace streamld

@@ -20,14 +20,14 @@ boost::asio::awaitable<ending> pattern_reader::subscribe(shard& at, choices how)
     auto opens = at.feeds.open(key, {after});
     pattern_opening found = co_await std::move(opens);
     if (found.verdict != store::verdict::resolvable) {
-        gap(found.verdict);
+        signal(pattern_gap({}, found.verdict));
         co_return ending::gap;
     }
     const pattern_options options = begin(found, how);
     pattern_subscription reading(at.shard_hub, std::move(found), *this, options);
     attach(reading, at, wanted_.forbidden);
     const ending why = co_await reading.run();
-    if (why == ending::finished) moved(reading.position()); // A page's `next`.
+    if (why == ending::finished) check_position(reading.position()); // A page's `next`.
     co_return why;
 }
 
@@ -39,10 +39,10 @@ pattern_options pattern_reader::begin(const pattern_opening& found, choices how)
     room_ = std::numeric_limits<std::size_t>::max();
     connection_.is_endless = !how.is_one_in(4);
     if (!connection_.is_endless) {
-        options.extent = how.is_one_in(2) ? read_extent::to_head : read_extent::first_events;
+        options.kind = how.is_one_in(2) ? read_kind::range : read_kind::long_poll;
         room_ = 1 + how.below(12);
     }
-    is_answer_due_ = options.extent == read_extent::to_head;
+    is_answer_due_ = options.kind == read_kind::range;
     return options;
 }
 
@@ -67,24 +67,20 @@ std::size_t pattern_reader::items(const feed_block_ptr& block, std::size_t from,
     return from;
 }
 
-void pattern_reader::caught_up(const journal_position& at) {
-    require(!std::exchange(connection_.is_caught_up, true), "truthful: caught up twice", name_);
-    moved(at);
-}
-
-void pattern_reader::moved(const journal_position& to) {
+void pattern_reader::check_position(const journal_position& to) {
     trace_.note(sight::moved, name_, to.place.entry);
     check_may_be_told();
     account_->take_position(to);
 }
 
-void pattern_reader::gap(store::verdict why) {
-    trace_.note(sight::pattern_gap, name_, 0, name_of(reason_of(why)));
-    check_may_be_told();
+void pattern_reader::signal(const read_signal& signal) {
+    check_signal(signal.kind);
+    if (signal.kind != signal_kind::gap)
+        return check_position(parse_position(signal.position).value());
+    trace_.note(sight::pattern_gap, name_, 0, name_of(reason_of(signal.reason)));
     require(account_.has_value(), "truthful: a gap for a reader without a position", name_);
     account_->check_gap_is_true();
     account_.reset();
-    connection_.has_gap = true;
 }
 
 } // namespace streamld::simulation

@@ -8,26 +8,21 @@
 
 namespace streamld::simulation {
 
-class pattern_reader final : public reader, connected_sink<pattern_sink> {
+class pattern_reader final : public reader, connected_sink {
 public:
     pattern_reader(trace& seen, const ledger& truth, std::string name, pattern_interest wanted);
 
 private:
     boost::asio::awaitable<ending> subscribe(shard& at, choices how) override;
     pattern_options begin(const pattern_opening& found, choices how);
+    void check_position(const journal_position& to);
     void check_is_complete() const override;
 
     [[nodiscard]] bool wants_more() const noexcept override { return room_ > 0; }
 
     std::size_t items(const feed_block_ptr& block, std::size_t from, std::size_t to) override;
-    void caught_up(const journal_position& at) override;
-    void moved(const journal_position& to) override;
 
-    void staleness(bool is_stale, const journal_position& /*at*/) override {
-        check_staleness(is_stale);
-    }
-
-    void gap(store::verdict why) override;
+    void signal(const read_signal& signal) override;
 
     pattern_interest wanted_;
     std::optional<pattern_account> account_; // Empty: it begins anew.

@@ -84,10 +84,16 @@ void reader::attach(subscription& source, const shard& at, const std::string& fo
     staleness_.emplace(ledger_, at.shard_hub, source, forbidden);
 }
 
-void reader::check_staleness(bool is_stale) {
-    trace_.note(is_stale ? sight::stale : sight::repaired, name_);
+void reader::check_signal(signal_kind kind) {
     check_may_be_told();
-    staleness_->check_signal(is_stale);
+    connection_.has_gap = kind == signal_kind::gap;
+    connection_.has_end = kind == signal_kind::ended;
+    if (kind == signal_kind::caught_up)
+        require(!std::exchange(connection_.is_caught_up, true), "truthful: caught up twice", name_);
+    if (kind == signal_kind::stale || kind == signal_kind::repaired) {
+        trace_.note(kind == signal_kind::stale ? sight::stale : sight::repaired, name_);
+        staleness_->check_signal(kind == signal_kind::stale);
+    }
 }
 
 void reader::end_batch() {

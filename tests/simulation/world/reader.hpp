@@ -21,9 +21,8 @@ struct connection_state {
     bool has_end = false;
 };
 
-/// `sink` or `pattern_sink`, as ready as its connection.
-template <class Sink>
-class connected_sink : public Sink {
+/// A sink that is as ready as its connection.
+class connected_sink : public sink {
 public:
     explicit connected_sink(connection_state& state) noexcept : state_(state) {}
 
@@ -69,7 +68,7 @@ protected:
 
     /// Call this before `source` runs. The reader may not read the stream `forbidden`.
     void attach(subscription& source, const shard& at, const std::string& forbidden = {});
-    void check_staleness(bool is_stale);
+    void check_signal(signal_kind kind);
     void check_may_be_told() const;
     void end_batch();
 

@@ -42,12 +42,12 @@ void stream_account::take_position(offset_t scanned) {
     may_skip_trimmed_ = false;
 }
 
-void stream_account::take_gap(const gap_signal& signal) {
+void stream_account::take_gap(const read_signal& signal) {
     require(is_true(signal), "truthful: a gap where there is none", owner_);
     start_at({signal.bounds.horizon, signal.bounds.epoch}, false);
 }
 
-bool stream_account::is_true(const gap_signal& signal) const {
+bool stream_account::is_true(const read_signal& signal) const {
     const store::stream_bounds& told = signal.bounds;
     if (told.exists && told.horizon > ledger_.life_of(told.epoch).bounds.horizon) return false;
     if (signal.reason == store::verdict::trimmed) {

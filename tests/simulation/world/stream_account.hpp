@@ -3,7 +3,7 @@
 // word by word. Invariant: it has each event that it wants from its start up to its place, once and
 // in order, all of one epoch; only a gap gives it a new start.
 
-#include "hub/gap.hpp"
+#include "hub/signal.hpp"
 #include "simulation/world/ledger.hpp"
 
 #include <map>
@@ -33,7 +33,7 @@ public:
     void take_epoch(const std::string& epoch);
     void take_event(offset_t number, std::string_view payload);
     void take_position(offset_t scanned);
-    void take_gap(const gap_signal& signal);
+    void take_gap(const read_signal& signal);
     void take_end(offset_t head);
 
     void check_is_complete() const;
@@ -44,7 +44,7 @@ private:
     [[nodiscard]] bool is_wanted(const stream_log& log, offset_t number) const;
     [[nodiscard]] bool may_skip(const stream_life& life, offset_t number) const;
     [[nodiscard]] bool lacks_any(const stream_life& life, offset_t through) const;
-    [[nodiscard]] bool is_true(const gap_signal& signal) const;
+    [[nodiscard]] bool is_true(const read_signal& signal) const;
 
     const ledger& ledger_;
     std::string owner_;

@@ -29,18 +29,20 @@ boost::asio::awaitable<ending> stream_reader::subscribe(shard& at, choices how) 
     opening found = co_await open(at, asked, format);
     found.is_stale = starts_stale;
     if (found.gap) {
-        gap(*found.gap);
+        signal(*found.gap);
         co_return ending::gap;
     }
-    const subscription_options options = begin(found, asked);
-    stream_subscription reading(at.shard_hub, std::move(found), *this, options);
+    begin(found, asked);
+    const bool is_range = has_fixed_end(found.kind);
+    const offset_t head = found.bounds.head;
+    stream_subscription reading(at.shard_hub, std::move(found), *this, transport::websocket);
     attach(reading, at);
     if (starts_stale) staleness_->start_stale();
     const ending why = co_await reading.run();
-    if (options.is_read && why == ending::finished) {
+    if (is_range && why == ending::finished) {
         const offset_t end = account_.place().after;
-        const bool is_extended = asked == form::latest_range && end > options.through;
-        require(end == options.through || is_extended, "dense: a range is not whole", name_);
+        const bool is_extended = asked == form::latest_range && end > head;
+        require(end == head || is_extended, "dense: a range is not whole", name_);
         account_.check_table();
     }
     co_return why;
@@ -53,36 +55,32 @@ boost::asio::awaitable<opening> stream_reader::open(shard& at, form asked, wire_
     open_request request{stream_, {start_kind::oldest}, {}, key_, format};
     if (asked == form::latest || asked == form::latest_range)
         request.latest_through = store::offset_max;
+    if (asked == form::long_poll) request.kind = read_kind::long_poll;
     if (asked == form::live) request.start = {start_kind::live};
     if (asked == form::range || asked == form::latest_range) {
         request.format = format_for_key({framing::line}, key_);
-        request.through = store::offset_max;
-    } else if (asked == form::resumed || asked == form::page) {
+        request.kind = read_kind::range;
+    } else if (asked == form::resumed || asked == form::long_poll) {
         request.start = {start_kind::after, account_.place().after};
         request.epoch = account_.place().epoch;
         request.latest_through = account_.place().latest_through;
     }
     opening found = co_await at.shard_hub.open(request);
-    if (request.through && !found.bounds.exists) throw store::error(store::errc::unknown_stream);
+    if (has_fixed_end(request.kind) && !found.bounds.exists)
+        throw store::error(store::errc::unknown_stream);
     co_return found;
 }
 
-subscription_options stream_reader::begin(const opening& found, form asked) {
+void stream_reader::begin(const opening& found, form asked) {
     trace_.note(sight::opened, name_, found.after, found.bounds.epoch);
-    subscription_options options{
-        .is_read = asked == form::range || asked == form::latest_range,
-        .is_page = asked == form::page,
-        .key = key_};
-    if (options.is_read) options.through = found.bounds.head;
-    if (asked == form::resumed || asked == form::page)
+    const bool is_range = has_fixed_end(found.kind);
+    if (asked == form::resumed || asked == form::long_poll)
         account_.resume();
     else
-        account_.start_at({found.after, {}, found.latest_through}, options.is_read);
-    options.epoch = account_.place().epoch;
+        account_.start_at({found.after, {}, found.latest_through}, is_range);
     account_.take_epoch(found.bounds.epoch);
-    connection_.is_endless = !options.is_read && !options.is_page;
-    is_answer_due_ = options.is_read;
-    return options;
+    connection_.is_endless = found.kind == read_kind::live;
+    is_answer_due_ = is_range;
 }
 
 void stream_reader::check_is_complete() const {
@@ -118,25 +116,18 @@ void stream_reader::overtaken(offset_t horizon) {
     check_may_be_told();
 }
 
-void stream_reader::caught_up(offset_t head) {
-    check_may_be_told();
-    require(!std::exchange(connection_.is_caught_up, true), "truthful: caught up twice", name_);
-    account_.take_position(head);
-    account_.check_table();
-}
-
-void stream_reader::gap(const gap_signal& signal) {
-    trace_.note(sight::gap, name_, signal.bounds.horizon, gap_json(signal));
-    check_may_be_told();
-    account_.take_gap(signal);
-    connection_.has_gap = true;
-}
-
-void stream_reader::ended(offset_t head, bool /*is_abandoned*/) {
-    trace_.note(sight::end, name_, head);
-    check_may_be_told();
-    account_.take_end(head);
-    connection_.has_end = true;
+void stream_reader::signal(const read_signal& signal) {
+    check_signal(signal.kind);
+    if (signal.kind == signal_kind::gap) {
+        trace_.note(sight::gap, name_, signal.bounds.horizon, signal_json(signal, false));
+        account_.take_gap(signal);
+    } else if (signal.kind == signal_kind::ended) {
+        trace_.note(sight::end, name_, signal.cursor);
+        account_.take_end(signal.cursor);
+    } else {
+        account_.take_position(signal.cursor);
+        if (signal.kind == signal_kind::caught_up) account_.check_table();
+    }
 }
 
 } // namespace streamld::simulation

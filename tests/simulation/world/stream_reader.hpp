@@ -8,7 +8,7 @@
 
 namespace streamld::simulation {
 
-class stream_reader final : public reader, connected_sink<stream_sink> {
+class stream_reader final : public reader, connected_sink {
 public:
     stream_reader(
         trace& seen,
@@ -19,22 +19,18 @@ public:
     );
 
 private:
-    enum class form { resumed, page, live, oldest, latest, range, latest_range };
+    enum class form { resumed, long_poll, live, oldest, latest, range, latest_range };
 
     boost::asio::awaitable<ending> subscribe(shard& at, choices how) override;
     boost::asio::awaitable<opening> open(shard& at, form asked, wire_format wire);
-    subscription_options begin(const opening& found, form asked);
+    void begin(const opening& found, form asked);
     void check_is_complete() const override;
 
     void frames(const frame_slice& slice) override;
     void moved(offset_t scanned) override;
     void overtaken(offset_t horizon) override;
-    void caught_up(offset_t head) override;
 
-    void staleness(bool is_stale) override { check_staleness(is_stale); }
-
-    void gap(const gap_signal& signal) override;
-    void ended(offset_t head, bool is_abandoned) override;
+    void signal(const read_signal& signal) override;
 
     std::string stream_;
     std::string key_;

@@ -51,13 +51,13 @@ boost::asio::awaitable<ending> stream_view_reader::subscribe(shard& at, choices 
         .latest_through = epoch_.empty() ? store::offset_max : latest_through_};
     opening found = co_await at.shard_hub.open(request);
     if (found.gap) {
-        gap(*found.gap);
+        signal(*found.gap);
         co_return ending::gap;
     }
     epoch_ = found.bounds.epoch;
     after_ = found.after;
     latest_through_ = found.latest_through.value_or(0);
-    stream_subscription reading(at.shard_hub, std::move(found), *this, {.key = view_.only_key()});
+    stream_subscription reading(at.shard_hub, std::move(found), *this, transport::websocket);
     attach(reading, at);
     co_return co_await reading.run();
 }
@@ -73,9 +73,9 @@ void stream_view_reader::moved(offset_t scanned) {
     end_batch();
 }
 
-void stream_view_reader::gap(const gap_signal& /*signal*/) {
-    epoch_.clear();
-    connection_.has_gap = true;
+void stream_view_reader::signal(const read_signal& signal) {
+    check_signal(signal.kind);
+    if (signal.kind == signal_kind::gap) epoch_.clear();
 }
 
 boost::asio::awaitable<ending> pattern_view_reader::subscribe(shard& at, choices how) {
@@ -88,7 +88,7 @@ boost::asio::awaitable<ending> pattern_view_reader::subscribe(shard& at, choices
         at.feeds.open({names_, {}, view_}, {.after = parse_position(position_), .is_table = true});
     pattern_opening found = co_await std::move(opens);
     if (found.verdict != store::verdict::resolvable) {
-        gap(found.verdict);
+        signal(pattern_gap({}, found.verdict));
         co_return ending::gap;
     }
     pattern_subscription reading(at.shard_hub, std::move(found), *this, {});
@@ -110,14 +110,9 @@ pattern_view_reader::items(const feed_block_ptr& block, std::size_t from, std::s
     return to;
 }
 
-void pattern_view_reader::caught_up(const journal_position& at) {
-    connection_.is_caught_up = true;
-    moved(at);
-}
-
-void pattern_view_reader::gap(store::verdict /*why*/) {
-    position_.clear();
-    connection_.has_gap = true;
+void pattern_view_reader::signal(const read_signal& signal) {
+    check_signal(signal.kind);
+    position_ = signal.position; // A gap has none.
 }
 
 } // namespace streamld::simulation

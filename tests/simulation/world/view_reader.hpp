@@ -30,7 +30,7 @@ protected:
     std::set<std::string> streams_with_gaps_; // Of a pattern, until the next load.
 };
 
-class stream_view_reader final : public view_reader, connected_sink<stream_sink> {
+class stream_view_reader final : public view_reader, connected_sink {
 public:
     stream_view_reader(
         trace& seen, const ledger& truth, const std::string& stream, view_options view
@@ -42,20 +42,14 @@ private:
     void frames(const frame_slice& slice) override;
     void moved(offset_t scanned) override;
 
-    void staleness(bool is_stale) override { check_staleness(is_stale); }
-
-    void gap(const gap_signal& signal) override;
-
-    void caught_up(offset_t /*head*/) override { connection_.is_caught_up = true; }
-
-    void ended(offset_t /*head*/, bool /*is_abandoned*/) override { connection_.has_end = true; }
+    void signal(const read_signal& signal) override;
 
     std::string epoch_; // Empty if the table must be loaded.
     offset_t after_ = 0;
     offset_t latest_through_ = 0;
 };
 
-class pattern_view_reader final : public view_reader, connected_sink<pattern_sink> {
+class pattern_view_reader final : public view_reader, connected_sink {
 public:
     pattern_view_reader(
         trace& seen, const ledger& truth, const std::string& pattern, view_options view
@@ -65,15 +59,8 @@ public:
 private:
     boost::asio::awaitable<ending> subscribe(shard& at, choices how) override;
     std::size_t items(const feed_block_ptr& block, std::size_t from, std::size_t to) override;
-    void caught_up(const journal_position& at) override;
 
-    void staleness(bool is_stale, const journal_position& /*at*/) override {
-        check_staleness(is_stale);
-    }
-
-    void gap(store::verdict why) override;
-
-    void moved(const journal_position& to) override { position_ = position_text(to); }
+    void signal(const read_signal& signal) override;
 
     std::string position_; // Empty if the table must be loaded.
 };

@@ -22,12 +22,12 @@
 namespace streamld::tests {
 
 /// Notes what it is given; can be made slow.
-class noting_sink final : public stream_sink {
+class noting_sink final : public sink {
 public:
     std::vector<offset_t> got;
     std::set<std::string> epochs; // Of the logs that these are of.
     offset_t scanned = 0;
-    std::optional<gap_signal> told;
+    std::optional<read_signal> told;
     std::optional<offset_t> caught_up_at;
     std::optional<offset_t> ended_at; // The stream's end was told.
     std::size_t largest_batch = 0;
@@ -53,13 +53,11 @@ public:
 
     void moved(offset_t to) override { scanned = to; }
 
-    void caught_up(offset_t head) override { caught_up_at = head; }
-
-    void gap(const gap_signal& signal) override { told = signal; }
-
-    void ended(offset_t head, bool /*is_abandoned*/) override {
+    void signal(const read_signal& signal) override {
         BOOST_TEST(!ended_at);
-        ended_at = head;
+        if (signal.kind == signal_kind::caught_up) caught_up_at = signal.cursor;
+        if (signal.kind == signal_kind::gap) told = signal;
+        if (signal.kind == signal_kind::ended) ended_at = signal.cursor;
     }
 
     void resume() {
@@ -124,22 +122,22 @@ struct subscription_fixture {
         return small;
     }
 
-    reading& start(store::start_point at, subscription_options options = {}) {
+    reading& start(store::start_point at, open_request options = {}) {
         reading& one = readers.emplace_back();
         shard.children.spawn("reader", serve(one, std::move(at), std::move(options)));
         return one;
     }
 
-    reading& start_after(offset_t after, subscription_options options = {}) {
+    reading& start_after(offset_t after, open_request options = {}) {
         store::start_point at;
         at.kind = store::start_kind::after;
         at.value = after;
         return start(std::move(at), std::move(options));
     }
 
-    boost::asio::awaitable<void>
-    serve(reading& one, store::start_point at, subscription_options options) {
-        const open_request request{"s", std::move(at), options.epoch, options.key};
+    boost::asio::awaitable<void> serve(reading& one, store::start_point at, open_request request) {
+        request.stream = "s";
+        request.start = std::move(at);
         try {
             one.found = co_await hub.open(request);
         } catch (const store::error& error) {
@@ -147,7 +145,7 @@ struct subscription_fixture {
         }
         if (!one.found || one.found->gap) co_return;
         one.epoch = one.found->bounds.epoch;
-        one.from.emplace(hub, std::move(*one.found), one.to, std::move(options));
+        one.from.emplace(hub, std::move(*one.found), one.to, transport::websocket);
         one.ended = co_await one.from->run();
     }
 

@@ -7,7 +7,7 @@
 
 using streamld::ending;
 using streamld::offset_t;
-using streamld::subscription_options;
+using streamld::open_request;
 using streamld::store::start_point;
 using streamld::tests::reading;
 using streamld::tests::subscription_fixture;
@@ -162,7 +162,7 @@ BOOST_AUTO_TEST_CASE(a_slow_reader_has_the_last_event_before_the_end) {
 
 BOOST_AUTO_TEST_CASE(a_key_may_leave_out_the_last_event) {
     commit(2, "a");
-    subscription_options only_a;
+    open_request only_a;
     only_a.key = "a";
     reading& one = start_after(0, only_a);
     expect(one, 1, 2);
@@ -174,8 +174,8 @@ BOOST_AUTO_TEST_CASE(a_key_may_leave_out_the_last_event) {
 }
 
 BOOST_AUTO_TEST_CASE(a_page_that_waits_is_answered_by_the_end) {
-    subscription_options options;
-    options.is_page = true;
+    open_request options;
+    options.kind = streamld::read_kind::long_poll;
     reading& one = start_after(0, options);
     BOOST_TEST(shard.until([&] { return one.to.caught_up_at.has_value(); }));
 

@@ -7,7 +7,7 @@
 
 using streamld::ending;
 using streamld::offset_t;
-using streamld::subscription_options;
+using streamld::open_request;
 using streamld::store::start_point;
 using streamld::store::verdict;
 using streamld::tests::reading;
@@ -143,9 +143,9 @@ BOOST_AUTO_TEST_CASE(a_page_that_was_being_read_goes_to_nobody_who_reads_the_new
 
 BOOST_AUTO_TEST_CASE(a_range_ends_early) {
     commit(10);
-    subscription_options range;
+    open_request range;
     range.through = 10;
-    range.is_read = true;
+    range.kind = streamld::read_kind::range;
     reading& one = start_after(0, range);
     one.to.is_slow = true;
     BOOST_TEST(shard.until([&] { return one.to.got.size() == 4; }));

@@ -6,8 +6,8 @@
 
 using streamld::ending;
 using streamld::offset_t;
+using streamld::open_request;
 using streamld::opening;
-using streamld::subscription_options;
 using streamld::wire_format;
 using streamld::store::start_point;
 using streamld::tests::reading;
@@ -23,8 +23,7 @@ struct advanced_fixture : subscription_fixture {
         at.value = after;
         const streamld::open_request request{"s", std::move(at)};
         one.found = co_await hub.open(request);
-        subscription_options options;
-        one.from.emplace(hub, std::move(*one.found), one.to, std::move(options));
+        one.from.emplace(hub, std::move(*one.found), one.to, streamld::transport::websocket);
     }
 
     std::optional<ending> advance(reading& one) {
@@ -196,8 +195,8 @@ BOOST_AUTO_TEST_CASE(one_that_is_advanced_when_woken_gets_live_events_without) {
 }
 
 BOOST_AUTO_TEST_CASE(a_page_has_a_commit_whole_however_many_reads_it_takes) {
-    subscription_options options;
-    options.is_page = true;
+    open_request options;
+    options.kind = streamld::read_kind::long_poll;
     reading& waiting = start_after(0, options);
     BOOST_TEST(shard.until([&] { return waiting.to.caught_up_at.has_value(); }));
 
@@ -259,7 +258,7 @@ BOOST_AUTO_TEST_CASE(verdicts_come_before_any_frame) {
     reading& trimmed = start_after(2);
     reading& edge = start_after(3);
     reading& ahead = start_after(11);
-    subscription_options other;
+    open_request other;
     other.epoch = "ffffffffffffffff";
     reading& foreign = start_after(5, other);
 
@@ -288,7 +287,7 @@ BOOST_AUTO_TEST_CASE(a_key_filters_history_and_live_alike) {
     commit(2, "a");
     commit(3, "b");
     commit(1, "a");
-    subscription_options only_a;
+    open_request only_a;
     only_a.key = "a";
     reading& one = start_after(0, only_a);
     BOOST_TEST(shard.until([&] { return one.to.got.size() == 3; }));
@@ -306,9 +305,9 @@ BOOST_AUTO_TEST_CASE(a_key_filters_history_and_live_alike) {
 
 BOOST_AUTO_TEST_CASE(a_range_ends_at_its_end_though_more_comes) {
     commit(10);
-    subscription_options range;
+    open_request range;
     range.through = 7;
-    range.is_read = true;
+    range.kind = streamld::read_kind::range;
     reading& one = start_after(2, range);
     commit(5);
 
@@ -319,9 +318,9 @@ BOOST_AUTO_TEST_CASE(a_range_ends_at_its_end_though_more_comes) {
 
 BOOST_AUTO_TEST_CASE(a_range_that_is_trimmed_while_it_is_read_ends_early) {
     commit(10);
-    subscription_options range;
+    open_request range;
     range.through = 10;
-    range.is_read = true;
+    range.kind = streamld::read_kind::range;
     reading& one = start_after(0, range);
     one.to.is_slow = true;
     BOOST_TEST(shard.until([&] { return one.to.got.size() == 4; }));

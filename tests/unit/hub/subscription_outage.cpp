@@ -10,7 +10,7 @@
 using std::chrono::milliseconds;
 using streamld::ending;
 using streamld::hub_limits;
-using streamld::subscription_options;
+using streamld::open_request;
 using streamld::store::errc;
 using streamld::store::start_point;
 using streamld::tests::reading;
@@ -22,7 +22,7 @@ struct outage_fixture : subscription_fixture {
     explicit outage_fixture(hub_limits limits = small_pages()) : subscription_fixture(limits) {}
 
     /// A reader that has its first page of a history of three, and cannot read the second.
-    reading& start_failing(subscription_options options = {}) {
+    reading& start_failing(open_request options = {}) {
         commit(10);
         reading& one = start_after(0, std::move(options));
         one.to.is_slow = true;
@@ -108,8 +108,8 @@ BOOST_AUTO_TEST_CASE(a_drain_waits_for_no_store) {
 }
 
 BOOST_AUTO_TEST_CASE(a_range_that_is_read_fails_at_once) {
-    subscription_options range;
-    range.is_read = true;
+    open_request range;
+    range.kind = streamld::read_kind::range;
     range.through = 10;
     reading& one = start_failing(range);
 
