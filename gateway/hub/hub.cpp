@@ -176,6 +176,9 @@ store::stream_bounds hub::known_bounds(const stream_tail& tail) {
 
 /// False if these are another log's than the tail's.
 bool hub::learn(stream_tail& tail, const store::stream_bounds& bounds) {
+    // A deleted stream has no epoch, so only a lower head reveals that it has been restored.
+    if (!tail.is_abandoned() && tail.bounds.epoch.empty() && bounds.head < tail.bounds.head)
+        abandon(tail.stream());
     if (!is_same_log(tail, bounds.epoch)) return false;
     const bool was_closed = tail.bounds.is_closed;
     const offset_t horizon = std::max(tail.bounds.horizon, bounds.horizon);
