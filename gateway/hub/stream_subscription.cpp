@@ -58,7 +58,7 @@ bool stream_subscription::is_page_complete() const noexcept {
     return !tail_->format().view || has_loaded_table || events_scanned_ >= scanned_events_max;
 }
 
-void stream_subscription::send_cached() {
+[[gnu::flatten]] void stream_subscription::send_cached() {
     const auto [block, from] =
         tail_->format().view ? tail_->find_after(position()) : tail_->find(position() + 1);
     if (block == nullptr || (*block)->sequence(from) > through())

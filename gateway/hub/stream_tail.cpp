@@ -89,8 +89,7 @@ void stream_tail::abandon() noexcept {
     notify_all();
 }
 
-[[gnu::flatten]] std::pair<const block_ptr*, std::size_t> stream_tail::find(offset_t sequence
-) const noexcept {
+std::pair<const block_ptr*, std::size_t> stream_tail::find(offset_t sequence) const noexcept {
     // Most readers are near the end. The deque's back() is much slower than rbegin().
     const block_ptr& newest = *blocks_.rbegin();
     if (newest->first() <= sequence)
@@ -105,8 +104,7 @@ void stream_tail::abandon() noexcept {
     return {&block, static_cast<std::size_t>(sequence - block->first())};
 }
 
-[[gnu::flatten]] std::pair<const block_ptr*, std::size_t> stream_tail::find_after(offset_t position
-) const noexcept {
+std::pair<const block_ptr*, std::size_t> stream_tail::find_after(offset_t position) const noexcept {
     if (blocks_.empty() || (*blocks_.rbegin())->last() <= position) return {};
     const block_ptr& newest = *blocks_.rbegin();
     if (newest->first() == position + 1) return {&newest, 0};

@@ -27,7 +27,7 @@ boost::asio::awaitable<std::optional<ending>> subscription::advance() {
 }
 
 /// Returns the first step that cannot complete immediately.
-step subscription::take_immediate_steps() {
+[[gnu::flatten]] step subscription::take_immediate_steps() {
     for (;;) {
         const step next = next_step(observe());
         switch (next) {
