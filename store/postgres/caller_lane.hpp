@@ -9,6 +9,7 @@
 #include <chrono>
 #include <functional>
 #include <optional>
+#include <type_traits>
 #include <utility>
 
 namespace streamld::store::postgres {
@@ -45,7 +46,26 @@ public:
         auto on_loop = [this, work = std::move(work), deadline]() mutable {
             return run_on<T>(callers_, std::move(work), deadline, 1);
         };
-        return loop_.run<T>(std::move(on_loop));
+        co_return co_await loop_.run<T>(std::move(on_loop));
+    }
+
+    /// Runs Operation(connection, arguments..., deadline) with look_up(). Each attempt gets a copy
+    /// of the arguments.
+    template <auto Operation, class... Arguments>
+    auto run_read(deadline_t deadline, Arguments... arguments) {
+        auto work = [deadline, ... arguments = std::move(arguments)](connection& db) {
+            return Operation(db, arguments..., deadline);
+        };
+        return look_up<result_of<decltype(work)>>(std::move(work), deadline);
+    }
+
+    /// The same with write(), which makes only one attempt.
+    template <auto Operation, class... Arguments>
+    auto run_write(deadline_t deadline, Arguments... arguments) {
+        auto work = [deadline, ... arguments = std::move(arguments)](connection& db) mutable {
+            return Operation(db, std::move(arguments)..., deadline);
+        };
+        return write<result_of<decltype(work)>>(std::move(work), deadline);
     }
 
     /// work(connection) with one of the pool's. A connection that turns out to be dead ends a try;
@@ -82,6 +102,9 @@ public:
 
 private:
     using clock = std::chrono::steady_clock;
+
+    template <class Work>
+    using result_of = typename std::invoke_result_t<Work, connection&>::value_type;
 
     static constexpr std::chrono::milliseconds retry_pause{80}; // Longer each time.
 

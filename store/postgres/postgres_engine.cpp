@@ -121,27 +121,17 @@ public:
 
     awaitable<std::optional<recorded_publish>>
     find_publish(std::string stream, std::string key, deadline_t deadline) override {
-        auto work = [stream = std::move(stream), key = std::move(key), deadline](connection& db) {
-            return read_publish(db, stream, key, deadline);
-        };
-        return lane_.look_up<std::optional<recorded_publish>>(std::move(work), deadline);
+        return lane_.run_read<&read_publish>(deadline, std::move(stream), std::move(key));
     }
 
     awaitable<std::vector<std::uint32_t>> payload_sizes(
         std::string stream, offset_t after, offset_t through, deadline_t deadline
     ) override {
-        auto work = [stream = std::move(stream), after, through, deadline](connection& db) {
-            return read_payload_sizes(db, stream, after, through, deadline);
-        };
-        return lane_.look_up<std::vector<std::uint32_t>>(std::move(work), deadline);
+        return lane_.run_read<&read_payload_sizes>(deadline, std::move(stream), after, through);
     }
 
     awaitable<std::optional<stream_info>> info(std::string stream, deadline_t deadline) override {
-        auto work = [stream = std::move(stream), deadline](connection& db) {
-            return read_info(db, stream, deadline);
-        };
-        auto found = co_await lane_.look_up<std::optional<stream_info>>(std::move(work), deadline);
-        co_return found;
+        return lane_.run_read<&read_info>(deadline, std::move(stream));
     }
 
     awaitable<position>
@@ -161,37 +151,26 @@ public:
         // No name is anything else.
         if (!is_plain_utf8(prefix)) co_return std::vector<stream_info>();
         if (!is_plain_utf8(after)) throw error(errc::invalid_name, "the name is not UTF-8");
-        auto work = [prefix = std::move(prefix), after = std::move(after), limit, deadline](
-                        connection& db
-                    ) { return list_streams(db, prefix, after, limit, deadline); };
-        auto found = co_await lane_.look_up<std::vector<stream_info>>(std::move(work), deadline);
-        co_return found;
+        co_return co_await lane_.run_read<&list_streams>(
+            deadline, std::move(prefix), std::move(after), limit
+        );
     }
 
     awaitable<std::vector<stream_info>>
     named_streams(std::vector<std::string> names, deadline_t deadline) override {
         std::erase_if(names, [](const std::string& name) { return !is_plain_utf8(name); });
-        auto work = [names = std::move(names), deadline](connection& db) {
-            return read_named_streams(db, names, deadline);
-        };
-        auto found = co_await lane_.look_up<std::vector<stream_info>>(std::move(work), deadline);
-        co_return found;
+        return lane_.run_read<&read_named_streams>(deadline, std::move(names));
     }
 
     awaitable<created> create(std::string stream, deadline_t deadline) override {
-        auto work = [stream = std::move(stream), deadline](connection& db) {
-            return create_stream(db, stream, deadline);
-        };
-        created result = co_await lane_.write<created>(std::move(work), deadline);
-        co_return result;
+        return lane_.run_write<&create_stream>(deadline, std::move(stream));
     }
 
     awaitable<trim_outcome> trim(trim_request request, deadline_t deadline) override {
         auto work = [this, request = std::move(request), deadline](connection& db) {
             return trim_and_sweep(db, request, deadline);
         };
-        trim_outcome outcome = co_await lane_.write<trim_outcome>(std::move(work), deadline);
-        co_return outcome;
+        return lane_.write<trim_outcome>(std::move(work), deadline);
     }
 
     awaitable<stream_info> delete_stream(delete_request request, deadline_t deadline) override {
@@ -203,139 +182,102 @@ public:
 
     awaitable<std::vector<retention_rule>>
     rules(bool of_prefixes, std::string from, std::size_t limit, deadline_t deadline) override {
-        const retention_scope first{std::move(from), of_prefixes};
-        auto work = [first, limit, deadline](connection& db) {
-            return list_rules(db, first, limit, deadline);
-        };
-        return lane_.look_up<std::vector<retention_rule>>(std::move(work), deadline);
+        retention_scope first{std::move(from), of_prefixes};
+        return lane_.run_read<&list_rules>(deadline, std::move(first), limit);
     }
 
     awaitable<void> set_rule(retention_rule rule, deadline_t deadline) override {
-        return run_write(set_rule_query(rule), deadline);
+        return run_update(set_rule_query(rule), deadline);
     }
 
     awaitable<void> remove_rule(retention_scope scope, deadline_t deadline) override {
-        return run_write(remove_rule_query(scope), deadline);
+        return run_update(remove_rule_query(scope), deadline);
     }
 
     awaitable<std::optional<schema_rules>>
     schemas(std::optional<std::int64_t> known_version, deadline_t deadline) override {
-        auto work = [known_version, deadline](connection& db) {
-            return read_schemas(db, known_version, deadline);
-        };
-        return lane_.look_up<std::optional<schema_rules>>(std::move(work), deadline);
+        return lane_.run_read<&read_schemas>(deadline, known_version);
     }
 
     awaitable<std::optional<schema_rules>>
     schema_of(retention_scope scope, deadline_t deadline) override {
-        auto work = [scope = std::move(scope), deadline](connection& db) {
-            return read_schema_of(db, scope, deadline);
-        };
-        return lane_.look_up<std::optional<schema_rules>>(std::move(work), deadline);
+        return lane_.run_read<&read_schema_of>(deadline, std::move(scope));
     }
 
     awaitable<void> set_schema(schema_rule rule, deadline_t deadline) override {
-        return run_write(set_schema_query(rule), deadline);
+        return run_update(set_schema_query(rule), deadline);
     }
 
     awaitable<void> remove_schema(retention_scope scope, deadline_t deadline) override {
-        return run_write(remove_schema_query(scope), deadline);
+        return run_update(remove_schema_query(scope), deadline);
     }
 
     awaitable<described_stream>
     describe(std::string stream, std::vector<std::string> names, deadline_t deadline) override {
-        auto work = [stream, names, deadline](connection& db) {
-            return describe_stream(db, stream, names, deadline);
-        };
-        return lane_.look_up<described_stream>(std::move(work), deadline);
+        return lane_.run_read<&describe_stream>(deadline, std::move(stream), std::move(names));
     }
 
     awaitable<stream_info> amend(amend_request request, deadline_t deadline) override {
-        auto work = [this, request = std::move(request), deadline](connection& db) mutable {
-            return amend_stream(db, actions(false), std::move(request), deadline);
-        };
-        return lane_.write<stream_info>(std::move(work), deadline);
+        return lane_.run_write<&amend_stream>(deadline, actions(false), std::move(request));
     }
 
     awaitable<save_outcome> save_offset(
         std::string stream, std::string consumer, offset_t offset, deadline_t deadline
     ) override {
-        auto work = [stream = std::move(stream), consumer = std::move(consumer), offset, deadline](
-                        connection& db
-                    ) { return postgres::save_offset(db, stream, consumer, offset, deadline); };
-        const save_outcome outcome = co_await lane_.write<save_outcome>(std::move(work), deadline);
-        co_return outcome;
+        return lane_.run_write<&postgres::save_offset>(
+            deadline, std::move(stream), std::move(consumer), offset
+        );
     }
 
     awaitable<offset_t>
     get_offset(std::string stream, std::string consumer, deadline_t deadline) override {
-        auto work = [stream = std::move(stream), consumer = std::move(consumer), deadline](
-                        connection& db
-                    ) { return read_saved_offset(db, stream, consumer, deadline); };
-        const offset_t offset = co_await lane_.look_up<offset_t>(std::move(work), deadline);
-        co_return offset;
+        return lane_.run_read<&read_saved_offset>(deadline, std::move(stream), std::move(consumer));
     }
 
     awaitable<std::vector<consumer_offset>>
     consumers(std::string stream, deadline_t deadline) override {
-        auto work = [stream = std::move(stream), deadline](connection& db) {
-            return list_consumers(db, stream, deadline);
-        };
-        auto found =
-            co_await lane_.look_up<std::vector<consumer_offset>>(std::move(work), deadline);
-        co_return found;
+        return lane_.run_read<&list_consumers>(deadline, std::move(stream));
     }
 
     awaitable<std::vector<consumer_progress>>
     consumers_by_lag(std::size_t limit, deadline_t deadline) override {
-        auto work = [limit, deadline](connection& db) {
-            return list_consumers_by_lag(db, limit, deadline);
-        };
-        auto found =
-            co_await lane_.look_up<std::vector<consumer_progress>>(std::move(work), deadline);
-        co_return found;
+        return lane_.run_read<&list_consumers_by_lag>(deadline, limit);
     }
 
     awaitable<void>
     forget_consumer(std::string stream, std::string consumer, deadline_t deadline) override {
-        auto work = [stream = std::move(stream), consumer = std::move(consumer), deadline](
-                        connection& db
-                    ) { return postgres::forget_consumer(db, stream, consumer, deadline); };
-        co_await lane_.write<nothing>(std::move(work), deadline);
+        co_await lane_.run_write<&postgres::forget_consumer>(
+            deadline, std::move(stream), std::move(consumer)
+        );
     }
 
     awaitable<std::vector<pattern_consumer>> pattern_consumers(
         std::string pattern, std::string from, std::size_t limit, deadline_t deadline
     ) override {
-        auto work = [pattern, from, limit, deadline](connection& db) {
-            return list_pattern_consumers(db, pattern, from, limit, deadline);
-        };
-        return lane_.look_up<std::vector<pattern_consumer>>(std::move(work), deadline);
+        return lane_.run_read<&list_pattern_consumers>(
+            deadline, std::move(pattern), std::move(from), limit
+        );
     }
 
     awaitable<bool> save_pattern_consumer(
         pattern_consumer consumer, std::string expected, deadline_t deadline
     ) override {
-        auto work = [consumer, expected, deadline](connection& db) {
-            return postgres::save_pattern_consumer(db, consumer, expected, deadline);
-        };
-        return lane_.write<bool>(std::move(work), deadline);
+        return lane_.run_write<&postgres::save_pattern_consumer>(
+            deadline, std::move(consumer), std::move(expected)
+        );
     }
 
     awaitable<void> lease_stream(lease_request request, deadline_t deadline) override {
-        return run_write(lease_stream_query(request), deadline);
+        return run_update(lease_stream_query(request), deadline);
     }
 
     awaitable<void>
     renew_leases(std::vector<lease_request> requests, deadline_t deadline) override {
-        return run_write(renew_leases_query(requests), deadline);
+        return run_update(renew_leases_query(requests), deadline);
     }
 
     awaitable<expiry_outcome> expire_due(std::size_t limit, deadline_t deadline) override {
-        auto work = [this, limit, deadline](connection& db) {
-            return postgres::expire_due(db, actions(false), limit, deadline);
-        };
-        return lane_.write<expiry_outcome>(std::move(work), deadline);
+        return lane_.run_write<&postgres::expire_due>(deadline, actions(false), limit);
     }
 
     awaitable<bool> sync_capture(std::string stream, deadline_t deadline) override {
@@ -346,10 +288,7 @@ public:
     }
 
     awaitable<bool> abandon(stream_info expected, deadline_t deadline) override {
-        auto work = [this, expected = std::move(expected), deadline](connection& db) {
-            return abandon_stream(db, actions(false), expected, deadline);
-        };
-        return lane_.write<bool>(std::move(work), deadline);
+        return lane_.run_write<&abandon_stream>(deadline, actions(false), std::move(expected));
     }
 
     awaitable<void>
@@ -404,11 +343,8 @@ private:
         return what;
     }
 
-    awaitable<void> run_write(query change, deadline_t deadline) {
-        auto work = [change, deadline](connection& db) {
-            return write_patiently(db, change, deadline);
-        };
-        co_await lane_.write<result>(std::move(work), deadline);
+    awaitable<void> run_update(query change, deadline_t deadline) {
+        co_await lane_.run_write<&write_patiently>(deadline, std::move(change));
     }
 
     awaitable<stream_info>

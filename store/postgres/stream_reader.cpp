@@ -53,10 +53,8 @@ awaitable<std::vector<event_page>> stream_reader::read_together(
 
 awaitable<position>
 stream_reader::locate(std::string stream, start_point start, std::string key, deadline_t deadline) {
-    auto work = [stream, start, key, deadline](connection& db) {
-        return locate_start(db, stream, start, key, deadline);
-    };
-    position found = co_await lane_.look_up<position>(std::move(work), deadline);
+    position found =
+        co_await lane_.run_read<&locate_start>(deadline, stream, start, std::move(key));
     if (found.info.bounds.exists) co_return found;
     found.info.bounds = co_await missing(stream, deadline);
     if (start.kind != start_kind::after) found.after = found.info.bounds.head;
@@ -66,28 +64,20 @@ stream_reader::locate(std::string stream, start_point start, std::string key, de
 awaitable<found_moments> stream_reader::find_moments(
     std::string stream, std::vector<std::int64_t> moments, deadline_t deadline
 ) {
-    auto work = [stream, moments = std::move(moments), deadline](connection& db) {
-        return postgres::find_moments(db, stream, moments, deadline);
-    };
-    auto found = co_await lane_.look_up<found_moments>(std::move(work), deadline);
+    auto found =
+        co_await lane_.run_read<&postgres::find_moments>(deadline, stream, std::move(moments));
     if (!found.bounds.exists) found.bounds = co_await missing(stream, deadline);
     co_return found;
 }
 
 awaitable<latest_offsets> stream_reader::find_latest(latest_request request, deadline_t deadline) {
-    auto work = [request, deadline](connection& db) {
-        return postgres::find_latest(db, request, deadline);
-    };
-    auto found = co_await lane_.look_up<latest_offsets>(std::move(work), deadline);
+    auto found = co_await lane_.run_read<&postgres::find_latest>(deadline, request);
     if (!found.bounds.exists) found.bounds = co_await missing(request.stream, deadline);
     co_return found;
 }
 
 awaitable<stream_bounds> stream_reader::missing(std::string stream, deadline_t deadline) {
-    auto work = [stream = std::move(stream), deadline](connection& db) {
-        return bounds_of_missing(db, stream, deadline);
-    };
-    return lane_.look_up<stream_bounds>(std::move(work), deadline);
+    return lane_.run_read<&bounds_of_missing>(deadline, std::move(stream));
 }
 
 } // namespace streamld::store::postgres
