@@ -1,64 +1,69 @@
 #pragma once
-// A connection for the commands that read or write a whole store: one caller, which waits for each
-// answer. What fails is an error with words for the operator.
+// The blocking Postgres client, for startup and for the operator's commands. It runs a `connection`
+// on a private event loop in the caller's thread. Failures are thrown as store::error, with a
+// message that names the database and never contains the password.
 
 #include "store/postgres/libpq/connection.hpp"
 
 #include <boost/asio/io_context.hpp>
 
 #include <chrono>
-#include <exception>
+#include <functional>
 #include <memory>
 #include <string>
-#include <utility>
 #include <vector>
 
 namespace streamld::store::postgres {
 
 class blocking_connection {
 public:
-    /// `silence_max`: how long each side waits for the other's next word. Counting a large table
-    /// takes long, and so may the reader of an export, so zero sets no limit but a day's wait.
+    /// Connects once, to read or write a store's contents. `silence_max` limits how long each side
+    /// waits for the other. Counting a large table can be slow, and so can the reader of an export,
+    /// so with zero the client waits for a day and the server indefinitely.
     explicit blocking_connection(const std::string& url, std::chrono::seconds silence_max = {});
-    blocking_connection(const blocking_connection&) = delete;
-    blocking_connection& operator=(const blocking_connection&) = delete;
-    ~blocking_connection();
 
-    /// All in one round trip; an answer for each.
+    /// Connects for setup work, such as schema changes. It retries for `timeout` while the server
+    /// is down, starting, full or not yet promoted, and tells the observer why. Statements have no
+    /// deadline, and a missing privilege or a conflicting object is reported as errc::foreign.
+    blocking_connection(dsn where, std::chrono::milliseconds timeout, store_observer& observer);
+
+    /// Runs the queries in one round trip. A failure rolls back the open transaction.
     std::vector<result> ask(std::vector<query> queries);
-    result ask(query what);
+    result ask(query statement);
 
-    /// Begins a transaction without the server's own time limits; `mode` is SQL behind BEGIN.
+    /// The server infers the types of the parameters.
+    result ask(const std::string& sql, const std::vector<std::string>& parameters = {});
+
+    /// See connection::run_script(). `tick` is called five times a second, and at the start and
+    /// the end. If it throws, the connection must not be used again.
+    void run_script(
+        const std::string& sql, const std::function<void()>& tick = [] {}
+    );
+
+    /// Begins a transaction without the server's own time limits. `mode` is the SQL after BEGIN.
     void begin(const std::string& mode);
 
-    /// The answer of a coroutine that uses raw().
-    template <class T>
-    T wait_for(boost::asio::awaitable<T> work) {
-        T answer{};
-        run_to_end(assign(std::move(work), answer));
-        return answer;
-    }
+    /// Makes the current call and all later ones fail. Any thread can call it.
+    void interrupt();
 
-    [[nodiscard]] connection& raw() noexcept { return *raw_; }
+    [[nodiscard]] const connection& raw() const noexcept { return *raw_; }
 
-    [[nodiscard]] deadline_t deadline() const noexcept {
-        const auto now = std::chrono::steady_clock::now();
-        return silence_max_.count() > 0 ? now + silence_max_ : now + std::chrono::hours(24);
-    }
+    /// The role of a setup connection.
+    [[nodiscard]] const std::string& user() const noexcept { return user_; }
+
+    /// Returns an error whose message names the database.
+    [[nodiscard]] error refusal(errc code, const std::string& message) const;
 
 private:
-    template <class T>
-    static boost::asio::awaitable<void> assign(boost::asio::awaitable<T> work, T& result) {
-        result = co_await std::move(work);
-    }
+    void connect_with_retries(deadline_t until, store_observer& observer);
+    [[nodiscard]] deadline_t deadline() const noexcept;
+    [[nodiscard]] error translate(const postgres_fault& fault) const;
 
-    /// This is not a template, because each instantiation of co_spawn takes a second to compile.
-    void run_to_end(boost::asio::awaitable<void> work);
-    [[noreturn]] void rethrow(const std::exception_ptr& fault) const;
-
-    boost::asio::io_context loop_{1};
-    dsn where_;
-    std::chrono::seconds silence_max_;
+    std::unique_ptr<boost::asio::io_context> loop_ = std::make_unique<boost::asio::io_context>(1);
+    const dsn where_;
+    const std::chrono::seconds silence_max_{};
+    const bool is_setup_ = false;
+    std::string user_;
     std::unique_ptr<connection> raw_;
 };
 

@@ -67,12 +67,8 @@ find_newest_queued(connection& db, std::string stream, std::string through, dead
 
 capture_list parse_capture_status(const result& rows) {
     capture_list captures;
-    std::vector<std::string> fields(static_cast<std::size_t>(rows.columns()));
-    for (int row = 0; row < rows.rows(); ++row) {
-        for (int column = 0; std::string & field : fields)
-            field = rows.text(row, column++);
-        captures.add_row(fields);
-    }
+    for (int row = 0; row < rows.rows(); ++row)
+        captures.add_row(rows.texts(row));
     return captures;
 }
 

@@ -2,7 +2,7 @@
 
 #include "store/common/epoch.hpp"
 #include "store/common/silent_observer.hpp"
-#include "store/postgres/operator_session.hpp"
+#include "store/postgres/blocking_connection.hpp"
 #include "store/postgres/queries.hpp"
 
 #include <utility>
@@ -18,13 +18,13 @@ constexpr const char* later_than_any = "18446744073709551615"; // The greatest t
 
 std::int64_t renew_epochs(const std::string& url, std::chrono::milliseconds patience) {
     silent_observer nobody;
-    const operator_session db(dsn::parse(url), patience, nobody);
-    db.run(queries::begin);
-    db.run(queries::lock_epochs);
+    blocking_connection db(dsn::parse(url), patience, nobody);
+    db.run_script(queries::begin);
+    db.run_script(queries::lock_epochs);
     const std::string prefix(renewed_epoch_prefix);
-    const std::string count = db.value(queries::renew_epochs, {later_than_any, prefix});
-    db.run(queries::commit);
-    return std::stoll(count);
+    const result count = db.ask(queries::renew_epochs, {later_than_any, prefix});
+    db.run_script(queries::commit);
+    return count.integer(0, 0);
 }
 
 boost::asio::awaitable<void>

@@ -65,10 +65,10 @@ std::string creation_sql() {
 }
 
 /// Waits until a standby is promoted or receives the current schema from its primary.
-void await_promotion(const operator_session& db, deadline_t until, store_observer& observer) {
+void await_promotion(blocking_connection& db, deadline_t until, store_observer& observer) {
     trouble_report waiting(observer, std::chrono::seconds(5));
     while (std::chrono::steady_clock::now() < until && read_format(db) != current_format &&
-           db.value("SELECT pg_is_in_recovery()") == "t") {
+           db.ask("SELECT pg_is_in_recovery()").boolean(0, 0)) {
         const error reason = db.refusal(
             errc::unavailable,
             "this standby has no streamld schema in the current format and has not been promoted "
@@ -80,26 +80,28 @@ void await_promotion(const operator_session& db, deadline_t until, store_observe
     waiting.clear();
 }
 
-void require_privilege_to_create(const operator_session& db) {
+void require_privilege_to_create(blocking_connection& db) {
     const std::string missing = "the streamld schema is missing, and ";
-    if (db.value("SHOW transaction_read_only") == "on")
+    if (is_read_only_session(db))
         throw db.refusal(
             errc::unavailable, missing + "the server is read-only at the moment" + creation_advice
         );
-    if (db.value("SELECT has_database_privilege(current_database(), 'CREATE') OR "
-                 "to_regnamespace('streamld') IS NOT NULL") != "t")
+    const result may_create = db.ask("SELECT has_database_privilege(current_database(), 'CREATE') "
+                                     "OR to_regnamespace('streamld') IS NOT NULL");
+    if (!may_create.boolean(0, 0))
         throw db.refusal(
             errc::foreign,
             missing + "the role " + db.user() + " may not create it" + creation_advice
         );
 }
 
-void create_schema(const operator_session& db) {
+void create_schema(blocking_connection& db) {
     require_privilege_to_create(db);
     try {
-        db.run(begin_schema_change);
-        if (read_format(db) == 0) db.run(creation_sql()); // Another gateway may have been faster.
-        db.run(queries::commit);
+        db.run_script(begin_schema_change);
+        // Another gateway may have been faster.
+        if (read_format(db) == 0) db.run_script(creation_sql());
+        db.run_script(queries::commit);
     } catch (const error& fault) {
         if (fault.which() != errc::foreign) throw;
         throw error(errc::foreign, fault.detail() + creation_advice);
@@ -107,23 +109,23 @@ void create_schema(const operator_session& db) {
 }
 
 /// Must be the session's last use, because a failure leaves its transaction aborted.
-std::string read_or_create_secret(const operator_session& db) {
-    std::string known = db.value(queries::find_secret);
+std::string read_or_create_secret(blocking_connection& db) {
+    std::string known = db.ask(queries::find_secret).first_text();
     if (!known.empty()) return known;
     try {
         // This does not wait for a lock or a standby, because the next start tries again.
-        db.run(queries::begin);
-        db.run("SET LOCAL lock_timeout = '1s'; SET LOCAL synchronous_commit = local");
-        (void)db.value(queries::save_secret, {new_secret()});
-        db.run(queries::commit);
-        return db.value(queries::find_secret); // Another gateway may have been faster.
+        db.run_script(queries::begin);
+        db.run_script("SET LOCAL lock_timeout = '1s'; SET LOCAL synchronous_commit = local");
+        db.ask(queries::save_secret, {new_secret()});
+        db.run_script(queries::commit);
+        return db.ask(queries::find_secret).first_text(); // Another gateway may have been faster.
     } catch (const error&) {
         return {};
     }
 }
 
 /// Waits until the current schema has arrived from the primary.
-void await_schema(const operator_session& db, deadline_t until, store_observer& observer) {
+void await_schema(blocking_connection& db, deadline_t until, store_observer& observer) {
     trouble_report waiting(observer, std::chrono::seconds(5));
     while (read_format(db) != current_format) {
         const error reason = db.refusal(
@@ -140,23 +142,28 @@ void await_schema(const operator_session& db, deadline_t until, store_observer& 
 
 } // namespace
 
-operator_session
+blocking_connection
 open_setup_session(const dsn& where, std::chrono::milliseconds timeout, store_observer& observer) {
-    operator_session db(where.with("application_name", "streamld setup"), timeout, observer);
-    if (db.server_version() < oldest_server)
+    blocking_connection db(where.with("application_name", "streamld setup"), timeout, observer);
+    if (db.raw().server_version() < oldest_server)
         throw db.refusal(errc::foreign, "streamld requires Postgres 13 or later");
-    if (db.encoding() != "UTF8")
+    const std::string encoding = db.ask("SHOW server_encoding").text(0, 0);
+    if (encoding != "UTF8")
         throw db.refusal(
             errc::foreign,
-            "streamld requires a database with the encoding UTF8, but this one has " + db.encoding()
+            "streamld requires a database with the encoding UTF8, but this one has " + encoding
         );
     return db;
 }
 
-int read_format(const operator_session& db) {
-    if (db.value(count_meta_tables) == "0") return 0;
+bool is_read_only_session(blocking_connection& db) {
+    return db.ask("SELECT current_setting('transaction_read_only')::boolean").boolean(0, 0);
+}
+
+int read_format(blocking_connection& db) {
+    if (db.ask(count_meta_tables).integer(0, 0) == 0) return 0;
     const std::string text =
-        db.value("SELECT value FROM streamld.meta WHERE key = 'schema_version'");
+        db.ask("SELECT value::text FROM streamld.meta WHERE key = 'schema_version'").first_text();
     int version = 0;
     const auto [end, fault] = std::from_chars(text.data(), text.data() + text.size(), version);
     if (fault != std::errc() || end != text.data() + text.size() || version < 1)
@@ -173,39 +180,39 @@ int read_format(const operator_session& db) {
     return version;
 }
 
-bool is_schema_only(const operator_session& db) {
+bool is_schema_only(blocking_connection& db) {
     // A full dump loads its rows before it creates this trigger, which only format 2 has.
     constexpr const char* find_trigger = R"(
         SELECT 1 FROM pg_trigger WHERE tgrelid = to_regclass('streamld.meta') AND tgname = 'reject_format_1')";
     constexpr const char* find_row =
         "SELECT 1 FROM streamld.meta UNION ALL SELECT 1 FROM streamld.stream_identity LIMIT 1";
-    return !db.value(find_trigger).empty() && db.value(find_row).empty();
+    return db.ask(find_trigger).rows() > 0 && db.ask(find_row).rows() == 0;
 }
 
-void complete_schema_only(const operator_session& db) {
+void complete_schema_only(blocking_connection& db) {
     const std::string_view schema = embedded_sql("postgres/sql/schema.sql");
     const auto first = schema.rfind("INSERT INTO streamld.journal_head");
-    db.run(begin_schema_change);
+    db.run_script(begin_schema_change);
     if (is_schema_only(db))
-        db.run(std::string(schema.substr(first, schema.rfind("REVOKE") - first)));
-    db.run(queries::commit);
+        db.run_script(std::string(schema.substr(first, schema.rfind("REVOKE") - first)));
+    db.run_script(queries::commit);
 }
 
 std::string
 prepare_database(const dsn& where, const open_options& options, store_observer& observer) {
     const auto until = std::chrono::steady_clock::now() + options.postgres.start_patience;
-    const auto db = open_setup_session(where, options.postgres.start_patience, observer);
+    auto db = open_setup_session(where, options.postgres.start_patience, observer);
     if (options.postgres.is_read_only) {
         await_schema(db, until, observer);
-        db.run("SELECT streamld.first_queued()"); // Fails if the role lacks privileges.
-        if (db.value("SELECT pg_has_role('pg_read_all_stats', 'USAGE')") != "t")
+        db.run_script("SELECT streamld.first_queued()"); // Fails if the role lacks privileges.
+        if (!db.ask("SELECT pg_has_role('pg_read_all_stats', 'USAGE')").boolean(0, 0))
             observer.warning(
                 "the database role lacks pg_read_all_stats, so a standby that cannot follow its "
                 "primary after a failover appears to be up to date; grant it on the primary"
             );
-        return db.value(queries::find_secret);
+        return db.ask(queries::find_secret).first_text();
     }
-    if (db.value("SELECT pg_is_in_recovery()") == "t")
+    if (db.ask("SELECT pg_is_in_recovery()").boolean(0, 0))
         observer.warning("the database is a standby, so this gateway is not ready until it is "
                          "promoted; to run a read replica, add --read-only");
     await_promotion(db, until, observer);
@@ -218,7 +225,7 @@ prepare_database(const dsn& where, const open_options& options, store_observer& 
 
 void require_openable(const dsn& where, std::chrono::milliseconds patience) {
     silent_observer nobody;
-    const auto db = open_setup_session(where, patience, nobody);
+    auto db = open_setup_session(where, patience, nobody);
     if (read_format(db) == 0) require_privilege_to_create(db);
 }
 

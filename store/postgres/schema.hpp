@@ -3,7 +3,7 @@
 // of its own. The same steps are available as scripts for psql.
 
 #include "store/options.hpp"
-#include "store/postgres/operator_session.hpp"
+#include "store/postgres/blocking_connection.hpp"
 
 #include <chrono>
 #include <string>
@@ -16,16 +16,18 @@ inline constexpr int current_format = 2;
 extern const char* const begin_schema_change;
 
 /// Connects with an application name that other processes do not take for a running gateway.
-[[nodiscard]] operator_session
+[[nodiscard]] blocking_connection
 open_setup_session(const dsn& where, std::chrono::milliseconds timeout, store_observer& observer);
 
+[[nodiscard]] bool is_read_only_session(blocking_connection& db);
+
 /// Returns 0 if there is no schema. Throws if the format is unknown.
-[[nodiscard]] int read_format(const operator_session& db);
+[[nodiscard]] int read_format(blocking_connection& db);
 
 /// True if the schema comes from `pg_dump --schema-only`, and so lacks the rows of a new store. A
 /// gateway does not add them, because the data may be about to be loaded or replicated.
-[[nodiscard]] bool is_schema_only(const operator_session& db);
-void complete_schema_only(const operator_session& db);
+[[nodiscard]] bool is_schema_only(blocking_connection& db);
+void complete_schema_only(blocking_connection& db);
 
 /// Waits for the server, creates a missing schema, and migrates an older one if `options` allow it.
 /// Returns the store's secret, or nothing if there is none and it cannot be saved. Throws

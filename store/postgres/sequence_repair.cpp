@@ -34,7 +34,7 @@ SELECT
 // The last condition finds entries that were skipped although the sequence has caught up since.
 std::string diagnosis_query() {
     return std::string(R"(
-SELECT CASE WHEN pg_has_role(c.relowner, 'USAGE') THEN 'repairable' ELSE 'not permitted' END
+SELECT pg_has_role(c.relowner, 'USAGE') AS may_repair
 FROM pg_class AS c, ()") +
            sequence_values + R"() AS v
 WHERE c.oid = 'streamld.journal_queue'::regclass
@@ -70,15 +70,15 @@ END
 $$)";
 }
 
-bool needs_repair(const std::string& diagnosis) {
-    if (diagnosis == "not permitted")
+bool needs_repair(const result& diagnosis) {
+    if (diagnosis.rows() > 0 && !diagnosis.boolean(0, 0))
         throw error(
             errc::foreign,
             "the sequences in the streamld schema are lower than the values in its tables, as "
             "after logical replication, so pattern subscriptions would miss events. Run `streamld "
             "migrate` as the owner of the schema"
         );
-    return !diagnosis.empty();
+    return diagnosis.rows() > 0;
 }
 
 } // namespace
@@ -86,7 +86,7 @@ bool needs_repair(const std::string& diagnosis) {
 boost::asio::awaitable<void> repair_sequences(connection& db, deadline_t until) {
     query diagnose(diagnosis_query());
     const result found = co_await ask(db, std::move(diagnose), until);
-    if (found.rows() == 0 || !needs_repair(found.text(0, 0))) co_return;
+    if (!needs_repair(found)) co_return;
     std::vector<query> pipeline;
     pipeline.emplace_back(queries::begin);
     pipeline.emplace_back(repair_statement());
@@ -94,14 +94,13 @@ boost::asio::awaitable<void> repair_sequences(connection& db, deadline_t until) 
     co_await db.exchange(std::move(pipeline), until);
 }
 
-void repair_sequences(const operator_session& db) {
-    const std::string can_diagnose =
-        db.value("SELECT NOT pg_is_in_recovery() AND "
-                 "has_table_privilege('streamld.journal_head', 'SELECT')");
-    if (can_diagnose != "t" || !needs_repair(db.value(diagnosis_query()))) return;
-    db.run(queries::begin);
-    db.run(repair_statement());
-    db.run(queries::commit);
+void repair_sequences(blocking_connection& db) {
+    constexpr const char* can_diagnose =
+        "SELECT NOT pg_is_in_recovery() AND has_table_privilege('streamld.journal_head', 'SELECT')";
+    if (!db.ask(can_diagnose).boolean(0, 0) || !needs_repair(db.ask(diagnosis_query()))) return;
+    db.run_script(queries::begin);
+    db.run_script(repair_statement());
+    db.run_script(queries::commit);
 }
 
 } // namespace streamld::store::postgres

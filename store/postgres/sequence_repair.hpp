@@ -3,8 +3,7 @@
 // would then ignore new entries, because their serial numbers look old, and a new stream could get
 // the id of an earlier one. This advances both sequences past the stored rows.
 
-#include "store/postgres/libpq/connection.hpp"
-#include "store/postgres/operator_session.hpp"
+#include "store/postgres/blocking_connection.hpp"
 
 #include <boost/asio/awaitable.hpp>
 
@@ -15,6 +14,6 @@ namespace streamld::store::postgres {
 boost::asio::awaitable<void> repair_sequences(connection& db, deadline_t until);
 
 /// The same, blocking, for a start or a command. It skips a standby.
-void repair_sequences(const operator_session& db);
+void repair_sequences(blocking_connection& db);
 
 } // namespace streamld::store::postgres

@@ -73,7 +73,7 @@ FENCED = {
     r"<idn2\.h>": r"gateway/auth/origin\.cpp",
     r"<curl/": r"gateway/http_client/[^/]+\.cpp",
     r"<zlib\.h>": r"gateway/base/deflate\.cpp",
-    r"<libpq-fe\.h>": r"store/postgres/(libpq/[^/]+|operator_session)\.cpp",
+    r"<libpq-fe\.h>": r"store/postgres/libpq/[^/]+\.cpp",
 }
 
 # What stands above the engines in store/, so that no arrow runs back up.

@@ -14,7 +14,7 @@ constexpr std::chrono::milliseconds drain_poll_interval{50};
 
 // The exact name takes precedence, so that a name with capital letters needs no quotes.
 constexpr const char* find_source_table = R"(
-SELECT c.oid, format('%I.%I', n.nspname, c.relname), c.relname,
+SELECT c.oid::text, format('%I.%I', n.nspname, c.relname), c.relname,
     c.relkind IN ('r', 'p') AND n.nspname NOT IN ('streamld', 'pg_catalog'),
     (SELECT condeferrable FROM pg_constraint WHERE conrelid = c.oid AND contype = 'p'),
     c.relrowsecurity, c.relpersistence = 'u'
@@ -49,8 +49,8 @@ WHERE oid IN (SELECT tgfoid FROM pg_trigger WHERE tgrelid = $1 AND starts_with(t
 
 // to_json() hides that the view has fewer columns in a store that has only legacy captures.
 constexpr const char* list_capture_records = R"(
-SELECT stream, table_name, j ->> 'remembered_name', selection, j ->> 'key_columns', j ->> 'columns', j ->> 'hidden_columns',
-    (j ->> 'is_active' IS DISTINCT FROM 'false')::int,
+SELECT stream, table_name::text, j ->> 'remembered_name', selection, j ->> 'key_columns', j ->> 'columns', j ->> 'hidden_columns',
+    (j ->> 'is_active' IS DISTINCT FROM 'false')::int::text,
     CASE j ->> 'has_same_columns' WHEN 'true' THEN 'same' WHEN 'false' THEN 'changed' END,
     j #>> '{present,enabled}' = '-1'
 FROM streamld.capture_state AS s, to_json(s) AS j
@@ -76,7 +76,7 @@ SELECT set_config(name, '0', true) FROM pg_settings WHERE name IN ('statement_ti
 
 // This query needs no privileges on the table's schema.
 constexpr const char* find_other_owner = R"(
-SELECT c.relowner::regrole, current_user
+SELECT c.relowner::regrole::text, current_user
 FROM pg_class AS c
 JOIN pg_namespace AS n ON n.oid = c.relnamespace
 WHERE format('%I.%I', n.nspname, c.relname) = $1 AND NOT pg_has_role(c.relowner, 'USAGE'))";
@@ -148,78 +148,84 @@ public:
     }
 
     std::optional<source_table> find_table(const std::string& name) override {
-        const auto found = db_.rows(find_source_table, {name});
-        if (found.empty()) return std::nullopt;
-        const auto& row = found.front();
+        const result found = db_.ask(find_source_table, {name});
+        if (found.rows() == 0) return std::nullopt;
+        const std::string oid = found.text(0, 0);
         source_table table{
-            .name = row[1],
-            .plain_name = row[2],
-            .is_ordinary = row[3] == "t",
-            .has_deferrable_key = row[4] == "t",
+            .name = found.text(0, 1),
+            .plain_name = found.text(0, 2),
+            .is_ordinary = found.boolean(0, 3),
+            .has_deferrable_key = found.boolean(0, 4),
         };
-        if (row[5] == "t")
+        if (found.boolean(0, 5))
             table.warnings.emplace_back("row-level security does not apply to the stream's readers"
             );
-        if (row[6] == "t")
+        if (found.boolean(0, 6))
             table.warnings.emplace_back(
                 "the table is unlogged, so a crash empties it and makes the stream stale"
             );
-        for (const auto& function : db_.rows(list_trigger_functions, {row[0]}))
-            table.trigger_sql.push_back(function[0]);
-        for (const auto& column : db_.rows(list_source_columns, {row[0]}))
-            (column[1] == "t" ? table.virtual_columns : table.columns).push_back(column[0]);
-        for (const auto& column : db_.rows(list_source_key, {row[0]}))
-            table.key.push_back(column[0]);
+        const result functions = db_.ask(list_trigger_functions, {oid});
+        for (int row = 0; row < functions.rows(); ++row)
+            table.trigger_sql.push_back(functions.text(row, 0));
+        const result columns = db_.ask(list_source_columns, {oid});
+        for (int row = 0; row < columns.rows(); ++row) {
+            const bool is_virtual = columns.boolean(row, 1);
+            (is_virtual ? table.virtual_columns : table.columns).push_back(columns.text(row, 0));
+        }
+        const result key = db_.ask(list_source_key, {oid});
+        for (int row = 0; row < key.rows(); ++row)
+            table.key.push_back(key.text(row, 0));
         return table;
     }
 
     target_stream inspect_stream(const stream_range& streams) override {
         if (!exists("streamld.stream_head")) return {};
-        const auto row = db_.rows(
-                                inspect_target_stream,
-                                {streams.low, streams.high(), boolean_literal(streams.is_prefix)}
-        )
-                             .at(0);
+        const result found = db_.ask(
+            inspect_target_stream, {streams.low, streams.high(), boolean_literal(streams.is_prefix)}
+        );
         return {
-            row[0] == "t",
-            row[1] == "t",
-            row[2] == "t",
-            row[3] == "t",
-            row[4] == "t",
-            row[5] == "t"};
+            found.boolean(0, 0),
+            found.boolean(0, 1),
+            found.boolean(0, 2),
+            found.boolean(0, 3),
+            found.boolean(0, 4),
+            found.boolean(0, 5)};
     }
 
     std::vector<capture_record> records() override {
         std::vector<capture_record> found;
         if (!exists("streamld.capture_state")) return found;
-        for (const auto& row : db_.rows(list_capture_records))
-            found.emplace_back(capture_record::from_row(row)).has_disabled_triggers =
-                row.back() == "t";
+        const result rows = db_.ask(list_capture_records);
+        for (int row = 0; row < rows.rows(); ++row) {
+            found.push_back(capture_record::from_row(rows.texts(row)));
+            found.back().has_disabled_triggers = rows.boolean(row, 9);
+        }
         return found;
     }
 
     capture_list status() override {
         capture_list found;
         if (!exists("streamld.capture_problems")) return found;
-        for (const auto& row : db_.rows(capture_status_sql(!exists("streamld.capture_status"))))
-            found.add_row(row);
+        const result rows = db_.ask(capture_status_sql(!exists("streamld.capture_status")));
+        for (int row = 0; row < rows.rows(); ++row)
+            found.add_row(rows.texts(row));
         return found;
     }
 
     bool is_empty(const source_table& table) override {
         require_ownership(table.name);
-        return value_in_transaction("SELECT 1 FROM " + table.name + " LIMIT 1").empty();
+        return ask_in_transaction("SELECT 1 FROM " + table.name + " LIMIT 1").rows() == 0;
     }
 
     std::string newest_row(const stream_range& streams) override {
         const auto sql = "SELECT e.payload_text" + std::string(from_published_rows) +
                          " ORDER BY e.created_at DESC, e.sequence DESC LIMIT 1";
-        return value_in_transaction(sql, {streams.low, streams.high()});
+        return ask_in_transaction(sql, {streams.low, streams.high()}).first_text();
     }
 
     std::int64_t count_rows(const stream_range& streams) override {
         const auto sql = "SELECT count(*)" + std::string(from_published_rows);
-        return std::stoll(value_in_transaction(sql, {streams.low, streams.high()}));
+        return ask_in_transaction(sql, {streams.low, streams.high()}).integer(0, 0);
     }
 
     std::vector<row_pair> sample_rows(const capture_plan& plan) override {
@@ -232,26 +238,27 @@ public:
             column_names_json(plan.address_columns()),
             column_names_json(plan.columns)};
         in_transaction(begin_capture_work, [&] {
-            db_.run("SAVEPOINT sample");
-            if (!is_prepared()) db_.run(shared_capture_sql());
-            for (auto& row : db_.rows(sample_table_rows, parameters))
-                rows.push_back({std::move(row[0]), std::move(row[1])});
-            db_.run("ROLLBACK TO sample");
+            db_.run_script("SAVEPOINT sample");
+            if (!is_prepared()) db_.run_script(shared_capture_sql());
+            const result sample = db_.ask(sample_table_rows, parameters);
+            for (int row = 0; row < sample.rows(); ++row)
+                rows.push_back({sample.text(row, 0), sample.text(row, 1)});
+            db_.run_script("ROLLBACK TO sample");
         });
         return rows;
     }
 
     route_counts count_routes(const capture_plan& plan) override {
         require_ownership(plan.table.name);
-        std::vector<std::string> row;
+        result counts;
         in_transaction(begin_capture_work, [&] {
-            db_.run("SAVEPOINT routes");
-            if (db_.value("SELECT to_regproc('streamld.capture_count_routes')").empty())
-                db_.run(shared_capture_sql());
-            row = db_.rows(template_call_sql("capture_count_routes", plan)).at(0);
-            db_.run("ROLLBACK TO routes");
+            db_.run_script("SAVEPOINT routes");
+            if (db_.ask("SELECT to_regproc('streamld.capture_count_routes')").is_null(0, 0))
+                db_.run_script(shared_capture_sql());
+            counts = db_.ask(template_call_sql("capture_count_routes", plan));
+            db_.run_script("ROLLBACK TO routes");
         });
-        return {std::stoll(row[0]), std::stoll(row[1]), std::stoll(row[2])};
+        return {counts.integer(0, 0), counts.integer(0, 1), counts.integer(0, 2)};
     }
 
     std::string install_sql(const capture_plan& plan) override {
@@ -269,7 +276,7 @@ public:
     void prepare() override {
         if (is_schema_only(db_)) complete_schema_only(db_);
         if (read_format(db_) == 0) prepare_database(where_, {}, nobody_);
-        in_transaction(begin_schema_change, [&] { db_.run(shared_capture_sql()); });
+        in_transaction(begin_schema_change, [&] { db_.run_script(shared_capture_sql()); });
     }
 
     void record_problem(const capture_status& capture, const std::string& code) override {
@@ -279,7 +286,7 @@ public:
             EXCEPT SELECT stream, problem FROM streamld.capture_stale WHERE NOT is_repairing)";
         in_transaction(begin_schema_change, [&] {
             require_version(capture.stream, capture.version);
-            static_cast<void>(db_.value(sql, {capture.stream, code}));
+            db_.ask(sql, {capture.stream, code});
         });
     }
 
@@ -287,13 +294,11 @@ public:
         require_ownership(plan.table.name);
         if (!is_prepared()) prepare();
         in_transaction(begin_schema_change, [&] {
-            static_cast<void>(db_.value(
-                "SELECT streamld.capture_lock($1), streamld.lock_stream($1)", {plan.stream}
-            ));
+            db_.ask("SELECT streamld.capture_lock($1), streamld.lock_stream($1)", {plan.stream});
             // This lock excludes changes of columns and triggers, but delays no writer.
-            db_.run("LOCK TABLE " + plan.table.name + " IN ROW EXCLUSIVE MODE");
+            db_.run_script("LOCK TABLE " + plan.table.name + " IN ROW EXCLUSIVE MODE");
             require_version(plan.stream, plan.expected_version);
-            db_.run(attach_sql(plan, !options_.is_gateway));
+            db_.run_script(attach_sql(plan, !options_.is_gateway));
         });
     }
 
@@ -303,48 +308,52 @@ public:
             // The queued rows may have been those of another process, which is about to finish.
             std::this_thread::sleep_for(2 * drain_poll_interval);
             constexpr const char* sql = "SELECT 1 FROM streamld.capture_stale WHERE stream = $1";
-            if (db_.value(sql, {plan.stream}).empty()) return;
+            if (db_.ask(sql, {plan.stream}).rows() == 0) return;
         }
-        const auto generation = value_in_transaction(
-            "SELECT streamld.capture_compare($1, $2)",
+        const auto generation = ask_in_transaction(
+            "SELECT streamld.capture_compare($1, $2)::text",
             {plan.stream, boolean_literal(plan.restores_deleted)}
         );
         drain(plan.stream);
-        value_in_transaction("SELECT streamld.capture_finish($1, $2)", {plan.stream, generation});
+        ask_in_transaction(
+            "SELECT streamld.capture_finish($1, $2)", {plan.stream, generation.text(0, 0)}
+        );
         // Until the next vacuum, each poll would pass the deleted entries of the load.
-        if (!options_.is_gateway) db_.run("VACUUM (SKIP_LOCKED) streamld.capture_queue");
+        if (!options_.is_gateway) db_.run_script("VACUUM (SKIP_LOCKED) streamld.capture_queue");
     }
 
     void remove(const capture_plan& plan) override {
         // This leaves little to publish while the table is locked.
         if (is_prepared()) drain(plan.stream);
-        in_transaction(begin_schema_change, [&] { db_.run(remove_sql(plan)); });
+        in_transaction(begin_schema_change, [&] { db_.run_script(remove_sql(plan)); });
     }
 
 private:
-    void require_ownership(const std::string& table) const {
-        const auto found = db_.rows(find_other_owner, {table});
-        if (found.empty()) return;
+    void require_ownership(const std::string& table) {
+        const result found = db_.ask(find_other_owner, {table});
+        if (found.rows() == 0) return;
         throw error(
             errc::precondition,
-            "the role " + found[0][1] +
+            "the role " + found.text(0, 1) +
                 " must own both the table and the schema streamld, or be a member of the roles "
                 "that do; it lacks the privileges of the role " +
-                found[0][0]
+                found.text(0, 0)
         );
     }
 
-    bool exists(const std::string& relation) const {
-        return !db_.value("SELECT to_regclass($1)", {relation}).empty();
+    bool exists(const std::string& relation) {
+        return !db_.ask("SELECT to_regclass($1)", {relation}).is_null(0, 0);
     }
 
     /// False if the shared objects are missing, or are those of an earlier release.
-    bool is_prepared() const { return exists("streamld.capture_scope"); }
+    bool is_prepared() { return exists("streamld.capture_scope"); }
 
-    void in_transaction(const char* begin, const std::function<void()>& work) const {
-        db_.run(begin);
+    void in_transaction(const char* begin, const std::function<void()>& work) {
+        db_.run_script(begin);
         try {
-            db_.run("SET LOCAL lock_timeout = " + std::to_string(options_.lock_timeout().count()));
+            db_.run_script(
+                "SET LOCAL lock_timeout = " + std::to_string(options_.lock_timeout().count())
+            );
             work();
         } catch (const error& fault) {
             if (fault.which() != errc::busy) throw;
@@ -352,28 +361,29 @@ private:
                 errc::busy, "another transaction holds a lock on the table or the stream; try again"
             );
         }
-        db_.run("COMMIT");
+        db_.run_script("COMMIT");
     }
 
-    std::string value_in_transaction(
-        const std::string& sql, const std::vector<std::string>& parameters = {}
-    ) const {
-        std::string value;
-        in_transaction(begin_capture_work, [&] { value = db_.value(sql, parameters); });
-        return value;
+    result
+    ask_in_transaction(const std::string& sql, const std::vector<std::string>& parameters = {}) {
+        result rows;
+        in_transaction(begin_capture_work, [&] { rows = db_.ask(sql, parameters); });
+        return rows;
     }
 
     /// Returns once the changes that are queued now are published. A gateway waits for its relay.
-    void drain(const std::string& stream) const {
+    void drain(const std::string& stream) {
         const auto scope =
-            db_.rows("SELECT low, high FROM streamld.capture_scope WHERE capture = $1", {stream});
-        if (scope.empty()) return;
-        std::vector<std::string> bounds = scope.front();
+            db_.ask("SELECT low, high FROM streamld.capture_scope WHERE capture = $1", {stream});
+        if (scope.rows() == 0) return;
+        std::vector<std::string> bounds = scope.texts(0);
         const std::string queued =
             " FROM streamld.capture_queue WHERE stream >= $1 AND stream < $2";
-        bounds.push_back(db_.value("SELECT coalesce(max(serial), 0)" + queued, bounds));
+        bounds.push_back(
+            db_.ask("SELECT coalesce(max(serial), 0)::text" + queued, bounds).text(0, 0)
+        );
         const std::string find_first = "SELECT stream" + queued + " AND serial <= $3 LIMIT 1";
-        for (std::string first, after; !(first = db_.value(find_first, bounds)).empty();)
+        for (std::string first, after; !(first = db_.ask(find_first, bounds).first_text()).empty();)
             if (options_.is_gateway || !publish_batch(stream, first, after))
                 std::this_thread::sleep_for(drain_poll_interval);
     }
@@ -382,21 +392,22 @@ private:
     /// and holds no other meanwhile, so that the other tenants' changes keep flowing.
     bool publish_batch(
         const std::string& capture, const std::string& queued_stream, std::string& after
-    ) const {
+    ) {
         constexpr const char* sql =
-            "SELECT '>' || streamld.capture_publish($1, $2, false) WHERE streamld.capture_lock($1)";
-        const std::string result = value_in_transaction(sql, {capture, after});
-        if (result.empty())
-            value_in_transaction("SELECT streamld.lock_stream($1)", {queued_stream});
+            "SELECT streamld.capture_publish($1, $2, false) WHERE streamld.capture_lock($1)";
+        const result last = ask_in_transaction(sql, {capture, after});
+        const bool is_stopped = last.rows() == 0 || last.is_null(0, 0);
+        if (is_stopped)
+            ask_in_transaction("SELECT streamld.lock_stream($1)", {queued_stream});
         else
-            after = result.substr(1);
-        return !result.empty();
+            after = last.text(0, 0);
+        return !is_stopped;
     }
 
     silent_observer nobody_;
     dsn where_;
     capture_options options_;
-    operator_session db_;
+    blocking_connection db_;
     std::stop_callback<std::function<void()>> on_stop_{options_.stop, [this] { db_.interrupt(); }};
 };
 

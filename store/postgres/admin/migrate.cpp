@@ -65,7 +65,12 @@ void replace_every(std::string& text, const std::string& from, const std::string
         text.replace(at, from.size(), to);
 }
 
-error migration_required(const operator_session& db, const std::string& reason) {
+/// Behind a pooler, this differs from the process ID that the client was given when it connected.
+std::int64_t read_backend_pid(blocking_connection& db) {
+    return db.ask("SELECT pg_backend_pid()").integer(0, 0);
+}
+
+error migration_required(const blocking_connection& db, const std::string& reason) {
     return db.refusal(
         errc::foreign,
         "the store has format 1" + reason +
@@ -74,14 +79,14 @@ error migration_required(const operator_session& db, const std::string& reason) 
     );
 }
 
-void require_no_other_gateway(const operator_session& db) {
-    if (db.is_pooled())
+void require_no_other_gateway(blocking_connection& db) {
+    if (read_backend_pid(db) != db.raw().backend_pid())
         throw migration_required(db, ", and the connection pooler may hide other gateways");
     // The sessions of a gateway that has just stopped can take a moment to end.
     const auto until = std::chrono::steady_clock::now() + std::chrono::seconds(2);
     for (;;) {
-        db.run("SELECT pg_stat_clear_snapshot()");
-        const std::string session = db.value(find_possible_gateway);
+        db.run_script("SELECT pg_stat_clear_snapshot()");
+        const std::string session = db.ask(find_possible_gateway).first_text();
         if (session.empty()) return;
         if (std::chrono::steady_clock::now() >= until)
             throw migration_required(db, ", and another gateway may be using it (" + session + ")");
@@ -90,15 +95,15 @@ void require_no_other_gateway(const operator_session& db) {
 }
 
 /// Postgres does not report free space, so this checks only a server on the same machine.
-void require_free_space(const operator_session& db) {
+void require_free_space(blocking_connection& db) {
     std::string process;
-    std::ifstream("/proc/" + db.value("SELECT pg_backend_pid()") + "/comm") >> process;
+    std::ifstream("/proc/" + std::to_string(read_backend_pid(db)) + "/comm") >> process;
     if (process != "postgres" && process != "postmaster") return;
-    const std::string directory = db.value(find_table_directory);
+    const std::string directory = db.ask(find_table_directory).first_text();
     std::error_code failure;
     const auto available = std::filesystem::space(directory, failure).available;
     if (failure) return;
-    const auto needed = std::stoull(db.value(estimate_migration_bytes));
+    const auto needed = static_cast<std::uint64_t>(db.ask(estimate_migration_bytes).integer(0, 0));
     if (available < needed)
         throw db.refusal(
             errc::full,
@@ -108,14 +113,15 @@ void require_free_space(const operator_session& db) {
 }
 
 /// After a failure the caller closes the session, which rolls the transaction back.
-void run_migration(const operator_session& db, const job_watch& watch, bool must_be_unused) {
-    if (db.value("SHOW transaction_read_only") == "on")
+void run_migration(blocking_connection& db, const job_watch& watch, bool must_be_unused) {
+    if (is_read_only_session(db))
         throw migration_required(db, ", and the server is read-only at the moment");
-    if (db.value(owns_tables) != "t")
+    if (!db.ask(owns_tables).boolean(0, 0))
         throw migration_required(db, ", and the role " + db.user() + " may not change the schema");
 
     job_progress progress;
-    const auto report_notice = [&](const std::string& notice) {
+    const auto report_notice = [&] {
+        const std::string& notice = db.raw().last_info();
         constexpr std::string_view marker = "streamld: migrated ";
         std::string of;
         if (const auto at = notice.find(marker); at != std::string::npos)
@@ -125,27 +131,27 @@ void run_migration(const operator_session& db, const job_watch& watch, bool must
     };
     // A long wait for the lock means that another process is migrating.
     const auto silent_until = std::chrono::steady_clock::now() + std::chrono::seconds(3);
-    db.run_watched(begin_schema_change, [&](const std::string& /*notice*/) {
+    db.run_script(begin_schema_change, [&] {
         if (std::chrono::steady_clock::now() > silent_until) report(watch, progress);
     });
     if (read_format(db) < current_format) {
         require_free_space(db);
         if (must_be_unused) require_no_other_gateway(db);
-        db.run_watched(migration_sql(), report_notice);
+        db.run_script(migration_sql(), report_notice);
     }
-    db.run("COMMIT");
+    db.run_script("COMMIT");
 }
 
-bool lacks_close_after(const operator_session& db) {
-    return db.value(R"(
-        SELECT count(*)
+bool lacks_close_after(blocking_connection& db) {
+    constexpr const char* find_old_function = R"(
+        SELECT
         FROM pg_proc
-        WHERE pronamespace = 'streamld'::regnamespace AND proname = 'set_retention' AND pronargs = 11)"
-           ) != "0";
+        WHERE pronamespace = 'streamld'::regnamespace AND proname = 'set_retention' AND pronargs = 11)";
+    return db.ask(find_old_function).rows() > 0;
 }
 
-bool has_outdated_triggers(const operator_session& db) {
-    return db.value("SELECT EXISTS (" + std::string(find_outdated_triggers) + ")") == "t";
+bool has_outdated_triggers(blocking_connection& db) {
+    return db.ask(find_outdated_triggers).rows() > 0;
 }
 
 /// Returns the part of schema.sql from `start` through the next `terminator`.
@@ -178,7 +184,7 @@ std::string trigger_update() {
 
 /// A change within format 2, with which running gateways keep working.
 struct schema_update {
-    bool (*is_missing)(const operator_session& db);
+    bool (*is_missing)(blocking_connection& db);
     std::string (*sql)();
     const char* advice; // For a gateway that cannot apply it.
 };
@@ -191,18 +197,19 @@ constexpr schema_update schema_updates[] = {
      "deleted stream until the owner of the schema runs `streamld migrate STORE`"},
 };
 
-void run_update(const operator_session& db, const schema_update& update) {
-    db.run(begin_schema_change + update.sql() + "COMMIT");
+void run_update(blocking_connection& db, const schema_update& update) {
+    db.run_script(begin_schema_change + update.sql() + "COMMIT");
 }
 
 } // namespace
 
 schema_state schema_state_of(const std::string& url) {
     silent_observer nobody;
-    const auto db = open_setup_session(dsn::parse(url), postgres_options().start_patience, nobody);
+    auto db = open_setup_session(dsn::parse(url), postgres_options().start_patience, nobody);
     schema_state state{.version = read_format(db)};
     if (state.version == 0) throw db.refusal(errc::foreign, "streamld's tables are missing");
-    const std::string count = db.value("SELECT value FROM streamld.meta WHERE key = 'additions'");
+    const std::string count =
+        db.ask("SELECT value::text FROM streamld.meta WHERE key = 'additions'").first_text();
     std::from_chars(count.data(), count.data() + count.size(), state.additions);
     for (const schema_update& update : schema_updates)
         state.lacks_update |= update.is_missing(db);
@@ -211,14 +218,14 @@ schema_state schema_state_of(const std::string& url) {
 
 void migrate_store(const std::string& url, const job_watch& watch) {
     silent_observer nobody;
-    const auto db = open_setup_session(dsn::parse(url), postgres_options().start_patience, nobody);
+    auto db = open_setup_session(dsn::parse(url), postgres_options().start_patience, nobody);
     if (read_format(db) < current_format) run_migration(db, watch, false);
     for (const schema_update& update : schema_updates)
         if (update.is_missing(db)) run_update(db, update);
     repair_sequences(db);
 }
 
-void migrate_if_unused(const operator_session& db, const open_options& options) {
+void migrate_if_unused(blocking_connection& db, const open_options& options) {
     if (!options.may_migrate) throw migration_required(db, "");
     try {
         run_migration(db, options.migration_watch, true);
@@ -231,13 +238,13 @@ void migrate_if_unused(const operator_session& db, const open_options& options) 
     }
 }
 
-void update_if_permitted(const operator_session& db, store_observer& observer) {
+void update_if_permitted(blocking_connection& db, store_observer& observer) {
     for (const schema_update& update : schema_updates) {
         if (!update.is_missing(db)) continue;
         try {
             run_update(db, update);
         } catch (const error& failure) {
-            db.run("ROLLBACK");
+            db.run_script("ROLLBACK");
             observer.warning(std::string(update.advice) + " (" + failure.detail() + ")");
         }
     }

@@ -10,7 +10,7 @@
 
 namespace streamld::store::postgres {
 
-class operator_session;
+class blocking_connection;
 
 /// Changes nothing. Throws if the database has no store.
 [[nodiscard]] schema_state schema_state_of(const std::string& url);
@@ -19,13 +19,13 @@ class operator_session;
 void migrate_store(const std::string& url, const job_watch& watch);
 
 /// Throws errc::foreign instead if `options` forbid it or another gateway might be using the store.
-void migrate_if_unused(const operator_session& db, const open_options& options);
+void migrate_if_unused(blocking_connection& db, const open_options& options);
 
 /// The migration as one statement, which must follow begin_schema_change.
 [[nodiscard]] std::string migration_sql();
 
 /// Updates the views and functions of format 2, or warns if it cannot. The store works without it.
-void update_if_permitted(const operator_session& db, store_observer& observer);
+void update_if_permitted(blocking_connection& db, store_observer& observer);
 
 /// That update as one statement, which must follow begin_schema_change.
 [[nodiscard]] std::string update_sql();

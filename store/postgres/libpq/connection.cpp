@@ -1,6 +1,5 @@
 #include "store/postgres/libpq/connection.hpp"
 
-#include "store/postgres/libpq/connector.hpp"
 #include "store/postgres/libpq/pipeline.hpp"
 
 #include <algorithm>
@@ -39,15 +38,16 @@ bool lacks_prepared_statement(const answers& got, const std::vector<query>& quer
 
 } // namespace
 
-connection::connection(std::unique_ptr<pipeline> inner) : pipeline_(std::move(inner)) {}
+connection::connection(asio::any_io_executor loop, raw_connection made)
+    : pipeline_(std::make_unique<pipeline>(std::move(loop), std::move(made))) {}
 
 connection::~connection() = default;
 
 asio::awaitable<std::unique_ptr<connection>>
 connection::open(asio::any_io_executor loop, const dsn& where, deadline_t deadline) {
     raw_connection made = co_await connect(loop, where, deadline);
-    auto inner = std::make_unique<pipeline>(loop, std::move(made));
-    const std::string encoding = inner->server_encoding();
+    auto opened = std::make_unique<connection>(loop, std::move(made));
+    const std::string encoding = opened->pipeline_->server_encoding();
     if (!encoding.empty() && encoding != "UTF8")
         throw postgres_fault(
             errc::foreign,
@@ -55,7 +55,6 @@ connection::open(asio::any_io_executor loop, const dsn& where, deadline_t deadli
             "0A000",
             "the database's encoding is " + encoding + ", not UTF8"
         );
-    std::unique_ptr<connection> opened(new connection(std::move(inner)));
     // Behind a pooler the session is not ours alone, and neither is its process the one that the
     // pooler told us.
     query claim_session(
@@ -129,6 +128,14 @@ connection::exchange(std::vector<query> queries, deadline_t deadline, const char
 
 asio::awaitable<std::optional<std::string>> connection::next_notification(deadline_t until) {
     return pipeline_->next_notification(until);
+}
+
+asio::awaitable<void> connection::run_script(std::string sql, deadline_t deadline) {
+    return pipeline_->run_script(std::move(sql), deadline);
+}
+
+const std::string& connection::last_info() const noexcept {
+    return pipeline_->last_info();
 }
 
 bool connection::is_broken() const noexcept {

@@ -2,11 +2,12 @@
 // libpq/ speaks with a Postgres server without blocking, and knows nothing of streams.
 //
 // One connection to Postgres, driven by libpq without blocking. It belongs to one loop on one
-// thread and is used by one coroutine at a time. Always in libpq's pipeline mode: whatever is asked
-// goes out together and costs one round trip. Correctness depends on no session state, so the
+// thread and is used by one coroutine at a time. Queries use libpq's pipeline mode, so those
+// that are sent together cost one round trip. Correctness depends on no session state, so the
 // connection works through a transaction pooler. It prepares no statements there.
 
 #include "store/engine.hpp"
+#include "store/postgres/libpq/connector.hpp"
 #include "store/postgres/libpq/dsn.hpp"
 #include "store/postgres/libpq/fault.hpp"
 #include "store/postgres/libpq/query.hpp"
@@ -33,6 +34,8 @@ public:
     [[nodiscard]] static boost::asio::awaitable<std::unique_ptr<connection>>
     open(boost::asio::any_io_executor loop, const dsn& where, deadline_t deadline);
 
+    /// Unlike open(), this neither checks nor configures the session.
+    connection(boost::asio::any_io_executor loop, raw_connection made);
     connection(const connection&) = delete;
     connection& operator=(const connection&) = delete;
     /// Closes at once; the server rolls back and, from version 14, stops the statement. Nothing
@@ -48,6 +51,13 @@ public:
     /// that no standby has confirmed, where the server should wait for one, is a fault.
     boost::asio::awaitable<std::vector<result>>
     exchange(std::vector<query> queries, deadline_t deadline, const char* recovery = "ROLLBACK");
+
+    /// Runs any number of statements outside pipeline mode, and discards their results. Unlike
+    /// exchange(), it does not roll back a failed transaction, or report an unconfirmed commit.
+    boost::asio::awaitable<void> run_script(std::string sql, deadline_t deadline);
+
+    /// The latest message that a statement has sent with RAISE INFO.
+    [[nodiscard]] const std::string& last_info() const noexcept;
 
     /// The payload of the next notification, or nothing at `until`. Notifications that arrive
     /// during an exchange are kept for the next call. Throws postgres_fault when the connection
@@ -77,8 +87,6 @@ public:
     void abort() noexcept;
 
 private:
-    explicit connection(std::unique_ptr<pipeline> inner);
-
     std::unique_ptr<pipeline> pipeline_;
     bool may_share_session_ = true; // By way of a pooler.
 };

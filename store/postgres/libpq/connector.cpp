@@ -161,4 +161,17 @@ connect(asio::any_io_executor loop, const dsn& where, deadline_t deadline) {
     throw *reported;
 }
 
+bool is_server_down(const dsn& where) {
+    std::vector<const char*> names;
+    std::vector<const char*> values;
+    for (const auto& [name, value] : where.settings()) {
+        names.push_back(name.c_str());
+        values.push_back(value.c_str());
+    }
+    names.push_back(nullptr);
+    values.push_back(nullptr);
+    const auto status = PQpingParams(names.data(), values.data(), 0);
+    return status == PQPING_REJECT || status == PQPING_NO_RESPONSE;
+}
+
 } // namespace streamld::store::postgres

@@ -26,4 +26,7 @@ using raw_connection = std::unique_ptr<pg_conn, finish_connection>;
 boost::asio::awaitable<raw_connection>
 connect(boost::asio::any_io_executor loop, const dsn& where, deadline_t deadline);
 
+/// True if the server does not respond or accepts no connections at all. This call blocks.
+[[nodiscard]] bool is_server_down(const dsn& where);
+
 } // namespace streamld::store::postgres

@@ -109,7 +109,10 @@ postgres_fault fault_of(const pg_result& failed) {
     std::string words = first_line(primary != nullptr ? primary : PQresultErrorMessage(&failed));
     // Where libpq speaks for itself, the connection is gone.
     if (sqlstate == nullptr) return {errc::unavailable, unreachable, {}, std::move(words)};
-    return fault_of(std::string(sqlstate), std::move(words));
+    postgres_fault fault = fault_of(std::string(sqlstate), std::move(words));
+    if (const char* detail = PQresultErrorField(&failed, PG_DIAG_MESSAGE_DETAIL))
+        fault.server_detail_ = detail;
+    return fault;
 }
 
 postgres_fault fault_of(const pg_conn& broken) {

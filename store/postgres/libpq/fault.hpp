@@ -25,6 +25,9 @@ public:
     /// The server's or libpq's first line, without a newline. Never contains the password.
     [[nodiscard]] const std::string& words() const noexcept { return words_; }
 
+    /// The DETAIL field of the server's error, or an empty string.
+    [[nodiscard]] const std::string& server_detail() const noexcept { return server_detail_; }
+
     /// All there is to say, for the log.
     [[nodiscard]] std::string for_log() const { return detail() + ": " + words_; }
 
@@ -40,8 +43,11 @@ public:
     [[nodiscard]] bool is_full_server() const noexcept { return sqlstate_ == "53300"; }
 
 private:
+    friend postgres_fault fault_of(const pg_result& failed);
+
     std::string sqlstate_;
     std::string words_;
+    std::string server_detail_;
 };
 
 /// The commit's wait for a standby was cut short: it is durable on this server alone.

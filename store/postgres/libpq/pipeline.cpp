@@ -52,6 +52,7 @@ void pipeline::on_notice(void* self, const PGresult* notice) {
     const std::string_view word = severity == nullptr ? "" : severity;
     if (!own.farewell_ && (word == "FATAL" || word == "PANIC"))
         own.farewell_.emplace(fault_of(*notice));
+    if (word == "INFO") own.last_info_ = fault_of(*notice).words();
     const char* function = PQresultErrorField(notice, PG_DIAG_SOURCE_FUNCTION);
     if (function != nullptr && std::string_view(function) == "SyncRepWaitForLSN")
         own.is_unconfirmed_ = true;
@@ -137,7 +138,10 @@ void pipeline::take_answers(answers& to) {
     while (!to.is_complete && !is_broken() && nulls < 2 && PQisBusy(raw_.get()) == 0) {
         PGresult* next = PQgetResult(raw_.get());
         nulls = next == nullptr ? nulls + 1 : 0;
-        if (next != nullptr) take(next, to);
+        if (next != nullptr)
+            take(next, to);
+        else if (PQpipelineStatus(raw_.get()) == PQ_PIPELINE_OFF) // The end of a script.
+            to.is_complete = PQstatus(raw_.get()) == CONNECTION_OK;
     }
 }
 
@@ -255,6 +259,17 @@ asio::awaitable<void> pipeline::collect(answers& to, deadline_t deadline, bool i
         if (!is_open) break_off(to.fault ? *to.fault : end_of_connection());
         require_unbroken();
     }
+}
+
+asio::awaitable<void> pipeline::run_script(std::string sql, deadline_t deadline) {
+    require_unbroken();
+    require_sent(PQexitPipelineMode(raw_.get()));
+    require_sent(PQsendQuery(raw_.get(), sql.c_str()));
+    answers got;
+    co_await collect(got, deadline, false);
+    require_sent(PQenterPipelineMode(raw_.get()));
+    is_unconfirmed_ = false; // The next exchange must not take the warning for its own.
+    if (got.fault) throw postgres_fault(*got.fault);
 }
 
 asio::awaitable<void> pipeline::recover(std::string statement, deadline_t deadline) {

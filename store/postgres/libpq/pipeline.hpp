@@ -55,6 +55,10 @@ public:
 
     boost::asio::awaitable<std::optional<std::string>> next_notification(deadline_t until);
 
+    boost::asio::awaitable<void> run_script(std::string sql, deadline_t deadline);
+
+    [[nodiscard]] const std::string& last_info() const noexcept { return last_info_; }
+
     /// Closes the socket now, so that the server notices; `why` is what everybody meets from here.
     void break_off(postgres_fault why) noexcept;
 
@@ -101,6 +105,7 @@ private:
     std::optional<postgres_fault> farewell_; // The server said that it closes the connection.
     std::optional<postgres_fault> broken_by_;
     std::map<std::string, std::string> prepared_names_; // By SQL text.
+    std::string last_info_;
     bool is_preparing_ = true;
     bool is_overdue_ = false;
     bool is_unconfirmed_ = false;

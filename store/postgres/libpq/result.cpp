@@ -41,6 +41,13 @@ std::string result::text(int row, int column) const {
     return std::string(bytes(row, column));
 }
 
+std::vector<std::string> result::texts(int row) const {
+    std::vector<std::string> fields;
+    for (int column = 0; column < columns(); ++column)
+        fields.push_back(text(row, column));
+    return fields;
+}
+
 std::int64_t result::integer(int row, int column) const noexcept {
     BOOST_ASSERT(PQfformat(raw_.get(), column) == 1);
     const std::string_view wire = bytes(row, column);

@@ -8,6 +8,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <vector>
 
 struct pg_result;
 
@@ -27,6 +28,12 @@ public:
     [[nodiscard]] std::string text(int row, int column) const;
     [[nodiscard]] std::int64_t integer(int row, int column) const noexcept; // int2, int4 or int8.
     [[nodiscard]] bool boolean(int row, int column) const noexcept;
+
+    /// The text in the first column of the first row. It is empty if there is no row.
+    [[nodiscard]] std::string first_text() const { return rows() > 0 ? text(0, 0) : ""; }
+
+    /// Calls text() for each column of a row.
+    [[nodiscard]] std::vector<std::string> texts(int row) const;
 
     /// Rows that the statement changed (the number in its command tag).
     [[nodiscard]] std::int64_t affected() const noexcept;
