@@ -6,10 +6,7 @@
 #include "api/services/watched_streams.hpp"
 #include "auth/policy.hpp"
 #include "base/json_string.hpp"
-#include "metrics/capture_metrics.hpp"
 #include "mirror/status.hpp"
-#include "retention/rule_metrics.hpp"
-#include "schemas/schema_metrics.hpp"
 
 #include <ctime>
 
@@ -86,21 +83,9 @@ answer_t tell_readiness(exchange& request) {
 
 answer_t tell_metrics(exchange& request) {
     const auto chosen = co_await request.shared.watched.figures();
-    std::string text = request.shared.metrics_text();
-    text += retention::rule_metrics(
-        request.shared.retention_rules,
-        [&request](std::string_view prefix) {
-            return request.rights.may(auth::right::subscribe, auth::any_name_with(prefix));
-        }
-    );
-    if (request.shared.mirroring != nullptr) text += request.shared.mirroring->metrics();
-    text += schemas::schema_metrics(request.shared.schema_rules);
-    text += capture_metrics(
-        *request.shared.fanout.captures().all(),
-        [&request](std::string_view stream) {
-            return request.rights.may(auth::right::subscribe, stream);
-        }
-    );
+    std::string text = request.shared.metrics_text([&request](std::string_view stream) {
+        return request.rights.may(auth::right::subscribe, stream);
+    });
     if (chosen) text += exposition(visible_to(request.rights, *chosen), std::time(nullptr));
     co_return plain_text("text/plain; version=0.0.4; charset=utf-8", std::move(text));
 }

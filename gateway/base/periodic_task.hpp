@@ -2,6 +2,7 @@
 // Runs a job at a fixed interval, and logs its failures. A round never overlaps the previous one.
 // Once started, it must be stopped and must finish before it is destroyed. Single thread.
 
+#include "base/background_service.hpp"
 #include "base/frequent_warning.hpp"
 #include "base/nursery.hpp"
 #include "base/turn.hpp"
@@ -16,7 +17,7 @@
 
 namespace streamld {
 
-class periodic_task {
+class periodic_task : public background_service {
 public:
     using clock = std::chrono::steady_clock;
     using job = std::function<boost::asio::awaitable<void>()>;
@@ -32,16 +33,16 @@ public:
     periodic_task(boost::asio::io_context& loop, options chosen, job round);
 
     /// Starts the first round at once.
-    void start();
+    void start() override;
 
     /// Starts the next round as soon as the current one has ended.
     void wake();
 
     /// No further round starts.
-    void stop();
+    void stop() override;
 
     /// After stop(), waits for the current round.
-    boost::asio::awaitable<void> join() { return rounds_.join(); }
+    boost::asio::awaitable<void> join() override { return rounds_.join(); }
 
     [[nodiscard]] bool is_stopped() const noexcept { return is_stopped_; }
 

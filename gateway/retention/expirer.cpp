@@ -25,24 +25,23 @@ expirer::expirer(
     rule_registry& rules,
     std::chrono::milliseconds abandon_timeout
 )
-    : engine_(engine), leases_(leases), rules_(rules),
-      rounds_(
+    : periodic_task(
           loop,
           {"expiry",
            "cannot renew leases or expire keys, will retry",
            std::min(expiry_poll_interval, abandon_timeout / 12),
            unlogged_expiry_failures},
           [this] { return run_round(); }
-      ) {
+      ),
+      engine_(engine), leases_(leases), rules_(rules) {
     leases.configure(abandon_timeout, [this, &loop] {
-        boost::asio::post(loop, [this] { wake(); });
+        boost::asio::post(loop, [this] { request_round(); });
     });
 }
 
-boost::asio::awaitable<void> expirer::finish() {
+boost::asio::awaitable<void> expirer::join() {
     const auto deadline = clock::now() + final_expiry_time;
-    rounds_.stop();
-    co_await rounds_.join();
+    co_await periodic_task::join();
     try {
         while (has_work_ && clock::now() < deadline)
             co_await run_round();
@@ -51,9 +50,9 @@ boost::asio::awaitable<void> expirer::finish() {
     }
 }
 
-void expirer::wake() {
+void expirer::request_round() {
     has_work_ = true;
-    rounds_.wake();
+    wake();
 }
 
 boost::asio::awaitable<void> expirer::run_round() {
@@ -90,7 +89,7 @@ boost::asio::awaitable<void> expirer::expire() {
     const auto outcome = co_await engine_.expire_due(expiry_batch_size, call_deadline());
     rules_.expired_keys += outcome.expired_keys;
     rules_.abandoned_streams += outcome.closed_streams;
-    if (outcome.processed == expiry_batch_size) wake();
+    if (outcome.processed == expiry_batch_size) request_round();
 }
 
 } // namespace streamld::retention

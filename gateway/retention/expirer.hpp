@@ -11,7 +11,7 @@
 
 namespace streamld::retention {
 
-class expirer {
+class expirer final : public periodic_task {
 public:
     expirer(
         boost::asio::io_context& loop,
@@ -21,15 +21,11 @@ public:
         std::chrono::milliseconds abandon_timeout
     );
 
-    void start() { rounds_.start(); }
-
-    /// Call this after the drain. It expires the keys of the connections that have just ended.
-    boost::asio::awaitable<void> finish();
+    /// Also expires the keys of the connections that the drain has ended.
+    boost::asio::awaitable<void> join() override;
 
 private:
-    using clock = std::chrono::steady_clock;
-
-    void wake();
+    void request_round();
     boost::asio::awaitable<void> run_round();
     boost::asio::awaitable<void> update_leases();
     boost::asio::awaitable<void> save_updates();
@@ -42,7 +38,6 @@ private:
     clock::time_point lapses_at_ = clock::time_point::max(); // The deadline of the current renewal.
     std::vector<store::lease_request> updates_; // The next round continues after a failure.
     bool has_work_ = false;
-    periodic_task rounds_;
 };
 
 } // namespace streamld::retention

@@ -3,6 +3,7 @@
 #include "base/job_log.hpp"
 #include "base/log.hpp"
 #include "base/moment.hpp"
+#include "retention/rule_metrics.hpp"
 
 #include <algorithm>
 #include <limits>
@@ -32,14 +33,21 @@ keeper::keeper(
     const lease_registry& leases,
     std::size_t calls_max
 )
-    : engine_(engine), readers_(readers), registry_(registry), leases_(leases),
-      calls_max_(calls_max), lookout_(engine, registry, due_), turn_(loop),
-      rounds_(
+    : periodic_task(
           loop,
           {"retention", "cannot apply the retention rules, will retry", round_time},
           [this] { return run_round(); }
       ),
+      engine_(engine), readers_(readers), registry_(registry), leases_(leases),
+      calls_max_(calls_max), lookout_(engine, registry, due_), turn_(loop),
       workers_(turn_, log::failed_jobs_of("retention")) {}
+
+std::string keeper::metrics(const metrics_filter& is_visible) const {
+    // No name contains this byte, so only a grant of the whole prefix covers the result.
+    return rule_metrics(registry_, [&](std::string_view prefix) {
+        return is_visible(std::string(prefix) + '\xff');
+    });
+}
 
 boost::asio::awaitable<void> keeper::run_round() {
     try {
@@ -67,12 +75,12 @@ boost::asio::awaitable<void> keeper::make_round() {
     while (has_work()) {
         auto due = co_await lookout_.next_due();
         co_await visit_all(std::move(due));
-        if (rounds_.is_stopped()) co_return;
+        if (is_stopped()) co_return;
         auto scanned = co_await lookout_.next_scanned();
         co_await visit_all(std::move(scanned));
-        if (rounds_.is_overdue()) co_return;
+        if (is_overdue()) co_return;
     }
-    if (rounds_.is_stopped() || !lookout_.has_rules()) co_return;
+    if (is_stopped() || !lookout_.has_rules()) co_return;
     auto patrolled = co_await lookout_.next_patrolled();
     // Those with events were told of.
     std::erase_if(patrolled, [](const auto& each) { return each.last_event_at.has_value(); });
@@ -80,7 +88,7 @@ boost::asio::awaitable<void> keeper::make_round() {
 }
 
 bool keeper::has_work() const noexcept {
-    return !rounds_.is_stopped() && (due_.next_at() <= now_ || lookout_.is_scanning());
+    return !is_stopped() && (due_.next_at() <= now_ || lookout_.is_scanning());
 }
 
 void keeper::count_failure(const store::error& fault, int in_a_row) {

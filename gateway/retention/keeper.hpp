@@ -33,7 +33,7 @@ class fanout;
 
 namespace streamld::retention {
 
-class keeper {
+class keeper final : public periodic_task {
 public:
     /// `calls_max`: how many calls of the store it may have under way.
     keeper(
@@ -45,13 +45,7 @@ public:
         std::size_t calls_max
     );
 
-    void start() { rounds_.start(); }
-
-    /// Nothing more is begun.
-    void stop() { rounds_.stop(); }
-
-    /// After stop(): returns when the calls that were under way have.
-    boost::asio::awaitable<void> join() { return rounds_.join(); }
+    [[nodiscard]] std::string metrics(const metrics_filter& is_visible) const override;
 
 private:
     /// Kept between two visits, but only where there is something to keep.
@@ -106,7 +100,6 @@ private:
     log::frequent_warning warning_;
     int failed_rounds_ = 0; // In a row.
     turn turn_;
-    periodic_task rounds_;
     nursery workers_;
 };
 

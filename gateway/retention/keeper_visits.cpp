@@ -32,7 +32,7 @@ boost::asio::awaitable<void> keeper::visit_all(std::vector<store::stream_info> s
         return one.wanted.removes() || one.wanted.purges_tombstones || one.wanted.closes;
     });
     const std::span<visit> removing(visits.begin(), others);
-    if (!removing.empty() && !rounds_.is_stopped()) {
+    if (!removing.empty() && !is_stopped()) {
         try {
             co_await lookout_.refresh_common_rules();
             co_await for_each(removing, &keeper::carry_out);
@@ -91,7 +91,7 @@ boost::asio::awaitable<void> keeper::for_each(std::span<visit> visits, step work
 
 boost::asio::awaitable<void> keeper::work_off(std::span<visit>& left, step work) {
     const auto until = std::chrono::steady_clock::now() + round_time;
-    while (!left.empty() && !rounds_.is_stopped() && std::chrono::steady_clock::now() < until) {
+    while (!left.empty() && !is_stopped() && std::chrono::steady_clock::now() < until) {
         visit& one = left.front();
         left = left.subspan(1);
         try {
@@ -133,7 +133,7 @@ boost::asio::awaitable<std::int64_t> keeper::record_occupancy(visit& one) {
 
 boost::asio::awaitable<void> keeper::carry_out(visit& one) {
     co_await lookout_.refresh_own_rule(one.stream.stream);
-    if (rounds_.is_stopped() || lookout_.rules().rule_for(one.stream.stream) != one.by) {
+    if (is_stopped() || lookout_.rules().rule_for(one.stream.stream) != one.by) {
         one.wanted.next_at = now_;
         co_return;
     }

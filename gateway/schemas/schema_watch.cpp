@@ -1,6 +1,7 @@
 #include "schemas/schema_watch.hpp"
 
 #include "base/nothrow.hpp"
+#include "schemas/schema_metrics.hpp"
 
 #include <boost/scope_exit.hpp>
 
@@ -19,18 +20,22 @@ constexpr int quiet_failures_max = 9;
 schema_watch::schema_watch(
     boost::asio::io_context& loop, store::engine& engine, schema_registry& registry
 )
-    : loop_(loop), engine_(engine), registry_(registry),
-      rounds_(
+    : periodic_task(
           loop,
           {"schemas",
            "cannot load the schemas; the previous schemas remain in effect",
            watch_pause,
            quiet_failures_max},
           [this] { return refresh(); }
-      ) {}
+      ),
+      loop_(loop), engine_(engine), registry_(registry) {}
+
+std::string schema_watch::metrics(const metrics_filter& /*is_visible*/) const {
+    return schema_metrics(registry_);
+}
 
 void schema_watch::start() {
-    rounds_.start();
+    periodic_task::start();
     while (!has_asked_)
         loop_.run_one();
 }
@@ -40,8 +45,7 @@ boost::asio::awaitable<void> schema_watch::refresh() {
         has_asked_ = true;
     };
     // A local change that is stored but not yet in the registry would cause a full reload.
-    for (int i = 0; i < change_pauses_max && registry_.is_changing() && !rounds_.is_stopped();
-         ++i) {
+    for (int i = 0; i < change_pauses_max && registry_.is_changing() && !is_stopped(); ++i) {
         boost::asio::steady_timer pause(loop_, change_pause);
         co_await pause.async_wait(nothrow);
     }

@@ -9,17 +9,13 @@
 
 namespace streamld::schemas {
 
-class schema_watch {
+class schema_watch final : public periodic_task {
 public:
     schema_watch(boost::asio::io_context& loop, store::engine& engine, schema_registry& registry);
 
     /// Runs the loop, which must not run yet, until the store has answered or failed once.
-    void start();
-
-    void stop() { rounds_.stop(); }
-
-    /// After stop().
-    boost::asio::awaitable<void> join() { return rounds_.join(); }
+    void start() override;
+    [[nodiscard]] std::string metrics(const metrics_filter& is_visible) const override;
 
 private:
     boost::asio::awaitable<void> refresh();
@@ -28,7 +24,6 @@ private:
     store::engine& engine_;
     schema_registry& registry_;
     bool has_asked_ = false;
-    periodic_task rounds_;
 };
 
 } // namespace streamld::schemas

@@ -8,7 +8,6 @@
 #include "server/file_reloader.hpp"
 #include "server/gateway.hpp"
 #include "server/greeting.hpp"
-#include "server/memory_watch.hpp"
 #include "server/open_addresses.hpp"
 #include "server/reload.hpp"
 #include "server/service_manager.hpp"
@@ -33,7 +32,8 @@ namespace streamld::app {
 namespace {
 
 constexpr std::chrono::seconds end_time{20}; // Behind the drain, to close the store.
-constexpr std::chrono::milliseconds file_poll_interval{500};
+constexpr periodic_task::options file_poll{
+    "app", "cannot check the files for changes", std::chrono::milliseconds(500)};
 
 /// So that connections never leave the store without a file or a connection of its own.
 std::size_t descriptors_kept_by(const config& settings) {
@@ -57,6 +57,9 @@ public:
           reloader_(settings, std::move(read_again), gateway_.who(), [this](const config& changed) {
               return hand_out(changed);
           }) {
+        gateway_.background().add<periodic_task>({}, loop_, file_poll, [this] {
+            return poll_files();
+        });
         gateway_.listen(addresses_);
         set_jsonld_context_url(base_url(facts()) + "/streamld/context.jsonld");
     }
@@ -68,18 +71,13 @@ public:
         for (const int signal : {SIGTERM, SIGINT})
             stops_.add(signal);
         greet();
-        // After the greeting, because scripts take the first URL in the output for the gateway's.
-        gateway_.keys().refresh();
-        file_task_.start();
-        memory_task_.start();
         tell_ready();
         std::exception_ptr fault;
         boost::asio::co_spawn(loop_, live(), [this, &fault](std::exception_ptr error) {
             fault = std::move(error);
             hangups_.cancel();
-            file_task_.stop();
             stops_.cancel();
-            memory_task_.stop();
+            gateway_.background().stop();
         });
         loop_.run();
         gateway_.join_threads();
@@ -132,14 +130,7 @@ private:
     }
 
     boost::asio::awaitable<void> poll_files() {
-        if (!gateway_.is_draining())
-            files_.poll(reloader_.in_force(), gateway_.identity(), gateway_.who());
-        co_return;
-    }
-
-    boost::asio::awaitable<void> poll_memory() {
-        memory_watch_.poll();
-        co_return;
+        co_return files_.poll(reloader_.in_force(), gateway_.identity(), gateway_.who());
     }
 
     /// What may change while serving, to all that use it. False: a part kept its old ones.
@@ -188,15 +179,6 @@ private:
     file_reloader files_; // Created before the gateway reads the files.
     gateway gateway_;
     reloader reloader_;
-    memory_watch memory_watch_{gateway_.gate()};
-    periodic_task file_task_{
-        loop_, {"app", "cannot check the files for changes", file_poll_interval}, [this] {
-            return poll_files();
-        }};
-    periodic_task memory_task_{
-        loop_, {"app", "cannot check the memory", std::chrono::seconds(1)}, [this] {
-            return poll_memory();
-        }};
 };
 
 } // namespace

@@ -1,11 +1,11 @@
 #include "server/capture_repairer.hpp"
 
 #include "base/log.hpp"
+#include "metrics/capture_metrics.hpp"
 #include "store/capture.hpp"
 #include "store/errors.hpp"
 
 #include <algorithm>
-#include <condition_variable>
 
 namespace streamld::app {
 
@@ -22,15 +22,12 @@ constexpr std::chrono::seconds repair_retry_max{30};
 capture_repairer::capture_repairer(const config& settings, capture_registry& captures)
     : store_url_(settings.store_url), may_repair_(settings.repairs_captures), captures_(captures) {}
 
-void capture_repairer::start() {
-    thread_ = std::jthread([this](const std::stop_token& stop) { run(stop); });
+std::string capture_repairer::metrics(const metrics_filter& is_visible) const {
+    return capture_metrics(*captures_.all(), is_visible);
 }
 
 void capture_repairer::run(const std::stop_token& stop) {
-    std::mutex mutex;
-    std::condition_variable_any stopped;
-    std::unique_lock lock(mutex);
-    while (!stopped.wait_for(lock, stop, repair_interval, [&] { return stop.stop_requested(); })) {
+    while (sleep_unless_stopped(stop, repair_interval)) {
         const auto listed = captures_.all();
         std::erase_if(schedules_, [&](const auto& each) {
             return listed->find(each.first) == nullptr;

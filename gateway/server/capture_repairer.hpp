@@ -1,15 +1,15 @@
 #pragma once
 // Repairs stale captures, and updates outdated triggers (docs/guides/capture.md). It has its own
 // thread, and connects to the store only while there is work. All progress is in the store, so any
-// gateway can continue the repair of another. Main thread.
+// gateway can continue the repair of another. A job for threaded_service.
 
 #include "config/config.hpp"
 #include "hub/capture_registry.hpp"
+#include "server/threaded_service.hpp"
 
 #include <chrono>
 #include <map>
 #include <string>
-#include <thread>
 
 namespace streamld::app {
 
@@ -17,10 +17,8 @@ class capture_repairer {
 public:
     capture_repairer(const config& settings, capture_registry& captures);
 
-    void start();
-
-    /// Interrupts the current repair, and waits for the thread.
-    void stop() { thread_ = {}; }
+    void run(const std::stop_token& stop);
+    [[nodiscard]] std::string metrics(const metrics_filter& is_visible) const;
 
 private:
     using clock = std::chrono::steady_clock;
@@ -31,7 +29,6 @@ private:
         clock::duration retry_delay{};
     };
 
-    void run(const std::stop_token& stop);
     void visit(const store::capture_status& capture, const std::stop_token& stop);
     [[nodiscard]] std::string
     attempt(const store::capture_status& capture, const std::stop_token& stop) const;
@@ -40,7 +37,6 @@ private:
     const bool may_repair_;
     capture_registry& captures_;
     std::map<std::string, schedule> schedules_; // By stream.
-    std::jthread thread_;
 };
 
 } // namespace streamld::app

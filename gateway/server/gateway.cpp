@@ -1,8 +1,14 @@
 #include "server/gateway.hpp"
 
 #include "base/log.hpp"
+#include "retention/expirer.hpp"
+#include "retention/keeper.hpp"
+#include "schemas/schema_watch.hpp"
+#include "server/capture_repairer.hpp"
 #include "server/connection_budget.hpp"
+#include "server/memory_watch.hpp"
 #include "server/mirror_thread.hpp"
+#include "server/revocation_follower.hpp"
 #include "server/store_start.hpp"
 #include "store/open_store.hpp"
 
@@ -29,21 +35,6 @@ std::size_t calls_for_retention(const config& settings) {
     return std::max<std::size_t>(1, settings.store.postgres.connections_max / 2);
 }
 
-std::unique_ptr<mirror_thread> make_mirror(
-    const config& settings, store::engine& log, fanout& readers, auth::revocation_list* revocations
-) {
-    if (settings.mirror.upstream.empty()) return nullptr;
-    return std::make_unique<mirror_thread>(
-        settings,
-        mirror::store_links{
-            log,
-            readers,
-            settings.store_url,
-            calls_for_retention(settings),
-            [revocations] { revocations->expire_lease(); }}
-    );
-}
-
 /// The store of a replica or mirror can receive a backlog while all reads succeed, so a new entry
 /// must end the lease.
 retention::stream_watch revocation_watch(const config& settings, auth::revocation_list* list) {
@@ -63,31 +54,57 @@ gateway::gateway(
     : descriptors_(descriptors), reloads_(std::move(reloads)),
       identity_(read_identity(settings.tls)), who_(settings.credentials), fanout_(&log_trouble),
       listener_(fanout_, rules_, revocation_watch(settings, who_.revocations())),
-      engine_(open_store(settings, listener_)), repairer_(settings, fanout_.captures()),
-      mirror_(make_mirror(settings, *engine_, fanout_, who_.revocations())),
-      watched_(*engine_, settings.metrics_streams), schema_watch_(main_loop, *engine_, schemas_),
-      services_{
-          .engine = *engine_,
-          .fanout = fanout_,
-          .authenticator = who_,
-          .retention_rules = rules_,
-          .schema_rules = schemas_,
-          .appends = appends_,
-          .watched = watched_,
-          .mirroring = mirror_ ? &mirror_->status() : nullptr,
-          .metrics_text = [this] { return metrics_text(); },
-      },
-      keeper_(
-          main_loop, *engine_, fanout_, rules_, services_.leases, calls_for_retention(settings)
-      ),
-      expirer_(main_loop, *engine_, services_.leases, rules_, settings.retention.abandon_timeout) {
-    if (who_.revocations() != nullptr)
-        revocations_.emplace(main_loop, services_, settings.credentials.revocations);
+      engine_(open_store(settings, listener_)),
+      watched_(*engine_, settings.metrics_streams), services_{
+                                                        .engine = *engine_,
+                                                        .fanout = fanout_,
+                                                        .authenticator = who_,
+                                                        .retention_rules = rules_,
+                                                        .schema_rules = schemas_,
+                                                        .appends = appends_,
+                                                        .watched = watched_,
+                                                        .metrics_text =
+                                                            [this](const metrics_filter& filter) {
+                                                                return metrics_text(filter);
+                                                            },
+                                                    } {
+    add_services(main_loop, settings);
     for (std::size_t i = 0; i < settings.shards; ++i)
         shards_.push_back(std::make_unique<shard>(settings, services_, identity_.get()));
     set_limits(settings);
     rules_.configure(settings.retention);
     schemas_.configure(settings.schema_files);
+}
+
+/// The schemas and revocations come first, because their start() waits until they are loaded.
+void gateway::add_services(boost::asio::io_context& loop, const config& settings) {
+    constexpr service_options writer{.writes = true};
+    constexpr service_options until_exit{.runs_in_drain = true};
+    constexpr service_options writer_until_exit{.writes = true, .runs_in_drain = true};
+    const std::size_t calls_max = calls_for_retention(settings);
+    store::engine& engine = *engine_;
+    retention::lease_registry& leases = services_.leases;
+    service_list& list = background_;
+
+    list.add<schemas::schema_watch>({}, loop, engine, schemas_);
+    if (who_.revocations() != nullptr)
+        list.add<revocation_follower>(
+            until_exit, loop, services_, settings.credentials.revocations
+        );
+    list.add<retention::expirer>(
+        writer_until_exit, loop, engine, leases, rules_, settings.retention.abandon_timeout
+    );
+    list.add<retention::keeper>(writer, loop, engine, fanout_, rules_, leases, calls_max);
+    list.add<threaded_service<capture_repairer>>(writer_until_exit, settings, fanout_.captures());
+    list.add<memory_watch>(until_exit, loop, services_.limits.gate);
+    keys_ = &list.add<key_refresher>(until_exit, loop, who_);
+    if (!settings.mirror.upstream.empty()) {
+        const auto expire_lease = [this] { who_.revocations()->expire_lease(); };
+        const mirror::store_links links{
+            engine, fanout_, settings.store_url, calls_max, expire_lease};
+        services_.mirroring =
+            &list.add<threaded_service<mirror_thread>>(writer, settings, links).job.status();
+    }
 }
 
 // The engine outlives the shards and may have something to say until it has ended.
@@ -101,15 +118,9 @@ void gateway::listen(const open_addresses& at) {
 }
 
 void gateway::start() {
-    schema_watch_.start();
-    if (revocations_) revocations_->start();
+    background_.start(engine_->figures().replica.has_value());
     for (const auto& one : shards_)
         one->start();
-    if (engine_->figures().replica) return;
-    keeper_.start();
-    expirer_.start();
-    repairer_.start();
-    if (mirror_) mirror_->start();
 }
 
 bool gateway::take_settings(const config& changed) {
@@ -149,16 +160,10 @@ void gateway::set_limits(const config& now) {
 boost::asio::awaitable<void>
 gateway::end(open_addresses& addresses, std::chrono::milliseconds limit) {
     services_.is_draining = true;
-    schema_watch_.stop();
-    keeper_.stop();
-    if (mirror_) mirror_->stop();
+    background_.begin_drain();
     co_await drain(shards_, addresses, limit);
-    co_await expirer_.finish();
-    if (revocations_) co_await revocations_->close();
-    co_await schema_watch_.join();
-    co_await keeper_.join();
-    if (mirror_) co_await mirror_->join();
-    repairer_.stop();
+    background_.stop();
+    co_await background_.join();
     fanout_.close();
     co_await engine_->close();
 }
@@ -168,7 +173,7 @@ void gateway::join_threads() {
         one->join_thread();
 }
 
-std::string gateway::metrics_text() const {
+std::string gateway::metrics_text(const metrics_filter& is_visible) const {
     std::vector<const probes*> counters;
     for (const auto& one : shards_)
         counters.push_back(&one->counters());
@@ -180,7 +185,7 @@ std::string gateway::metrics_text() const {
         reloads.certificate_expires_at =
             std::chrono::system_clock::to_time_t(identity_->expires_at());
     return exposition(counters, engine_->figures(), process, STREAMLD_VERSION, reloads) +
-           keys_.metrics() + (revocations_ ? revocations_->metrics() : "");
+           background_.metrics(is_visible);
 }
 
 } // namespace streamld::app

@@ -7,15 +7,12 @@
 #include "metrics/exposition.hpp"
 #include "net/tls_identity.hpp"
 #include "retention/change_listener.hpp"
-#include "retention/expirer.hpp"
-#include "retention/keeper.hpp"
 #include "retention/rule_registry.hpp"
-#include "schemas/schema_watch.hpp"
-#include "server/capture_repairer.hpp"
+#include "schemas/schema_registry.hpp"
 #include "server/drain.hpp"
 #include "server/key_refresher.hpp"
 #include "server/open_addresses.hpp"
-#include "server/revocation_follower.hpp"
+#include "server/service_list.hpp"
 #include "server/shard.hpp"
 #include "store/engine.hpp"
 
@@ -25,13 +22,10 @@
 #include <cstddef>
 #include <functional>
 #include <memory>
-#include <optional>
 #include <string>
 #include <vector>
 
 namespace streamld::app {
-
-class mirror_thread;
 
 class gateway {
 public:
@@ -69,35 +63,31 @@ public:
 
     [[nodiscard]] auth::authenticator& who() noexcept { return who_; }
 
-    [[nodiscard]] key_refresher& keys() noexcept { return keys_; }
+    [[nodiscard]] key_refresher& keys() noexcept { return *keys_; }
 
-    [[nodiscard]] net::connection_gate& gate() noexcept { return services_.limits.gate; }
+    [[nodiscard]] service_list& background() noexcept { return background_; }
 
 private:
+    void add_services(boost::asio::io_context& loop, const config& settings);
     bool take_certificate(const net::tls_files& files);
     void set_limits(const config& now);
-    [[nodiscard]] std::string metrics_text() const;
+    [[nodiscard]] std::string metrics_text(const metrics_filter& is_visible) const;
 
     // In the order in which they are built; they go in reverse.
     const std::size_t descriptors_;
     const std::function<reload_figures()> reloads_;
     const std::unique_ptr<net::tls_identity> identity_; // Null: ports speak plain HTTP.
     auth::authenticator who_;
-    key_refresher keys_{who_};
     retention::rule_registry rules_;
     fanout fanout_;
     retention::change_listener listener_;
     const std::unique_ptr<store::engine> engine_;
-    capture_repairer repairer_;
-    const std::unique_ptr<mirror_thread> mirror_; // Null: it is none.
     api::watched_streams watched_;
     api::durable::append_queues appends_;
     schemas::schema_registry schemas_;
-    schemas::schema_watch schema_watch_;
     api::shared_services services_;
-    retention::keeper keeper_;
-    retention::expirer expirer_;
-    std::optional<revocation_follower> revocations_;
+    service_list background_;
+    key_refresher* keys_ = nullptr; // One of background_.
     shard_list shards_;
 };
 

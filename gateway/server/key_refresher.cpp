@@ -4,6 +4,8 @@
 #include "metrics/metric_writer.hpp"
 #include "server/key_fetcher.hpp"
 
+#include <boost/asio/post.hpp>
+
 #include <algorithm>
 #include <chrono>
 #include <utility>
@@ -49,7 +51,9 @@ void log_fetch(
         log::write(log::level::warning, "auth", "ignoring a JWT key", {source, {"reason", reason}});
 }
 
-void keep_refreshing(const std::stop_token& stop, const std::shared_ptr<auth::remote_keys>& keys) {
+} // namespace
+
+void key_refresher::fetch_job::run(const std::stop_token& stop) const {
     key_fetcher fetcher(keys);
     std::string last_error;
     std::chrono::seconds delay = 0s;
@@ -63,29 +67,34 @@ void keep_refreshing(const std::stop_token& stop, const std::shared_ptr<auth::re
     }
 }
 
-} // namespace
+/// The fetch follows the greeting, because scripts take the first URL in the output for the
+/// gateway's.
+void key_refresher::start() {
+    boost::asio::post(loop_, [this] { refresh(); });
+}
 
-key_refresher::~key_refresher() {
-    for (worker& running : workers_)
-        running.thread.request_stop();
+void key_refresher::stop() {
+    for (auto& worker : workers_)
+        worker.stop();
+}
+
+boost::asio::awaitable<void> key_refresher::join() {
+    for (auto& worker : workers_)
+        co_await worker.join();
 }
 
 void key_refresher::refresh() {
-    // A thread shares `keys` until it returns, so this joins only threads that have finished.
-    std::erase_if(workers_, [](const worker& old) {
-        return old.thread.get_stop_token().stop_requested() && old.keys.use_count() == 1;
-    });
-    const auto sources = authenticator_.current()->key_sources();
-    for (worker& running : workers_)
-        if (std::ranges::count(sources, running.keys) == 0) running.thread.request_stop();
-    for (const auto& keys : sources) {
+    workers_.remove_if([](const auto& worker) { return !worker.is_running(); });
+    auto sources = authenticator_.current()->key_sources();
+    for (const auto& keys : sources)
         keys->force_refresh();
-        if (std::ranges::count(workers_, keys, &worker::keys) == 0)
-            workers_.push_back({keys, std::jthread(&keep_refreshing, keys)});
-    }
+    for (auto& worker : workers_)
+        if (std::erase(sources, worker.job.keys) == 0) worker.stop();
+    for (const auto& keys : sources)
+        workers_.emplace_back(fetch_job{keys}).start();
 }
 
-std::string key_refresher::metrics() const {
+std::string key_refresher::metrics(const metrics_filter& /*is_visible*/) const {
     std::vector<std::pair<std::string, auth::remote_keys::state>> states;
     const auto credentials = authenticator_.current();
     for (const auto& keys : credentials->key_sources())

@@ -3,38 +3,38 @@
 // a slow provider delays neither an event loop nor another provider. Main thread.
 
 #include "auth/authenticator.hpp"
+#include "server/threaded_service.hpp"
 
-#include <memory>
-#include <string>
-#include <thread>
-#include <vector>
+#include <boost/asio/io_context.hpp>
+
+#include <list>
 
 namespace streamld::app {
 
-class key_refresher {
+class key_refresher final : public background_service {
 public:
-    explicit key_refresher(const auth::authenticator& authenticator) noexcept
-        : authenticator_(authenticator) {}
+    key_refresher(boost::asio::io_context& loop, const auth::authenticator& authenticator) noexcept
+        : loop_(loop), authenticator_(authenticator) {}
 
-    ~key_refresher();
-    key_refresher(const key_refresher&) = delete;
-    key_refresher& operator=(const key_refresher&) = delete;
+    void start() override;
+    void stop() override;
+    boost::asio::awaitable<void> join() override;
+    [[nodiscard]] std::string metrics(const metrics_filter& is_visible) const override;
 
     /// Starts and stops threads to match the authenticator's URLs, and makes all of them fetch now.
     void refresh();
 
-    /// Prometheus text; empty without URLs. Any thread.
-    [[nodiscard]] std::string metrics() const;
-
 private:
-    struct worker {
+    struct fetch_job {
         std::shared_ptr<auth::remote_keys> keys;
-        std::jthread thread;
+
+        void run(const std::stop_token& stop) const;
     };
 
+    boost::asio::io_context& loop_;
     const auth::authenticator& authenticator_;
     // A stopped thread can be busy for a while, so it stays here until a later reload.
-    std::vector<worker> workers_;
+    std::list<threaded_service<fetch_job>> workers_;
 };
 
 } // namespace streamld::app

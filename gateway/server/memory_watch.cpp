@@ -5,8 +5,15 @@
 
 namespace streamld::app {
 
-memory_watch::memory_watch(net::connection_gate& gate, const control_groups& groups)
-    : gate_(gate), has_limit_(memory_limit(groups).has_value()) {
+memory_watch::memory_watch(
+    boost::asio::io_context& loop, net::connection_gate& gate, const control_groups& groups
+)
+    : periodic_task(
+          loop,
+          {"app", "cannot check the memory", std::chrono::seconds(1)},
+          [this] { return run_round(); }
+      ),
+      gate_(gate), has_limit_(memory_limit(groups).has_value()) {
     limit_retained_memory();
 }
 

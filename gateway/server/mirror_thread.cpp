@@ -1,12 +1,7 @@
 #include "server/mirror_thread.hpp"
 
 #include "base/log.hpp"
-#include "base/nothrow.hpp"
 
-#include <boost/asio/steady_timer.hpp>
-#include <boost/asio/this_coro.hpp>
-
-#include <condition_variable>
 #include <random>
 
 namespace streamld::app {
@@ -29,9 +24,7 @@ void pause_after(int failures, const std::stop_token& stop) {
     std::random_device chance;
     const std::chrono::milliseconds time(std::uniform_int_distribution(longest / 2, longest)(chance)
     );
-    std::mutex mutex;
-    std::unique_lock lock(mutex);
-    std::condition_variable_any().wait_for(lock, stop, time, [] { return false; });
+    sleep_unless_stopped(stop, time);
 }
 
 } // namespace
@@ -48,20 +41,6 @@ mirror_thread::mirror_thread(const config& settings, mirror::store_links links)
                                ),
       token_check_(settings.hub.mirrored.patterns, !settings_.token_file.empty()),
       upstream_(std::in_place, mirror::upstream_of(settings_)) {}
-
-void mirror_thread::start() {
-    thread_ = std::jthread([this](const std::stop_token& stop) { run(stop); });
-}
-
-// The main thread must hear a second signal meanwhile, so it does not block.
-boost::asio::awaitable<void> mirror_thread::join() {
-    const auto loop = co_await boost::asio::this_coro::executor;
-    while (!has_ended_) {
-        boost::asio::steady_timer timer(loop, 10ms);
-        co_await timer.async_wait(nothrow);
-    }
-    thread_.join();
-}
 
 void mirror_thread::run(const std::stop_token& stop) {
     while (!stop.stop_requested()) {
@@ -81,7 +60,6 @@ void mirror_thread::run(const std::stop_token& stop) {
         }
     }
     here_.disconnect();
-    has_ended_ = true;
 }
 
 void mirror_thread::copy_once(const std::stop_token& stop) {

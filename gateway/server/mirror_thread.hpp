@@ -1,13 +1,12 @@
 #pragma once
 // The thread that makes a gateway a mirror: it asks upstream, stores the answer and asks again, and
-// outlasts every failure of either side. Owned by the gateway, and called on the main thread.
+// outlasts every failure of either side. A job for threaded_service.
 
 #include "config/config.hpp"
 #include "mirror/copier.hpp"
 #include "mirror/token_check.hpp"
 #include "mirror/upstream.hpp"
-
-#include <thread>
+#include "server/threaded_service.hpp"
 
 namespace streamld::app {
 
@@ -15,17 +14,13 @@ class mirror_thread {
 public:
     mirror_thread(const config& settings, mirror::store_links links);
 
-    void start();
+    void run(const std::stop_token& stop);
 
-    void stop() noexcept { thread_.request_stop(); }
-
-    /// Behind stop(), and before the engine closes.
-    boost::asio::awaitable<void> join();
+    [[nodiscard]] std::string metrics(const metrics_filter&) const { return status_.metrics(); }
 
     [[nodiscard]] const mirror::status& status() const noexcept { return status_; }
 
 private:
-    void run(const std::stop_token& stop);
     void copy_once(const std::stop_token& stop);
     [[nodiscard]] mirror::answer ask(const mirror::question& asked, const std::stop_token& stop);
     void take(mirror::answer given);
@@ -43,8 +38,6 @@ private:
     std::string told_cause_;
     bool must_log_connection_ = true;
     std::chrono::steady_clock::time_point told_at_;
-    std::atomic<bool> has_ended_{false};
-    std::jthread thread_;
 };
 
 } // namespace streamld::app

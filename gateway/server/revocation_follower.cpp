@@ -67,10 +67,13 @@ void revocation_follower::start() {
         if (loop_.run_one_until(deadline) == 0) break;
 }
 
-boost::asio::awaitable<void> revocation_follower::close() {
+void revocation_follower::stop() {
     list_.on_lease_expiry(nullptr);
     rule_task_.stop();
     read_task_.stop();
+}
+
+boost::asio::awaitable<void> revocation_follower::join() {
     co_await rule_task_.join();
     co_await read_task_.join();
 }
@@ -244,7 +247,7 @@ void revocation_follower::log_loaded() const {
     );
 }
 
-std::string revocation_follower::metrics() const {
+std::string revocation_follower::metrics(const metrics_filter& /*is_visible*/) const {
     metric_writer out;
     out.gauge("revocations_entries", "Users who have an entry in the revocations.", list_.size());
     out.gauge(

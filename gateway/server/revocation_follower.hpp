@@ -15,7 +15,7 @@
 
 namespace streamld::app {
 
-class revocation_follower {
+class revocation_follower final : public background_service {
 public:
     /// The authenticator must have a revocation list.
     revocation_follower(
@@ -24,12 +24,10 @@ public:
 
     /// Runs the loop for up to two seconds. Normally, the entries are therefore loaded before the
     /// first request, and the rule exists before the first trim.
-    void start();
-
-    boost::asio::awaitable<void> close();
-
-    /// As Prometheus text. Any thread.
-    [[nodiscard]] std::string metrics() const;
+    void start() override;
+    void stop() override;
+    boost::asio::awaitable<void> join() override;
+    [[nodiscard]] std::string metrics(const metrics_filter& is_visible) const override;
 
 private:
     using clock = periodic_task::clock;
@@ -51,7 +49,7 @@ private:
     store::engine& engine_;
     const std::string stream_;
     auth::revocation_list& list_;
-    const mirror::status* mirroring_; // Null unless the gateway is a mirror.
+    const mirror::status* const& mirroring_; // Set before start() if the gateway is a mirror.
     revocation_rule rule_;
     clock::duration previous_read_time_{};
     store::offset_t position_ = 0;

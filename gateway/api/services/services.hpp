@@ -11,6 +11,7 @@
 #include "api/services/watched_streams.hpp"
 #include "auth/authenticator.hpp"
 #include "auth/tickets.hpp"
+#include "base/background_service.hpp"
 #include "base/job_log.hpp"
 #include "hub/fanout.hpp"
 #include "hub/pattern/pattern_feeds.hpp"
@@ -51,7 +52,7 @@ struct shared_services {
     durable::append_queues& appends;
     watched_streams& watched;
     const mirror::status* mirroring = nullptr; // Null unless the gateway is a mirror.
-    std::function<std::string()> metrics_text; // Renders /metrics.
+    std::function<std::string(const metrics_filter&)> metrics_text; // Renders /metrics.
 
     auth::tickets tickets{authenticator, engine.secret()};
     store_sampler sampler{engine};

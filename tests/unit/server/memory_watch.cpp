@@ -18,7 +18,8 @@ BOOST_AUTO_TEST_CASE(without_a_memory_limit_new_clients_are_accepted) {
     const streamld::app::control_groups no_groups{folder.file("cgroup"), folder.file("fs")};
     streamld::net::connection_gate gate;
     gate.set_short_of_memory(true);
-    memory_watch watch{gate, no_groups};
+    boost::asio::io_context loop;
+    memory_watch watch{loop, gate, no_groups};
 
     watch.poll();
 
@@ -34,7 +35,8 @@ BOOST_AUTO_TEST_CASE(what_is_freed_in_the_middle_of_the_heap_is_given_back) {
     for (std::size_t i = 0; i < pieces.size(); ++i)
         if (i % 100 != 99) std::string{}.swap(pieces[i]);
     streamld::net::connection_gate gate;
-    memory_watch watch{gate};
+    boost::asio::io_context loop;
+    memory_watch watch{loop, gate};
 
     for (int looks = 0; looks < 100; ++looks)
         watch.poll();
@@ -45,7 +47,8 @@ BOOST_AUTO_TEST_CASE(what_is_freed_in_the_middle_of_the_heap_is_given_back) {
 BOOST_AUTO_TEST_CASE(a_thread_returns_the_end_of_its_heap_after_a_large_block_was_freed) {
     const auto resident = [] { return streamld::read_process_figures().resident_bytes; };
     streamld::net::connection_gate gate;
-    const memory_watch watch{gate};
+    boost::asio::io_context loop;
+    const memory_watch watch{loop, gate};
     const auto before = resident();
     auto peak = before;
 
