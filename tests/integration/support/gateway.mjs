@@ -31,7 +31,7 @@ export class Gateway {
   /**
    * options: command; args; dir, kept if given; engine, "sqlite" or "postgres"; store, an existing one, by path or URL; shell, commands of bash that come before the program in the same
    * process; before, a command that bash itself is run by. Both find the folder in STREAMLD_DIR. unixSocket: it also listens at `socketPath`.
-   * under: a command that runs the program in its own process, such as valgrind.
+   * under: a command that runs the program in its own process, such as valgrind. program: another build.
    */
   constructor(options = {}) {
     this.#options = options;
@@ -65,7 +65,7 @@ export class Gateway {
     this.#wasKilled = false;
     const args = [this.#options.command ?? "serve", ...this.#settings(given)];
     const { shell, before: wrapper = [], under = [] } = this.#options;
-    const command = [...under, program, ...args];
+    const command = [...under, this.#options.program ?? program, ...args];
     if (shell) command.unshift(...wrapper, "bash", "-c", `${shell} exec "$0" "$@"`);
     const child = spawn(command[0], command.slice(1), {
       stdio: ["ignore", "pipe", "pipe"],

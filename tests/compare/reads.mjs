@@ -1,0 +1,94 @@
+// Draws random reads, and records the bytes that a gateway returns for them.
+
+import http from "node:http";
+import WebSocket from "ws";
+import { as } from "../integration/support/credentials.mjs";
+
+const streams = ["a.plain", "a.large", "a.trimmed", "a.compacted", "a.closed", "a.deleted", "a.missing", "b.other", "captured"];
+const patterns = ["a.*", "*", "*ed", "c*"];
+const commonStarts = [{}, { after: 0 }, { last: 3 }, { since: "2020-01-01T00:00:00Z" }, { from: "oldest" }, { from: "latest" }];
+const streamStarts = [{ after: 5 }, { after: 25 }, { after: 9999 }, { from: "snapshot" }, { consumer: "c" }, { after: 5, latestThrough: 28 }];
+const foreignEpoch = "f".repeat(16);
+const filters = [{}, {}, {}, { key: "k1" }, { "key-prefix": "k" }, { where: "/n=1" }, { where: "/n=1", removals: true }, { key: "none" }];
+const formats = [{}, {}, { format: "ld+json" }, { format: "cloudevents" }];
+const payloads = { format: "payload" };
+const sseOptions = [
+  {},
+  { safe: true },
+  { gap: "event", position: "id" },
+  { position: "id" },
+  { position: "none" },
+  { disconnect: "event", id: "epoch" },
+];
+const sse = "text/event-stream";
+
+export function drawRead(random) {
+  const pick = (choices) => choices[random.between(0, choices.length - 1)];
+  const source = random.chance(0.35) ? { match: pick(patterns) } : { stream: pick(streams) };
+  const ownStarts = source.match ? [{ after: `${foreignEpoch}-1` }] : [...streamStarts, { after: 1, epoch: foreignEpoch }];
+  const options = { ...pick([...commonStarts, ...ownStarts]), ...pick(filters), ...pick([{}, {}, {}, { conflate: "100ms" }]) };
+  const limit = pick([{}, { limit: 4 }]);
+  const path = (...more) =>
+    `${source.match ? `/events?match=${source.match}&` : `/streams/${source.stream}/events?`}${new URLSearchParams(Object.assign({}, ...more))}`;
+  const { "key-prefix": keyPrefix, ...members } = options;
+  const transports = {
+    page: () => ({ path: path(options, limit, pick(formats)) }),
+    "backward page": () => ({ path: `/streams/${pick(streams)}/events?${new URLSearchParams({ before: 25, ...limit, ...pick(filters) })}` }),
+    "long-poll": () => ({ path: path(options, limit, pick(formats), { wait: pick([0, 60, 60]) }) }),
+    range: () => ({ path: path(options, source.match ? {} : limit, pick([{}, payloads, formats[3]])), accept: "application/x-ndjson" }),
+    SSE: () => ({ path: path(options, pick([...formats, payloads]), pick(sseOptions)), accept: sse }),
+    "raw SSE": () => ({ path: path(options, { format: "raw" }), accept: sse }),
+    // The backlogs of two streams would interleave at random, so one of them is empty.
+    "SSE of two streams": () => ({
+      path: `/events?stream=empty&${new URLSearchParams({ stream: pick(streams), ...pick(commonStarts), ...pick(filters), ...pick(sseOptions.slice(0, 3)) })}`,
+      accept: sse,
+    }),
+    WebSocket: () => ({
+      message: { "@type": "SubscriptionRequest", ...source, ...members, keyPrefix, ref: pick([undefined, 1, "r"]) },
+      protocols: pick([[], ["streamld.ld+json"]]),
+    }),
+    "Durable Streams": () => ({ path: `/ds/${pick(streams)}?offset=${pick(["-1", "now"])}${pick(["", "&live=sse", "&live=long-poll"])}` }),
+  };
+  const transport = pick([...Object.keys(transports), "SSE", "SSE", "WebSocket", "WebSocket", "long-poll"]);
+  return { transport, role: source.match ? pick(["admin", "tenant"]) : "admin", ...transports[transport]() };
+}
+
+export class Recording {
+  #text = "";
+  hasEnded = false;
+
+  constructor(gateway, read) {
+    if (read.message) this.#subscribe(gateway, read);
+    else this.#request(gateway, read);
+  }
+
+  /** Omits what depends on the clock or on chance. */
+  get text() {
+    return this.#text.replace(/^(retry: |Date\n|X-Request-Id\n|Stream-Cursor\n).*/gm, "$1").replace(/"streamCursor":"\d+"/g, "");
+  }
+
+  #end(how) {
+    this.#text += `\n${how}`;
+    this.hasEnded = true;
+  }
+
+  #request(gateway, { path, accept = "*/*", role }) {
+    const request = http.get(gateway.base + path, { agent: false, headers: { accept, ...as(role) } }, (response) => {
+      this.#text += `status ${response.statusCode}\n${response.rawHeaders.join("\n")}\n\n`;
+      response.setEncoding("latin1").on("data", (text) => (this.#text += text));
+      response.on("error", () => {}).on("close", () => this.#end(response.complete ? "complete" : "aborted"));
+    });
+    request.on("error", () => {});
+  }
+
+  #subscribe(gateway, { message, protocols, role }) {
+    const socket = new WebSocket(`${gateway.ws}/replication`, protocols, { headers: as(role) });
+    socket.on("open", () => socket.send(JSON.stringify(message)));
+    socket.on("message", (bytes) => {
+      this.#text += `${bytes}\n`;
+      const received = JSON.parse(bytes);
+      if (/Error|GapSignal|StreamEnded/.test(received["@type"]) && !received.position) socket.close();
+    });
+    socket.on("close", (code, reason) => this.#end(`closed ${code} ${reason}`));
+  }
+}
