@@ -25,7 +25,8 @@ step next_step(const delivery_state& state) noexcept {
 
     // A drain leaves the history to the next gateway, but that gateway might not detect a gap.
     if (state.item == next_item::in_doubt) return step::read_store;
-    if (state.is_draining) return step::shut_down;
+    // A page is short, and its client could not tell that it is incomplete.
+    if (state.is_draining && state.kind != read_kind::page) return step::shut_down;
     if (state.item == next_item::stored) return step::read_store;
 
     const bool has_target =

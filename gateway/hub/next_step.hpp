@@ -9,7 +9,7 @@ namespace streamld {
 enum class read_kind : std::uint8_t {
     live,      // Continues until the client leaves or the stream closes.
     long_poll, // Ends once it has delivered something and has caught up.
-    range,     // Ends at the head that it found when it opened.
+    range,     // Ends at the head that it found when it opened. A pattern's page is a range.
     page, // A range of one stream that bypasses the cache, and scans a limited number of events.
 };
 
@@ -28,7 +28,7 @@ enum class client_state : std::uint8_t {
 /// Where the item after the cursor is.
 enum class next_item : std::uint8_t {
     cached,
-    stored,
+    stored,     // The reader is behind the cache, or reads a table or a conflation round.
     in_doubt,   // The stream was deleted or restored, and only the store knows if there is a gap.
     in_transit, // It is committed, and the hub is loading it into the cache.
     none_yet,
@@ -51,7 +51,7 @@ struct delivery_state {
     // The other members matter only if the client is ready.
     next_item item = next_item::none_yet;
     staleness stale = staleness::unchanged;
-    bool is_caught_up = false;
+    bool is_caught_up = false; // At a stream's current head, or past a pattern's initial one.
     bool has_sent_caught_up = false;
     bool has_sent_items = false;
     bool is_draining = false;

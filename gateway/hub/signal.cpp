@@ -24,6 +24,7 @@ constexpr auto signal_names = std::to_array<signal_name>({
     {"Heartbeat", "heartbeat"},
     {"Disconnect", "disconnect"},
 });
+static_assert(signal_names.size() == static_cast<std::size_t>(signal_kind::disconnect) + 1);
 
 void add_gap_members(json_object& object, const read_signal& gap) {
     const store::stream_bounds& bounds = gap.bounds;

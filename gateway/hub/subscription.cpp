@@ -58,7 +58,8 @@ boost::asio::awaitable<std::optional<ending>> subscription::advance() {
 
 /// During an outage, the subscription keeps its cursor and pauses before the loop tries again.
 boost::asio::awaitable<void> subscription::query_store(step query) {
-    std::optional<std::chrono::milliseconds> pause;
+    BOOST_ASSERT(query == step::read_store || query == step::locate_repair);
+    store::errc failure{};
     try {
         std::optional<read_signal> gap;
         // A repair commits its events before the status changes, but the hub can learn of them
@@ -73,10 +74,11 @@ boost::asio::awaitable<void> subscription::query_store(step query) {
         hub_.shard_probes().gap_told(reason_of(gap->reason));
         co_return stop(ending::gap);
     } catch (const store::error& error) { // The store's observer has logged it.
-        pause = outage_.next_pause(error.which(), hub_.limits().outage_patience);
+        failure = error.which();
     }
     // A subscriber that lacks no events outlasts any outage.
     if (query == step::locate_repair) co_return co_await hub_.pause(std::chrono::milliseconds(250));
+    const auto pause = outage_.next_pause(failure, hub_.limits().outage_patience);
     const bool retries = is_pattern() ? kind_ == read_kind::live : !has_fixed_end(kind_);
     if (!pause || !retries || stopped_ || hub_.is_draining()) co_return stop(ending::store_failed);
     co_await hub_.pause(*pause);

@@ -68,7 +68,7 @@ gateway::gateway(
                                                                 return metrics_text(filter);
                                                             },
                                                     } {
-    add_services(main_loop, settings);
+    add_background_services(main_loop, settings);
     for (std::size_t i = 0; i < settings.shards; ++i)
         shards_.push_back(std::make_unique<shard>(settings, services_, identity_.get()));
     set_limits(settings);
@@ -77,7 +77,7 @@ gateway::gateway(
 }
 
 /// The schemas and revocations come first, because their start() waits until they are loaded.
-void gateway::add_services(boost::asio::io_context& loop, const config& settings) {
+void gateway::add_background_services(boost::asio::io_context& loop, const config& settings) {
     constexpr service_options writer{.writes = true};
     constexpr service_options until_exit{.runs_in_drain = true};
     constexpr service_options writer_until_exit{.writes = true, .runs_in_drain = true};

@@ -68,7 +68,7 @@ public:
     [[nodiscard]] service_list& background() noexcept { return background_; }
 
 private:
-    void add_services(boost::asio::io_context& loop, const config& settings);
+    void add_background_services(boost::asio::io_context& loop, const config& settings);
     bool take_certificate(const net::tls_files& files);
     void set_limits(const config& now);
     [[nodiscard]] std::string metrics_text(const metrics_filter& is_visible) const;

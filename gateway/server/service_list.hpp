@@ -10,8 +10,8 @@
 namespace streamld::app {
 
 struct service_options {
-    bool writes = false; // It does not start on a read replica.
-    bool runs_in_drain = false;
+    bool writes = false;        // It does not start on a read replica.
+    bool runs_in_drain = false; // It stops after the last connection has ended, instead of before.
 };
 
 class service_list {

@@ -49,7 +49,7 @@ BOOST_AUTO_TEST_CASE(a_subscriber_follows_its_cursor) {
         {"the head has moved on", {.item = stored, .is_caught_up = true}, step::signal_caught_up},
         {"idle", at_head({.has_sent_items = true}), step::wait_for_match},
         {"the hub is loading", at_head({.item = in_transit}), step::wait_for_match},
-        {"falls behind", at_head({.item = stored}), step::read_store},
+        {"falls behind", {.item = stored, .has_sent_caught_up = true}, step::read_store},
         {"deleted or restored", {.item = in_doubt}, step::read_store},
         {"closed", {.item = end_of_stream, .is_caught_up = true}, step::signal_caught_up},
         {"closed and caught up", at_head({.item = end_of_stream}), step::end_stream},
@@ -83,7 +83,6 @@ BOOST_AUTO_TEST_CASE(a_range_or_page_finishes_only_at_its_end) {
              step::wait_for_any_event},
             {"complete", {.kind = kind, .item = end_of_range, .is_caught_up = true}, step::finish},
             {"complete in a drain", draining({.kind = kind, .item = end_of_range}), step::finish},
-            {"cut by a drain", draining({.kind = kind, .item = stored}), step::shut_down},
         });
 }
 
@@ -112,8 +111,10 @@ BOOST_AUTO_TEST_CASE(staleness_ends_only_after_the_events_of_the_repair) {
     });
 }
 
-BOOST_AUTO_TEST_CASE(a_drain_reads_the_store_only_to_find_a_gap) {
+BOOST_AUTO_TEST_CASE(a_drain_reads_the_store_only_for_a_gap_or_a_page) {
     check_decisions({
+        {"a range", draining({.kind = read_kind::range, .item = stored}), step::shut_down},
+        {"a page", draining({.kind = read_kind::page, .item = stored}), step::read_store},
         {"in the cache", draining({.item = cached}), step::send_cached},
         {"behind the cache", draining({.item = stored}), step::shut_down},
         {"idle", draining(at_head({})), step::shut_down},
