@@ -41,6 +41,10 @@ struct journal_request {
     std::size_t entries_max = 512; // 0 asks for the epoch and the head alone.
     bool wants_unplaced = false;
     std::int64_t unplaced_loss_max = 0; // See journal_page::unplaced_loss.
+    // If either is not empty, the engine may omit the entries of all other streams. Each of these
+    // begins with `prefix`, and none includes another.
+    std::vector<std::string> wanted_streams = {};
+    std::vector<std::string> wanted_prefixes = {};
 };
 
 /// Of one snapshot, which has all that was committed before the call.

@@ -21,7 +21,7 @@ constexpr const char* place_statement = "SELECT streamld.assign_positions($1, $2
 
 // The last row has the journal's head, epoch and origins. A renewal of the stream epochs changes
 // the journal's epoch by itself, because it may find no stream or precede the triggers of a dump.
-constexpr const char* journal_statement = R"(
+constexpr const char* journal_columns = R"(
 SELECT place, kind, stream, epoch, after, through,
     CASE WHEN kind IS NULL THEN (SELECT head FROM streamld.journal_head ORDER BY head DESC LIMIT 1) END,
     CASE WHEN kind IS NULL THEN (
@@ -30,8 +30,54 @@ SELECT place, kind, stream, epoch, after, through,
         WHERE key IN ('journal_epoch', 'epochs_renewed')) END,
     CASE WHEN kind IS NULL THEN (SELECT value FROM streamld.meta WHERE key = 'journal_origins') END,
     CASE WHEN kind = 1 THEN (SELECT close_reason FROM )" STREAMLD_STREAMS
-                                          R"( AS s WHERE name = stream) END
-FROM streamld.read_journal($1, $2, $3))";
+                                        R"( AS s WHERE name = stream) END
+FROM )";
+
+constexpr const char* entries_with_prefix = "streamld.read_journal($1, $2, $3)";
+
+// The same rows for the streams $4 and the prefixes $5. If those match too many streams for a
+// merge, it falls back to the prefix $2. This is not a function, so that it needs no schema update.
+constexpr const char* entries_of_wanted_streams = R"((
+WITH wanted AS MATERIALIZED (
+    SELECT (SELECT head FROM streamld.journal_head ORDER BY head DESC LIMIT 1) AS newest, ARRAY(
+        SELECT id
+        FROM (
+            SELECT low, low FROM unnest($4) AS low
+            UNION ALL
+            SELECT low, low || repeat(chr(1114111), 128) FROM unnest($5) AS low
+        ) AS r (low, high)
+        CROSS JOIN LATERAL (
+            SELECT id FROM streamld.stream_identity WHERE name BETWEEN r.low AND r.high
+            UNION ALL
+            SELECT stream_id FROM streamld.deleted_stream WHERE name BETWEEN r.low AND r.high
+            LIMIT 4096
+        ) AS s
+        LIMIT 4096) AS ids
+), merged AS MATERIALIZED (
+    SELECT newest, streamld.merge_positions(ids, $1, newest, $3) AS positions
+    FROM wanted
+    WHERE cardinality(ids) < 4096 AND $3 > 0 AND $1 < newest
+)
+SELECT j.position AS place, j.kind, named.name AS stream, named.epoch, j.after, j.through
+FROM streamld.journal AS j
+CROSS JOIN LATERAL (
+    SELECT s.name, s.epoch FROM streamld.stream AS s WHERE j.kind <> 2 AND s.id = j.stream_id AND s.horizon <= j.through
+    UNION ALL
+    SELECT d.name, '' FROM streamld.deleted_stream AS d WHERE j.kind = 2 AND d.stream_id = j.stream_id
+    LIMIT 1
+) AS named
+WHERE j.position = ANY ((SELECT positions FROM merged)::bigint[])
+UNION ALL
+SELECT coalesce(positions[$3], newest), NULL, NULL, NULL, NULL, NULL FROM merged
+UNION ALL
+SELECT * FROM streamld.read_journal($1, $2, $3) WHERE NOT EXISTS (SELECT FROM merged)
+) AS entries
+ORDER BY place, kind)";
+
+// merge_positions() relies on these settings, which read_journal() otherwise provides.
+constexpr const char* merge_settings = R"(
+SELECT set_config('plan_cache_mode', 'force_generic_plan', true), set_config('enable_seqscan', 'off', true),
+    set_config('enable_bitmapscan', 'off', true), set_config('enable_sort', 'off', true), set_config('jit', 'off', true))";
 
 constexpr const char* unplaced_statement = R"(
 SELECT i.name, q.after
@@ -68,14 +114,30 @@ journal_entry journal_entry_in(const result& rows, int row) {
     return entry;
 }
 
+array_builder valid_names(const std::vector<std::string>& names) {
+    array_builder array(type_oid::text);
+    for (const std::string& name : names)
+        if (is_plain_utf8(name)) array.add(std::string_view(name));
+    return array;
+}
+
 awaitable<journal_page> read_placed(connection& db, journal_request request, deadline_t deadline) {
     const std::size_t entries_max = std::min(request.entries_max, journal_rows_max);
     // The server takes only UTF-8, and no name begins with a control character either.
     if (!is_plain_utf8(request.prefix)) request.prefix.assign(1, '\n');
-    query what(journal_statement);
+    const bool is_narrowed = !request.wanted_streams.empty() || !request.wanted_prefixes.empty();
+    std::vector<query> statements;
+    if (is_narrowed) statements.emplace_back(merge_settings).allow_prepare();
+    query& what = statements.emplace_back(
+        std::string(journal_columns) +
+        (is_narrowed ? entries_of_wanted_streams : entries_with_prefix)
+    );
     what.integer(request.after).text(request.prefix);
-    what.integer(static_cast<std::int64_t>(entries_max));
-    const result rows = co_await ask(db, std::move(what), deadline);
+    what.integer(static_cast<std::int64_t>(entries_max)).allow_prepare();
+    if (is_narrowed)
+        what.array(valid_names(request.wanted_streams)).array(valid_names(request.wanted_prefixes));
+    const std::vector<result> results = co_await db.exchange(std::move(statements), deadline);
+    const result& rows = results.back();
     const int last = rows.rows() - 1;
     journal_page page;
     page.epoch = rows.text(last, 7);

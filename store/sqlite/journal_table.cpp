@@ -86,12 +86,13 @@ struct linked_search {
     std::map<std::int64_t, journal_entry> entries = {};
 
     /// Returns false if the search ran out of lookups.
-    bool run(const std::string& prefix) {
+    bool run(const std::string& name, bool is_prefix = true) {
         constexpr const char* sql = R"(
-            SELECT name, last_position FROM streamld_stream WHERE name >= ?1 AND name < ?1 || x'FF'
+            SELECT name, last_position FROM streamld_stream WHERE name BETWEEN ?1 AND ?2
             UNION ALL
-            SELECT NULL, position FROM streamld_deleted WHERE name >= ?1 AND name < ?1 || x'FF')";
-        for (const auto row = db.query(sql, prefix); --lookups_left > 0 && row->step();) {
+            SELECT NULL, position FROM streamld_deleted WHERE name BETWEEN ?1 AND ?2)";
+        const std::string last_name = is_prefix ? name + '\xff' : name;
+        for (const auto row = db.query(sql, name, last_name); --lookups_left > 0 && row->step();) {
             const std::int64_t last = row->integer(1);
             if (row->is_null(0))
                 walk_back(last, std::max(after, last - 1));
@@ -99,6 +100,12 @@ struct linked_search {
                 walk_stream(row->bytes(0), last);
         }
         return lookups_left > 0;
+    }
+
+    void complete(journal_page& page) {
+        for (auto& [position, entry] : entries)
+            page.entries.push_back(std::move(entry));
+        page.scanned = through;
     }
 
     // Links point backward, so each step jumps to the next indexed row and walks back from there.
@@ -132,6 +139,20 @@ struct linked_search {
     }
 };
 
+/// Returns false if the request names no streams, or if a scan is cheaper.
+bool read_wanted_streams(connection& db, const journal_request& request, journal_page& page) {
+    if (request.wanted_streams.empty() && request.wanted_prefixes.empty()) return false;
+    const std::int64_t lookups =
+        std::min(page.head - request.after, scanned_rows_max / scanned_rows_per_lookup);
+    linked_search search{db, request.after, page.head, request.entries_max, lookups};
+    for (const std::string& stream : request.wanted_streams)
+        if (!search.run(stream, false)) return false;
+    for (const std::string& prefix : request.wanted_prefixes)
+        if (!search.run(prefix)) return false;
+    search.complete(page);
+    return true;
+}
+
 /// Returns the number of rows that it examined.
 std::int64_t delete_dead_rows(connection& db, std::int64_t after, std::int64_t through) {
     std::vector<std::pair<std::int64_t, std::int64_t>> runs;
@@ -157,6 +178,7 @@ journal_page read_journal(connection& db, const journal_request& request) {
     page.head = journal_head(db);
     page.scanned = request.after;
     if (request.entries_max == 0 || request.after >= page.head) return page;
+    if (read_wanted_streams(db, request, page)) return page;
     if (scan_journal(db, request, sampled_rows, page)) return page;
 
     const std::size_t missing = request.entries_max - page.entries.size();
@@ -168,13 +190,10 @@ journal_page read_journal(connection& db, const journal_request& request) {
             ? 0
             : std::min({rows_to_fill, page.head - page.scanned, scanned_rows_max});
     linked_search search{db, page.scanned, page.head, missing, rows / scanned_rows_per_lookup};
-    if (search.run(request.prefix)) {
-        for (auto& [position, entry] : search.entries)
-            page.entries.push_back(std::move(entry));
-        page.scanned = search.through;
-    } else {
+    if (search.run(request.prefix))
+        search.complete(page);
+    else
         scan_journal(db, request, std::max(rows, scanned_rows_min), page);
-    }
     return page;
 }
 

@@ -44,6 +44,23 @@ CONTRACT_CASE(prefix_is_compared_byte_for_byte) {
     BOOST_TEST(journal_story(store, {0, "o_", 1}) == "o_1 o_\u00e91 ");
 }
 
+CONTRACT_CASE(wanted_streams_and_prefixes_omit_all_others) {
+    for (const char* name : {"t.1", "t.2.a", "t.1", "t.3", "t.2.b", "t.1", "t.2"})
+        store.publish(name, "1");
+    store.trim("t.1", 2);
+    store.close_stream("t.2.a");
+    // An engine may scan a short journal.
+    for (int other = 0; other < 40; ++other)
+        store.publish("t.1" + std::to_string(other), "1");
+
+    for (const std::size_t page_size : {1U, 2U, 100U}) {
+        streamld::store::journal_request request{0, "t.", page_size};
+        request.wanted_streams = {"t.1", "t.missing"};
+        request.wanted_prefixes = {"t.2."};
+        BOOST_TEST(journal_story(store, request) == "t.2.a1 t.12 t.2.b1 t.13 t.2.a:end ");
+    }
+}
+
 CONTRACT_CASE(of_trimmed_events_the_entry_of_the_horizon_stays) {
     for (int round = 0; round < 3; ++round) {
         store.publish("a", "1");
