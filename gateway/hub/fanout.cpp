@@ -7,17 +7,9 @@
 
 #include <algorithm>
 #include <memory>
-#include <set>
 #include <utility>
 
 namespace streamld {
-
-namespace {
-
-// Feeds pass over so many changes of other streams at a time, so that they are never far behind.
-constexpr std::size_t passed_changes_max = 256;
-
-} // namespace
 
 std::size_t fanout::add(hub& shard) {
     const std::lock_guard lock{mutex_};
@@ -29,6 +21,7 @@ void fanout::close() {
     const std::lock_guard lock{mutex_};
     shards_.clear();
     followed_.clear();
+    journal_ = nullptr;
 }
 
 void fanout::follow(std::size_t shard, const std::string& stream, wire_format format) {
@@ -56,29 +49,20 @@ void fanout::forget(std::size_t shard, const std::string& stream, wire_format fo
     if (formats.empty()) followed_.erase(of_stream);
 }
 
-void fanout::follow_pattern(hub& shard, const name_pattern& pattern) {
+void fanout::set_journal_observer(journal_observer* observer) {
     const std::lock_guard lock{mutex_};
-    patterns_.add(pattern, &shard);
-}
-
-void fanout::forget_pattern(hub& shard, const name_pattern& pattern) {
-    const std::lock_guard lock{mutex_};
-    patterns_.remove(pattern, &shard);
+    journal_ = observer;
 }
 
 template <class Change>
 void fanout::wake_feeds(std::span<const Change> changes) {
     const std::lock_guard lock{mutex_};
-    if (patterns_.empty()) return;
-    changes_since_all_looked_ += changes.size();
-    const bool is_for_all = changes_since_all_looked_ >= passed_changes_max;
-    if (is_for_all) changes_since_all_looked_ = 0;
-    std::set<hub*> concerned;
-    for (const Change& one : changes)
-        patterns_.visit(one.stream, [&concerned](hub* shard) { concerned.insert(shard); });
-    for (hub* const shard : shards_)
-        if (is_for_all || concerned.contains(shard))
-            boost::asio::post(shard->shard_turn().loop(), [shard] { shard->look_at_journal(); });
+    if (journal_ == nullptr || !journal_->has_patterns()) return;
+    std::vector<std::string_view> streams;
+    streams.reserve(changes.size());
+    for (const Change& change : changes)
+        streams.emplace_back(change.stream);
+    journal_->streams_changed(streams);
 }
 
 /// Returns no encoder if nobody follows any of the streams.
@@ -142,6 +126,7 @@ void fanout::grown(std::vector<grown_stream> streams) noexcept {
 }
 
 void fanout::look_at_all() noexcept {
+    journal_advanced();
     const std::lock_guard lock{mutex_};
     for (hub* const shard : shards_)
         boost::asio::post(shard->shard_turn().loop(), [shard] { shard->look_at_all(); });
@@ -149,11 +134,11 @@ void fanout::look_at_all() noexcept {
 
 void fanout::journal_advanced() noexcept {
     const std::lock_guard lock{mutex_};
-    for (hub* const shard : shards_)
-        boost::asio::post(shard->shard_turn().loop(), [shard] { shard->look_at_journal(); });
+    if (journal_ != nullptr) journal_->anything_changed();
 }
 
 void fanout::restored() noexcept {
+    journal_advanced();
     const std::lock_guard lock{mutex_};
     for (hub* const shard : shards_)
         boost::asio::post(shard->shard_turn().loop(), [shard] { shard->restored(); });

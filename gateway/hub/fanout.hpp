@@ -4,7 +4,6 @@
 // on. One per process; called from the store's threads (store_observer) and from the shards
 // (follow, forget).
 
-#include "base/pattern_index.hpp"
 #include "encoding/frame.hpp"
 #include "hub/capture_registry.hpp"
 #include "hub/commit_encoder.hpp"
@@ -24,6 +23,17 @@ namespace streamld {
 
 class hub;
 
+/// Is told when the journal may have grown, on the store's threads. hub/pattern/ implements it.
+class journal_observer {
+public:
+    [[nodiscard]] virtual bool has_patterns() const noexcept = 0;
+    virtual void streams_changed(std::span<const std::string_view> streams) = 0;
+    virtual void anything_changed() = 0;
+
+protected:
+    ~journal_observer() = default;
+};
+
 class fanout final : public store::store_observer {
 public:
     using trouble_handler = void (*)(boost::system::error_code code, std::string_view what);
@@ -38,9 +48,7 @@ public:
     void follow(std::size_t shard, const std::string& stream, wire_format format);
     void forget(std::size_t shard, const std::string& stream, wire_format format);
 
-    /// The shard's pattern_feeds are told to look when a stream that matches has news.
-    void follow_pattern(hub& shard, const name_pattern& pattern);
-    void forget_pattern(hub& shard, const name_pattern& pattern);
+    void set_journal_observer(journal_observer* observer);
 
     /// A trim by this process, for every shard.
     void trimmed(const std::string& stream, offset_t horizon);
@@ -71,8 +79,7 @@ private:
     capture_registry captures_;
     std::mutex mutex_; // Guards the members below. It is not held during encoding.
     name_map<followed_stream> followed_;
-    pattern_index<hub*> patterns_;
-    std::size_t changes_since_all_looked_ = 0;
+    journal_observer* journal_ = nullptr;
     std::vector<hub*> shards_;
     trouble_handler on_trouble_;
 };

@@ -75,7 +75,7 @@ void hub::refresh_captures() {
     for (const auto& [stream, tails] : tails_)
         for (const auto& [format, tail] : tails)
             if (is_stale(stream) != is_stale_in(*previous, stream)) tail->notify_all();
-    if (journal_ != nullptr) journal_->notify_all();
+    if (feeds_ != nullptr) feeds_->notify_all();
 }
 
 /// A gateway is not notified of another process's trim. `streamld capture --drop-history` therefore
@@ -92,7 +92,7 @@ void hub::evict_reinstalled_captures(const store::capture_list& previous) noexce
         for (const auto& [format, tail] : tails)
             drop_blocks(*tail);
     }
-    if (journal_ != nullptr) journal_->shrink_cache(0);
+    if (feeds_ != nullptr) feeds_->shrink_cache(0);
 }
 
 tail_lease hub::attach(const std::string& stream, const tail_format& format) {
@@ -160,7 +160,6 @@ void hub::abandon(stream_tail& tail) noexcept {
 
 void hub::restored() {
     ++captures_version_; // The restore may have undone the repair that a subscriber waits for.
-    look_at_journal();
     reads_.share_none_begun();
     for (const auto& [stream, tails] : tails_)
         for (const auto& [format, tail] : tails)
@@ -307,7 +306,7 @@ boost::asio::awaitable<void> hub::pause(std::chrono::milliseconds time) {
 
 void hub::begin_drain() {
     is_draining_ = true;
-    if (journal_ != nullptr) journal_->notify_all();
+    if (feeds_ != nullptr) feeds_->notify_all();
     for (const auto& [stream, tails] : tails_)
         for (const auto& [format, tail] : tails)
             tail->notify_all();
@@ -320,7 +319,7 @@ boost::asio::awaitable<void> hub::close() {
     for (boost::asio::steady_timer* const timer : pauses_)
         timer->cancel();
     co_await jobs_.join();
-    if (journal_ != nullptr) co_await journal_->close();
+    if (feeds_ != nullptr) co_await feeds_->close();
     co_await reads_.close();
 }
 

@@ -34,12 +34,10 @@ class fanout;
 class hub;
 
 /// Receives the hub's notifications on behalf of pattern subscribers. hub/pattern/ implements it.
-class journal_follower {
+class feed_cache {
 public:
-    virtual ~journal_follower() = default;
+    virtual ~feed_cache() = default;
 
-    /// The journal may have grown.
-    virtual void look() = 0;
     /// Wakes every subscriber.
     virtual void notify_all() noexcept = 0;
     /// Drops the oldest cached events until at most this many bytes remain.
@@ -137,12 +135,8 @@ public:
     boost::asio::awaitable<page_ptr>
     catch_up(stream_tail& tail, cursor reader, std::string key, offset_t round_end = 0);
 
-    /// `follower` must live until close() has returned.
-    void set_journal_follower(journal_follower& follower) noexcept { journal_ = &follower; }
-
-    void look_at_journal() {
-        if (journal_ != nullptr) journal_->look();
-    }
+    /// `feeds` must live until close() has returned.
+    void set_feeds(feed_cache& feeds) noexcept { feeds_ = &feeds; }
 
     [[nodiscard]] shared_reads& reads() noexcept { return reads_; }
 
@@ -241,7 +235,7 @@ private:
     shared_reads reads_;
     row_numbers rows_{limits_.row_bytes_max};
     std::set<tail_key> followers_; // By stream and input format, so all views share one.
-    journal_follower* journal_ = nullptr;
+    feed_cache* feeds_ = nullptr;
     nursery jobs_; // The followers of tails.
     std::size_t shard_index_ = 0;
     name_map<tail_map> tails_;       // Each as long as it has leases.

@@ -125,7 +125,6 @@ bool hub::take_page(stream_tail& tail, const store::event_page& page, view_input
 }
 
 void hub::look_at_all() {
-    look_at_journal();
     // The head may be anywhere: only a reading that begins from now on can tell.
     for (const auto& [stream, tails] : tails_)
         for (const auto& [format, tail] : tails)

@@ -23,10 +23,16 @@ public:
         } catch (...) {
             fault_ = std::current_exception();
         }
+        finish(std::move(value_), fault_);
+        co_return !fault_;
+    }
+
+    void finish(Value value, std::exception_ptr fault) {
+        value_ = std::move(value);
+        fault_ = std::move(fault);
         is_done_ = true;
         for (wakeup* const one : waiting_)
             one->notify();
-        co_return !fault_;
     }
 
     /// Throws what the reading threw.
@@ -44,7 +50,7 @@ public:
 
 private:
     std::list<wakeup*> waiting_;
-    Value value_;
+    Value value_{};
     std::exception_ptr fault_;
     bool is_done_ = false;
 };

@@ -171,11 +171,11 @@ void subscription::report_position() {
     if (observe_client() != client_state::ready) return;
     skip_unmatched();
     if (has_skipped_) send_signal(signal_kind::position);
-    // A new token can change which streams of a pattern the client reads.
-    if (tracks_staleness_ && reads_stale_stream() != is_stale_) {
-        captures_version_.reset();
-        wakeup_.notify();
-    }
+}
+
+void subscription::recheck_staleness() noexcept {
+    captures_version_.reset();
+    wakeup_.notify();
 }
 
 bool subscription::may_send() const noexcept {

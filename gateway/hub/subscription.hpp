@@ -46,6 +46,9 @@ public:
     /// that a reconnect does not scan them again.
     void report_position();
 
+    /// Call this when the client has a new token. A pattern includes only the granted streams.
+    virtual void set_grant(const std::vector<std::string>& /*patterns*/) {}
+
     [[nodiscard]] virtual bool is_pattern() const noexcept = 0;
     /// The stream's name, or the pattern.
     [[nodiscard]] virtual const std::string& name() const noexcept = 0;
@@ -92,6 +95,7 @@ protected:
     /// Call this when the sink has taken items, with the number of events among them.
     void count_sent(std::size_t events) noexcept;
     void send_signal(signal_kind kind);
+    void recheck_staleness() noexcept;
 
     subscriber_list::member wakeup_; // First, because the list prefetches what follows it.
     hub& hub_;

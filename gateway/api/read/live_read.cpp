@@ -56,6 +56,11 @@ open_stream(shard_services& shard, const subscribe_request& request, wire_format
     co_return found;
 }
 
+name_set_ptr granted_streams(const auth::grant_ptr& token, const subscribe_request& request) {
+    if (!token) return nullptr; // Only an open gateway starts a read without one.
+    return narrow_grant(token->patterns(&auth::permissions::subscribe), request.name());
+}
+
 boost::asio::awaitable<pattern_opening> open_pattern(
     shard_services& shard,
     const access& rights,
@@ -63,9 +68,7 @@ boost::asio::awaitable<pattern_opening> open_pattern(
     wire_format format
 ) {
     pattern_start start{request.pattern->after, request.start, request.is_from_latest()};
-    start.may_read = [&rights](std::string_view stream) {
-        return rights.may(auth::right::subscribe, stream);
-    };
+    start.granted = granted_streams(rights.allowed(), request);
     const std::string& consumer = request.start.consumer;
     if (!consumer.empty()) {
         // With less than the whole pattern, the consumer would skip the events of other streams.
@@ -86,17 +89,8 @@ boost::asio::awaitable<pattern_opening> open_pattern(
 std::unique_ptr<subscription>
 make_subscription(hub& shard_hub, const live_client& client, opened_read& opened, sink& output) {
     if (opened.request.pattern) {
-        pattern_options options{opened.request.kind, client.by};
-        if (client.token) { // Only an open gateway starts a read without one.
-            options.may_read = [&client](std::string_view stream) {
-                return auth::decide(client.token.get(), auth::right::subscribe, stream) ==
-                       auth::decision::allowed;
-            };
-            options.granted = [&client] {
-                return client.token ? client.token->patterns(&auth::permissions::subscribe)
-                                    : std::vector<std::string>();
-            };
-        }
+        const pattern_options options{
+            opened.request.kind, client.by, granted_streams(client.token, opened.request)};
         return std::make_unique<pattern_subscription>(
             shard_hub, std::move(opened.pattern), output, options
         );

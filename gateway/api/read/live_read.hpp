@@ -27,8 +27,7 @@ boost::asio::awaitable<opened_read> open_read(
 class live_read final : private delivery_gate {
 public:
     /// `opened` must have no gap, and `output` must accept its frames or items.
-    /// `client` and `output` must outlive the read. A pattern follows changes of the client's
-    /// token.
+    /// `client` and `output` must outlive the read.
     live_read(shard_services& shard, const live_client& client, opened_read opened, sink& output);
 
     [[nodiscard]] subscription& source() const noexcept { return *source_; }

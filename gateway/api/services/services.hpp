@@ -55,6 +55,7 @@ struct shared_services {
     std::function<std::string(const metrics_filter&)> metrics_text; // Renders /metrics.
 
     auth::tickets tickets{authenticator, engine.secret()};
+    journal_follower journal{engine, fanout};
     store_sampler sampler{engine};
     shared_limits limits;
     retention::lease_registry leases;
@@ -85,7 +86,7 @@ struct shard_services {
     streamld::watchdog watchdog{turn.loop()};
     probes counters;
     streamld::hub hub;
-    pattern_feeds feeds{hub, shared.engine, shared.fanout};
+    pattern_feeds feeds{hub, shared.engine, shared.journal};
     streamld::publisher publisher{
         shared.engine, counters, shared.limits.waiting, shared.is_draining, settings.store_timeout};
     open_connections connections;

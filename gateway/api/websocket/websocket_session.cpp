@@ -208,6 +208,9 @@ boost::asio::awaitable<void> websocket_session::authenticate(const websocket_mes
         rights_ = access(std::move(allowed));
         update_message_limit();
         end_uncovered();
+        const auto granted = who_.token->patterns(&auth::permissions::subscribe);
+        for (const subscription_set::entry* const entry : subscriptions_.entries())
+            entry->read.source().set_grant(granted);
     }
     const wire_format how = format();
     std::vector<subscribe_request> asked = std::exchange(asked_, {});

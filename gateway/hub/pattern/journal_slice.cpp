@@ -1,5 +1,7 @@
 #include "hub/pattern/journal_slice.hpp"
 
+#include "base/covered_names.hpp"
+
 #include <algorithm>
 #include <map>
 #include <set>
@@ -142,8 +144,16 @@ boost::asio::awaitable<std::vector<store::journal_entry>> read_entries(
     store::journal_request request;
     request.after = from.is_inside_entry() ? from.entry - 1 : from.entry;
     request.prefix = wanted.prefix;
-    request.entries_max = wanted.from.epoch.empty() ? 0 : limits.page_events_max;
+    const std::vector<name_range> ranges = covered_names(wanted.granted, wanted.prefix, "");
+    if (ranges.size() == 1 && ranges.front().is_prefix)
+        request.prefix = ranges.front().text;
+    else
+        for (const name_range& range : ranges)
+            (range.is_prefix ? request.wanted_prefixes : request.wanted_streams)
+                .push_back(range.text);
+    request.entries_max = wanted.from.epoch.empty() || ranges.empty() ? 0 : limits.page_events_max;
     auto journal = co_await log.read_journal(std::move(request), read_deadline(limits));
+    if (ranges.empty()) journal.scanned = journal.head;
 
     slice.epoch = journal.epoch;
     slice.head = journal.head;

@@ -44,7 +44,7 @@ struct slice_request {
     stream_predicate is_wanted;
     std::int64_t through = store::offset_max; // The last entry to read.
     const view_options* view = nullptr;       // A table slice may omit the rows that it excludes.
-    std::vector<std::string> granted = {}; // A table slice lists only streams with these patterns.
+    std::vector<std::string> granted = {"*"}; // Patterns that cover all wanted streams.
 };
 
 /// Can a journal with this epoch and head serve the position? Never `trimmed`.

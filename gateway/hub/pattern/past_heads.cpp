@@ -49,6 +49,10 @@ boost::asio::awaitable<store::verdict> rewind_heads(
         if (verdict != store::verdict::resolvable || pending.empty() || page.scanned >= end)
             co_return verdict;
         request.after = page.scanned;
+        // The first page usually reaches the head. The later ones need only the remaining streams.
+        request.wanted_streams.clear();
+        for (const auto& remaining : pending)
+            request.wanted_streams.emplace_back(remaining.first);
         request.entries_max = limits.page_events_max;
     }
 }

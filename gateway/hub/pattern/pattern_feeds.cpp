@@ -1,9 +1,9 @@
 #include "hub/pattern/pattern_feeds.hpp"
 
 #include "base/job_log.hpp"
-#include "hub/fanout.hpp"
 #include "hub/pattern/conflated_slice.hpp"
 #include "hub/pattern/pattern_start.hpp"
+#include "hub/pattern/pattern_subscription.hpp"
 #include "hub/pattern/table_slice.hpp"
 
 #include <boost/asio/post.hpp>
@@ -16,15 +16,22 @@ namespace streamld {
 
 namespace {
 
-constexpr std::chrono::milliseconds journal_retry_pause{250};
+// More readers than this are woken through their list, which yields to other clients.
+constexpr std::size_t direct_wakeups_max = 512;
 
 /// `feed` must outlive the request.
 slice_request
-request_for(const feed_key& feed, journal_position from, stream_predicate may_read = {}) {
-    auto is_wanted = [&feed, may_read = std::move(may_read)](std::string_view stream) {
-        return feed.pattern.has(stream) && (!may_read || may_read(stream));
+request_for(const feed_key& feed, journal_position from, const name_set_ptr& granted) {
+    slice_request wanted{std::move(from), feed.pattern.prefix, feed.view.only_key()};
+    wanted.is_wanted = [&feed, granted](std::string_view stream) {
+        return feed.pattern.has(stream) && (!granted || granted->has(stream));
     };
-    return {std::move(from), feed.pattern.prefix, feed.view.only_key(), std::move(is_wanted)};
+    wanted.granted = patterns_of(granted);
+    return wanted;
+}
+
+pattern_feed::read_key read_key_of(const slice_request& wanted) {
+    return {position_text(wanted.from), wanted.through, wanted.granted};
 }
 
 feed_page encode_slice(
@@ -51,12 +58,13 @@ feed_page encode_slice(
 
 void pattern_feed::notify_all() noexcept {
     subscribers.notify_all();
+    restricted_subscribers.notify_all();
 }
 
-pattern_feeds::pattern_feeds(hub& owner, store::engine& log, fanout& group)
-    : hub_(owner), engine_(log), fanout_(group), reads_(owner.reads()),
-      jobs_(owner.shard_turn(), log::failed_jobs_of("hub")) {
-    owner.set_journal_follower(*this);
+pattern_feeds::pattern_feeds(hub& owner, store::engine& log, journal_follower& follower)
+    : hub_(owner), engine_(log), follower_(follower), shard_(follower.add_shard(*this)),
+      reads_(owner.reads()), jobs_(owner.shard_turn(), log::failed_jobs_of("hub")) {
+    owner.set_feeds(*this);
 }
 
 pattern_feeds::~pattern_feeds() {
@@ -74,7 +82,7 @@ feed_ptr pattern_feeds::attach(const feed_key& key) {
     group.push_back(feed.get());
     if (group.size() == 1) {
         by_pattern_.add(key.pattern, &group);
-        fanout_.follow_pattern(hub_, key.pattern);
+        follower_.follow(key.pattern, {shard_});
     }
     const auto start_round = [&ticking = *feed] { ticking.notify_all(); };
     if (key.view.is_conflated())
@@ -89,21 +97,20 @@ void pattern_feeds::detach(pattern_feed* feed) noexcept {
     const auto group = groups_.find(feed->key.pattern);
     std::erase(group->second, feed);
     if (group->second.empty()) {
-        fanout_.forget_pattern(hub_, group->first);
+        follower_.forget(group->first, {shard_});
         by_pattern_.remove(group->first, &group->second);
         groups_.erase(group);
     }
     feeds_.erase(feed->key);
-    // Nobody needs what happens until the next feed comes: the follower begins at the head then.
     if (feeds_.empty()) position_ = {};
 }
 
 boost::asio::awaitable<pattern_opening> pattern_feeds::open(feed_key key, pattern_start start) {
     pattern_opening found;
     found.feed = attach(key);
-    if (!next_round_) next_round_ = std::make_shared<head_reading>();
-    const std::shared_ptr<head_reading> round = next_round_;
-    look();
+    std::shared_ptr<head_reading>& awaited = awaited_rounds_[follower_.request_round(shard_)];
+    if (!awaited) awaited = std::make_shared<head_reading>();
+    const std::shared_ptr<head_reading> round = awaited;
     const journal_position head = co_await round->result(hub_.shard_turn());
 
     found.head = head.place;
@@ -113,7 +120,7 @@ boost::asio::awaitable<pattern_opening> pattern_feeds::open(feed_key key, patter
         found.from.place.table_stream.emplace();
     } else if (!start.after && (is_last || start.point.kind == store::start_kind::moment)) {
         const shared_reads::slot mine = co_await reads_.take_slot();
-        const slice_request wanted = request_for(key, head, start.may_read);
+        const slice_request wanted = request_for(key, head, start.granted);
         const std::int64_t value = start.point.value;
         auto search =
             is_last ? locate_last(
@@ -142,55 +149,23 @@ void pattern_feeds::notify_watches() noexcept {
         one->notify();
 }
 
-void pattern_feeds::look() {
-    notify_watches();
-    if (feeds_.empty()) return;
-    if (!next_round_) next_round_ = std::make_shared<head_reading>();
-    if (!std::exchange(is_following_, true)) jobs_.spawn("follow the journal", follow());
-}
-
-boost::asio::awaitable<void> pattern_feeds::follow() {
-    while (next_round_) {
-        const std::shared_ptr<head_reading> round = std::exchange(next_round_, nullptr);
-        const bool is_read = co_await round->serve(follow_once());
-        if (is_read || feeds_.empty()) continue;
-        // The store's trouble is logged by its observer; readers keep their places meanwhile.
-        co_await hub_.pause(journal_retry_pause);
-        look();
+void pattern_feeds::apply(const journal_round& round) {
+    if (!round.error && !feeds_.empty()) {
+        if (round.slice.verdict == store::verdict::resolvable) {
+            position_ =
+                round.from; // The rounds that this shard did not receive had no items for it.
+            share_out(round.slice);
+        } else {
+            begin_anew(round.head());
+        }
+        // The next round has not started, so it includes the events of these feeds.
+        for (const auto& added : std::exchange(new_feeds_, {}))
+            if (const feed_ptr feed = added.lock()) feed->begin = position_.place;
     }
-    is_following_ = false;
-}
-
-/// Returns the head.
-boost::asio::awaitable<journal_position> pattern_feeds::follow_once() {
-    place_new_feeds();
-    slice_request wanted;
-    wanted.from = position_;
-    wanted.is_wanted = [this](std::string_view stream) {
-        bool is_wanted = false;
-        by_pattern_.visit(stream, [&is_wanted](const feed_group*) { is_wanted = true; });
-        return is_wanted;
-    };
-    hub_.shard_probes().store_read();
-    const journal_slice slice = co_await read_slice(engine_, hub_.limits(), std::move(wanted));
-
-    journal_position head;
-    head.epoch = slice.epoch;
-    head.place.entry = slice.head;
-    head.origins = slice.origins;
-    if (feeds_.empty()) co_return head;
-    if (judge_position(position_, slice.epoch, slice.head) == store::verdict::resolvable)
-        share_out(slice);
-    else
-        begin_anew(head);
-    if (position_.place < head.place) look();
-    co_return head;
-}
-
-/// Between two rounds only, since a round reads the events for the feeds that it began with.
-void pattern_feeds::place_new_feeds() {
-    for (const auto& one : std::exchange(new_feeds_, {}))
-        if (const feed_ptr feed = one.lock()) feed->begin = position_.place;
+    while (!awaited_rounds_.empty() && awaited_rounds_.begin()->first <= round.number)
+        awaited_rounds_.extract(awaited_rounds_.begin())
+            .mapped()
+            ->finish(round.head(), round.error);
 }
 
 /// At first, and after a restore. Readers from before look into the store, and find their gap.
@@ -211,9 +186,14 @@ void pattern_feeds::begin_anew(const journal_position& head) {
 void pattern_feeds::share_out(const journal_slice& slice) {
     // In the journal's order: no address decides who is served first, or loses its block first.
     std::vector<pattern_feed*> concerned;
+    std::vector<pattern_feed*> conflated;
     const auto add = [&](pattern_feed& feed, const journal_slice::piece& piece, filter_batch& events
                      ) {
-        if (feed.timer) return feed.timer->set_newest(piece.entry.position);
+        if (feed.timer) {
+            if (feed.restricted_subscribers.size() > 0) conflated.push_back(&feed);
+            feed.grants.record(piece.entry.stream, position_.place, {piece.entry.position});
+            return feed.timer->set_newest(piece.entry.position);
+        }
         const bool was_empty = feed.next_block.items().empty();
         feed.next_block.add(feed.key, position_, piece, feed.filter, events);
         if (was_empty && !feed.next_block.items().empty()) concerned.push_back(&feed);
@@ -228,12 +208,24 @@ void pattern_feeds::share_out(const journal_slice& slice) {
             for (pattern_feed* const feed : *group)
                 if (feed->begin) add(*feed, piece, events);
         });
+    for (pattern_feed* const feed : conflated)
+        feed->grants.announce();
+    for (pattern_feed* const feed : concerned)
+        publish_block(*feed);
     position_.place = slice.scanned;
-    for (pattern_feed* const feed : concerned) {
-        feed->next_block.finish();
-        keep(*feed, std::make_shared<const feed_block>(std::exchange(feed->next_block, {})));
-        feed->notify_all();
-    }
+}
+
+void pattern_feeds::publish_block(pattern_feed& feed) {
+    const journal_place* before = &position_.place;
+    for (const feed_item& item : feed.next_block.items())
+        feed.grants.record(item.stream, *std::exchange(before, &item.place), item.place);
+    feed.next_block.finish();
+    keep(feed, std::make_shared<const feed_block>(std::exchange(feed.next_block, {})));
+    feed.subscribers.notify_all();
+    const std::vector<pattern_subscription*> readers = feed.grants.announce();
+    if (readers.size() > direct_wakeups_max) return feed.restricted_subscribers.notify_all();
+    for (pattern_subscription* const reader : readers)
+        reader->wake().notify();
 }
 
 /// Over the limit the oldest blocks go, of whichever feed.
@@ -258,35 +250,35 @@ void pattern_feeds::shrink_cache(std::size_t bytes_max) noexcept {
 
 /// Nobody joins a reading that has begun. The caller may have passed entries that were trimmed
 /// since, and only a page from after the trim has the signal for them.
-boost::asio::awaitable<feed_page>
-pattern_feeds::catch_up(feed_ptr feed, journal_position from, std::int64_t through) {
-    const auto [at, is_new] = feed->readings.try_emplace({position_text(from), through});
+boost::asio::awaitable<feed_page> pattern_feeds::catch_up(
+    feed_ptr feed, journal_position from, std::int64_t through, name_set_ptr granted
+) {
+    slice_request wanted = request_for(feed->key, std::move(from), granted);
+    wanted.through = through;
+    const auto [at, is_new] = feed->readings.try_emplace(read_key_of(wanted));
     if (!at->second) at->second = std::make_shared<shared_reading<feed_page>>();
     const auto mine = at->second;
-    if (is_new) jobs_.spawn("catch up in the journal", serve_page(feed, std::move(from), through));
+    if (is_new) jobs_.spawn("catch up in the journal", serve_page(feed, std::move(wanted)));
     feed_page page = co_await mine->result(hub_.shard_turn());
     co_return page;
 }
 
 /// Reads again for as long as callers have joined the next reading.
-boost::asio::awaitable<void>
-pattern_feeds::serve_page(feed_ptr feed, journal_position from, std::int64_t through) {
-    const auto at = feed->readings.find({position_text(from), through});
+boost::asio::awaitable<void> pattern_feeds::serve_page(feed_ptr feed, slice_request wanted) {
+    const auto at = feed->readings.find(read_key_of(wanted));
     // Readers that were woken together ask in this turn, and stay together.
     co_await boost::asio::post(hub_.shard_turn().loop(), boost::asio::use_awaitable);
     while (at->second) {
         const auto begun = std::exchange(at->second, nullptr);
-        auto reading = read_page(feed, from, through);
+        auto reading = read_page(feed, wanted);
         co_await begun->serve(std::move(reading));
     }
     feed->readings.erase(at);
 }
 
-boost::asio::awaitable<feed_page>
-pattern_feeds::read_page(feed_ptr feed, journal_position from, std::int64_t through) {
+boost::asio::awaitable<feed_page> pattern_feeds::read_page(feed_ptr feed, slice_request wanted) {
     const shared_reads::slot mine = co_await reads_.take_slot();
-    slice_request wanted = request_for(feed->key, from);
-    wanted.through = through;
+    const journal_position from = wanted.from;
     auto reading =
         feed->timer
             ? read_conflated_slice(engine_, reads_.latest(), hub_.limits(), std::move(wanted))
@@ -295,15 +287,10 @@ pattern_feeds::read_page(feed_ptr feed, journal_position from, std::int64_t thro
     co_return encode_slice(feed->key, from, slice, hub_.limits());
 }
 
-boost::asio::awaitable<feed_page> pattern_feeds::load_table(
-    feed_ptr feed,
-    journal_position from,
-    stream_predicate may_read,
-    std::vector<std::string> granted
-) {
-    slice_request wanted = request_for(feed->key, from, std::move(may_read));
+boost::asio::awaitable<feed_page>
+pattern_feeds::load_table(feed_ptr feed, journal_position from, name_set_ptr granted) {
+    slice_request wanted = request_for(feed->key, from, granted);
     wanted.view = &feed->key.view;
-    wanted.granted = std::move(granted);
     const journal_slice slice =
         co_await read_table_slice(engine_, reads_, hub_.limits(), std::move(wanted));
     co_return encode_slice(feed->key, from, slice, hub_.limits());
@@ -316,6 +303,9 @@ void pattern_feeds::notify_all() noexcept {
 }
 
 boost::asio::awaitable<void> pattern_feeds::close() {
+    follower_.remove_shard(shard_);
+    // Other shards wait for the tasks that the follower has already posted here.
+    co_await boost::asio::post(loop(), boost::asio::use_awaitable);
     co_await jobs_.join();
 }
 

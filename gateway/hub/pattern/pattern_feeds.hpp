@@ -1,14 +1,15 @@
 #pragma once
 // One shard's view of the journal, for readers of patterns. A feed is to a pattern what a tail is
-// to a stream: its newest items in memory. One follower reads the journal for all feeds, so the
-// store's work does not grow with the number of readers or patterns; without feeds nothing is read.
-// Owned by the shard. Single thread.
+// to a stream: its newest items in memory. The journal_follower fills them. Owned by the shard.
+// Single thread.
 
 #include "base/nursery.hpp"
 #include "base/pattern_index.hpp"
 #include "hub/conflation.hpp"
 #include "hub/hub.hpp"
 #include "hub/pattern/feed_block.hpp"
+#include "hub/pattern/grant_index.hpp"
+#include "hub/pattern/journal_follower.hpp"
 #include "hub/shared_reading.hpp"
 #include "hub/subscriber_list.hpp"
 
@@ -38,13 +39,15 @@ struct pattern_feed : std::enable_shared_from_this<pattern_feed> {
     feed_key key;
     // The blocks have all items behind this, up to the follower's position. Empty: not yet.
     std::optional<journal_place> begin;
-    subscriber_list subscribers;
+    subscriber_list subscribers; // They may read all streams of the pattern.
+    subscriber_list restricted_subscribers;
+    grant_index grants;                // Of the restricted subscribers.
     std::deque<feed_block_ptr> blocks; // None is empty.
     event_filter filter;
     feed_block next_block; // Empty between two rounds of the follower.
-    // By position and last entry.
-    std::map<std::pair<std::string, std::int64_t>, std::shared_ptr<shared_reading<feed_page>>>
-        readings;
+    // By position, last entry and grant.
+    using read_key = std::tuple<std::string, std::int64_t, std::vector<std::string>>;
+    std::map<read_key, std::shared_ptr<shared_reading<feed_page>>> readings;
 
     // A conflated feed has no blocks. At each tick, its readers read the store.
     std::shared_ptr<conflation_timer> timer;
@@ -59,7 +62,7 @@ struct pattern_start {
     std::optional<journal_position> after;
     store::start_point point = {}; // `last` or `moment`. Any other kind starts at the head.
     bool is_table = false;
-    stream_predicate may_read = {}; // If empty, the reader can read all streams.
+    name_set_ptr granted = {};
 };
 
 /// Where a subscription to a pattern begins.
@@ -70,9 +73,9 @@ struct pattern_opening {
     store::verdict verdict = store::verdict::resolvable; // Else a gap, which is counted already.
 };
 
-class pattern_feeds final : public journal_follower {
+class pattern_feeds final : public feed_cache {
 public:
-    pattern_feeds(hub& owner, store::engine& log, fanout& group);
+    pattern_feeds(hub& owner, store::engine& log, journal_follower& follower);
     ~pattern_feeds() override;
     pattern_feeds(const pattern_feeds&) = delete;
     pattern_feeds& operator=(const pattern_feeds&) = delete;
@@ -82,26 +85,22 @@ public:
 
     /// Readers that ask for the same at the same time share it. Throws store::error.
     boost::asio::awaitable<feed_page>
-    catch_up(feed_ptr feed, journal_position from, std::int64_t through);
+    catch_up(feed_ptr feed, journal_position from, std::int64_t through, name_set_ptr granted);
 
     /// Reads the next rows of a table. Its positions contain stream names, so readers with
     /// different permissions cannot share the page. Throws store::error.
-    boost::asio::awaitable<feed_page> load_table(
-        feed_ptr feed,
-        journal_position from,
-        stream_predicate may_read,
-        std::vector<std::string> granted
-    );
+    boost::asio::awaitable<feed_page>
+    load_table(feed_ptr feed, journal_position from, name_set_ptr granted);
 
-    /// How far the follower has come.
+    /// The end of the last round that this shard has received.
     [[nodiscard]] const journal_position& position() const noexcept { return position_; }
 
-    void look() override;
     void notify_all() noexcept override;
     void shrink_cache(std::size_t bytes_max) noexcept override;
     boost::asio::awaitable<void> close() override;
 
 private:
+    friend class journal_follower;
     friend class journal_watch;
     using head_reading = shared_reading<journal_position>;
 
@@ -114,21 +113,22 @@ private:
 
     [[nodiscard]] feed_ptr attach(const feed_key& key);
     void detach(pattern_feed* feed) noexcept;
-    boost::asio::awaitable<void> follow();
-    boost::asio::awaitable<journal_position> follow_once();
-    void place_new_feeds();
+
+    [[nodiscard]] boost::asio::io_context& loop() noexcept { return hub_.shard_turn().loop(); }
+
+    void apply(const journal_round& round);
     void notify_watches() noexcept;
     void begin_anew(const journal_position& head);
     void share_out(const journal_slice& slice);
+    void publish_block(pattern_feed& feed);
     void keep(pattern_feed& feed, feed_block_ptr block);
-    boost::asio::awaitable<void>
-    serve_page(feed_ptr feed, journal_position from, std::int64_t through);
-    boost::asio::awaitable<feed_page>
-    read_page(feed_ptr feed, journal_position from, std::int64_t through);
+    boost::asio::awaitable<void> serve_page(feed_ptr feed, slice_request wanted);
+    boost::asio::awaitable<feed_page> read_page(feed_ptr feed, slice_request wanted);
 
     hub& hub_;
     store::engine& engine_;
-    fanout& fanout_;
+    journal_follower& follower_;
+    const std::size_t shard_;
     shared_reads& reads_;
     std::map<feed_key, pattern_feed*> feeds_;
     std::map<name_pattern, feed_group> groups_;
@@ -138,9 +138,7 @@ private:
     std::size_t kept_bytes_ = 0;
     std::list<wakeup*> watches_;
     journal_position position_;
-    // The follower's next round, if one is wanted. It has not begun, so it finds all that is there.
-    std::shared_ptr<head_reading> next_round_;
-    bool is_following_ = false;
+    std::map<std::uint64_t, std::shared_ptr<head_reading>> awaited_rounds_; // By number.
     nursery jobs_;
 };
 

@@ -1,5 +1,6 @@
 #include "hub/pattern/pattern_start.hpp"
 
+#include "base/covered_names.hpp"
 #include "hub/pattern/past_heads.hpp"
 
 #include <algorithm>
@@ -64,6 +65,30 @@ boost::asio::awaitable<std::int64_t> entry_before(
     co_return low;
 }
 
+struct moment_search {
+    store::engine& log;
+    const hub_limits& limits;
+    std::int64_t moment;
+    search_timer timer{limits};
+
+    /// Moves `wanted.from` back until it precedes these streams' events since the moment.
+    boost::asio::awaitable<void>
+    rewind(slice_request& wanted, std::vector<store::stream_info> streams) const {
+        const std::vector<std::int64_t> moments(1, moment);
+        journal_position& start = wanted.from;
+        for (store::stream_info& info : streams) {
+            if (start.place.entry == 0) break;
+            if (info.last_event_at < moment / 1000 || !wanted.is_wanted(info.stream)) continue;
+            timer.check();
+            const auto found =
+                co_await log.find_moments(info.stream, moments, read_deadline(limits));
+            if (!found.bounds.exists) continue;
+            info.bounds.head = found.offsets.front();
+            start.place.entry = co_await entry_before(log, limits, start, info, timer);
+        }
+    }
+};
+
 } // namespace
 
 // The journal can only be read forward, so the search steps back in ranges that fit one page.
@@ -103,28 +128,25 @@ boost::asio::awaitable<journal_place> locate_last(
 boost::asio::awaitable<journal_place> locate_since(
     store::engine& log, const hub_limits& limits, slice_request wanted, std::int64_t moment
 ) {
-    const search_timer timer(limits);
-    const std::vector<std::int64_t> moments(1, moment);
-    journal_position& start = wanted.from;
-    for (std::string after; start.place.entry > 0;) {
-        timer.check();
-        auto streams = co_await log.streams(
-            wanted.prefix, after, limits.page_events_max, read_deadline(limits)
-        );
-        if (streams.empty()) break;
-        after = streams.back().stream;
-        for (store::stream_info& info : streams) {
-            if (info.last_event_at < moment / 1000 || !wanted.is_wanted(info.stream)) continue;
-            timer.check();
-            const auto found =
-                co_await log.find_moments(info.stream, moments, read_deadline(limits));
-            if (!found.bounds.exists) continue;
-            info.bounds.head = found.offsets.front();
-            start.place.entry = co_await entry_before(log, limits, start, info, timer);
-            if (start.place.entry == 0) break;
+    const moment_search search{log, limits, moment};
+    std::vector<std::string> names;
+    for (const name_range& range : covered_names(wanted.granted, wanted.prefix, "")) {
+        if (!range.is_prefix) names.push_back(range.text);
+        for (std::string after; range.is_prefix && wanted.from.place.entry > 0;) {
+            search.timer.check();
+            auto streams = co_await log.streams(
+                range.text, after, limits.page_events_max, read_deadline(limits)
+            );
+            if (streams.empty()) break;
+            after = streams.back().stream;
+            co_await search.rewind(wanted, std::move(streams));
         }
     }
-    co_return start.place;
+    if (!names.empty()) {
+        auto streams = co_await log.named_streams(std::move(names), read_deadline(limits));
+        co_await search.rewind(wanted, std::move(streams));
+    }
+    co_return wanted.from.place;
 }
 
 } // namespace streamld

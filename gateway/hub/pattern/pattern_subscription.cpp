@@ -11,16 +11,48 @@ pattern_subscription::pattern_subscription(
     hub& owner, pattern_opening start, sink& output, pattern_options options
 )
     : subscription(owner, output, options.kind, options.by), feed_(std::move(start.feed)),
-      options_(std::move(options)), position_(std::move(start.from)), head_(start.head) {
+      granted_(std::move(options.granted)), position_(std::move(start.from)), head_(start.head) {
     if (feed_->timer) round_ = std::make_unique<conflation_round>(head_.entry);
-    feed_->subscribers.add(wakeup_, sink_);
+    join_feed();
 }
 
 pattern_subscription::~pattern_subscription() {
-    feed_->subscribers.remove(wakeup_);
+    leave_feed();
+}
+
+void pattern_subscription::join_feed() {
+    (granted_ ? feed_->restricted_subscribers : feed_->subscribers).add(wakeup_, sink_);
+    if (granted_) feed_->grants.add(*granted_, *this);
+    last_match_ = feed_->owner->position().place;
+}
+
+void pattern_subscription::leave_feed() {
+    (granted_ ? feed_->restricted_subscribers : feed_->subscribers).remove(wakeup_);
+    if (granted_) feed_->grants.remove(*granted_, *this);
+}
+
+void pattern_subscription::set_grant(const std::vector<std::string>& patterns) {
+    name_set_ptr granted = narrow_grant(patterns, name());
+    if (patterns_of(granted) == patterns_of(granted_)) return;
+    skip_unmatched(); // The new grant applies only to later events.
+    leave_feed();
+    granted_ = std::move(granted);
+    join_feed();
+    recheck_staleness();
+}
+
+void pattern_subscription::expect_items(const journal_place& before, const journal_place& last) {
+    if (!round_ && may_join_feed_ && has_passed_matches()) skip_to(before);
+    last_match_ = std::max(last_match_, last);
+}
+
+bool pattern_subscription::has_passed_matches() const noexcept {
+    return granted_ && position_.place >= last_match_ &&
+           position_.epoch == feed_->owner->position().epoch;
 }
 
 subscription::source_state pattern_subscription::poll() {
+    if (round_ && is_caught_up() && has_passed_matches()) skip_to({round_->end()});
     const next_item item = find_next();
     if (item == next_item::none_yet && !round_) skip_to(feed_->owner->position().place);
     return {item, is_caught_up()};
@@ -32,6 +64,7 @@ next_item pattern_subscription::find_next() const noexcept {
     if (position_.epoch != feed_->owner->position().epoch) return next_item::stored;
     if (round_)
         return place < journal_place{round_->end()} ? next_item::stored : next_item::none_yet;
+    if (may_join_feed_ && has_passed_matches()) return next_item::none_yet;
     if (!may_join_feed_ || !feed_->begin || place < *feed_->begin) return next_item::stored;
     const bool has_more = !feed_->blocks.empty() && place < feed_->blocks.back()->last_place();
     return has_more ? next_item::cached : next_item::none_yet;
@@ -40,20 +73,27 @@ next_item pattern_subscription::find_next() const noexcept {
 void pattern_subscription::send_cached() {
     const feed_block_ptr& block =
         *std::ranges::upper_bound(feed_->blocks, position_.place, {}, &feed_block::last_place);
-    if (send_items(block)) skip_to(block->last_place());
+    if (send_items(block, granted_ ? last_match_ : block->last_place()))
+        skip_to(block->last_place());
 }
 
 boost::asio::awaitable<std::optional<read_signal>> pattern_subscription::send_stored() {
     may_join_feed_ = false;
     pattern_feeds& feeds = *feed_->owner;
+    const name_set_ptr granted = granted_;
+    // For a crowd, one read of a conflation round is cheaper than one for each grant.
+    constexpr std::size_t separate_rounds_max = 16;
+    const bool shares_round =
+        round_ && is_caught_up() && feed_->restricted_subscribers.size() > separate_rounds_max;
+    const std::int64_t through = round_ ? round_->end() : store::offset_max;
     auto reading =
         position_.place.table_stream
-            ? feeds.load_table(feed_, position_, options_.may_read, options_.granted())
-            : feeds.catch_up(feed_, position_, round_ ? round_->end() : store::offset_max);
+            ? feeds.load_table(feed_, position_, granted)
+            : feeds.catch_up(feed_, position_, through, shares_round ? nullptr : granted);
     const feed_page page = co_await std::move(reading);
-    if (!may_send()) co_return std::nullopt;
+    if (!may_send() || granted != granted_) co_return std::nullopt;
     if (page.verdict != store::verdict::resolvable) co_return pattern_gap(name(), page.verdict);
-    if (send_items(page.block)) {
+    if (send_items(page.block, has_fixed_end(kind_) ? head_ : journal_place{store::offset_max})) {
         skip_to(page.scanned);
         may_join_feed_ = page.reaches_head && is_caught_up();
     }
@@ -62,13 +102,13 @@ boost::asio::awaitable<std::optional<read_signal>> pattern_subscription::send_st
 
 /// Sends the matching items after the cursor, with one call for each contiguous run. Returns false
 /// if the sink did not take them all.
-bool pattern_subscription::send_items(const feed_block_ptr& block) {
+bool pattern_subscription::send_items(const feed_block_ptr& block, const journal_place& through) {
     const std::vector<feed_item>& items = block->items();
     const auto index_after = [&items](const journal_place& place) {
         const auto found = std::ranges::upper_bound(items, place, {}, &feed_item::place);
         return static_cast<std::size_t>(found - items.begin());
     };
-    const std::size_t to = has_fixed_end(kind_) ? index_after(head_) : items.size();
+    const std::size_t to = index_after(through);
     for (std::size_t at = index_after(position_.place); at < to; ++at) {
         std::size_t end = at;
         while (end < to && matches(items[end]))
@@ -88,7 +128,7 @@ bool pattern_subscription::send_items(const feed_block_ptr& block) {
 
 bool pattern_subscription::matches(const feed_item& item) const {
     if (item.kind == item_kind::deleted && item.place.entry <= position_.began) return false;
-    return !options_.may_read || options_.may_read(item.stream);
+    return !granted_ || granted_->has(item.stream);
 }
 
 void pattern_subscription::skip_to(const journal_place& target) {
@@ -111,14 +151,14 @@ bool pattern_subscription::reads_stale_stream() const {
     const auto& pattern = feed_->key.pattern;
     const auto is_read = [&](const name_range& names) {
         return names.is_prefix ||
-               (pattern.has(names.text) && (!options_.may_read || options_.may_read(names.text)));
+               (pattern.has(names.text) && (!granted_ || granted_->has(names.text)));
     };
     return std::ranges::any_of(hub_.captures(), [&](const store::capture_status& capture) {
         if (!capture.is_stale()) return false;
         if (!capture.streams.is_prefix) return is_read({capture.stream});
         const auto [shorter, longer] = std::minmax(pattern.prefix, capture.streams.low);
         return longer.starts_with(shorter) &&
-               std::ranges::any_of(covered_names(options_.granted(), longer, ""), is_read);
+               std::ranges::any_of(covered_names(patterns_of(granted_), longer, ""), is_read);
     });
 }
 

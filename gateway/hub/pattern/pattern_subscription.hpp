@@ -5,18 +5,12 @@
 #include "hub/pattern/pattern_feeds.hpp"
 #include "hub/subscription.hpp"
 
-#include <functional>
-
 namespace streamld {
 
 struct pattern_options {
     read_kind kind = read_kind::live;
     transport by = transport::websocket;
-    stream_predicate may_read; // If empty, the reader can read all streams.
-    /// Returns patterns that cover at least the streams that `may_read` accepts.
-    std::function<std::vector<std::string>()> granted = [] {
-        return std::vector<std::string>{"*"};
-    };
+    name_set_ptr granted = {};
 };
 
 class pattern_subscription final : public subscription {
@@ -41,6 +35,11 @@ public:
 
     [[nodiscard]] bool is_caught_up() const noexcept { return position_.place >= head_; }
 
+    void set_grant(const std::vector<std::string>& patterns) override;
+
+    /// For grant_index: the new items that the reader may read are after `before`, up to `last`.
+    void expect_items(const journal_place& before, const journal_place& last);
+
 private:
     [[nodiscard]] source_state poll() override;
     void send_cached() override;
@@ -54,13 +53,17 @@ private:
     boost::asio::awaitable<std::int64_t> read_head() override;
     [[nodiscard]] bool has_reached(std::int64_t head) const noexcept override;
 
+    void join_feed();
+    void leave_feed();
+    [[nodiscard]] bool has_passed_matches() const noexcept;
     [[nodiscard]] next_item find_next() const noexcept;
     [[nodiscard]] bool matches(const feed_item& item) const;
-    bool send_items(const feed_block_ptr& block);
+    bool send_items(const feed_block_ptr& block, const journal_place& through);
     void skip_to(const journal_place& target);
 
     feed_ptr feed_;
-    pattern_options options_;
+    name_set_ptr granted_;
+    journal_place last_match_; // With a grant, the feed has no readable item after this place.
     journal_position position_;
     journal_place head_; // When the read opened. A range ends here.
     // The journal omits removed events, and reports the loss in a later entry. The feed may have

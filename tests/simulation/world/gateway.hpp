@@ -19,6 +19,7 @@ namespace streamld::simulation {
 struct shard_links {
     store::engine& engine;
     fanout all_shards{[](boost::system::error_code, std::string_view) {}};
+    journal_follower journal{engine, all_shards};
     waiting_publishes waiting;
     std::atomic<bool> is_draining{false};
 };

@@ -35,7 +35,10 @@ pattern_options pattern_reader::begin(const pattern_opening& found, choices how)
     trace_.note(sight::opened, name_, found.from.place.entry, position_text(found.from));
     if (!account_) account_.emplace(ledger_, name_, wanted_, found.from);
     pattern_options options;
-    options.may_read = [this](std::string_view stream) { return stream != wanted_.forbidden; };
+    // Both grants exclude exactly "a.y".
+    const std::vector<std::string> grants[] = {{"a.x", "b.*"}, {"*.x", "a.x"}};
+    if (!wanted_.forbidden.empty())
+        options.granted = narrow_grant(grants[found.head.entry % 2], wanted_.pattern.text);
     room_ = std::numeric_limits<std::size_t>::max();
     connection_.is_endless = !how.is_one_in(4);
     if (!connection_.is_endless) {

@@ -29,7 +29,8 @@ staleness_checker::staleness_checker(
 
 bool staleness_checker::concerns_reader(const store::capture_status& capture) const {
     if (!capture.is_stale()) return false;
-    if (capture.streams.is_prefix) return names_.has("b.x") || names_.has("b.y");
+    if (capture.streams.is_prefix)
+        return forbidden_ != "b.x" && (names_.has("b.x") || names_.has("b.y"));
     return names_.has(capture.stream) && capture.stream != forbidden_;
 }
 

@@ -84,15 +84,20 @@ boost::asio::awaitable<ending> pattern_view_reader::subscribe(shard& at, choices
         tables_.clear();
         streams_with_gaps_.clear();
     }
-    auto opens =
-        at.feeds.open({names_, {}, view_}, {.after = parse_position(position_), .is_table = true});
+    auto opens = at.feeds.open(
+        {how.is_one_in(2) ? name_pattern::of("*") : names_, {}, view_},
+        {.after = parse_position(position_), .is_table = true}
+    );
     pattern_opening found = co_await std::move(opens);
     if (found.verdict != store::verdict::resolvable) {
         signal(pattern_gap({}, found.verdict));
         co_return ending::gap;
     }
-    pattern_subscription reading(at.shard_hub, std::move(found), *this, {});
-    attach(reading, at);
+    // A grant can select the same streams from a wider pattern.
+    const pattern_options options{
+        .granted = narrow_grant({names_.text}, found.feed->key.pattern.text)};
+    pattern_subscription reading(at.shard_hub, std::move(found), *this, options);
+    attach(reading, at, "b.x");
     co_return co_await reading.run();
 }
 
