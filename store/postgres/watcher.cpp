@@ -13,7 +13,9 @@ namespace {
 using clock = std::chrono::steady_clock;
 using std::chrono::milliseconds;
 
-constexpr std::int64_t changed_max = 4096; // More changed streams at once: look at all.
+// Limits the memory of a poll. Beyond it, the observer must check all streams. The changes are not
+// reported in pages, because a replica or mirror must see a revocation before the events after it.
+constexpr std::int64_t changed_max = 131'072;
 constexpr std::chrono::seconds watch_patience{5};
 constexpr milliseconds answer_patience{2000};    // For a notification to arrive.
 constexpr std::chrono::seconds ask_interval{10}; // Between two questions to itself.

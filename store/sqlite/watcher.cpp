@@ -15,7 +15,10 @@ namespace {
 
 using clock = std::chrono::steady_clock;
 
-constexpr std::int64_t report_max = 4096; // More streams than this are "look at all".
+// Limits the memory of a poll. Beyond it, the observer must check all streams. The changes are not
+// reported in pages, because a replica or mirror must see a revocation before the events after it.
+constexpr std::int64_t report_max = 131'072;
+constexpr std::size_t reported_heads_max = 4096;
 
 // So much is read on the way; what is more is a reader's work.
 constexpr std::size_t paged_streams_max = 16;
@@ -225,7 +228,7 @@ std::vector<watcher::change> watcher::changes_after(std::int64_t number) {
 
 /// Null where they are many: a reader does not hold up the others then.
 std::shared_ptr<const event_page> watcher::newest_events(const stream_row& of) {
-    if (reported_heads_.size() > static_cast<std::size_t>(report_max)) reported_heads_.clear();
+    if (reported_heads_.size() > reported_heads_max) reported_heads_.clear();
     const offset_t head = of.info.bounds.head;
     auto& known = reported_heads_.try_emplace(of.info.stream, head - 1).first->second;
     const offset_t after = std::exchange(known, head);
