@@ -16,6 +16,7 @@ using clock = std::chrono::steady_clock;
 constexpr std::int64_t step_budget = 2000;
 // Steps grow with the backlog, because compaction looks up each key only once per step.
 constexpr std::int64_t step_budget_max = 32000;
+constexpr std::int64_t task_cost = 30; // What streamld.sweep() charges for each stream.
 // A pause lasts this many times as long as the step before it, which may have waited for the disk.
 constexpr int pause_factor = 2;
 constexpr std::chrono::milliseconds sweep_pause_max{100};
@@ -31,7 +32,7 @@ void sweeper::start() {
 void sweeper::note_trim(std::int64_t events) noexcept {
     // A single large trim is swept slowly, but the sweeper must keep up with a series of trims. An
     // event can also have a journal entry and an idempotency key.
-    if (!is_idle_) backlog_ += 4 * events;
+    if (!is_idle_) backlog_ += 4 * events + task_cost;
     has_new_task_ = true;
     wakeup_.notify();
 }
@@ -69,7 +70,8 @@ boost::asio::awaitable<bool> sweeper::take_step() {
     if (!restores_.is_verified()) co_return false;
 
     auto placed = placing::done;
-    if (clock::now() >= next_placing_) {
+    // A task is repeated if earlier journal entries are still queued, so these are placed first.
+    if (std::exchange(has_new_task_, false) || clock::now() >= next_placing_) {
         placed = co_await place_entries(*db, false, until);
         if (placed != placing::unfinished) next_placing_ = clock::now() + sweep_interval;
     }
@@ -81,7 +83,6 @@ boost::asio::awaitable<bool> sweeper::take_step() {
         next_task_.reset();
         next_full_round_ = clock::now() + sweep_interval;
     }
-    has_new_task_ = false;
     query sweep("SELECT last_serial, is_unfinished, is_at_end FROM streamld.sweep($1, $2)");
     const auto budget = std::clamp(backlog_ / 16, step_budget, step_budget_max);
     sweep.integer_or_null(next_task_).integer(budget);
