@@ -2,16 +2,7 @@
 
 #include "retention/decision.hpp"
 
-#include <algorithm>
-
 namespace streamld::retention {
-
-namespace {
-
-constexpr std::int64_t retry_pause_ms = 500;
-constexpr std::int64_t retry_distance_ms = 2;
-
-} // namespace
 
 void agenda::add(const std::string& stream, std::int64_t at) {
     if (at == never) return;
@@ -34,11 +25,6 @@ std::vector<std::string> agenda::take_due(std::int64_t now, std::size_t most) {
 
 std::int64_t agenda::next_at() const noexcept {
     return by_time_.empty() ? never : by_time_.begin()->first;
-}
-
-std::int64_t agenda::reserve_retry(std::int64_t now) noexcept {
-    last_retry_at_ = std::max(last_retry_at_ + retry_distance_ms, now + retry_pause_ms);
-    return last_retry_at_;
 }
 
 } // namespace streamld::retention

@@ -24,14 +24,9 @@ public:
     /// When the first one is due, or `never`.
     [[nodiscard]] std::int64_t next_at() const noexcept;
 
-    /// A moment to look again at what no change will tell of. These moments keep a distance, so
-    /// that the cost is bounded however many streams wait.
-    [[nodiscard]] std::int64_t reserve_retry(std::int64_t now) noexcept;
-
 private:
     std::map<std::string, std::int64_t, std::less<>> by_name_;
     std::set<std::pair<std::int64_t, std::string_view>> by_time_; // Views of by_name_'s keys.
-    std::int64_t last_retry_at_ = 0;
 };
 
 } // namespace streamld::retention

@@ -26,7 +26,7 @@ public:
     void committed(std::span<const committed_append> appends) noexcept override {
         readers_.committed(appends);
         for (const auto& each : appends)
-            registry_.note_change(each.stream);
+            registry_.note_commit(each.stream);
     }
 
     [[nodiscard]] bool is_followed(std::string_view stream) noexcept override {
@@ -35,7 +35,7 @@ public:
 
     void grown(std::vector<grown_stream> streams) noexcept override {
         for (const auto& each : streams) {
-            registry_.note_change(each.stream);
+            registry_.note_commit(each.stream);
             if (each.stream == watch_.stream) watch_.on_growth();
         }
         readers_.grown(std::move(streams));

@@ -1,11 +1,11 @@
 #include "retention/keeper.hpp"
 
-#include "base/job_log.hpp"
-#include "base/log.hpp"
 #include "base/moment.hpp"
 #include "retention/rule_metrics.hpp"
+#include "store/errors.hpp"
 
 #include <algorithm>
+#include <exception>
 #include <limits>
 #include <utility>
 
@@ -13,6 +13,9 @@ namespace streamld::retention {
 
 namespace {
 
+constexpr std::chrono::seconds round_time{1};
+constexpr std::size_t polled_streams_max = 500; // For each round and condition.
+constexpr std::int64_t unreadable_pause_ms = 5000;
 constexpr std::size_t labelled_rules_max = 100;
 constexpr int quiet_failures_max = 5; // The store tells of a short outage by itself.
 
@@ -23,6 +26,25 @@ agenda all_due_at(agenda old, std::int64_t now) {
     return anew;
 }
 
+store::retention_action action_for(
+    const decision& wanted, const store::retention_rule& rule, const store::stream_info& stream
+) {
+    store::retention_action action;
+    action.expected = stream;
+    action.closes = wanted.closes;
+    action.deletes = wanted.deletes;
+    action.guards_deletion = rule.guard_consumers;
+    if (!wanted.trim_through && !wanted.purges_tombstones) return action;
+    store::trim_request& trim = action.trim.emplace();
+    trim.stream = stream.stream;
+    trim.through = wanted.trim_through.value_or(stream.bounds.horizon);
+    // Consumers cannot read kept events, so they do not hold back a purge.
+    trim.guard_consumers = rule.guard_consumers && wanted.trim_through;
+    trim.keep_latest = rule.keep_latest;
+    trim.tombstone_age = rule.tombstone_age.value_or(store::default_tombstone_age);
+    return action;
+}
+
 } // namespace
 
 keeper::keeper(
@@ -30,17 +52,32 @@ keeper::keeper(
     store::engine& engine,
     fanout& readers,
     rule_registry& registry,
-    const lease_registry& leases,
-    std::size_t calls_max
+    const lease_registry& leases
 )
     : periodic_task(
           loop,
           {"retention", "cannot apply the retention rules, will retry", round_time},
           [this] { return run_round(); }
       ),
-      engine_(engine), readers_(readers), registry_(registry), leases_(leases),
-      calls_max_(calls_max), lookout_(engine, registry, due_), turn_(loop),
-      workers_(turn_, log::failed_jobs_of("retention")) {}
+      registry_(registry), leases_(leases), lookout_(engine, registry, leases, due_),
+      survey_(store::retention_store_of(engine)), leadership_(store::retention_store_of(engine)),
+      writer_(loop, store::retention_store_of(engine), readers, registry, retries_) {}
+
+void keeper::start() {
+    periodic_task::start();
+    writer_.start();
+}
+
+void keeper::stop() {
+    periodic_task::stop();
+    writer_.stop();
+}
+
+boost::asio::awaitable<void> keeper::join() {
+    co_await periodic_task::join();
+    co_await writer_.join();
+    co_await leadership_.release();
+}
 
 std::string keeper::metrics(const metrics_filter& is_visible) const {
     // No name contains this byte, so only a grant of the whole prefix covers the result.
@@ -51,10 +88,22 @@ std::string keeper::metrics(const metrics_filter& is_visible) const {
 
 boost::asio::awaitable<void> keeper::run_round() {
     try {
-        if (registry_.configured()->is_applied) co_await make_round();
+        if (registry_.configured()->is_applied) {
+            co_await find_due_streams();
+            co_await process_due_streams();
+        } else {
+            registry_.note_unknown_changes(); // In case a reload enables the rules again.
+            registry_.want_commits(false);
+            co_await leadership_.release();
+        }
         failed_rounds_ = 0;
     } catch (const store::error& fault) {
-        count_failure(fault, ++failed_rounds_);
+        ++failures_;
+        const bool has_rules = lookout_.has_rules() || !registry_.configured()->rules.empty();
+        if (++failed_rounds_ > quiet_failures_max && has_rules)
+            warning_.happened(
+                "retention", "cannot apply a retention rule, will retry: " + fault.detail()
+            );
     } catch (const std::exception&) {
         ++failures_;
         report();
@@ -63,41 +112,105 @@ boost::asio::awaitable<void> keeper::run_round() {
     report();
 }
 
-boost::asio::awaitable<void> keeper::make_round() {
+boost::asio::awaitable<void> keeper::find_due_streams() {
     const auto before = std::exchange(now_, present_moment());
-    if (now_ < before) {
-        // The clock was set back: pauses would last so much longer, and what was old may be young.
-        notes_.clear();
-        due_ = all_due_at(std::move(due_), now_);
-    }
-    co_await lookout_.catch_up(now_);
-    // By turns, so that a new rule for many streams does not hold up the others.
-    while (has_work()) {
-        auto due = co_await lookout_.next_due();
-        co_await visit_all(std::move(due));
+    // If the clock was set back, the scheduled times would come too late.
+    if (now_ < before)
+        for (agenda* const streams : {&due_, &guarded_, &retries_})
+            *streams = all_due_at(std::move(*streams), now_);
+    co_await lookout_.refresh_rules(now_);
+    const auto configured = registry_.configured();
+    bool is_leader = false;
+    if (lookout_.has_rules()) is_leader = co_await leadership_.claim(*configured);
+    if (!is_leader) survey_.clear();
+    lookout_.schedule_changes(is_leader);
+    for (agenda* const polled : {&guarded_, &retries_})
+        for (const auto& stream : polled->take_due(never - 1, polled_streams_max))
+            due_.add(stream, now_);
+}
+
+boost::asio::awaitable<void> keeper::process_due_streams() {
+    // Scans alternate with due streams, so that a new rule for many streams delays no other.
+    while (!is_stopped() && (due_.next_at() <= now_ || lookout_.is_scanning())) {
+        const auto due_at = due_.next_at();
+        auto due = due_.take_due(now_, batch_size_);
+        co_await process(std::move(due), due_at);
         if (is_stopped()) co_return;
-        auto scanned = co_await lookout_.next_scanned();
-        co_await visit_all(std::move(scanned));
+        auto scanned = co_await lookout_.next_scanned(batch_size_);
+        co_await process(std::move(scanned), now_);
         if (is_overdue()) co_return;
     }
-    if (is_stopped() || !lookout_.has_rules()) co_return;
-    auto patrolled = co_await lookout_.next_patrolled();
-    // Those with events were told of.
-    std::erase_if(patrolled, [](const auto& each) { return each.last_event_at.has_value(); });
-    co_await visit_all(std::move(patrolled));
+    if (!is_stopped()) co_await lookout_.find_empty_streams();
 }
 
-bool keeper::has_work() const noexcept {
-    return !is_stopped() && (due_.next_at() <= now_ || lookout_.is_scanning());
+boost::asio::awaitable<void> keeper::process(std::vector<std::string> names, std::int64_t due_at) {
+    if (names.empty()) co_return;
+    const auto deadline = call_deadline();
+    std::exception_ptr failure;
+    try {
+        auto batch = co_await plan_batch(names);
+        co_await writer_.write(std::move(batch));
+    } catch (const store::error&) {
+        failure = std::current_exception();
+    }
+    // Smaller batches let a slow store meet its deadlines, and isolate an unreadable stream.
+    const bool shrinks = failure || clock::now() >= deadline;
+    batch_size_ =
+        std::clamp<std::size_t>(shrinks ? names.size() / 4 : batch_size_ * 2, 1, batch_streams_max);
+    if (!failure) co_return;
+    for (const auto& name : names)
+        due_.add(name, names.size() > 1 ? due_at : now_ + unreadable_pause_ms);
+    std::rethrow_exception(failure);
 }
 
-void keeper::count_failure(const store::error& fault, int in_a_row) {
-    ++failures_;
-    const bool has_rules = lookout_.has_rules() || !registry_.configured()->rules.empty();
-    if (has_rules && in_a_row > quiet_failures_max)
-        warning_.happened(
-            "retention", "cannot apply a retention rule, will retry: " + fault.detail()
-        );
+boost::asio::awaitable<std::vector<planned_action>>
+keeper::plan_batch(std::vector<std::string> names) {
+    auto streams = co_await survey_.read(lookout_.rules(), std::move(names), now_, call_deadline());
+    std::vector<planned_action> batch;
+    for (surveyed_stream& stream : streams) {
+        lookout_.update_own_rule(stream.found.info.stream, stream.found.own_rule);
+        if (auto action = plan(stream)) batch.push_back({stream.by, std::move(*action)});
+    }
+    if (batch.empty()) co_return batch;
+
+    // After this call, every rule is at least as recent as the heads on which the actions depend.
+    co_await lookout_.refresh_common_rules();
+    std::erase_if(batch, [this](const planned_action& planned) {
+        const std::string& stream = planned.action.expected.stream;
+        const bool has_changed = lookout_.rules().rule_for(stream) != planned.by;
+        if (has_changed) due_.add(stream, now_);
+        return has_changed;
+    });
+    co_return batch;
+}
+
+/// Returns what must be written now, and schedules the stream's next check.
+std::optional<store::retention_action> keeper::plan(surveyed_stream& stream) {
+    const store::retention_rule& rule = stream.by.rule;
+    const store::stream_info& info = stream.found.info;
+
+    // A connection that holds a key publishes nothing, but its stream must not expire.
+    std::optional<std::int64_t> occupied_at;
+    if (rule.expire_after && !info.bounds.is_closed && leases_.holds_key_in(info.stream)) {
+        const auto interval_ms = std::max<std::int64_t>(*rule.expire_after, 1) * 1000 / 3;
+        if (now_ >= stream.found.occupied_at + interval_ms)
+            occupied_at = stream.found.occupied_at = now_;
+        due_.add(info.stream, stream.found.occupied_at + interval_ms);
+    }
+
+    // The leader is not notified of an empty stream, so the gateway that created it handles it.
+    decision wanted;
+    if (lookout_.is_leader() || !info.last_event_at) {
+        wanted = decide(rule, stream.found, now_);
+        due_.add(info.stream, std::max(wanted.next_at, now_ + 1));
+        if (stream.sizes != measurement::complete)
+            due_.add(info.stream, stream.sizes == measurement::partial ? now_ : now_ + 1);
+        if (wanted.waits_for_consumers) guarded_.add(info.stream, now_);
+    }
+    auto action = action_for(wanted, rule, info);
+    if (!action.deletes) action.occupied_at = occupied_at;
+    if (action.trim || action.closes || action.deletes || action.occupied_at) return action;
+    return std::nullopt;
 }
 
 void keeper::report() {
@@ -106,7 +219,7 @@ void keeper::report() {
         .stream_rules = rules.size(false),
         .prefix_rules = rules.size(true),
         .first_prefix_rules = rules.list(std::min(rules.size(true), labelled_rules_max)),
-        .failures = failures_,
+        .failures = failures_ + writer_.failures(),
         .delay_ms = std::max<std::int64_t>(0, now_ - due_.next_at()),
     });
 }

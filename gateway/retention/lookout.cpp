@@ -1,7 +1,5 @@
 #include "retention/lookout.hpp"
 
-#include "store/errors.hpp"
-
 #include <algorithm>
 #include <utility>
 
@@ -9,24 +7,45 @@ namespace streamld::retention {
 
 namespace {
 
-constexpr std::size_t batch_streams_max = 256;
+constexpr std::size_t prefix_scans_max = 256;   // One scan of all streams replaces more than these.
 constexpr std::size_t rounds_for_own_rules = 6; // All of them are read within so many rounds.
 constexpr std::size_t new_rules_max = 50'000;   // In one round, beside those.
 
 } // namespace
 
-boost::asio::awaitable<void> lookout::catch_up(std::int64_t now) {
+boost::asio::awaitable<void> lookout::refresh_rules(std::int64_t now) {
     now_ = now;
     co_await refresh_common_rules();
     co_await refresh_some_own_rules();
-    // Before the streams of a first rule are looked at, so that no change falls between.
-    registry_.want_changes(has_rules());
+}
+
+void lookout::schedule_changes(bool is_leader) {
+    const bool was_leader = std::exchange(is_leader_, is_leader);
+    if (!is_leader) cancel_scans();
+    // This precedes a new leader's scan, so that no commit falls between the two.
+    registry_.want_commits(is_leader);
     const changed_streams changed = registry_.take_changes();
-    for (const auto& stream : changed.names)
+    for (const auto& stream : changed.local)
+        schedule_if_ending(stream);
+    if (std::exchange(has_changed_prefix_, false) || changed.is_incomplete)
+        for (const auto& held : leases_.held())
+            schedule_if_ending(held.stream);
+    if (!is_leader) return;
+    for (const auto& stream : changed.committed)
         if (rules_.rule_for(stream)) due_.add(stream, now_);
-    if (!changed.is_incomplete) co_return;
+    if (was_leader && !changed.is_incomplete) return;
     for (const auto& each : rules_.list())
         look_at(each.rule.scope);
+}
+
+void lookout::schedule_if_ending(const std::string& stream) {
+    const auto by = rules_.rule_for(stream);
+    if (by && ends_streams(by->rule)) due_.add(stream, now_);
+}
+
+void lookout::cancel_scans() noexcept {
+    scans_.clear();
+    waiting_prefixes_.clear();
 }
 
 boost::asio::awaitable<void> lookout::refresh_common_rules() {
@@ -38,9 +57,12 @@ boost::asio::awaitable<void> lookout::refresh_common_rules() {
         take(source::configuration, {of_prefixes}, configured_->rules);
 }
 
-boost::asio::awaitable<void> lookout::refresh_own_rule(std::string stream) {
-    const rule_page page = co_await read_own_rule(engine_, std::move(stream), call_deadline());
-    take(source::store, page.range, page.rules);
+void lookout::update_own_rule(
+    const std::string& stream, const std::optional<store::retention_rule>& rule
+) {
+    std::span<const store::retention_rule> rules;
+    if (rule) rules = {&*rule, 1};
+    take(source::store, scope_range::only({stream, false}), rules);
 }
 
 boost::asio::awaitable<void> lookout::refresh_some_own_rules() {
@@ -58,9 +80,13 @@ boost::asio::awaitable<void> lookout::refresh_some_own_rules() {
 void lookout::take(
     source from, const scope_range& range, std::span<const store::retention_rule> rules
 ) {
+    has_ending_rule_ = has_ending_rule_ || std::ranges::any_of(rules, ends_streams);
     for (const auto& change : rules_.replace(from, range, rules)) {
         if (change.is_removed) registry_.forget(change.scope, from);
-        look_at(change.scope); // Where one rule is gone, another may hold.
+        if (change.scope.is_prefix) has_changed_prefix_ = true;
+        // After a removal, another rule may apply.
+        if (is_leader_ || (!change.scope.is_prefix && leases_.holds_key_in(change.scope.name)))
+            look_at(change.scope);
     }
 }
 
@@ -69,53 +95,39 @@ void lookout::look_at(const store::retention_scope& scope) {
     if (!scope.is_prefix) {
         if (store::is_valid_name(scope.name)) due_.add(scope.name, now_);
     } else if (scope.name.empty() || store::is_valid_key(scope.name)) {
-        if (waiting_prefixes_.insert(scope.name).second) scans_.push_back({scope.name, {}});
+        if (waiting_prefixes_.contains("")) return;
+        const bool scans_all = scans_.size() >= prefix_scans_max;
+        if (scans_all) cancel_scans();
+        const std::string prefix = scans_all ? "" : scope.name;
+        if (waiting_prefixes_.insert(prefix).second) scans_.push_back({prefix, {}});
     }
 }
 
-boost::asio::awaitable<std::vector<store::stream_info>> lookout::next_due() {
-    const auto first_at = due_.next_at();
-    const auto names = due_.take_due(now_, batch_streams_max);
-    std::vector<store::stream_info> found;
-    try {
-        if (!names.empty()) found = co_await engine_.named_streams(names, call_deadline());
-    } catch (const store::error&) {
-        for (const auto& name : names)
-            due_.add(name, first_at);
-        throw;
-    }
-    // In the agenda's order, so that no name is always the last.
-    std::vector<store::stream_info> streams;
-    for (const auto& name : names) {
-        const auto info = std::ranges::lower_bound(found, name, {}, &store::stream_info::stream);
-        if (info != found.end() && info->stream == name)
-            streams.push_back(*info);
-        else
-            streams.emplace_back().stream = name;
-    }
-    co_return streams;
-}
-
-boost::asio::awaitable<std::vector<store::stream_info>> lookout::next_scanned() {
-    std::vector<store::stream_info> streams;
-    if (scans_.empty()) co_return streams;
+boost::asio::awaitable<std::vector<std::string>> lookout::next_scanned(std::size_t limit) {
+    std::vector<std::string> names;
+    if (scans_.empty()) co_return names;
     scan& first = scans_.front();
     const bool begins = first.after.empty();
-    streams = co_await advance(first);
+    auto streams = co_await advance(first, limit);
     if (begins) waiting_prefixes_.erase(first.prefix);
     if (first.after.empty()) scans_.pop_front();
-    co_return streams;
+    for (auto& stream : streams)
+        names.push_back(std::move(stream.stream));
+    co_return names;
 }
 
-boost::asio::awaitable<std::vector<store::stream_info>> lookout::next_patrolled() {
-    return advance(patrol_);
+boost::asio::awaitable<void> lookout::find_empty_streams() {
+    if (!is_leader_ || !has_ending_rule_) co_return;
+    const auto streams = co_await advance(patrol_, batch_streams_max);
+    for (const auto& stream : streams)
+        if (!stream.last_event_at) schedule_if_ending(stream.stream);
 }
 
 /// Behind the last page `after` is empty again.
-boost::asio::awaitable<std::vector<store::stream_info>> lookout::advance(scan& list) {
-    auto streams =
-        co_await engine_.streams(list.prefix, list.after, batch_streams_max, call_deadline());
-    list.after = streams.size() < batch_streams_max ? "" : streams.back().stream;
+boost::asio::awaitable<std::vector<store::stream_info>>
+lookout::advance(scan& list, std::size_t limit) {
+    auto streams = co_await engine_.streams(list.prefix, list.after, limit, call_deadline());
+    list.after = streams.size() < limit ? "" : streams.back().stream;
     co_return streams;
 }
 

@@ -4,6 +4,7 @@
 // are read again and again. Calls throw store::error, and lose nothing by it. The keeper's.
 
 #include "retention/agenda.hpp"
+#include "retention/leases.hpp"
 #include "retention/rule.hpp"
 #include "retention/rule_page.hpp"
 #include "retention/rule_registry.hpp"
@@ -21,22 +22,32 @@
 
 namespace streamld::retention {
 
-/// Short, since a shutdown waits for a call, and so do other streams for one that is locked.
+/// Publishers wait while a batch has locked their streams, so a batch must be short.
+inline constexpr std::size_t batch_streams_max = 256;
+
+/// The deadline is short, because a shutdown waits for the call.
 [[nodiscard]] inline store::deadline_t call_deadline() {
     return std::chrono::steady_clock::now() + std::chrono::seconds{2};
 }
 
 class lookout {
 public:
-    lookout(store::engine& engine, rule_registry& registry, agenda& due) noexcept
-        : engine_(engine), registry_(registry), due_(due) {}
+    lookout(
+        store::engine& engine, rule_registry& registry, const lease_registry& leases, agenda& due
+    ) noexcept
+        : engine_(engine), registry_(registry), leases_(leases), due_(due) {}
 
-    /// Once a round: takes the rules and changes that have come since the last one.
-    boost::asio::awaitable<void> catch_up(std::int64_t now);
+    /// Each round begins with these two calls. A gateway that is not the leader schedules only the
+    /// streams that it has created or in which it holds a key.
+    boost::asio::awaitable<void> refresh_rules(std::int64_t now);
+    void schedule_changes(bool is_leader);
 
     /// The configuration's rules and the store's for prefixes are the present ones afterwards.
     boost::asio::awaitable<void> refresh_common_rules();
-    boost::asio::awaitable<void> refresh_own_rule(std::string stream);
+    void
+    update_own_rule(const std::string& stream, const std::optional<store::retention_rule>& rule);
+
+    [[nodiscard]] bool is_leader() const noexcept { return is_leader_; }
 
     [[nodiscard]] const rule_table& rules() const noexcept { return rules_; }
 
@@ -44,14 +55,10 @@ public:
 
     [[nodiscard]] bool is_scanning() const noexcept { return !scans_.empty(); }
 
-    // Each gives a few hundred streams at most.
-
-    /// From the agenda, also those that do not exist.
-    boost::asio::awaitable<std::vector<store::stream_info>> next_due();
-    /// Under a prefix whose rule has changed.
-    boost::asio::awaitable<std::vector<store::stream_info>> next_scanned();
-    /// Of all, round and round: nobody tells of an empty stream that another program has made.
-    boost::asio::awaitable<std::vector<store::stream_info>> next_patrolled();
+    /// Returns the next streams under a prefix whose rule has changed.
+    boost::asio::awaitable<std::vector<std::string>> next_scanned(std::size_t limit);
+    /// Searches one more page of all streams, because no notification reports an empty stream.
+    boost::asio::awaitable<void> find_empty_streams();
 
 private:
     struct scan {
@@ -60,14 +67,20 @@ private:
     };
 
     boost::asio::awaitable<void> refresh_some_own_rules();
-    boost::asio::awaitable<std::vector<store::stream_info>> advance(scan& list);
+    boost::asio::awaitable<std::vector<store::stream_info>> advance(scan& list, std::size_t limit);
     void take(source from, const scope_range& range, std::span<const store::retention_rule> rules);
     void look_at(const store::retention_scope& scope);
+    void schedule_if_ending(const std::string& stream);
+    void cancel_scans() noexcept;
 
     store::engine& engine_;
     rule_registry& registry_;
+    const lease_registry& leases_;
     agenda& due_;
-    std::int64_t now_ = 0; // When the round began.
+    bool is_leader_ = false;
+    bool has_changed_prefix_ = false; // Since the last call of schedule_changes().
+    bool has_ending_rule_ = false;    // A rule that closes or deletes streams has been seen.
+    std::int64_t now_ = 0;            // When the round began.
     rule_table rules_;
     std::shared_ptr<const settings> configured_; // What rules_ has of the configuration.
     std::string own_rules_from_;

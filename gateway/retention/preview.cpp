@@ -79,24 +79,17 @@ store::offset_t horizon_after(const decision& wanted, const store::stream_bounds
 /// Returns nothing if the limits of the rule leave the stream as it is.
 boost::asio::awaitable<std::optional<stream_preview>> preview_stream(
     store::engine& engine,
-    const store::retention_rule& rule,
-    store::stream_info stream,
+    const surveyed_stream& surveyed,
+    std::int64_t now,
     store::deadline_t deadline
 ) {
-    const std::int64_t now = present_moment();
+    const store::retention_rule& rule = surveyed.by.rule;
+    const store::stream_info& stream = surveyed.found.info;
     store::retention_rule unguarded = rule;
     unguarded.guard_consumers = false;
-    survey known;
-    decision by_limits = co_await known.decide_on(engine, unguarded, stream, now, deadline);
-    while (known.is_measuring()) {
-        // Like the keeper, read the bounds again: the stream may have been trimmed meanwhile.
-        const auto current = co_await read_single_stream(engine, stream.stream, deadline);
-        if (current.empty()) co_return std::nullopt;
-        stream = current.front();
-        by_limits = co_await known.decide_on(engine, unguarded, stream, now, deadline);
-    }
+    const decision by_limits = decide(unguarded, surveyed.found, now);
     if (!by_limits.removes() && !by_limits.closes) co_return std::nullopt;
-    const decision wanted = co_await known.decide_on(engine, rule, stream, now, deadline);
+    const decision wanted = decide(rule, surveyed.found, now);
 
     const store::offset_t horizon = horizon_after(wanted, stream.bounds);
     const store::offset_t unguarded_horizon = horizon_after(by_limits, stream.bounds);
@@ -182,12 +175,28 @@ boost::asio::awaitable<preview_page> preview_change(
 
     const rule_table rules =
         co_await read_changed_rules(engine, registry, change, streams, deadline);
-    for (const store::stream_info& stream : streams) {
+    const auto is_exempt = [&](const store::stream_info& stream) {
         const auto applied = rules.rule_for(stream.stream);
-        if (applied && is_more_specific(applied->rule.scope, change.scope)) {
-            ++page.exempt;
-        } else if (applied) {
-            auto result = co_await preview_stream(engine, applied->rule, stream, deadline);
+        return applied && is_more_specific(applied->rule.scope, change.scope);
+    };
+    std::vector<std::string> names;
+    for (const store::stream_info& stream : streams)
+        if (!is_exempt(stream)) names.push_back(stream.stream);
+    const std::int64_t now = present_moment();
+    survey reader(store::retention_store_of(engine));
+    const auto surveyed = co_await reader.read(rules, names, now, deadline);
+
+    auto next = surveyed.begin();
+    for (const store::stream_info& stream : streams) {
+        if (is_exempt(stream)) ++page.exempt;
+        std::vector<surveyed_stream> current; // Empty if the survey has omitted the stream.
+        if (next != surveyed.end() && next->found.info.stream == stream.stream)
+            current.push_back(*next++);
+        names.assign(1, stream.stream);
+        while (!current.empty() && current.front().sizes != measurement::complete)
+            current = co_await reader.read(rules, names, now, deadline);
+        if (!current.empty()) {
+            auto result = co_await preview_stream(engine, current.front(), now, deadline);
             if (result) page.streams.push_back(std::move(*result));
         }
         ++page.examined;

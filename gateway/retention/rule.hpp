@@ -52,8 +52,12 @@ inline constexpr std::array<rule_flag, 3> rule_flags{{
     return rule.count || rule.age || rule.bytes;
 }
 
+[[nodiscard]] inline bool ends_streams(const store::retention_rule& rule) noexcept {
+    return rule.expire_after || rule.expire_at || rule.close_after;
+}
+
 [[nodiscard]] inline bool has_limit(const store::retention_rule& rule) noexcept {
-    return trims_events(rule) || rule.expire_after || rule.expire_at || rule.close_after;
+    return trims_events(rule) || ends_streams(rule);
 }
 
 } // namespace streamld::retention

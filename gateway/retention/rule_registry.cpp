@@ -15,12 +15,19 @@ std::shared_ptr<const settings> rule_registry::configured() const {
     return configured_;
 }
 
+void rule_registry::note_commit(std::string_view stream) {
+    if (are_commits_wanted_) add_name(changed_.committed, stream);
+}
+
 void rule_registry::note_change(std::string_view stream) {
-    if (!are_changes_wanted_) return;
+    if (configured()->is_applied) add_name(changed_.local, stream);
+}
+
+void rule_registry::add_name(changed_streams::name_set& names, std::string_view stream) {
     const std::lock_guard lock{mutex_};
-    if (changed_.names.contains(stream)) return;
-    if (changed_.names.size() < changed_names_max)
-        changed_.names.emplace(stream);
+    if (names.contains(stream)) return;
+    if (names.size() < changed_names_max)
+        names.emplace(stream);
     else
         changed_.is_incomplete = true;
 }

@@ -25,7 +25,10 @@ struct removals {
 };
 
 struct changed_streams {
-    std::set<std::string, std::less<>> names;
+    using name_set = std::set<std::string, std::less<>>;
+
+    name_set committed;
+    name_set local;
     bool is_incomplete = false; // Any other may have changed, too.
 };
 
@@ -40,15 +43,17 @@ struct keeper_figures {
 
 class rule_registry {
 public:
-    static constexpr std::size_t changed_names_max = 65'536;
+    static constexpr std::size_t changed_names_max = 131'072;
 
     void configure(settings changed);
     [[nodiscard]] std::shared_ptr<const settings> configured() const;
 
-    /// While there are no rules, nothing is noted, and publishers take no lock.
-    void want_changes(bool are_wanted) noexcept { are_changes_wanted_ = are_wanted; }
+    /// Only the leader records commits, so other gateways' publishers take no lock.
+    void want_commits(bool are_wanted) noexcept { are_commits_wanted_ = are_wanted; }
 
-    /// The stream was made, published to or deleted.
+    /// Any writer has published to the stream, or closed or deleted it.
+    void note_commit(std::string_view stream);
+    /// This gateway has created the stream or holds a key in it. Other gateways are not notified.
     void note_change(std::string_view stream);
     void note_unknown_changes();
     [[nodiscard]] changed_streams take_changes();
@@ -69,7 +74,9 @@ public:
 private:
     using rule_key = std::tuple<std::string, bool, source>;
 
-    std::atomic<bool> are_changes_wanted_{false};
+    void add_name(changed_streams::name_set& names, std::string_view stream);
+
+    std::atomic<bool> are_commits_wanted_{false};
     mutable std::mutex mutex_; // Guards what follows; held for a look-up only.
     std::shared_ptr<const settings> configured_ = std::make_shared<const settings>();
     changed_streams changed_;

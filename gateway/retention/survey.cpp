@@ -1,102 +1,81 @@
 #include "retention/survey.hpp"
 
-#include "base/ascii.hpp"
-
-#include <algorithm>
-#include <iterator>
 #include <utility>
-#include <vector>
 
 namespace streamld::retention {
 
 namespace {
 
-constexpr int size_questions_max = 8; // Then other streams have their turn.
+// These limit the time for which large streams delay the next batch.
+constexpr int size_queries_max = 4;
+constexpr store::offset_t query_sizes_max = 16'384;
 
 } // namespace
 
-boost::asio::awaitable<decision> survey::decide_on(
-    store::engine& engine,
-    const store::retention_rule& rule,
-    const store::stream_info& stream,
+boost::asio::awaitable<std::vector<surveyed_stream>> survey::read(
+    const rule_table& rules,
+    std::vector<std::string> names,
     std::int64_t now,
     store::deadline_t deadline
 ) {
-    const bool is_new_log = epoch_ != stream.bounds.epoch;
-    if (is_new_log || age_ != rule.age) ages_ = {};
-    if (is_new_log || bytes_ != rule.bytes) meter_ = byte_meter(rule.bytes.value_or(0));
-    if (is_new_log || tombstone_age_ != rule.tombstone_age ||
-        purged_horizon_ != stream.bounds.horizon)
-        purged_at_ = 0;
-    tombstone_age_ = rule.tombstone_age;
-    epoch_ = stream.bounds.epoch;
-    age_ = rule.age;
-    bytes_ = rule.bytes;
+    std::vector<surveyed_stream> streams;
+    std::vector<store::ruled_stream> wanted;
+    for (std::string& name : names) {
+        const auto by = rules.rule_for(name);
+        if (!by || !by->rule.bytes) meters_.erase(name);
+        if (!by) continue;
+        streams.emplace_back().by = *by;
+        wanted.push_back({std::move(name), by->rule});
+    }
+    if (wanted.empty()) co_return streams;
 
-    const auto moment = moment_to_find(rule, stream, ages_, now);
-    if (moment) co_await find_ages(engine, stream.stream, *moment, deadline);
-    std::int64_t measure_on_at = never;
-    if (rule.bytes) measure_on_at = co_await measure(engine, stream, now, deadline);
-    is_measuring_ = measure_on_at != never;
-
-    findings found{ages_, meter_.excess_through()};
-    found.purged_at = purged_at_;
-    if (rule.keep_from_snapshot && decide(rule, stream, found, now).removes()) {
-        const store::start_point snapshot{store::start_kind::snapshot, 0, {}};
-        const std::string any_key;
-        const auto start = co_await engine.locate(stream.stream, snapshot, any_key, deadline);
-        if (start.is_before_snapshot) found.before_snapshot = start.after;
+    auto states = co_await store_.inspect(std::move(wanted), now, deadline);
+    for (std::size_t i = 0; i < streams.size(); ++i) {
+        if (!states[i].info.bounds.exists) meters_.erase(states[i].info.stream);
+        streams[i].found = {std::move(states[i])};
+        if (streams[i].by.rule.bytes) streams[i].sizes = measurement::partial;
     }
-    if (rule.guard_consumers && decide(rule, stream, found, now).removes()) {
-        const auto consumers = co_await engine.consumers(stream.stream, deadline);
-        for (const auto& each : consumers)
-            found.handled_through = std::min(found.handled_through, each.offset);
-    }
-    if (rule.expire_after && decide(rule, stream, found, now).deletes) {
-        std::vector<std::string> names(1, occupied_attribute);
-        auto described = co_await engine.describe(stream.stream, std::move(names), deadline);
-        found.occupied_at =
-            parse_integer<std::int64_t>(described.attributes[occupied_attribute]).value_or(0);
-    }
-    decision wanted = decide(rule, stream, found, now);
-    wanted.next_at = std::min(std::max(wanted.next_at, now + 1), measure_on_at);
-    co_return wanted;
+    std::erase_if(streams, [](const auto& each) { return !each.found.info.bounds.exists; });
+    for (int queries = 0; queries < size_queries_max; ++queries)
+        co_await measure(streams, deadline);
+    co_return streams;
 }
 
-boost::asio::awaitable<void> survey::find_ages(
-    store::engine& engine, std::string stream, std::int64_t moment, store::deadline_t deadline
-) {
-    std::vector<std::int64_t> moments(1, moment);
-    const auto found = co_await engine.find_moments(stream, std::move(moments), deadline);
-    if (found.bounds.epoch != epoch_) co_return;
-    ages_ = {found.offsets.front() - 1, moment};
-    if (ages_.old_through >= found.bounds.head) co_return;
-
-    store::read_request next;
-    next.stream = std::move(stream);
-    next.after = ages_.old_through;
-    next.through = next.after + 1;
-    const auto page = co_await engine.read(std::move(next), deadline);
-    if (!page.events.empty()) ages_.next_from = page.events.front().created_at_ms();
+byte_meter& survey::meter_of(const surveyed_stream& stream) {
+    const store::stream_info& info = stream.found.info;
+    const std::int64_t bytes_max = *stream.by.rule.bytes;
+    stream_meter& known = meters_[info.stream];
+    if (known.epoch != info.bounds.epoch || known.bytes_max != bytes_max)
+        known = {info.bounds.epoch, bytes_max, byte_meter(bytes_max)};
+    return known.meter;
 }
 
-/// Returns when to go on with it.
-boost::asio::awaitable<std::int64_t> survey::measure(
-    store::engine& engine,
-    const store::stream_info& stream,
-    std::int64_t now,
-    store::deadline_t deadline
-) {
-    for (int questions = 0; questions < size_questions_max; ++questions) {
-        const auto asked = meter_.question(stream.bounds);
-        if (!asked) co_return never;
-        const auto sizes =
-            co_await engine.payload_sizes(stream.stream, asked->after, asked->through, deadline);
-        // Somebody has trimmed meanwhile; the next round knows how far.
-        if (std::ssize(sizes) != asked->through - asked->after) co_return now + 1;
-        meter_.take(*asked, sizes);
+/// Advances the partial measurements with at most one query.
+boost::asio::awaitable<void>
+survey::measure(std::span<surveyed_stream> streams, store::deadline_t deadline) {
+    std::vector<surveyed_stream*> measured;
+    std::vector<store::size_request> ranges;
+    store::offset_t total = 0;
+    for (surveyed_stream& stream : streams) {
+        if (stream.sizes != measurement::partial) continue;
+        byte_meter& meter = meter_of(stream);
+        const auto range = meter.question(stream.found.info.bounds);
+        stream.found.excess_through = meter.excess_through();
+        if (!range) stream.sizes = measurement::complete;
+        if (!range || total >= query_sizes_max) continue;
+        total += range->through - range->after;
+        measured.push_back(&stream);
+        ranges.push_back({stream.found.info.stream, range->after, range->through});
     }
-    co_return now;
+    if (ranges.empty()) co_return;
+
+    const auto sizes = co_await store_.read_sizes(ranges, deadline);
+    for (std::size_t i = 0; i < ranges.size(); ++i) {
+        if (std::ssize(sizes[i]) == ranges[i].through - ranges[i].after)
+            meter_of(*measured[i]).take({ranges[i].after, ranges[i].through}, sizes[i]);
+        else
+            measured[i]->sizes = measurement::outdated;
+    }
 }
 
 } // namespace streamld::retention

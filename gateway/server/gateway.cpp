@@ -29,7 +29,7 @@ std::unique_ptr<net::tls_identity> read_identity(const net::tls_files& files) {
 
 /// SQLite commits all that waits at once. With Postgres each call takes one of the connections that
 /// readers need, also while it waits for a stream's lock.
-std::size_t calls_for_retention(const config& settings) {
+std::size_t calls_for_mirror(const config& settings) {
     constexpr std::size_t in_one_commit = 32;
     if (!store::is_postgres_url(settings.store_url)) return in_one_commit;
     return std::max<std::size_t>(1, settings.store.postgres.connections_max / 2);
@@ -81,7 +81,6 @@ void gateway::add_background_services(boost::asio::io_context& loop, const confi
     constexpr service_options writer{.writes = true};
     constexpr service_options until_exit{.runs_in_drain = true};
     constexpr service_options writer_until_exit{.writes = true, .runs_in_drain = true};
-    const std::size_t calls_max = calls_for_retention(settings);
     store::engine& engine = *engine_;
     retention::lease_registry& leases = services_.leases;
     service_list& list = background_;
@@ -94,14 +93,14 @@ void gateway::add_background_services(boost::asio::io_context& loop, const confi
     list.add<retention::expirer>(
         writer_until_exit, loop, engine, leases, rules_, settings.retention.abandon_timeout
     );
-    list.add<retention::keeper>(writer, loop, engine, fanout_, rules_, leases, calls_max);
+    list.add<retention::keeper>(writer, loop, engine, fanout_, rules_, leases);
     list.add<threaded_service<capture_repairer>>(writer_until_exit, settings, fanout_.captures());
     list.add<memory_watch>(until_exit, loop, services_.limits.gate);
     keys_ = &list.add<key_refresher>(until_exit, loop, who_);
     if (!settings.mirror.upstream.empty()) {
         const auto expire_lease = [this] { who_.revocations()->expire_lease(); };
         const mirror::store_links links{
-            engine, fanout_, settings.store_url, calls_max, expire_lease};
+            engine, fanout_, settings.store_url, calls_for_mirror(settings), expire_lease};
         services_.mirroring =
             &list.add<threaded_service<mirror_thread>>(writer, settings, links).job.status();
     }

@@ -3,6 +3,7 @@
 #include "store/common/json_text.hpp"
 #include "store/common/validation.hpp"
 #include "store/errors.hpp"
+#include "store/retention_store.hpp"
 
 namespace streamld::store {
 
@@ -249,6 +250,8 @@ public:
 
     [[nodiscard]] std::string secret() const override { return inner_->secret(); }
 
+    [[nodiscard]] engine& inner() const noexcept { return *inner_; }
+
 private:
     std::unique_ptr<engine> inner_;
 };
@@ -257,6 +260,14 @@ private:
 
 std::unique_ptr<engine> with_validation(std::unique_ptr<engine> inner) {
     return std::make_unique<validating_engine>(std::move(inner));
+}
+
+retention_store& retention_store_of(engine& opened) {
+    const auto* const wrapper = dynamic_cast<validating_engine*>(&opened);
+    auto* const found = wrapper ? dynamic_cast<retention_store*>(&wrapper->inner()) : nullptr;
+    if (found == nullptr)
+        throw error(errc::unavailable, "this engine cannot apply retention rules");
+    return *found;
 }
 
 } // namespace streamld::store

@@ -39,24 +39,29 @@ WHERE x.ctid = owned.ctid)";
 constexpr const char* lock_for_trim =
     "SELECT set_config('jit', 'off', true) FROM streamld.lock_stream($1)";
 
-// $2 and $3 are the trim's `through` and keep_latest.
-constexpr const char* delete_superseded = R"(
-DELETE FROM streamld.key_expiry
-WHERE ctid = ANY ((
+// The rows to delete for the trim `t`.
+constexpr const char* superseded_rows = R"(
     SELECT CASE
         WHEN (SELECT max(key) FROM streamld.key_expiry WHERE stream_id = s.id AND key > '') IS NULL THEN NULL
-        WHEN $3 OR least($2, s.head) - s.floor <= $4 THEN ARRAY(
+        WHEN t.keep_latest OR least(t.through, s.head) - s.floor <= scan_events_max THEN ARRAY(
             SELECT (SELECT ctid FROM streamld.key_expiry WHERE stream_id = s.id AND key = e.key AND sequence < e.sequence)
-            FROM streamld.event AS e
-            WHERE stream_id = s.id AND sequence > CASE WHEN $3 THEN s.horizon ELSE s.floor END AND sequence <= $2
-                AND (NOT $3 OR content_type = 'application/vnd.streamld.tombstone+json'))
+            FROM (
+                SELECT key, sequence
+                FROM streamld.event
+                WHERE NOT t.keep_latest AND stream_id = s.id AND sequence > s.floor AND sequence <= t.through
+                UNION ALL
+                SELECT key, sequence
+                FROM streamld.event
+                WHERE t.keep_latest AND stream_id = s.id AND sequence > s.horizon AND sequence <= t.through
+                    AND content_type = 'application/vnd.streamld.tombstone+json'
+            ) AS e)
         ELSE ARRAY(
             SELECT ctid
             FROM streamld.key_expiry
-            WHERE stream_id = s.id AND sequence < $2 AND streamld.is_superseded(s.id, key, sequence, s.head))
+            WHERE stream_id = s.id AND sequence < t.through AND streamld.is_superseded(s.id, key, sequence, s.head))
     END
     FROM )" STREAMLD_STREAMS R"( AS s
-    WHERE s.name = $1)::tid[]))";
+    WHERE s.name = t.name)";
 
 // The choice is random, so that a stream that stays locked does not block the others.
 constexpr const char* pick_due_stream = R"(
@@ -165,11 +170,16 @@ query renew_leases_query(const std::vector<lease_request>& requests) {
 
 void delete_superseded_expiries(std::vector<query>& pipeline, const trim_request& trim) {
     pipeline.emplace_back(expiry_sql::lock_for_trim).text(trim.stream);
-    query& deletion = pipeline.emplace_back(expiry_sql::delete_superseded);
-    deletion.text(trim.stream)
-        .integer(trim.through)
-        .boolean(trim.keep_latest)
-        .integer(trim_scan_events_max);
+    constexpr const char* single = "(SELECT $1 AS name, $2 AS through, $3 AS keep_latest)";
+    query& deletion = pipeline.emplace_back(delete_superseded_expiries_sql(single));
+    deletion.text(trim.stream).integer(trim.through).boolean(trim.keep_latest);
+}
+
+std::string delete_superseded_expiries_sql(const std::string& trims) {
+    return std::string("\nDELETE FROM streamld.key_expiry WHERE ctid = ANY (ARRAY(SELECT unnest(("
+           ) +
+           expiry_sql::superseded_rows + ")) FROM " + trims + " AS t, (VALUES (" +
+           std::to_string(trim_scan_events_max) + ")) AS limits (scan_events_max)))";
 }
 
 awaitable<expiry_outcome>

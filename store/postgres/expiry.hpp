@@ -13,6 +13,8 @@ namespace streamld::store::postgres {
 [[nodiscard]] query renew_leases_query(const std::vector<lease_request>& requests);
 /// Must precede a trim, which can remove the newer event that has cancelled an expiry.
 void delete_superseded_expiries(std::vector<query>& pipeline, const trim_request& trim);
+/// The same for locked streams. The subquery `trims` returns name, through and keep_latest.
+[[nodiscard]] std::string delete_superseded_expiries_sql(const std::string& trims);
 
 boost::asio::awaitable<expiry_outcome>
 expire_due(connection& db, group_commit::actions tell, std::size_t limit, deadline_t deadline);

@@ -14,6 +14,8 @@
 #include "store/postgres/pattern_consumers.hpp"
 #include "store/postgres/queries.hpp"
 #include "store/postgres/reader.hpp"
+#include "store/postgres/retention_reads.hpp"
+#include "store/postgres/retention_writes.hpp"
 #include "store/postgres/rules.hpp"
 #include "store/postgres/schema.hpp"
 #include "store/postgres/stream_reader.hpp"
@@ -45,7 +47,7 @@ dsn listen_place(const dsn& store, const std::string& listen_url) {
 }
 
 // The members' order is the order of construction; close() ends them on the loop.
-class postgres_engine final : public engine {
+class postgres_engine final : public engine, public retention_store {
 public:
     postgres_engine(
         const dsn& where, const open_options& options, store_observer* observer, std::string secret
@@ -184,6 +186,28 @@ public:
     rules(bool of_prefixes, std::string from, std::size_t limit, deadline_t deadline) override {
         retention_scope first{std::move(from), of_prefixes};
         return lane_.run_read<&list_rules>(deadline, std::move(first), limit);
+    }
+
+    awaitable<std::vector<retention_state>>
+    inspect(std::vector<ruled_stream> streams, std::int64_t now, deadline_t deadline) override {
+        return lane_.run_read<&inspect_streams>(deadline, std::move(streams), now);
+    }
+
+    awaitable<size_lists>
+    read_sizes(std::vector<size_request> ranges, deadline_t deadline) override {
+        return lane_.run_read<&read_size_lists>(deadline, std::move(ranges));
+    }
+
+    awaitable<std::vector<retention_result>>
+    apply(std::vector<retention_action> batch, lock_policy locks, deadline_t deadline) override {
+        auto work = [this, batch = std::move(batch), locks, deadline](connection& db) {
+            return apply_and_report(db, batch, locks, deadline);
+        };
+        return lane_.write<std::vector<retention_result>>(std::move(work), deadline);
+    }
+
+    awaitable<bool> claim_leadership(leader_claim claim, deadline_t deadline) override {
+        return lane_.run_write<&claim_retention_lease>(deadline, std::move(claim));
     }
 
     awaitable<void> set_rule(retention_rule rule, deadline_t deadline) override {
@@ -351,9 +375,25 @@ private:
     delete_and_tell(connection& db, delete_request request, deadline_t deadline) {
         const deleted_life gone =
             co_await postgres::delete_stream(db, std::move(request), deadline);
+        report_deletion(gone);
+        co_return gone.info;
+    }
+
+    void report_deletion(const deleted_life& gone) {
         watcher_.tell_deleted(gone);
         if (options_.postgres.notify) notifier_.add_deletion(gone.info.stream);
-        co_return gone.info;
+    }
+
+    awaitable<std::vector<retention_result>> apply_and_report(
+        connection& db, std::vector<retention_action> batch, lock_policy locks, deadline_t deadline
+    ) {
+        applied_batch applied = co_await apply_retention(db, std::move(batch), locks, deadline);
+        if (!applied.closed.empty()) actions(false).committed({}, std::move(applied.closed));
+        for (const deleted_life& gone : applied.deleted)
+            report_deletion(gone);
+        for (const retention_result& each : applied.results)
+            if (each.horizon && each.removed_events > 0) sweeper_.note_trim(each.removed_events);
+        co_return std::move(applied.results);
     }
 
     awaitable<trim_outcome>

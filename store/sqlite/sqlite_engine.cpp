@@ -7,6 +7,7 @@
 #include "store/sqlite/journal_table.hpp"
 #include "store/sqlite/pattern_consumers.hpp"
 #include "store/sqlite/reader.hpp"
+#include "store/sqlite/retention_batch.hpp"
 #include "store/sqlite/rule_tables.hpp"
 #include "store/sqlite/transaction.hpp"
 #include "store/sqlite/watcher.hpp"
@@ -44,7 +45,7 @@ auto call_operation(Owner& owner, const Arguments&... arguments) {
 }
 
 // The members' order is the order of construction; close() ends them the other way round.
-class sqlite_engine final : public engine {
+class sqlite_engine final : public engine, public retention_store {
 public:
     sqlite_engine(const std::string& path, const open_options& options, store_observer* observer)
         : observer_(observer != nullptr ? *observer : nobody_),
@@ -219,6 +220,32 @@ public:
 
     awaitable<bool> abandon(stream_info expected, deadline_t deadline) override {
         return run_write<&write_transaction::abandon>(deadline, std::move(expected));
+    }
+
+    awaitable<std::vector<retention_state>>
+    inspect(std::vector<ruled_stream> streams, std::int64_t now, deadline_t deadline) override {
+        return run_read<&inspect_streams>(deadline, std::move(streams), now);
+    }
+
+    awaitable<size_lists>
+    read_sizes(std::vector<size_request> ranges, deadline_t deadline) override {
+        return run_read<&read_size_lists>(deadline, std::move(ranges));
+    }
+
+    awaitable<std::vector<retention_result>> apply(
+        std::vector<retention_action> actions, lock_policy /*locks*/, deadline_t deadline
+    ) override {
+        const auto count = actions.size();
+        auto work = [actions = std::move(actions)](write_transaction& transaction) {
+            return apply_retention(transaction, actions);
+        };
+        return writer_.run(std::move(work), deadline, count, write_bytes);
+    }
+
+    /// Every gateway leads. Renewing a lease would take the write lock of an idle file, which can
+    /// make the application's own transactions fail.
+    awaitable<bool> claim_leadership(leader_claim /*claim*/, deadline_t /*deadline*/) override {
+        co_return true;
     }
 
     awaitable<void> set_rule(retention_rule rule, deadline_t deadline) override {

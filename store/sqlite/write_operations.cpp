@@ -49,6 +49,13 @@ cached_stream& write_transaction::flushed(const std::string& stream) {
     return found;
 }
 
+std::optional<std::int64_t>
+write_transaction::find_id(const std::string& stream, const std::string& epoch) {
+    const cached_stream* found = streams_.find(stream);
+    if (found == nullptr || found->row.info.bounds.epoch != epoch) return std::nullopt;
+    return found->row.id;
+}
+
 engine::created write_transaction::create(const std::string& stream) {
     const bool is_new = streams_.find(stream) == nullptr;
     return {(is_new ? streams_.create(stream) : flushed(stream)).row.info, is_new};

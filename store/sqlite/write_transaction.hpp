@@ -50,6 +50,8 @@ public:
     save_offset(const std::string& stream, const std::string& consumer, offset_t offset);
     offset_t saved_offset(const std::string& stream, const std::string& consumer);
     void forget_consumer(const std::string& stream, const std::string& consumer);
+    /// Returns nothing unless the stream exists and has this epoch.
+    std::optional<std::int64_t> find_id(const std::string& stream, const std::string& epoch);
     trim_outcome trim(const trim_request& request);
     stream_info delete_stream(const delete_request& request);
 

@@ -1,0 +1,30 @@
+#pragma once
+// Elects one leader among the gateways that have the same rules in their settings, and would
+// therefore make the same decisions. The election only saves work: applying a rule twice is
+// harmless. The keeper owns it. Single thread.
+
+#include "retention/settings.hpp"
+#include "store/retention_store.hpp"
+
+#include <chrono>
+
+namespace streamld::retention {
+
+class leader_lease {
+public:
+    explicit leader_lease(store::retention_store& store);
+
+    /// Returns true if this gateway must apply the rules. Call it in every round.
+    boost::asio::awaitable<bool> claim(const settings& configured);
+
+    /// Lets another gateway take over without waiting for the lease to expire.
+    boost::asio::awaitable<void> release();
+
+private:
+    store::retention_store& store_;
+    store::leader_claim claim_;
+    bool is_held_ = false;
+    std::chrono::steady_clock::time_point renew_at_;
+};
+
+} // namespace streamld::retention

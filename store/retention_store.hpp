@@ -1,0 +1,93 @@
+#pragma once
+// The batch operations with which a gateway applies retention rules. Both built-in engines
+// implement them. This header is not installed. The calling conventions are those of engine.hpp,
+// but the caller must pass valid names. Times are milliseconds since 1970.
+
+#include "store/engine.hpp"
+
+namespace streamld::store {
+
+/// The stream attribute that holds retention_state::occupied_at.
+inline constexpr const char* occupied_attribute = "retention.occupied-at";
+
+struct ruled_stream {
+    std::string name;
+    retention_rule rule;
+};
+
+/// What a rule needs to know about a stream. Members that the rule does not need have their default
+/// values.
+struct retention_state {
+    stream_info info; // Has only the name if the stream does not exist.
+    std::optional<retention_rule> own_rule = {};
+    offset_t old_through = 0;              // The events up to here exceed the age limit.
+    std::int64_t next_event_at = 0;        // The time of the event after old_through, if any.
+    offset_t handled_through = offset_max; // The lowest saved offset.
+    offset_t before_snapshot = offset_max; // The event before the newest snapshot.
+    offset_t tombstone = offset_max;       // The oldest tombstone that has not been purged.
+    std::int64_t tombstone_at = 0;
+    std::int64_t occupied_at = 0; // When a connection was last known to hold a key.
+};
+
+struct size_request {
+    std::string stream;
+    offset_t after = 0;
+    offset_t through = 0;
+};
+
+using size_lists = std::vector<std::vector<std::uint32_t>>;
+
+/// The changes to one stream. All require the expected epoch, and a close or a deletion also
+/// requires the expected head. A deletion excludes the other changes.
+struct retention_action {
+    stream_info expected;
+    std::optional<trim_request> trim;
+    std::optional<std::int64_t> occupied_at;
+    bool closes = false; // As engine::abandon().
+    bool deletes = false;
+    bool guards_deletion = false; // As delete_request::guard_consumers.
+};
+
+struct retention_result {
+    bool is_skipped = false; // The stream is locked or missing, or has another epoch.
+    bool is_closed = false;
+    bool is_deleted = false;
+    std::optional<offset_t> horizon; // Set if the trim succeeded.
+    std::int64_t removed_events = 0;
+};
+
+enum class lock_policy { skip, wait };
+
+struct leader_claim {
+    std::string group; // Each group has its own leader.
+    std::string owner;
+    std::chrono::milliseconds duration{0}; // Less than ten seconds. Zero releases the lease.
+};
+
+/// Each batch operation returns one element for each element of its argument, in the same order.
+class retention_store {
+public:
+    virtual ~retention_store() = default;
+
+    /// Reads all streams in one snapshot.
+    virtual boost::asio::awaitable<std::vector<retention_state>>
+    inspect(std::vector<ruled_stream> streams, std::int64_t now, deadline_t deadline) = 0;
+
+    /// As engine::payload_sizes().
+    virtual boost::asio::awaitable<size_lists>
+    read_sizes(std::vector<size_request> ranges, deadline_t deadline) = 0;
+
+    /// Changes distinct streams in one transaction. A change whose condition fails is omitted.
+    /// Waiting for the locks of more than one stream can cause a deadlock.
+    virtual boost::asio::awaitable<std::vector<retention_result>>
+    apply(std::vector<retention_action> actions, lock_policy locks, deadline_t deadline) = 0;
+
+    /// Acquires or renews a lease. Returns false if another owner holds it.
+    virtual boost::asio::awaitable<bool>
+    claim_leadership(leader_claim claim, deadline_t deadline) = 0;
+};
+
+/// Throws errc::unavailable unless open_engine() has created the engine.
+[[nodiscard]] retention_store& retention_store_of(engine& opened);
+
+} // namespace streamld::store

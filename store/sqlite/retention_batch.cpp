@@ -1,0 +1,134 @@
+#include "store/sqlite/retention_batch.hpp"
+
+#include "store/sqlite/event_table.hpp"
+#include "store/sqlite/rule_tables.hpp"
+#include "store/sqlite/staging.hpp"
+
+#include <algorithm>
+#include <charconv>
+
+namespace streamld::store::sqlite {
+
+namespace {
+
+/// An exponential search from the horizon, because few events are usually too old. The Postgres
+/// engine probes the same events.
+void find_old_events(
+    connection& db, const stream_row& stream, std::int64_t cutoff, retention_state& state
+) {
+    const offset_t horizon = stream.info.bounds.horizon;
+    offset_t older = horizon;
+    for (offset_t newer = stream.info.bounds.head + 1; newer - older > 1;) {
+        const auto probe =
+            std::min(older + std::max<offset_t>(older - horizon, 1), (older + newer) / 2);
+        const auto time = time_of_event(db, stream, probe);
+        (time < cutoff ? older : newer) = probe;
+        if (time >= cutoff) state.next_event_at = time;
+    }
+    state.old_through = older;
+}
+
+void find_oldest_tombstone(connection& db, const stream_row& stream, retention_state& state) {
+    constexpr const char* sql = R"(
+        SELECT id
+        FROM streamld_event
+        WHERE content_type = 'application/vnd.streamld.tombstone+json'
+            AND id >> 40 = ?1 >> 40 AND id > ?1 AND id <= ?2
+        ORDER BY id
+        LIMIT 1)";
+    const stream_bounds& bounds = stream.info.bounds;
+    const auto after = std::max(bounds.floor(), bounds.purged_through);
+    if (const auto id = db.integer(sql, stream.event_id(after), stream.event_id(bounds.head))) {
+        state.tombstone = offset_of(*id);
+    } else {
+        const event_page staged = staged_events(db, stream, 0);
+        const auto found =
+            std::ranges::find(staged.events, tombstone_content_type, &event_view::content_type);
+        if (found == staged.events.end()) return;
+        state.tombstone = found->offset;
+    }
+    state.tombstone_at = time_of_event(db, stream, state.tombstone);
+}
+
+retention_state inspect_stream(connection& db, const ruled_stream& wanted, std::int64_t now) {
+    const auto stream = find_stream(db, wanted.name);
+    if (!stream) return {.info = {.stream = wanted.name}};
+    const retention_rule& rule = wanted.rule;
+    retention_state state{stream->info, find_rule(db, wanted.name)};
+    if (rule.age) find_old_events(db, *stream, now - *rule.age * 1000, state);
+    if (rule.keep_latest) find_oldest_tombstone(db, *stream, state);
+    if (rule.guard_consumers)
+        for (const consumer_offset& consumer : list_consumers(db, stream->id))
+            state.handled_through = std::min(state.handled_through, consumer.offset);
+    if (rule.keep_from_snapshot)
+        if (const auto snapshot = newest_snapshot(db, *stream, state.info.bounds.head, {}))
+            state.before_snapshot = *snapshot - 1;
+    if (rule.expire_after)
+        if (const auto text = find_attribute(db, stream->id, occupied_attribute))
+            std::from_chars(text->data(), text->data() + text->size(), state.occupied_at);
+    return state;
+}
+
+void apply_action(
+    write_transaction& transaction, const retention_action& action, retention_result& result
+) {
+    const std::string& name = action.expected.stream;
+    const stream_bounds& expected = action.expected.bounds;
+    const auto id = transaction.find_id(name, expected.epoch);
+    result.is_skipped = !id;
+    if (!id) return;
+    if (action.occupied_at)
+        save_attributes(
+            transaction.database(), *id, {{occupied_attribute, std::to_string(*action.occupied_at)}}
+        );
+    if (action.closes) result.is_closed = transaction.abandon(action.expected);
+    if (action.trim) {
+        const auto outcome = transaction.trim(*action.trim);
+        result.removed_events = outcome.removed;
+        result.horizon = outcome.info.bounds.horizon;
+    }
+    if (action.deletes) {
+        const auto deleted =
+            transaction.delete_stream({name, expected.head, expected.epoch, action.guards_deletion}
+            );
+        result.removed_events = deleted.bounds.head - deleted.bounds.horizon;
+        result.is_deleted = true;
+    }
+}
+
+} // namespace
+
+std::vector<retention_state>
+inspect_streams(connection& db, const std::vector<ruled_stream>& streams, std::int64_t now) {
+    std::vector<retention_state> states;
+    states.reserve(streams.size());
+    for (const ruled_stream& stream : streams)
+        states.push_back(inspect_stream(db, stream, now));
+    return states;
+}
+
+size_lists read_size_lists(connection& db, const std::vector<size_request>& ranges) {
+    size_lists lists;
+    for (const size_request& range : ranges) {
+        auto& sizes = lists.emplace_back();
+        if (const auto stream = find_stream(db, range.stream))
+            sizes = payload_sizes(db, *stream, range.after, range.through);
+    }
+    return lists;
+}
+
+std::vector<retention_result>
+apply_retention(write_transaction& transaction, const std::vector<retention_action>& actions) {
+    std::vector<retention_result> results;
+    for (const retention_action& action : actions) {
+        try {
+            apply_action(transaction, action, results.emplace_back());
+        } catch (const error& fault) {
+            if (fault.which() != errc::precondition && fault.which() != errc::consumers_behind)
+                throw;
+        }
+    }
+    return results;
+}
+
+} // namespace streamld::store::sqlite
