@@ -118,6 +118,10 @@ struct read_request {
     std::vector<offset_t> offsets; // Empty: all. Otherwise only these, ascending; then no key.
     // Also returns kept events (see stream_bounds). The page is not dense below the horizon.
     bool includes_kept = false;
+    // If positive, reads a small table: only the events that find_latest() would name. It requires
+    // includes_kept, and no key or offsets. If the stream has this many keys or more, the page can
+    // be empty with `scanned` equal to `after`, and read_many() can count it as a full page.
+    std::size_t table_keys_max = 0;
 };
 
 /// A page never waits and never fails for a cursor: it begins at the first surviving event after
@@ -170,6 +174,10 @@ struct latest_request {
     bool includes_keyless = false;
     // If not empty, only these keys are needed. An engine may still return the events of others.
     std::vector<std::string> keys = {};
+    // If positive, the search may stop after this many keys. To continue it, repeat the request
+    // with the result's `resume_key`. Several steps can return the same offset.
+    std::size_t step_keys_max = 0;
+    std::string resume_key = {};
 };
 
 /// The newest event of each key up to `through`, if it follows `after` and is untrimmed or kept.
@@ -178,6 +186,7 @@ struct latest_request {
 struct latest_offsets {
     stream_bounds bounds;
     std::vector<offset_t> offsets; // Ascending; the lowest ones, if there are more than asked for.
+    std::string resume_key = {};   // Empty if the search is complete.
 };
 
 struct consumer_offset {

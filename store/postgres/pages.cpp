@@ -3,6 +3,7 @@
 #include "store/attributed.hpp"
 #include "store/postgres/queries.hpp"
 #include "store/postgres/reader.hpp"
+#include "store/postgres/table_queries.hpp"
 
 #include <algorithm>
 #include <charconv>
@@ -21,7 +22,7 @@ constexpr std::size_t page_events_max = 65536; // What one statement may gather.
 // finished one (`found`); the sum keeps the answer within a number of bytes without reading the
 // payloads that are left out. A stream without events in the range gives one row. $6: one key only;
 // empty: all. Unnamed statements are planned with their values, so either way the index is its own.
-constexpr const char* page_begin = R"(
+constexpr const char* page_statement = R"(
 SELECT )" STREAMLD_BOUNDS R"(,
     e.sequence, e.created_at, e.millisecond, e.is_snapshot, e.is_validated, e.content_type, e.key, e.payload, e.attributes,
     e.has_json_wrapper, e.found
@@ -29,30 +30,11 @@ FROM )" STREAMLD_STREAMS R"( AS s
 LEFT JOIN LATERAL (
     SELECT p.*, count(*) OVER () AS found, row_number() OVER before AS place, sum(size) OVER before - size AS bytes_before
     FROM (
-        SELECT e.*, octet_length(payload) + coalesce(octet_length(attributes), 0) AS size)";
-
-constexpr const char* events_in_range = R"(
+        SELECT e.*, octet_length(payload) + coalesce(octet_length(attributes), 0) AS size
         FROM streamld.event AS e
-        WHERE stream_id = s.id AND ($6 = '' OR key = $6))";
-
-// The alternative to events_in_range: looks up each of the offsets $6.
-constexpr const char* events_by_offset = R"(
-        FROM unnest($6) WITH ORDINALITY AS wanted (number, place)
-        CROSS JOIN LATERAL (SELECT * FROM streamld.event WHERE stream_id = s.id AND sequence = wanted.number LIMIT 1) AS e
-        WHERE true)";
-
-constexpr const char* and_untrimmed = R"(
-            AND sequence > greatest($2, s.horizon) AND sequence <= least($3, s.head))";
-
-constexpr const char* and_untrimmed_or_kept = R"(
-            AND sequence > greatest($2, s.floor) AND sequence <= least($3, s.head) AND CASE
-                WHEN sequence > s.horizon THEN true
-                WHEN key IS NULL THEN false
-                WHEN sequence <= s.purged_through AND content_type = 'application/vnd.streamld.tombstone+json' THEN false
-                ELSE NOT streamld.is_superseded(s.id, key, sequence, s.horizon)
-            END)";
-
-constexpr const char* page_end = R"(
+        WHERE stream_id = s.id AND ($6 = '' OR key = $6)
+            AND sequence > greatest($2, s.horizon) AND sequence <= least($3, s.head)
+        ORDER BY sequence
         LIMIT $4 + 1
     ) AS p
     WINDOW before AS (ORDER BY p.sequence ROWS BETWEEN UNBOUNDED PRECEDING AND CURRENT ROW)
@@ -60,44 +42,16 @@ constexpr const char* page_end = R"(
 WHERE s.name = $1
 ORDER BY e.sequence)";
 
+// The subquery around $1 hides its length from the planner, which would otherwise plan every call.
 constexpr const char* pages_statement =
     R"(
 SELECT epoch, head, horizon, is_closed, floor, purged_through, has_trimmed_snapshot,
     CASE WHEN is_closed AND epoch = ANY (ARRAY(
         SELECT epoch FROM )" STREAMLD_STREAMS
-    R"( AS s WHERE name = ANY ($1) AND close_reason IS NOT NULL)) THEN 'abandoned' END,
+    R"( AS s WHERE name = ANY ((SELECT $1)::text[]) AND close_reason IS NOT NULL)) THEN 'abandoned' END,
     sequence, created_at, millisecond, is_snapshot, is_validated, content_type, key, payload, attributes, has_json_wrapper,
     scanned
 FROM streamld.read_pages($1, $2, $3, $4, $5, $6, $7))";
-
-// Returns the offsets as one comma-separated text, which is much cheaper than a row for each.
-constexpr const char* latest_statement = R"(
-SELECT )" STREAMLD_BOUNDS R"(, array_to_string(ARRAY(
-    SELECT sequence
-    FROM streamld.newest_per_key(s.id, greatest($2, s.floor), least($3, s.head), s.purged_through, NULL)
-    WHERE cardinality($6) = 0
-    UNION ALL
-    SELECT e.sequence
-    FROM unnest($6) AS k (key)
-    CROSS JOIN LATERAL (
-        SELECT sequence, content_type
-        FROM streamld.event
-        WHERE stream_id = s.id AND (key, sequence) <= (k.key, least($3, s.head)) AND key >= k.key
-        ORDER BY key DESC, sequence DESC
-        LIMIT 1) AS e
-    WHERE e.sequence > greatest($2, s.floor)
-        AND (e.sequence > s.purged_through OR e.content_type IS DISTINCT FROM 'application/vnd.streamld.tombstone+json')
-    UNION ALL (
-        SELECT sequence
-        FROM streamld.event
-        WHERE $5 AND stream_id = s.id AND key IS NULL
-            AND sequence > greatest($2, s.horizon) AND sequence <= least($3, s.head)
-        ORDER BY sequence DESC
-        LIMIT 1)
-    ORDER BY sequence
-    LIMIT $4), ',')
-FROM )" STREAMLD_STREAMS R"( AS s
-WHERE s.name = $1)";
 
 // octet_length() does not fetch or decompress a payload. An event with attributes counts with its
 // wrapper, whose own text has 28 bytes for JSON and 21 bytes otherwise.
@@ -206,37 +160,37 @@ query pages_query(const std::vector<read_request>& requests, std::size_t bytes_m
         streams.add(request.stream);
         afters.add(request.after);
         throughs.add(request.through);
-        keys.add(request.key);
+        keys.add(request.offsets.empty() ? request.key : std::string());
         events.add(as_limit(std::min(request.events_max, page_events_max)));
         bytes.add(as_limit(std::max<std::size_t>(request.bytes_max, 1)));
     }
     query pages(pages_statement);
     for (array_builder* column : {&streams, &afters, &throughs, &keys, &events, &bytes})
         pages.array(std::move(*column));
-    pages.integer(as_limit(bytes_max));
+    pages.integer(as_limit(bytes_max)).allow_prepare();
     return pages;
+}
+
+/// A pipeline is one transaction, so the settings end with it, also behind a pooler.
+awaitable<result> ask_with_index_plans(connection& db, query what, deadline_t deadline) {
+    std::vector<query> both(1, index_plans_query());
+    both.push_back(std::move(what));
+    std::vector<result> results = co_await db.exchange(std::move(both), deadline);
+    co_return std::move(results.back());
 }
 
 } // namespace
 
+bool is_sparse(const read_request& request) noexcept {
+    return !request.offsets.empty() || request.includes_kept;
+}
+
 query page_query(const read_request& request) {
-    const bool is_range = request.offsets.empty();
-    query page(
-        std::string(page_begin) + (is_range ? events_in_range : events_by_offset) +
-        (request.includes_kept ? and_untrimmed_or_kept : and_untrimmed) +
-        (is_range ? " ORDER BY sequence" : " ORDER BY place") + page_end
-    );
+    query page(page_statement);
     page.text(request.stream).integer(request.after).integer(request.through);
     page.integer(as_limit(std::min(request.events_max, page_events_max)))
         .integer(as_limit(std::max<std::size_t>(request.bytes_max, 1)));
-    if (is_range) {
-        page.text(request.key);
-    } else {
-        array_builder offsets(type_oid::int8);
-        for (const offset_t offset : request.offsets)
-            if (offset > request.after) offsets.add(offset);
-        page.array(std::move(offsets));
-    }
+    page.text(request.key);
     return page;
 }
 
@@ -268,7 +222,11 @@ awaitable<std::vector<event_page>> read_pages(
     connection& db, std::vector<read_request> requests, std::size_t bytes_max, deadline_t deadline
 ) {
     query what = pages_query(requests, bytes_max);
-    const result rows = co_await ask(db, std::move(what), deadline);
+    auto reading =
+        std::ranges::any_of(requests, is_sparse)
+            ? ask_with_index_plans(db, sparse_pages_query(std::move(what), requests), deadline)
+            : ask(db, std::move(what), deadline);
+    const result rows = co_await std::move(reading);
     std::vector<event_page> pages;
     int first = 0;
     for (int row = 0; row < rows.rows(); ++row) {
@@ -284,17 +242,12 @@ awaitable<std::vector<event_page>> read_pages(
 }
 
 awaitable<latest_offsets> find_latest(connection& db, latest_request request, deadline_t deadline) {
-    query what(latest_statement);
-    what.text(request.stream).integer(request.after).integer(request.through);
-    what.integer(as_limit(request.offsets_max)).boolean(request.includes_keyless);
-    array_builder keys(type_oid::text);
-    for (const std::string& key : request.keys)
-        keys.add(key);
-    what.array(std::move(keys));
-    const result rows = co_await ask(db, std::move(what), deadline);
+    query what = latest_query(request);
+    const result rows = co_await ask_with_index_plans(db, std::move(what), deadline);
     latest_offsets found;
     if (rows.rows() == 0) co_return found;
     fill_bounds(found.bounds, rows, 0, epoch_column);
+    found.resume_key = rows.text(0, bounds_columns + 1);
     const std::string_view list = rows.bytes(0, bounds_columns);
     const char* const end = list.data() + list.size();
     for (const char* next = list.data(); next < end; ++next)

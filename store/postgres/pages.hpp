@@ -11,6 +11,9 @@
 
 namespace streamld::store::postgres {
 
+/// A sparse request needs read_pages(), because read_page() reads only untrimmed ranges.
+[[nodiscard]] bool is_sparse(const read_request& request) noexcept;
+
 boost::asio::awaitable<event_page>
 read_page(connection& db, read_request request, deadline_t deadline);
 
@@ -18,7 +21,7 @@ read_page(connection& db, read_request request, deadline_t deadline);
 [[nodiscard]] query page_query(const read_request& request);
 [[nodiscard]] event_page page_of(const result& rows, const read_request& request);
 
-/// As engine::read_many(), for requests without `offsets` or `includes_kept`.
+/// As engine::read_many().
 boost::asio::awaitable<std::vector<event_page>> read_pages(
     connection& db, std::vector<read_request> requests, std::size_t bytes_max, deadline_t deadline
 );

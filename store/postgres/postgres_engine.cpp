@@ -102,10 +102,7 @@ public:
     awaitable<std::vector<event_page>> read_many(
         std::vector<read_request> requests, std::size_t bytes_max, deadline_t deadline
     ) override {
-        auto pages = co_await reader_.read_together(requests, bytes_max, deadline);
-        if (pages.empty())
-            pages = co_await engine::read_many(std::move(requests), bytes_max, deadline);
-        co_return pages;
+        return reader_.read_together(std::move(requests), bytes_max, deadline);
     }
 
     awaitable<latest_offsets> find_latest(latest_request request, deadline_t deadline) override {

@@ -28,6 +28,11 @@ awaitable<std::vector<event_page>> stream_reader::read_several(
 }
 
 awaitable<event_page> stream_reader::read(read_request request, deadline_t deadline) {
+    if (is_sparse(request)) {
+        std::vector<read_request> one(1, request);
+        auto pages = co_await read_together(std::move(one), request.bytes_max, deadline);
+        co_return std::move(pages.at(0));
+    }
     const std::string stream = request.stream;
     auto work = [this, request = std::move(request), deadline](connection& db) {
         return read_one(db, request, deadline);
@@ -41,8 +46,6 @@ awaitable<std::vector<event_page>> stream_reader::read_together(
     std::vector<read_request> requests, std::size_t bytes_max, deadline_t deadline
 ) {
     std::vector<event_page> pages;
-    for (const read_request& request : requests)
-        if (!request.offsets.empty() || request.includes_kept) co_return pages;
     if (requests.empty()) co_return pages;
     auto work = [this, requests = std::move(requests), bytes_max, deadline](connection& db) {
         return read_several(db, requests, bytes_max, deadline);

@@ -17,7 +17,7 @@ public:
 
     boost::asio::awaitable<event_page> read(read_request request, deadline_t deadline);
 
-    /// As engine::read_many(), in one statement. No pages where the requests do not allow that.
+    /// As engine::read_many(), in one statement.
     boost::asio::awaitable<std::vector<event_page>>
     read_together(std::vector<read_request> requests, std::size_t bytes_max, deadline_t deadline);
 

@@ -63,17 +63,20 @@ struct latest_search {
             if (seen_keys.emplace(row->bytes(1)).second) add(row->integer(0));
     }
 
-    void walk_keys() {
+    /// Returns the key at which it stopped, or an empty string if it has visited all keys.
+    std::string walk_keys(const latest_request& request) {
         constexpr const char* previous_key = R"(
             SELECT id, key
             FROM streamld_event
             WHERE id >> 40 = ?1 AND key < ?2
             ORDER BY key DESC, id DESC
             LIMIT 1)";
-        std::string bound = "\xFF"; // Greater than all UTF-8.
+        // The byte FF is greater than all UTF-8.
+        std::string bound = request.resume_key.empty() ? "\xFF" : request.resume_key;
+        std::string resume_key;
         std::size_t keys = 0;
         std::optional<std::int64_t> usual_cache;
-        for (std::string key;; bound.swap(key)) {
+        for (std::string key; resume_key.empty(); bound.swap(key)) {
             if (++keys == many_keys) usual_cache = resize_cache(db, walking_cache_pages);
             const auto row = db.query(previous_key, stream.id, bound);
             if (!row->step()) break;
@@ -81,8 +84,10 @@ struct latest_search {
             std::int64_t id = row->integer(0);
             if (id > through) id = newest_of_key(db, key, after, through).value_or(0);
             if (id > after && !seen_keys.contains(key)) add(id);
+            if (keys == request.step_keys_max) resume_key = key;
         }
         if (usual_cache) resize_cache(db, *usual_cache);
+        return resume_key;
     }
 
     void look_up(const std::vector<std::string>& keys) {
@@ -108,11 +113,12 @@ struct latest_search {
 
 } // namespace
 
-std::vector<offset_t>
+latest_offsets
 find_latest(connection& db, const stream_row& stream, const latest_request& request) {
     const offset_t after = std::max(request.after, stream.info.bounds.floor());
     const offset_t through = std::min(request.through, stream.info.bounds.head);
-    if (after >= through) return {};
+    latest_offsets found{stream.info.bounds, {}};
+    if (after >= through) return found;
     latest_search search{
         db,
         stream,
@@ -125,11 +131,26 @@ find_latest(connection& db, const stream_row& stream, const latest_request& requ
     if (!request.keys.empty())
         search.look_up(request.keys);
     else if (through - after > few_events)
-        search.walk_keys();
+        found.resume_key = search.walk_keys(request);
     else
         search.scan_events();
     search.keep_lowest();
-    return std::move(search.offsets);
+    found.offsets = std::move(search.offsets);
+    return found;
+}
+
+event_page read_small_table(connection& db, const stream_row& stream, read_request request) {
+    latest_request search;
+    search.after = request.after;
+    search.through = request.through;
+    search.step_keys_max = request.table_keys_max;
+    latest_offsets found = find_latest(db, stream, search);
+    if (!found.resume_key.empty() || found.offsets.size() >= request.table_keys_max)
+        request.events_max = 0;
+    else if (found.offsets.empty())
+        request.after = std::max(request.after, std::min(request.through, found.bounds.head));
+    request.offsets = std::move(found.offsets);
+    return read_events(db, stream, request);
 }
 
 } // namespace streamld::store::sqlite

@@ -7,7 +7,11 @@
 namespace streamld::store::sqlite {
 
 /// As engine::find_latest().
-[[nodiscard]] std::vector<offset_t>
+[[nodiscard]] latest_offsets
 find_latest(connection& db, const stream_row& stream, const latest_request& request);
+
+/// As engine::read(), for a request with `table_keys_max`.
+[[nodiscard]] event_page
+read_small_table(connection& db, const stream_row& stream, read_request request);
 
 } // namespace streamld::store::sqlite

@@ -47,6 +47,7 @@ std::int64_t reader::id_of(const std::string& stream) {
 }
 
 event_page reader::read(const read_request& request) {
+    if (request.table_keys_max > 0) return read_small_table(*db_, find(request.stream), request);
     return read_events(*db_, find(request.stream), request);
 }
 
@@ -63,8 +64,7 @@ reader::read_many(const std::vector<read_request>& requests, std::size_t bytes_m
 }
 
 latest_offsets reader::find_latest(const latest_request& request) {
-    const stream_row row = find(request.stream);
-    return {row.info.bounds, sqlite::find_latest(*db_, row, request)};
+    return sqlite::find_latest(*db_, find(request.stream), request);
 }
 
 std::vector<std::uint32_t>

@@ -100,4 +100,55 @@ CONTRACT_CASE(many_reads_keep_their_order_and_end_at_their_bytes) {
     BOOST_TEST(store.loop.await(store.engine().read_many(requests, 1, in_time())).size() == 1U);
 }
 
+CONTRACT_CASE(a_search_in_steps_finds_the_same_events) {
+    auto batch = one_event("a", "1");
+    for (int i = 0; i < 1500; ++i)
+        batch.events.emplace_back("1", std::to_string(i * i % 311));
+    store.append(batch);
+    store.trim("a", 1); // SQLite merges its staged events.
+
+    streamld::store::latest_request step{.stream = "a", .through = 1400, .step_keys_max = 10};
+    std::set<offset_t> all;
+    do {
+        const auto found = store.loop.await(store.engine().find_latest(step, in_time()));
+        BOOST_TEST(found.offsets.size() <= 10U);
+        all.insert(found.offsets.begin(), found.offsets.end());
+        step.resume_key = found.resume_key;
+    } while (!step.resume_key.empty());
+
+    BOOST_TEST(all.size() == 156U);
+    BOOST_TEST(numbers(all.begin(), all.end()) == latest(store, {"a", 0, 1400}));
+}
+
+CONTRACT_CASE(one_batch_reads_small_tables_and_offsets_and_declines_a_large_table) {
+    for (const char* key : {"z", "y", "z", "x", "y"})
+        store.publish_key("a", key, "1");
+    store.publish_many("keyless", 2);
+    store.publish_many("deleted", 3);
+    delete_stream(store, "deleted");
+    const auto table = [](const char* stream, std::size_t keys_max) {
+        return read_request{
+            .stream = stream, .through = 4, .includes_kept = true, .table_keys_max = keys_max};
+    };
+    const std::vector requests{
+        table("a", 4),
+        reading("a", {1, 2, 5}),
+        table("keyless", 4),
+        table("deleted", 4),
+        table("a", 2)};
+
+    const auto pages = store.loop.await(store.engine().read_many(requests, 1000, in_time()));
+
+    std::vector<numbers> offsets(pages.size());
+    for (std::size_t i = 0; i < pages.size(); ++i)
+        for (const auto& event : pages[i].events)
+            offsets[i].push_back(event.offset);
+    BOOST_TEST((offsets == std::vector<numbers>{{2, 3, 4}, {1, 2, 5}, {}, {}, {}}));
+    BOOST_TEST(pages.at(0).scanned == 4);
+    BOOST_TEST(pages.at(2).scanned == 2);
+    BOOST_TEST((!pages.at(3).bounds.exists && pages.at(3).bounds.head == 3));
+    BOOST_TEST(pages.at(4).scanned == 0);
+    BOOST_TEST(store.loop.await(store.engine().read_many(requests, 1, in_time())).size() == 1U);
+}
+
 BOOST_AUTO_TEST_SUITE_END()
