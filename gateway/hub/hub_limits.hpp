@@ -31,6 +31,9 @@ struct hub_limits {
     mirrored_streams mirrored = {};
     replica_limits replica = {};
 
+    /// A table with fewer keys is found and read in one step, together with other tables.
+    [[nodiscard]] std::size_t small_table_keys() const noexcept { return page_events_max / 4 + 1; }
+
     /// All feeds of patterns together, beside the tails.
     [[nodiscard]] std::size_t feed_bytes_max() const noexcept { return tail_bytes_max / 2; }
 };

@@ -85,9 +85,13 @@ boost::asio::awaitable<void> hub::locate(opening& found, const open_request& req
         found.bounds = std::move(start.bounds);
         found.after = start.after;
         found.latest_through = start.latest_through;
-    } else if (kind == start_kind::after || kind == start_kind::live) {
+    } else if (kind == start_kind::after || kind == start_kind::live || kind == start_kind::oldest) {
         found.bounds = co_await reads_.bounds(request.stream);
         if (kind == start_kind::live) found.after = found.bounds.head;
+        if (kind == start_kind::oldest) found.after = found.bounds.horizon;
+    } else if (kind == start_kind::last && request.key.empty()) {
+        found.bounds = co_await reads_.bounds(request.stream);
+        found.after = std::max(found.bounds.horizon, found.bounds.head - request.start.value);
     } else {
         store::position place = co_await reads_.locate(request.stream, request.start, request.key);
         found.bounds = std::move(place.info.bounds);

@@ -13,20 +13,39 @@ constexpr std::size_t kept_findings_max = 1024;
 
 } // namespace
 
-boost::asio::awaitable<store::event_page> latest_reads::read(
-    store::read_request request,
-    store::deadline_t deadline,
-    bool is_conflated,
-    std::vector<std::string> keys
-) {
+bool is_declined(const store::read_request& request, const store::event_page& page) {
+    return page.scanned == request.after &&
+           request.after < std::min(request.through, page.bounds.head);
+}
+
+boost::asio::awaitable<store::event_page>
+latest_reads::read(store::read_request request, bool is_conflated, std::vector<std::string> keys) {
     if (is_conflated) request.key.clear();
     request.includes_kept = true;
-    if (!request.key.empty()) co_return co_await engine_.read(std::move(request), deadline);
+    if (!request.key.empty())
+        co_return co_await queue_.read(std::move(request), read_lane::history);
+    if (!is_conflated && keys.empty() && !recall(request, false)) {
+        store::read_request small = request;
+        small.table_keys_max = limits_.small_table_keys();
+        store::event_page page = co_await queue_.read(std::move(small), read_lane::history);
+        if (!is_declined(request, page)) co_return page;
+    }
+    co_return co_await search_and_read(std::move(request), is_conflated, std::move(keys));
+}
+
+boost::asio::awaitable<store::event_page> latest_reads::search_and_read(
+    store::read_request request, bool is_conflated, std::vector<std::string> keys
+) {
+    request.includes_kept = true;
+    request.table_keys_max = 0;
     for (;;) {
         finding_ptr found = keys.empty() ? recall(request, is_conflated) : nullptr;
-        if (!found) found = co_await find(request, is_conflated, deadline, keys);
+        if (!found) {
+            const read_queue::slot slot = co_await queue_.take_slot();
+            found = co_await find(request, is_conflated, queue_.deadline(), keys);
+        }
         store::read_request narrowed = found->narrow(request);
-        store::event_page page = co_await engine_.read(std::move(narrowed), deadline);
+        store::event_page page = co_await queue_.read_alone(std::move(narrowed));
         if (page.bounds.epoch == found->bounds.epoch) co_return page;
         kept_.remove(found);
     }

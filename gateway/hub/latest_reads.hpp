@@ -3,6 +3,7 @@
 // found is kept for the following pages, whoever asks for them: a reader holds nothing but its
 // cursor. At most 8 MiB. Owned by shared_reads. Single thread.
 
+#include "hub/read_queue.hpp"
 #include "store/engine.hpp"
 
 #include <boost/asio/awaitable.hpp>
@@ -15,11 +16,19 @@
 
 namespace streamld {
 
+/// Whether the store has declined a request with `table_keys_max`, because the table is too large.
+[[nodiscard]] bool is_declined(const store::read_request& request, const store::event_page& page);
+
 class latest_reads {
 public:
     /// `offsets_max`: so many are found at a time.
-    explicit latest_reads(store::engine& log, std::size_t offsets_max = 131'072) noexcept
-        : engine_(log), offsets_max_(offsets_max) {}
+    latest_reads(
+        store::engine& log,
+        read_queue& queue,
+        const hub_limits& limits,
+        std::size_t offsets_max = 131'072
+    ) noexcept
+        : engine_(log), queue_(queue), limits_(limits), offsets_max_(offsets_max) {}
 
     /// As engine::read, of the events that are their key's newest up to `request.through`. It omits
     /// those that compaction has replaced. With a key, it returns all events of that key, because
@@ -27,14 +36,15 @@ public:
     /// and counts the events without a key as one key. If `keys` is not empty, it may omit the
     /// events of other keys. Throws store::error.
     boost::asio::awaitable<store::event_page> read(
-        store::read_request request,
-        store::deadline_t deadline,
-        bool is_conflated = false,
-        std::vector<std::string> keys = {}
+        store::read_request request, bool is_conflated = false, std::vector<std::string> keys = {}
     );
 
+    /// As read() without a key, but does not try to read a small table in one step.
+    boost::asio::awaitable<store::event_page>
+    search_and_read(store::read_request request, bool is_conflated, std::vector<std::string> keys);
+
     /// The first events that a conflated read() would return. The bounds are those of the search,
-    /// which can be an earlier one with this epoch. Throws store::error.
+    /// which can be an earlier one with this epoch. The caller holds a slot. Throws store::error.
     boost::asio::awaitable<store::latest_offsets>
     conflated_offsets(store::read_request request, std::string epoch, store::deadline_t deadline);
 
@@ -65,6 +75,8 @@ private:
     void keep(finding_ptr found);
 
     store::engine& engine_;
+    read_queue& queue_;
+    const hub_limits& limits_;
     std::size_t offsets_max_;
     std::list<finding_ptr> kept_; // The one that was used last comes first.
 };

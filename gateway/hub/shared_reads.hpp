@@ -7,6 +7,7 @@
 #include "encoding/frame.hpp"
 #include "hub/hub_limits.hpp"
 #include "hub/latest_reads.hpp"
+#include "hub/read_queue.hpp"
 #include "hub/table_start.hpp"
 #include "hub/tail_format.hpp"
 #include "metrics/probes.hpp"
@@ -15,7 +16,6 @@
 #include <boost/asio/awaitable.hpp>
 
 #include <cstddef>
-#include <deque>
 #include <map>
 #include <memory>
 #include <string>
@@ -58,10 +58,6 @@ template <class Value>
 class shared_reading;
 
 class shared_reads {
-    struct leave {
-        void operator()(shared_reads* reads) const noexcept { reads->leave_slot(); }
-    };
-
 public:
     shared_reads(store::engine& log, turn& owner, probes& counters, const hub_limits& limits);
     shared_reads(const shared_reads&) = delete;
@@ -90,20 +86,18 @@ public:
     /// The same with another size than that of hub_limits.
     boost::asio::awaitable<page_ptr> fresh_page(page_request wanted, read_size size);
 
-    /// As fresh_page(), for a page in read_mode::all that is probably short. While the store is
-    /// busy, the pages of many streams are fetched with one read.
+    /// As fresh_page(), for the new events of a tail. It does not wait behind catch-up reads.
     boost::asio::awaitable<page_ptr> batched_page(page_request wanted);
 
     /// Never shared. The page may lack the events that `view` excludes; `view` can be null.
     boost::asio::awaitable<store::event_page>
     events(store::read_request request, read_mode mode, const view_options* view = nullptr);
 
-    /// For a caller that holds a slot.
     [[nodiscard]] latest_reads& latest() noexcept { return latest_; }
 
-    /// The right to read, given back when it is destroyed.
-    using slot = std::unique_ptr<shared_reads, leave>;
-    boost::asio::awaitable<slot> take_slot();
+    using slot = read_queue::slot;
+
+    boost::asio::awaitable<slot> take_slot() { return queue_.take_slot(); }
 
     /// Waits for the reads that are shared.
     boost::asio::awaitable<void> close();
@@ -117,35 +111,20 @@ private:
         bool is_served = false;
     };
 
-    struct page_batch;
-
-    boost::asio::awaitable<page_ptr> join_batch(page_request wanted);
-    boost::asio::awaitable<void> serve_batches();
-    boost::asio::awaitable<std::size_t> read_batch(page_batch& batch);
     [[nodiscard]] store::read_request request_for(const page_request& wanted) const;
     [[nodiscard]] page_ptr encode(const page_request& wanted, const store::event_page& read) const;
 
-    void leave_slot() noexcept;
-    boost::asio::awaitable<store::event_page>
-    start_read(store::read_request request, read_mode mode, const view_options* view);
-
     boost::asio::awaitable<void> serve_bounds(std::string stream);
-    boost::asio::awaitable<store::stream_bounds> read_bounds(std::string stream);
     boost::asio::awaitable<void>
     serve_page(page_request wanted, std::shared_ptr<page_reading> begun);
-    [[nodiscard]] store::deadline_t deadline() const;
 
     store::engine& engine_;
     turn& turn_;
-    probes& probes_;
     const hub_limits& limits_;
+    read_queue queue_;
     latest_reads latest_;
     std::map<std::string, bounds_queue> bounds_queues_;
     std::map<page_request, std::shared_ptr<page_reading>> page_readings_;
-    std::deque<std::shared_ptr<page_batch>> batches_; // Their reads have not begun.
-    bool is_serving_batches_ = false;
-    std::size_t under_way_ = 0;
-    std::deque<wakeup*> waiting_for_slot_;
     nursery jobs_;
 };
 

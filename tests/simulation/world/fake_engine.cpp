@@ -37,7 +37,12 @@ fake_engine::append(store::append_request request, deadline_t deadline) {
 awaitable<store::event_page> fake_engine::read(store::read_request request, deadline_t deadline) {
     store::event_page page;
     const auto work = [&] {
-        trace_.note(sight::store_read, request.stream, request.after, "page");
+        trace_.note(
+            sight::store_read,
+            request.stream,
+            request.after,
+            request.events_max == 0 ? "bounds" : "page"
+        );
         page = page_of(ledger_.log_of(request.stream), request);
     };
     co_await calls_.make(call_kind::read, deadline, work);

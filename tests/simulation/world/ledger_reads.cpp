@@ -21,6 +21,12 @@ bool is_asked_for(const store::read_request& request, offset_t number, const sto
 store::event_page page_of(const stream_log& log, const store::read_request& request) {
     store::event_page page;
     page.bounds = log.bounds;
+    page.scanned = request.after;
+    const bool is_table = request.table_keys_max > 0;
+    const store::latest_request whole{.through = request.through};
+    if (request.events_max == 0 ||
+        (is_table && latest_of(log, whole).offsets.size() >= request.table_keys_max))
+        return page;
     page.scanned = std::max(request.after, std::min(request.through, log.bounds.head));
     std::size_t bytes = 0;
     const offset_t start = request.includes_kept ? log.bounds.floor() : log.bounds.horizon;
@@ -28,6 +34,7 @@ store::event_page page_of(const stream_log& log, const store::read_request& requ
     for (offset_t number = first; number <= page.scanned; ++number) {
         const stored_event& event = log.at(number);
         if (!is_asked_for(request, number, event) || !log.is_readable(number, log.bounds)) continue;
+        if (is_table && !log.is_latest_of_key(number, page.scanned)) continue;
         const auto kept = keep_in(page, event.key + event.payload);
         page.events.push_back(
             {.offset = number,

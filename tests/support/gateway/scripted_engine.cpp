@@ -64,10 +64,11 @@ store::stream_bounds scripted_engine::bounds_of(const std::string& stream) const
 
 boost::asio::awaitable<store::event_page>
 scripted_engine::read(store::read_request request, store::deadline_t) {
-    ++page_reads;
+    ++(request.events_max == 0 ? info_reads : page_reads);
     co_await pass();
     store::event_page page;
     page.bounds = bounds_of(request.stream);
+    if (request.events_max == 0) co_return page;
     const store::offset_t end = std::min(request.through, page.bounds.head);
     page.scanned = std::max(request.after, end);
     for (store::offset_t offset = std::max(request.after, page.bounds.horizon) + 1; offset <= end;

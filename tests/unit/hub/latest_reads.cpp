@@ -16,6 +16,8 @@ struct keyed_log {
     streamld::tests::shard_loop shard;
     std::unique_ptr<store::engine> engine = store::open_engine(folder.file("keys.db"), {}, nullptr);
     store::deadline_t deadline = std::chrono::steady_clock::now() + std::chrono::minutes{1};
+    streamld::hub_limits limits{.page_events_max = 4}; // No table counts as small.
+    streamld::read_queue queue{*engine, shard.shard_turn, shard.counters, limits};
     std::vector<store::offset_t> got;
 
     ~keyed_log() { shard.run(engine->close()); }
@@ -34,7 +36,7 @@ struct keyed_log {
     awaitable<void> read_all(streamld::latest_reads& from, store::read_request request) {
         got.clear();
         while (request.after < request.through) {
-            auto reading = from.read(request, deadline);
+            auto reading = from.read(request);
             const store::event_page page = co_await std::move(reading);
             for (const store::event_view& event : page.events)
                 got.push_back(event.offset);
@@ -52,7 +54,7 @@ BOOST_AUTO_TEST_CASE(findings_and_pages_of_any_size_join_without_a_seam) {
     const std::vector<store::offset_t> newest{2, 3, 5, 6, 8, 9};
 
     for (std::size_t found_at_once = 1; found_at_once <= 7; ++found_at_once) {
-        streamld::latest_reads reads{*engine, found_at_once};
+        streamld::latest_reads reads{*engine, queue, limits, found_at_once};
         for (std::size_t size = 1; size <= 7; ++size) {
             shard.run(read_all(reads, {.stream = "s", .through = 11, .events_max = size}));
             BOOST_TEST(got == newest, boost::test_tools::per_element());
@@ -64,12 +66,12 @@ BOOST_AUTO_TEST_CASE(findings_and_pages_of_any_size_join_without_a_seam) {
 
 BOOST_AUTO_TEST_CASE(conflated_pages_continue_one_search_although_the_head_moves) {
     shard.run(publish("abcdef"));
-    streamld::latest_reads reads{*engine};
+    streamld::latest_reads reads{*engine, queue, limits};
     const auto page_after = [&](store::offset_t after) {
         const store::read_request request{.stream = "s", .after = after, .events_max = 2};
         std::string keys;
         const auto read = [&]() -> awaitable<void> {
-            const store::event_page page = co_await reads.read(request, deadline, true);
+            const store::event_page page = co_await reads.read(request, true);
             for (const store::event_view& event : page.events)
                 keys += event.key;
         };

@@ -105,6 +105,16 @@ BOOST_AUTO_TEST_CASE(only_so_many_are_under_way_and_the_others_have_their_turn) 
     BOOST_TEST(shard.until([this] { return pages.size() == 5; }));
 }
 
+BOOST_AUTO_TEST_CASE(reads_that_wait_for_a_busy_store_form_one_batch) {
+    for (offset_t after = 0; after < 10; ++after)
+        ask_for_page(after);
+    shard.settle();
+    engine.let_go();
+
+    BOOST_TEST(shard.until([this] { return pages.size() == 10; }));
+    BOOST_TEST(shard.counters.store_reads.value() == limits.reads_max + 1);
+}
+
 BOOST_AUTO_TEST_CASE(a_fault_reaches_all_who_share_the_read) {
     engine.reads_fail = true;
     ask_for_page(3);
