@@ -4,6 +4,9 @@
 #include "hub/pattern/past_heads.hpp"
 
 #include <algorithm>
+#include <deque>
+#include <iterator>
+#include <span>
 #include <utility>
 #include <vector>
 
@@ -43,6 +46,89 @@ boost::asio::awaitable<std::vector<store::stream_info>> next_table_streams(
     co_return streams;
 }
 
+/// Reads one page from each of a list of tables, in order. It reads small tables ahead in batches.
+class table_pages {
+public:
+    table_pages(
+        store::engine& log,
+        shared_reads& reads,
+        const hub_limits& limits,
+        const slice_request& wanted
+    )
+        : log_(log), reads_(reads), limits_(limits), from_(wanted.from.place) {
+        if (wanted.view != nullptr) keys_ = wanted.view->keys;
+    }
+
+    /// Returns the page of the first of the remaining streams.
+    boost::asio::awaitable<store::event_page> next(std::span<const store::stream_info> remaining) {
+        const store::read_request request = request_for(remaining.front());
+        if (request.after == 0 && ahead_.empty()) co_await read_ahead(remaining);
+        std::optional<store::event_page> page;
+        if (!ahead_.empty()) {
+            if (!is_declined(request, ahead_.front())) page = std::move(ahead_.front());
+            ahead_.pop_front();
+        }
+        if (!page) page = co_await reads_.latest().search_and_read(request, false, keys_);
+        ++tables_;
+        rows_ += page->events.size();
+        for (const store::event_view& row : page->events)
+            bytes_ += row.payload.size();
+        co_return std::move(*page);
+    }
+
+    [[nodiscard]] bool is_slice_full() const noexcept {
+        return rows_ >= limits_.page_events_max || bytes_ >= limits_.page_bytes_max;
+    }
+
+    /// If compaction has passed the head since the load began, it has replaced rows with newer
+    /// ones. The table is then complete only at the horizon, and a key can appear a second time.
+    [[nodiscard]] static store::offset_t end_of(const store::stream_info& info) noexcept {
+        return std::max(info.bounds.head, info.bounds.horizon);
+    }
+
+private:
+    static constexpr std::size_t first_batch_tables = 16;
+    // A lookup of a filter's keys costs about as much as reading this many unwanted rows.
+    static constexpr std::size_t filtered_table_keys = 32;
+
+    [[nodiscard]] store::read_request request_for(const store::stream_info& info) const {
+        return {
+            .stream = info.stream,
+            .after = info.stream == from_.table_stream ? from_.sequence : 0,
+            .through = end_of(info),
+            .events_max = limits_.page_events_max,
+            .bytes_max = limits_.page_bytes_max,
+            .includes_kept = true,
+            .table_keys_max = keys_.empty() ? limits_.small_table_keys() : filtered_table_keys,
+        };
+    }
+
+    /// The average size of the tables so far predicts how many more will fill the slice.
+    boost::asio::awaitable<void> read_ahead(std::span<const store::stream_info> remaining) {
+        const std::size_t room = limits_.page_events_max - rows_;
+        const std::size_t count =
+            tables_ == 0 ? first_batch_tables : room * tables_ / std::max(rows_, tables_) + 1;
+        std::vector<store::read_request> requests;
+        for (const store::stream_info& info : remaining.first(std::min(count, remaining.size())))
+            requests.push_back(request_for(info));
+        const shared_reads::slot slot = co_await reads_.take_slot();
+        auto pages = co_await log_.read_many(
+            std::move(requests), limits_.page_bytes_max - bytes_, read_deadline(limits_)
+        );
+        std::ranges::move(pages, std::back_inserter(ahead_));
+    }
+
+    store::engine& log_;
+    shared_reads& reads_;
+    const hub_limits& limits_;
+    const journal_place& from_;
+    std::vector<std::string> keys_;
+    std::deque<store::event_page> ahead_;
+    std::size_t tables_ = 0;
+    std::size_t rows_ = 0;
+    std::size_t bytes_ = 0;
+};
+
 } // namespace
 
 boost::asio::awaitable<journal_slice> read_table_slice(
@@ -60,27 +146,13 @@ boost::asio::awaitable<journal_slice> read_table_slice(
     if (slice.verdict != store::verdict::resolvable) co_return slice;
     if (streams.empty()) slice.scanned = {from.entry};
 
-    std::size_t rows = 0;
-    std::size_t bytes = 0;
-    for (const store::stream_info& info : streams) {
-        if (rows >= limits.page_events_max || bytes >= limits.page_bytes_max) break;
-        // If compaction has passed the head since the load began, it has replaced rows with newer
-        // ones. The table is then complete only at the horizon, and a key can appear a second time.
-        const store::offset_t through = std::max(info.bounds.head, info.bounds.horizon);
-        store::read_request request{
-            .stream = info.stream,
-            .after = info.stream == from.table_stream ? from.sequence : 0,
-            .through = through,
-            .events_max = limits.page_events_max,
-            .bytes_max = limits.page_bytes_max,
-        };
-        store::event_page page =
-            co_await reads.events(std::move(request), read_mode::table, wanted.view);
+    table_pages pages(log, reads, limits, wanted);
+    for (std::span rest(streams); !rest.empty() && !pages.is_slice_full(); rest = rest.subspan(1)) {
+        const store::stream_info& info = rest.front();
+        const store::offset_t through = table_pages::end_of(info);
+        store::event_page page = co_await pages.next(rest);
         // The stream was deleted or restored. The next slice finds out which.
         if (page.bounds.epoch != info.bounds.epoch) break;
-        rows += page.events.size();
-        for (const store::event_view& row : page.events)
-            bytes += row.payload.size();
         const bool is_complete = page.scanned >= std::max(through, page.bounds.horizon);
         slice.scanned = {from.entry, is_complete ? store::offset_max : page.scanned, info.stream};
         slice.pieces.push_back(
