@@ -4,6 +4,7 @@
 // cursor. At most 8 MiB. Owned by shared_reads. Single thread.
 
 #include "hub/read_queue.hpp"
+#include "hub/table_index.hpp"
 #include "store/engine.hpp"
 
 #include <boost/asio/awaitable.hpp>
@@ -21,7 +22,7 @@ namespace streamld {
 
 class latest_reads {
 public:
-    /// `offsets_max`: so many are found at a time.
+    /// `offsets_max` limits the result of one step of a search.
     latest_reads(
         store::engine& log,
         read_queue& queue,
@@ -46,39 +47,21 @@ public:
     /// The first events that a conflated read() would return. The bounds are those of the search,
     /// which can be an earlier one with this epoch. The caller holds a slot. Throws store::error.
     boost::asio::awaitable<store::latest_offsets>
-    conflated_offsets(store::read_request request, std::string epoch, store::deadline_t deadline);
+    conflated_offsets(store::read_request request, std::string epoch);
 
 private:
-    /// All such events behind `after` up to `scanned`. True as long as the epoch is the stream's.
-    struct finding {
-        std::string stream;
-        store::stream_bounds bounds;
-        store::offset_t through = 0;
-        store::offset_t after = 0;
-        store::offset_t scanned = 0;
-        std::vector<store::offset_t> offsets;
-        bool is_conflated = false;
+    using index_ptr = std::shared_ptr<table_index>;
 
-        [[nodiscard]] bool can_serve(const store::read_request& request) const;
-        [[nodiscard]] store::read_request narrow(store::read_request request) const;
-    };
-
-    using finding_ptr = std::shared_ptr<const finding>;
-
-    [[nodiscard]] finding_ptr recall(const store::read_request& request, bool is_conflated);
-    boost::asio::awaitable<finding_ptr> find(
-        const store::read_request& request,
-        bool is_conflated,
-        store::deadline_t deadline,
-        std::vector<std::string> keys = {}
-    );
-    void keep(finding_ptr found);
+    [[nodiscard]] index_ptr recall(const store::read_request& request, bool is_conflated);
+    boost::asio::awaitable<index_ptr>
+    find(const store::read_request& request, bool is_conflated, std::vector<std::string> keys = {});
+    void keep(index_ptr found);
 
     store::engine& engine_;
     read_queue& queue_;
     const hub_limits& limits_;
     std::size_t offsets_max_;
-    std::list<finding_ptr> kept_; // The one that was used last comes first.
+    std::list<index_ptr> kept_; // The one that was used last comes first.
 };
 
 } // namespace streamld

@@ -42,6 +42,11 @@ public:
     /// The deadline of a read that begins now.
     [[nodiscard]] store::deadline_t deadline() const;
 
+    /// Tells searches of many steps to stop. Single reads still complete.
+    void begin_close() noexcept { is_closing_ = true; }
+
+    [[nodiscard]] bool is_closing() const noexcept { return is_closing_; }
+
     boost::asio::awaitable<void> close() { return jobs_.join(); }
 
 private:
@@ -63,6 +68,7 @@ private:
     std::array<lane_state, 3> lanes_;
     std::size_t under_way_ = 0;
     std::deque<wakeup*> waiting_for_slot_;
+    bool is_closing_ = false;
     nursery jobs_;
 };
 

@@ -138,6 +138,7 @@ shared_reads::events(store::read_request request, read_mode mode, const view_opt
 }
 
 boost::asio::awaitable<void> shared_reads::close() {
+    queue_.begin_close();
     co_await jobs_.join();
     co_await queue_.close();
 }

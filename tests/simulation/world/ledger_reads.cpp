@@ -1,6 +1,7 @@
 #include "simulation/world/ledger_reads.hpp"
 
 #include <algorithm>
+#include <map>
 
 namespace streamld::simulation {
 
@@ -61,10 +62,20 @@ store::latest_offsets latest_of(const stream_log& log, const store::latest_reque
     offset_t keyless = 0;
     for (offset_t number = log.bounds.horizon + 1; number <= through; ++number)
         if (request.includes_keyless && log.at(number).key.empty()) keyless = number;
+    std::map<std::string, offset_t> newest;
     for (offset_t number = first; number <= through; ++number)
-        if (found.offsets.size() < request.offsets_max &&
-            (number == keyless || log.is_latest_of_key(number, through)))
-            found.offsets.push_back(number);
+        if (log.is_latest_of_key(number, through) && log.at(number).key > request.resume_key)
+            newest[log.at(number).key] = number;
+    // A step has only two keys, so that trims and restores happen within a search.
+    if (request.step_keys_max > 0 && newest.size() > 2) {
+        newest.erase(std::next(newest.begin(), 2), newest.end());
+        found.resume_key = newest.rbegin()->first;
+    }
+    if (keyless >= first) found.offsets.push_back(keyless);
+    for (const auto& [key, number] : newest)
+        found.offsets.push_back(number);
+    std::ranges::sort(found.offsets);
+    found.offsets.resize(std::min(found.offsets.size(), request.offsets_max));
     return found;
 }
 
