@@ -9,6 +9,7 @@ namespace {
 
 constexpr std::size_t kept_bytes_max = std::size_t{8} << 20;
 constexpr std::size_t kept_indexes_max = 1024;
+constexpr std::size_t recent_indexes = 64;
 
 } // namespace
 
@@ -23,7 +24,7 @@ latest_reads::read(store::read_request request, bool is_conflated, std::vector<s
     request.includes_kept = true;
     if (!request.key.empty())
         co_return co_await queue_.read(std::move(request), read_lane::history);
-    if (!is_conflated && keys.empty() && !recall(request, false)) {
+    if (!is_conflated && keys.empty() && !recall(request, false) && !find_extensible(request)) {
         store::read_request small = request;
         small.table_keys_max = limits_.small_table_keys();
         store::event_page page = co_await queue_.read(std::move(small), read_lane::history);
@@ -37,14 +38,19 @@ boost::asio::awaitable<store::event_page> latest_reads::search_and_read(
 ) {
     request.includes_kept = true;
     request.table_keys_max = 0;
+    const bool is_shared = keys.empty() && !is_conflated;
     for (;;) {
         index_ptr found = keys.empty() ? recall(request, is_conflated) : nullptr;
+        if (!found && is_shared) found = co_await shared_index(request);
         if (!found) {
             const read_queue::slot slot = co_await queue_.take_slot();
             found = co_await find(request, is_conflated, keys);
         }
         store::read_request narrowed = found->narrow(request);
-        store::event_page page = co_await queue_.read_alone(std::move(narrowed));
+        auto reading = is_shared && !narrowed.offsets.empty()
+                           ? rows_.read(std::move(narrowed))
+                           : queue_.read(std::move(narrowed), read_lane::history);
+        store::event_page page = co_await std::move(reading);
         if (page.bounds.epoch == found->bounds.epoch) co_return page;
         kept_.remove(found);
     }
@@ -87,18 +93,53 @@ boost::asio::awaitable<latest_reads::index_ptr> latest_reads::find(
     table_index index = co_await build_index(engine_, queue_, std::move(wanted));
     index.is_conflated = is_conflated;
     const auto found = std::make_shared<table_index>(std::move(index));
-    if (has_all_keys) keep(found);
+    if (has_all_keys) kept_.push_front(found);
+    enforce_memory_limit();
     co_return found;
 }
 
-void latest_reads::keep(index_ptr found) {
-    kept_.push_front(std::move(found));
+/// Readers of a changing table start at different heads, but can all use one search.
+boost::asio::awaitable<latest_reads::index_ptr>
+latest_reads::shared_index(const store::read_request& request) {
+    for (int i = 0; i < running_reads::waits_max; ++i) {
+        const auto searched = searches_.join(request.stream, request.through);
+        if (!searched) break;
+        co_await searched->wait();
+        if (index_ptr found = recall(request, false)) co_return found;
+    }
+    const index_ptr older = find_extensible(request);
+    const running_reads::scope running(
+        searches_, request.stream, older ? older->through : request.through, store::offset_max
+    );
+    const read_queue::slot slot = co_await queue_.take_slot();
+    for (bool is_usable = older != nullptr; is_usable;) {
+        if (older->can_serve(request)) co_return older;
+        is_usable = co_await extend_index(engine_, queue_, *older);
+        enforce_memory_limit();
+    }
+    co_return co_await find(request, false);
+}
+
+latest_reads::index_ptr latest_reads::find_extensible(const store::read_request& request) const {
+    index_ptr newest;
+    for (const index_ptr& one : kept_)
+        if (one->stream == request.stream && one->can_extend_to(request))
+            if (!newest || one->through > newest->through) newest = one;
+    return newest;
+}
+
+/// Indexes have priority over rows, because they cost far more per byte to read again.
+void latest_reads::enforce_memory_limit() {
     if (kept_.size() > kept_indexes_max) kept_.pop_back();
     std::size_t bytes = 0;
-    kept_.remove_if([&bytes](const index_ptr& one) {
+    for (const index_ptr& one : kept_)
         bytes += one->memory();
-        return bytes > kept_bytes_max;
-    });
+    // A few large indexes may take all the memory, but old ones must not displace the rows forever.
+    while (bytes > (kept_.size() > recent_indexes ? kept_bytes_max / 4 : kept_bytes_max)) {
+        bytes -= kept_.back()->memory();
+        kept_.pop_back();
+    }
+    rows_.set_capacity(std::min(kept_bytes_max - bytes, limits_.tail_bytes_max));
 }
 
 } // namespace streamld

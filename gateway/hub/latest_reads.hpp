@@ -1,9 +1,12 @@
 #pragma once
 // Pages that have only the newest event of each key. Finding those looks at every key, so what was
 // found is kept for the following pages, whoever asks for them: a reader holds nothing but its
-// cursor. At most 8 MiB. Owned by shared_reads. Single thread.
+// cursor. These indexes and the cached rows take at most 8 MiB together. Owned by shared_reads.
+// Single thread.
 
 #include "hub/read_queue.hpp"
+#include "hub/row_cache.hpp"
+#include "hub/running_reads.hpp"
 #include "hub/table_index.hpp"
 #include "store/engine.hpp"
 
@@ -55,13 +58,17 @@ private:
     [[nodiscard]] index_ptr recall(const store::read_request& request, bool is_conflated);
     boost::asio::awaitable<index_ptr>
     find(const store::read_request& request, bool is_conflated, std::vector<std::string> keys = {});
-    void keep(index_ptr found);
+    boost::asio::awaitable<index_ptr> shared_index(const store::read_request& request);
+    [[nodiscard]] index_ptr find_extensible(const store::read_request& request) const;
+    void enforce_memory_limit();
 
     store::engine& engine_;
     read_queue& queue_;
     const hub_limits& limits_;
     std::size_t offsets_max_;
     std::list<index_ptr> kept_; // The one that was used last comes first.
+    running_reads searches_{queue_.shard_turn()};
+    row_cache rows_{queue_};
 };
 
 } // namespace streamld

@@ -42,6 +42,8 @@ public:
     /// The deadline of a read that begins now.
     [[nodiscard]] store::deadline_t deadline() const;
 
+    [[nodiscard]] turn& shard_turn() const noexcept { return turn_; }
+
     /// Tells searches of many steps to stop. Single reads still complete.
     void begin_close() noexcept { is_closing_ = true; }
 

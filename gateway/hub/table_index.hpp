@@ -7,6 +7,7 @@
 #include "hub/read_queue.hpp"
 #include "store/engine.hpp"
 
+#include <map>
 #include <string>
 #include <vector>
 
@@ -16,24 +17,36 @@ struct table_index {
     std::string stream;
     bool is_conflated = false;
     store::stream_bounds bounds; // As of the end of the search.
-    store::offset_t through = 0; // Later events do not count.
+    // The index describes the table as of any number from `built_at` to `through`.
+    store::offset_t built_at = 0;
+    store::offset_t through = 0;
     // The index is complete from `after` (exclusive) to `scanned`. That is before `through` if the
     // rest did not fit.
     store::offset_t after = 0;
     store::offset_t scanned = 0;
     offset_set offsets;
+    // Maps a member of `offsets` to the next event with the same key, if there is one.
+    std::map<store::offset_t, store::offset_t> replaced_by;
 
     [[nodiscard]] bool can_serve(const store::read_request& request) const;
+
+    /// Whether extend_index() can make it serve the request, at less cost than a new search.
+    [[nodiscard]] bool can_extend_to(const store::read_request& request) const;
 
     /// Restricts the request to the offsets of its next page.
     [[nodiscard]] store::read_request narrow(store::read_request request) const;
 
-    [[nodiscard]] std::size_t memory() const noexcept { return offsets.memory(); }
+    [[nodiscard]] std::size_t memory() const noexcept;
 };
 
 /// Visits each key once, in steps that each have their own deadline. The caller holds a slot.
 /// Throws store::error.
 boost::asio::awaitable<table_index>
 build_index(store::engine& log, const read_queue& queue, store::latest_request request);
+
+/// Adds the next page of the stream's events to the index. Returns false if a new search is needed
+/// instead. The caller holds a slot. Throws store::error.
+boost::asio::awaitable<bool>
+extend_index(store::engine& log, const read_queue& queue, table_index& index);
 
 } // namespace streamld

@@ -86,4 +86,37 @@ BOOST_AUTO_TEST_CASE(conflated_pages_continue_one_search_although_the_head_moves
     BOOST_TEST(page_after(4) == "fc");
 }
 
+BOOST_AUTO_TEST_CASE(an_extended_index_gives_the_table_as_of_each_head) {
+    const std::string keys = "abcdefgha.ziaabz";
+    shard.run(publish(keys));
+    streamld::latest_reads reads{*engine, queue, limits};
+
+    for (const store::offset_t head : {8, 9, 16, 13, 14, 8, 11}) {
+        std::vector<store::offset_t> newest;
+        for (std::size_t i = 0; std::cmp_less(i, head); ++i)
+            if (keys[i] != '.' && std::cmp_greater_equal(keys.find(keys[i], i + 1), head))
+                newest.push_back(static_cast<store::offset_t>(i) + 1);
+        shard.run(read_all(reads, {.stream = "s", .through = head, .events_max = 3}));
+        BOOST_TEST(got == newest, boost::test_tools::per_element());
+    }
+}
+
+BOOST_AUTO_TEST_CASE(cached_rows_do_not_outlive_a_trim_that_nobody_reported) {
+    shard.run(publish("abcdefc"));
+    streamld::latest_reads reads{*engine, queue, limits};
+    const auto read_after = [&](const store::trim_request& request) {
+        const auto trim = [&]() -> awaitable<void> { co_await engine->trim(request, deadline); };
+        shard.run(trim());
+        shard.run(read_all(reads, {.stream = "s", .through = 6}));
+        return got;
+    };
+    using numbers = std::vector<store::offset_t>;
+
+    BOOST_TEST(read_after({.stream = "s", .through = 1}) == (numbers{2, 3, 4, 5, 6}));
+    BOOST_TEST(
+        read_after({.stream = "s", .through = 7, .keep_latest = true}) == (numbers{2, 4, 5, 6})
+    );
+    BOOST_TEST(read_after({.stream = "s", .through = 4}) == (numbers{5, 6}));
+}
+
 BOOST_AUTO_TEST_SUITE_END()

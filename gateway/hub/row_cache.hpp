@@ -1,0 +1,47 @@
+#pragma once
+// Recently read rows of tables, by stream and sequence number. Other processes trim without notice,
+// so every read still fetches the stream's bounds, and uses cached rows only if there has been no
+// trim and no new epoch. Owned by latest_reads. Single thread.
+
+#include "hub/read_queue.hpp"
+#include "hub/running_reads.hpp"
+#include "store/engine.hpp"
+
+#include <list>
+#include <memory>
+#include <string>
+
+namespace streamld {
+
+class row_cache {
+public:
+    explicit row_cache(read_queue& queue) noexcept : queue_(queue), fetches_(queue.shard_turn()) {}
+
+    /// As engine::read(), for a request from table_index::narrow() that has offsets.
+    boost::asio::awaitable<store::event_page> read(store::read_request request);
+
+    /// Drops the least recently used rows that exceed the new limit.
+    void set_capacity(std::size_t bytes_max) noexcept;
+
+private:
+    struct entry {
+        std::string stream;
+        store::event_page page; // Never empty.
+        std::size_t memory = 0;
+    };
+
+    struct read_plan;
+
+    [[nodiscard]] read_plan plan_read(const store::read_request& request);
+    boost::asio::awaitable<store::event_page> fetch(store::read_request request);
+    void keep(const std::string& stream, const store::event_page& page);
+
+    read_queue& queue_;
+    running_reads fetches_;
+    // The most recently used comes first. All entries of a stream have the same epoch and trims.
+    std::list<std::shared_ptr<const entry>> entries_;
+    std::size_t bytes_ = 0;
+    std::size_t bytes_max_ = 0;
+};
+
+} // namespace streamld
