@@ -2,6 +2,7 @@
 
 #include "store/common/json_text.hpp"
 #include "store/postgres/queries.hpp"
+#include "store/postgres/table_queries.hpp"
 #include "store/postgres/writes.hpp"
 
 #include <algorithm>
@@ -74,11 +75,6 @@ SELECT * FROM streamld.read_journal($1, $2, $3) WHERE NOT EXISTS (SELECT FROM me
 ) AS entries
 ORDER BY place, kind)";
 
-// merge_positions() relies on these settings, which read_journal() otherwise provides.
-constexpr const char* merge_settings = R"(
-SELECT set_config('plan_cache_mode', 'force_generic_plan', true), set_config('enable_seqscan', 'off', true),
-    set_config('enable_bitmapscan', 'off', true), set_config('enable_sort', 'off', true), set_config('jit', 'off', true))";
-
 constexpr const char* unplaced_statement = R"(
 SELECT i.name, q.after
 FROM (
@@ -127,7 +123,8 @@ awaitable<journal_page> read_placed(connection& db, journal_request request, dea
     if (!is_plain_utf8(request.prefix)) request.prefix.assign(1, '\n');
     const bool is_narrowed = !request.wanted_streams.empty() || !request.wanted_prefixes.empty();
     std::vector<query> statements;
-    if (is_narrowed) statements.emplace_back(merge_settings).allow_prepare();
+    // merge_positions() relies on planner settings that read_journal() otherwise provides.
+    if (is_narrowed) statements.push_back(index_plans_query());
     query& what = statements.emplace_back(
         std::string(journal_columns) +
         (is_narrowed ? entries_of_wanted_streams : entries_with_prefix)

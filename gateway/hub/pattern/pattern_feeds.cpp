@@ -152,8 +152,8 @@ void pattern_feeds::notify_watches() noexcept {
 void pattern_feeds::apply(const journal_round& round) {
     if (!round.error && !feeds_.empty()) {
         if (round.slice.verdict == store::verdict::resolvable) {
-            position_ =
-                round.from; // The rounds that this shard did not receive had no items for it.
+            // The rounds that this shard did not receive had no items for it.
+            position_ = round.from;
             share_out(round.slice);
         } else {
             begin_anew(round.head());
