@@ -60,6 +60,19 @@ for (const options of [{}, { conflate: "100ms" }])
     }
   });
 
+test("the events of other tenants do not count as a subscriber's lag", async (t) => {
+  const gateway = await startClosedGateway(t, { tenant: { subscribe: ["orders.1"] } }, ["--shards", "1"]);
+  await subscribe(t, gateway, "tenant");
+  const witness = await subscribe(t, gateway, "tester");
+  await publish(gateway, "orders.2", 1);
+  await witness.frame("orders.2");
+  const { subscriptions } = (await call(gateway, "GET", "/subscriptions")).json;
+  assert.deepEqual(
+    subscriptions.map(({ lag }) => lag),
+    [0, 0],
+  );
+});
+
 test("all shards share one read of the journal", async (t) => {
   const gateway = await startGateway(t, { args: ["--shards", "8"] });
   const clients = await Promise.all(Array.from({ length: 48 }, () => subscribe(t, gateway)));

@@ -51,6 +51,18 @@ bool pattern_subscription::has_passed_matches() const noexcept {
            position_.epoch == feed_->owner->position().epoch;
 }
 
+/// The items of other tenants do not wake a reader, so its cursor can be behind them.
+const journal_place& pattern_subscription::scanned() const noexcept {
+    const bool is_idle = granted_ && !round_ && find_next() == next_item::none_yet;
+    return is_idle ? std::max(position_.place, feed_->owner->position().place) : position_.place;
+}
+
+journal_position pattern_subscription::position() const {
+    journal_position current = position_;
+    current.place = scanned();
+    return current;
+}
+
 subscription::source_state pattern_subscription::poll() {
     if (round_ && is_caught_up() && has_passed_matches()) skip_to({round_->end()});
     const next_item item = find_next();
@@ -182,7 +194,7 @@ std::int64_t pattern_subscription::lag() const {
     journal_place newest = std::max(head_, feed_->begin.value_or(head_));
     if (!feed_->blocks.empty()) newest = std::max(newest, feed_->blocks.back()->last_place());
     return std::max<std::int64_t>(
-        0, std::max(newest.entry, feed_->timer ? feed_->timer->newest() : 0) - position_.place.entry
+        0, std::max(newest.entry, feed_->timer ? feed_->timer->newest() : 0) - scanned().entry
     );
 }
 

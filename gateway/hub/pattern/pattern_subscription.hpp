@@ -27,11 +27,11 @@ public:
 
     [[nodiscard]] view_options view() const override { return feed_->key.view; }
 
-    [[nodiscard]] reader_place place() const override { return {name(), position_.place.entry}; }
+    [[nodiscard]] reader_place place() const override { return {name(), scanned().entry}; }
 
     [[nodiscard]] std::int64_t lag() const override;
 
-    [[nodiscard]] const journal_position& position() const noexcept { return position_; }
+    [[nodiscard]] journal_position position() const;
 
     [[nodiscard]] bool is_caught_up() const noexcept { return position_.place >= head_; }
 
@@ -56,6 +56,7 @@ private:
     void join_feed();
     void leave_feed();
     [[nodiscard]] bool has_passed_matches() const noexcept;
+    [[nodiscard]] const journal_place& scanned() const noexcept;
     [[nodiscard]] next_item find_next() const noexcept;
     [[nodiscard]] bool matches(const feed_item& item) const;
     bool send_items(const feed_block_ptr& block, const journal_place& through);
