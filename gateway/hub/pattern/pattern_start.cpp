@@ -68,7 +68,7 @@ boost::asio::awaitable<std::int64_t> entry_before(
 struct moment_search {
     store::engine& log;
     const hub_limits& limits;
-    std::int64_t moment;
+    std::int64_t moment = 0;
     search_timer timer{limits};
 
     /// Moves `wanted.from` back until it precedes these streams' events since the moment.
