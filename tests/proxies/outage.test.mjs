@@ -57,7 +57,8 @@ async function assertReceived(pages, expected) {
 async function checkOutageResponses(url) {
   const request = async (accept, ...options) => (await run("curl", ["-sik", "-H", `Accept: ${accept}`, ...options, url])).stdout;
   const both = "text/event-stream, application/json";
-  const [subscription, ...others] = await Promise.all([request(both), request("application/json"), request(both, "-d", "1")]);
+  // The POST has no body, because a proxy may reset an upload that it does not read, and curl then prints nothing.
+  const [subscription, ...others] = await Promise.all([request(both), request("application/json"), request(both, "-X", "POST")]);
   assert.match(subscription, /^HTTP\/2 200.*cache-control: no-store/s);
   for (const response of others) assert.match(response, /^HTTP\/2 50[234]/);
 }
