@@ -98,6 +98,26 @@ describe("a server without a free seat", () => {
     for (const session of others) await session.close();
   });
 
+  for (const limit of [2, 3])
+    test(`a role with CONNECTION LIMIT ${limit} is enough to publish, read and deliver`, async (t) => {
+      const server = await PostgresServer.create(t, { fsync: false });
+      const admin = await SqlSession.open(server.url());
+      t.after(() => admin.close());
+      await admin.run(`CREATE ROLE limited LOGIN CONNECTION LIMIT ${limit}; GRANT CREATE ON DATABASE postgres TO limited`);
+      const gateway = await startGateway(t, { store: server.url("postgres", "limited") });
+      await publish(gateway, "s", 0);
+      const next = call(gateway, "GET", at("s", "/events?after=1&wait=30"), { fresh: true });
+
+      // Without a notification, only the gateway's poll can find this event.
+      await admin.run("SET streamld.notify = off; SELECT streamld.publish('s', '1')");
+      assert.equal((await next).json.events.length, 1);
+
+      const reads = Array.from({ length: 16 }, () => call(gateway, "GET", at("s", "/consumers")));
+      const publishes = Array.from({ length: 16 }, () => call(gateway, "POST", at("s", "/events"), { body: "1" }));
+      for (const answer of await Promise.all(reads)) assert.equal(answer.status, 200, answer.text);
+      for (const answer of await Promise.all(publishes)) assert.equal(answer.status, 201, answer.text);
+    });
+
   test("a start waits for one and says so", async (t) => {
     const server = await PostgresServer.create(t, { settings: seats });
     const others = await takeAll(server);

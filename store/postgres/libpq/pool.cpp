@@ -17,8 +17,8 @@ constexpr milliseconds connect_pause_least{100};
 constexpr milliseconds connect_pause_most{500}; // Adds to the duration of a failover.
 constexpr milliseconds full_server_pause_most{2000};
 
-// How often it is looked whether an overdue connection has been answered, while somebody waits.
-constexpr milliseconds overdue_look{100};
+// How often a waiter checks whether an overdue connection is answered, or a full server has room.
+constexpr milliseconds recheck_interval{100};
 
 // A connect that was given less time than this and used it up says nothing about the database.
 constexpr milliseconds fair_patience{1000};
@@ -77,13 +77,13 @@ asio::awaitable<lease> pool::acquire(deadline_t deadline) {
         generation = generation_;
         lent = take_idle();
         try {
-            const bool is_new = !lent;
-            if (is_new) lent = co_await obtain(deadline);
+            const bool is_new = std::exchange(has_adopted_, false) || !lent;
+            if (!lent) lent = co_await open(deadline);
             if (admit_) co_await admit_(deadline, is_new);
         } catch (const postgres_fault& fault) {
             leave_seat();
-            // A full server: one of those at work comes back.
-            if (!fault.is_full_server() || established() == 0) throw;
+            // If the server is full, wait for one of the group's connections.
+            if (!fault.is_full_server() || !must_share()) throw;
         } catch (...) {
             leave_seat();
             throw;
@@ -116,6 +116,7 @@ private:
 asio::awaitable<void> pool::take_seat(deadline_t deadline) {
     if (is_closed_) throw error(errc::closed);
     forget_answered();
+    adopt_idle_connection();
     if (lent_ < seats()) {
         ++lent_;
         show_count();
@@ -128,9 +129,12 @@ asio::awaitable<void> pool::take_seat(deadline_t deadline) {
         if (is_closed_) throw error(errc::closed);
         if (clock::now() >= deadline)
             throw error(errc::busy, "no database connection became available in time");
-        const auto next_look = overdue_.empty() ? deadline : clock::now() + overdue_look;
-        co_await own.came.wait(std::min(deadline, next_look));
+        const bool must_recheck = !overdue_.empty() || last_fault_.has_value();
+        const auto wake_at = must_recheck ? clock::now() + recheck_interval : deadline;
+        co_await own.came.wait(std::min(deadline, wake_at));
         forget_answered();
+        adopt_idle_connection();
+        offer_seats();
     }
 }
 
@@ -140,10 +144,44 @@ asio::awaitable<void> pool::take_seat(deadline_t deadline) {
 std::size_t pool::seats() const noexcept {
     const std::size_t kept = overdue_.empty() ? 0 : overdue_.size() - 1;
     const std::size_t free = connections_max_ - std::min(kept, connections_max_);
-    const bool is_full =
-        last_fault_ && last_fault_->is_full_server() && clock::now() < refuse_until_;
-    if (!is_full) return free;
-    return std::min<std::size_t>(free, find_donor() != nullptr ? 1 : established());
+    return must_share() ? std::min(free, established()) : free;
+}
+
+/// True while the server refuses more connections, and the group has some that its pools can share.
+bool pool::must_share() const noexcept {
+    return last_fault_ && last_fault_->is_full_server() && clock::now() < refuse_until_ &&
+           std::ranges::any_of(group_->members, &pool::established);
+}
+
+/// The next pool of the group that waits for its first connection, or null. The search starts after
+/// this pool, so that the pools take turns.
+pool* pool::next_starved() const noexcept {
+    const std::vector<pool*>& members = group_->members;
+    const auto own = static_cast<std::size_t>(std::ranges::find(members, this) - members.begin());
+    for (std::size_t step = 1; step < members.size(); ++step) {
+        pool* const other = members[(own + step) % members.size()];
+        if (other->is_starved() && !other->line_->empty()) return other;
+    }
+    return nullptr;
+}
+
+/// Moves the newest idle connection of `donor` to this pool.
+void pool::adopt_from(pool& donor) noexcept {
+    idle_.push_back(std::move(donor.idle_.back()));
+    donor.idle_.pop_back();
+    donor.show_count();
+    has_adopted_ = true;
+    offer_seats();
+}
+
+void pool::adopt_idle_connection() noexcept {
+    if (!is_starved()) return;
+    // A connection that was just promised to a waiter is not spare.
+    const auto spare = [](const pool* one) {
+        return one->idle_.size() - std::min(one->idle_.size(), one->lent_ - one->working_);
+    };
+    pool* const donor = std::ranges::max(group_->members, {}, spare);
+    if (spare(donor) > 0) adopt_from(*donor);
 }
 
 void pool::leave_seat() noexcept {
@@ -201,32 +239,6 @@ asio::awaitable<std::unique_ptr<connection>> pool::open(deadline_t deadline) {
     co_return opened;
 }
 
-/// Opens a connection, or takes one over from another pool if the server is full.
-asio::awaitable<std::unique_ptr<connection>> pool::obtain(deadline_t deadline) {
-    std::unique_ptr<connection> obtained;
-    pool* donor = nullptr;
-    try {
-        obtained = co_await open(deadline);
-    } catch (const postgres_fault& fault) {
-        if (fault.is_full_server()) donor = find_donor();
-        if (donor == nullptr) throw;
-    }
-    if (donor != nullptr) {
-        lease borrowed = co_await donor->acquire(deadline);
-        obtained = std::move(borrowed.lent_);
-        --donor->working_;
-        donor->leave_seat();
-    }
-    co_return obtained;
-}
-
-/// The pool with the most connections, if it has one to spare and this pool has none.
-pool* pool::find_donor() const noexcept {
-    if (established() > 0) return nullptr;
-    pool* const largest = std::ranges::max(group_->members, {}, &pool::established);
-    return largest->established() > 1 ? largest : nullptr;
-}
-
 void pool::note_failure(const postgres_fault& fault) noexcept {
     const auto now = clock::now();
     // Those that began together fail together, and count once.
@@ -245,6 +257,7 @@ void pool::take_back(std::unique_ptr<connection> lent, std::uint64_t generation)
         overdue_.push_back(std::move(lent));
     } else if (is_fit) {
         idle_.push_back(std::move(lent));
+        if (pool* const starved = next_starved()) starved->adopt_from(*this);
     }
     lent.reset();
     leave_seat();

@@ -101,11 +101,15 @@ private:
 
     boost::asio::awaitable<void> take_seat(deadline_t deadline);
     boost::asio::awaitable<std::unique_ptr<connection>> open(deadline_t deadline);
-    boost::asio::awaitable<std::unique_ptr<connection>> obtain(deadline_t deadline);
-    [[nodiscard]] pool* find_donor() const noexcept;
 
     [[nodiscard]] std::size_t established() const noexcept { return working_ + idle_.size(); }
 
+    [[nodiscard]] bool is_starved() const noexcept { return established() == 0 && must_share(); }
+
+    [[nodiscard]] bool must_share() const noexcept;
+    [[nodiscard]] pool* next_starved() const noexcept;
+    void adopt_from(pool& donor) noexcept;
+    void adopt_idle_connection() noexcept;
     [[nodiscard]] std::unique_ptr<connection> take_idle() noexcept;
     void note_failure(const postgres_fault& fault) noexcept;
     void take_back(std::unique_ptr<connection> lent, std::uint64_t generation) noexcept;
@@ -133,6 +137,8 @@ private:
     std::vector<std::unique_ptr<connection>> overdue_; // The server has not let go of them yet.
     std::uint64_t generation_ = 0;                     // Rises with renew().
     bool is_closed_ = false;
+    bool has_adopted_ =
+        false; // The idle connection came from another pool, and is not admitted yet.
     deadline_t refuse_until_{};
     deadline_t failed_at_{}; // When the last try that failed began.
     std::shared_ptr<group> group_ = std::make_shared<group>();
