@@ -137,8 +137,7 @@ private:
     std::vector<std::unique_ptr<connection>> overdue_; // The server has not let go of them yet.
     std::uint64_t generation_ = 0;                     // Rises with renew().
     bool is_closed_ = false;
-    bool has_adopted_ =
-        false; // The idle connection came from another pool, and is not admitted yet.
+    bool has_adopted_ = false; // The idle connection is from another pool, and needs admission.
     deadline_t refuse_until_{};
     deadline_t failed_at_{}; // When the last try that failed began.
     std::shared_ptr<group> group_ = std::make_shared<group>();
