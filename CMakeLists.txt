@@ -192,9 +192,9 @@ add_library(streamld_store STATIC ${asio_source})
 add_library(streamld::store ALIAS streamld_store)
 streamld_sources(streamld_store -O2 store . common sqlite sqlite/file)
 streamld_sources(streamld_store -O1 store postgres postgres/libpq)
-streamld_sources(streamld_store -Os store transfer sqlite/admin postgres/admin)
+streamld_sources(streamld_store -Os store transfer sqlite/admin postgres/admin capture sqlite/capture postgres/capture)
 
-file(GLOB_RECURSE sql_files CONFIGURE_DEPENDS store/sqlite/sql/*.sql store/postgres/sql/*.sql)
+file(GLOB_RECURSE sql_files CONFIGURE_DEPENDS store/sqlite/*.sql store/postgres/*.sql)
 set(embed_sql "${PROJECT_SOURCE_DIR}/store/common/embed_sql.cmake")
 set(sql_source "${PROJECT_BINARY_DIR}/generated/streamld_sql.cpp")
 add_custom_command(

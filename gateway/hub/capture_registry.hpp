@@ -3,7 +3,7 @@
 // problem when it appears, and at most once a minute while it affects more changes. The fanout owns
 // it. Any thread.
 
-#include "store/capture_status.hpp"
+#include "store/capture/status.hpp"
 
 #include <chrono>
 #include <map>

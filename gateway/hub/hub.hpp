@@ -11,7 +11,7 @@
 #include "hub/signal.hpp"
 #include "hub/stream_tail.hpp"
 #include "metrics/probes.hpp"
-#include "store/capture_status.hpp"
+#include "store/capture/status.hpp"
 #include "store/engine.hpp"
 
 #include <boost/asio/awaitable.hpp>

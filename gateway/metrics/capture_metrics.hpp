@@ -2,7 +2,7 @@
 // The metrics of captured tables. The totals include every capture, so that alerts do not depend on
 // the permissions of the scraper's token. Any thread.
 
-#include "store/capture_status.hpp"
+#include "store/capture/status.hpp"
 
 #include <functional>
 #include <string>

@@ -2,7 +2,7 @@
 
 #include "base/log.hpp"
 #include "metrics/capture_metrics.hpp"
-#include "store/capture.hpp"
+#include "store/capture/operations.hpp"
 #include "store/errors.hpp"
 
 #include <algorithm>

@@ -7,7 +7,7 @@
 // at everything. The engine's loop.
 
 #include "store/options.hpp"
-#include "store/postgres/capture_relay.hpp"
+#include "store/postgres/capture/relay.hpp"
 #include "store/postgres/deletion.hpp"
 #include "store/postgres/engine_loop.hpp"
 #include "store/postgres/group_commit.hpp"

@@ -1,6 +1,6 @@
 #include "store/sqlite/stream_cache.hpp"
 
-#include "store/sqlite/admin/capture_state.hpp"
+#include "store/sqlite/capture/state.hpp"
 #include "store/sqlite/staging.hpp"
 
 #include <algorithm>

@@ -1,6 +1,6 @@
 #include "store/sqlite/watcher.hpp"
 
-#include "store/sqlite/admin/capture_state.hpp"
+#include "store/sqlite/capture/state.hpp"
 #include "store/sqlite/event_table.hpp"
 #include "store/sqlite/schema.hpp"
 #include "store/sqlite/stream_table.hpp"

@@ -4,7 +4,7 @@
 // poll_interval besides; it never holds a statement open. What changed since is then one index
 // range, whatever the number of streams.
 
-#include "store/capture_status.hpp"
+#include "store/capture/status.hpp"
 #include "store/common/trouble.hpp"
 #include "store/engine.hpp"
 #include "store/sqlite/change_board.hpp"

@@ -3,7 +3,7 @@
 #include "store/common/copy_marks.hpp"
 #include "store/common/fingerprint.hpp"
 #include "store/common/refusals.hpp"
-#include "store/sqlite/admin/capture_state.hpp"
+#include "store/sqlite/capture/state.hpp"
 #include "store/sqlite/event_table.hpp"
 #include "store/sqlite/expiry_table.hpp"
 #include "store/sqlite/rule_tables.hpp"

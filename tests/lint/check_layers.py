@@ -77,13 +77,13 @@ FENCED = {
 }
 
 # What stands above the engines in store/, so that no arrow runs back up.
-ABOVE_ENGINES = {"store/capture.hpp", "store/open_store.hpp", "store/maintenance.hpp", "store/store.hpp"}
+ABOVE_ENGINES = {"store/capture/operations.hpp", "store/open_store.hpp", "store/maintenance.hpp", "store/store.hpp"}
 
 # Pure text functions, which every layer may include.
 SHARED_TEXT = {"store/common/byte_search.hpp", "store/common/encoding.hpp", "store/common/json_text.hpp"}
 
 # The only ones that name a concrete engine.
-NAME_ENGINES = {"store/capture.cpp", "store/open_store.cpp", "store/maintenance.cpp"}
+NAME_ENGINES = {"store/capture/operations.cpp", "store/open_store.cpp", "store/maintenance.cpp"}
 
 INCLUDE = re.compile(r'^[ \t]*#[ \t]*include[ \t]*(<[^>]+>|"[^"]+")', re.MULTILINE)
 

@@ -1,4 +1,4 @@
-#include "store/capture.hpp"
+#include "store/capture/operations.hpp"
 
 #include "base/printable.hpp"
 #include "cli/store/command.hpp"

@@ -1,4 +1,4 @@
-#include "store/capture_status.hpp"
+#include "store/capture/status.hpp"
 
 #include <boost/json/parse.hpp>
 #include <boost/json/serialize.hpp>

@@ -3,7 +3,7 @@
 // published in short transactions, so that other writers barely wait. Blocking, on the connection's
 // thread.
 
-#include "store/sqlite/admin/capture_script.hpp"
+#include "store/sqlite/capture/script.hpp"
 
 namespace streamld::store::sqlite {
 

@@ -1,6 +1,6 @@
-#include "store/postgres/capture_relay.hpp"
+#include "store/postgres/capture/relay.hpp"
 
-#include "store/postgres/admin/capture.hpp"
+#include "store/postgres/capture/database.hpp"
 #include "store/postgres/caller_lane.hpp"
 #include "store/postgres/queries.hpp"
 #include "store/postgres/watcher.hpp"

@@ -1,8 +1,8 @@
-#include "store/sqlite/admin/capture.hpp"
+#include "store/sqlite/capture/database.hpp"
 
-#include "store/sqlite/admin/capture_load.hpp"
-#include "store/sqlite/admin/capture_row.hpp"
-#include "store/sqlite/admin/capture_state.hpp"
+#include "store/sqlite/capture/load.hpp"
+#include "store/sqlite/capture/row.hpp"
+#include "store/sqlite/capture/state.hpp"
 #include "store/sqlite/file/database_file.hpp"
 #include "store/sqlite/schema.hpp"
 

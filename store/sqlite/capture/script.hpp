@@ -3,7 +3,7 @@
 // triggers refer to it, so a migration can still drop and rebuild it. Runs on the connection's
 // thread, and changes nothing.
 
-#include "store/common/capture_database.hpp"
+#include "store/capture/database.hpp"
 #include "store/sqlite/file/connection.hpp"
 
 #include <map>

@@ -1,4 +1,4 @@
-#include "store/postgres/admin/capture.hpp"
+#include "store/postgres/capture/database.hpp"
 
 #include "store/common/embedded_sql.hpp"
 #include "store/common/silent_observer.hpp"
@@ -97,7 +97,7 @@ std::string shared_capture_sql() {
     std::string sql;
     for (const std::string file :
          {"queue", "encode", "state", "relay", "trigger", "load", "install"})
-        sql.append(embedded_sql("postgres/sql/capture/" + file + ".sql")).append("\n");
+        sql.append(embedded_sql("postgres/capture/" + file + ".sql")).append("\n");
     return sql;
 }
 

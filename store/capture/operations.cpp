@@ -1,12 +1,12 @@
-#include "store/capture.hpp"
+#include "store/capture/operations.hpp"
 
-#include "store/common/capture_columns.hpp"
-#include "store/common/capture_history.hpp"
-#include "store/common/capture_streams.hpp"
+#include "store/capture/columns.hpp"
+#include "store/capture/history.hpp"
+#include "store/capture/streams.hpp"
 #include "store/common/validation.hpp"
 #include "store/open_store.hpp"
-#include "store/postgres/admin/capture.hpp"
-#include "store/sqlite/admin/capture.hpp"
+#include "store/postgres/capture/database.hpp"
+#include "store/sqlite/capture/database.hpp"
 #include "store/sqlite/admin/outside.hpp"
 
 #include <algorithm>

@@ -3,7 +3,7 @@
 // functions open the store themselves and block. They throw store::error with a detail for the
 // operator. This header is not installed.
 
-#include "store/capture_status.hpp"
+#include "store/capture/status.hpp"
 
 #include <cstdint>
 #include <stop_token>

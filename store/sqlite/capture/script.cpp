@@ -1,8 +1,8 @@
-#include "store/sqlite/admin/capture_script.hpp"
+#include "store/sqlite/capture/script.hpp"
 
 #include "store/common/embedded_sql.hpp"
-#include "store/sqlite/admin/capture_conflicts.hpp"
-#include "store/sqlite/admin/capture_row.hpp"
+#include "store/sqlite/capture/conflicts.hpp"
+#include "store/sqlite/capture/row.hpp"
 
 #include <algorithm>
 
@@ -286,7 +286,7 @@ void add_replace_handling(
 }
 
 void add_tenant_handling(bool is_rowid, script_values& values) {
-    values["tenant_procedures"] = embedded_sql("sqlite/sql/capture/tenants.sql");
+    values["tenant_procedures"] = embedded_sql("sqlite/capture/tenants.sql");
     values["template"] = values["stream"] + ", "; // Their additional first argument.
     // Only an update that sets the tenant can need a new stream, so the others compile no check of
     // its name.
@@ -372,9 +372,9 @@ std::string capture_script::fill(std::string_view text) const {
 }
 
 std::string capture_shared_script() {
-    return std::string(embedded_sql("sqlite/sql/capture/state.sql"))
+    return std::string(embedded_sql("sqlite/capture/state.sql"))
         .append("\n")
-        .append(embedded_sql("sqlite/sql/capture/publish.sql"));
+        .append(embedded_sql("sqlite/capture/publish.sql"));
 }
 
 std::string capture_remove_script(const capture_plan& plan) {

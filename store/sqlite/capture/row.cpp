@@ -1,4 +1,4 @@
-#include "store/sqlite/admin/capture_row.hpp"
+#include "store/sqlite/capture/row.hpp"
 
 #include <algorithm>
 #include <sstream>

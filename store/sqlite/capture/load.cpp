@@ -1,6 +1,6 @@
-#include "store/sqlite/admin/capture_load.hpp"
+#include "store/sqlite/capture/load.hpp"
 
-#include "store/sqlite/admin/capture_state.hpp"
+#include "store/sqlite/capture/state.hpp"
 
 #include <thread>
 

@@ -3,7 +3,7 @@
 // floating-point numbers, and which a trigger cannot call before SQLite 3.41 if trusted_schema is
 // off. `row` is NEW, OLD or a table alias. Pure functions; any thread.
 
-#include "store/common/capture_database.hpp"
+#include "store/capture/database.hpp"
 
 #include <string>
 #include <string_view>
@@ -25,7 +25,7 @@ sql_list(const std::vector<std::string>& parts, std::string_view separator);
 /// The value is NULL if the row belongs to no stream. The name is not checked.
 [[nodiscard]] std::string row_stream_sql(const std::string& row, const capture_plan& plan);
 
-/// The payload of the row `t`, as streamld_capture_row expects it; see sql/capture/publish.sql. It
+/// The payload of the row `t`, as streamld_capture_row expects it; see publish.sql. It
 /// contains the encoding only once, because each new connection parses all triggers.
 [[nodiscard]] std::string row_payload_sql(const capture_plan& plan);
 

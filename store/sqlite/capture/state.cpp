@@ -1,4 +1,4 @@
-#include "store/sqlite/admin/capture_state.hpp"
+#include "store/sqlite/capture/state.hpp"
 
 #include <sqlite3.h>
 

@@ -248,7 +248,7 @@ BEGIN
         RETURN;
     END IF;
 
-    -- One row for each problem, and for each capture without one; see store/capture_status.hpp.
+    -- One row for each problem, and for each capture without one; see store/capture/status.hpp.
     CREATE VIEW streamld.capture_status AS
     SELECT s.stream, s.table_name, to_json(s.columns) AS columns,
         (s.fingerprint IS NULL OR s.is_altered OR s.faults || waiting <> '{}')::int AS is_outdated,

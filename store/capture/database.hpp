@@ -1,9 +1,9 @@
 #pragma once
-// The interface through which store/capture.cpp inspects and changes a database. Each engine
-// implements it in admin/capture.cpp. All calls block, and throw store::error with a detail for the
+// The interface through which store/capture/operations.cpp inspects and changes a database. Each engine
+// implements it in its capture/database.cpp. All calls block, and throw store::error with a detail for the
 // operator. docs/development/storage.md describes the steps of an installation.
 
-#include "store/capture_status.hpp"
+#include "store/capture/status.hpp"
 #include "store/errors.hpp"
 
 #include <chrono>

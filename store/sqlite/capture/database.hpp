@@ -2,7 +2,7 @@
 // Installs, inspects and removes captures in a SQLite file. The triggers publish directly, in the
 // application's transaction. Blocking; a connection belongs to one thread.
 
-#include "store/common/capture_database.hpp"
+#include "store/capture/database.hpp"
 
 #include <memory>
 #include <string>

@@ -1,8 +1,8 @@
 #pragma once
-// Reads the objects of sql/capture/state.sql, or those that legacy captures have instead. Runs on
+// Reads the objects of state.sql, or those that legacy captures have instead. Runs on
 // the connection's thread. Only record_trimmed_rows() writes.
 
-#include "store/common/capture_database.hpp"
+#include "store/capture/database.hpp"
 #include "store/sqlite/file/connection.hpp"
 
 namespace streamld::store::sqlite {

@@ -1,6 +1,6 @@
-#include "store/common/capture_history.hpp"
+#include "store/capture/history.hpp"
 
-#include "store/common/capture_columns.hpp"
+#include "store/capture/columns.hpp"
 
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/io_context.hpp>

@@ -2,7 +2,7 @@
 // Checks what the earlier events of a capture's streams would reveal, and removes them
 // (docs/reference/capture.md). All calls block, and throw store::error.
 
-#include "store/common/capture_database.hpp"
+#include "store/capture/database.hpp"
 #include "store/engine.hpp"
 
 namespace streamld::store {

@@ -1,8 +1,8 @@
 #pragma once
-// Installs and removes captures in a Postgres database, with the functions in sql/capture/.
+// Installs and removes captures in a Postgres database, with the functions in this directory.
 // Blocking, on a connection of its own.
 
-#include "store/common/capture_database.hpp"
+#include "store/capture/database.hpp"
 
 #include <memory>
 #include <string>

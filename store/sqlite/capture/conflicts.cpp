@@ -1,7 +1,7 @@
-#include "store/sqlite/admin/capture_conflicts.hpp"
+#include "store/sqlite/capture/conflicts.hpp"
 
-#include "store/sqlite/admin/capture_row.hpp"
-#include "store/sqlite/admin/index_definition.hpp"
+#include "store/sqlite/capture/row.hpp"
+#include "store/sqlite/capture/index_definition.hpp"
 
 #include <algorithm>
 

@@ -3,7 +3,7 @@
 // template such as orders.{tenant_id}. The functions only read the database, and throw
 // errc::precondition with a reason for the operator.
 
-#include "store/common/capture_database.hpp"
+#include "store/capture/database.hpp"
 
 namespace streamld::store {
 

@@ -1,10 +1,10 @@
 #pragma once
-// Moves captured changes from their queue to their streams (sql/capture/relay.sql), and reports
+// Moves captured changes from their queue to their streams (relay.sql), and reports
 // the status of captures. It polls, because NOTIFY in a trigger would serialize the application's
 // commits. All state is in the database, so any number of gateways can do this work at once. The
 // watcher owns it. Runs on the engine's loop.
 
-#include "store/capture_status.hpp"
+#include "store/capture/status.hpp"
 #include "store/options.hpp"
 #include "store/postgres/engine_loop.hpp"
 #include "store/postgres/libpq/pool.hpp"

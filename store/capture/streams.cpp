@@ -1,6 +1,6 @@
-#include "store/common/capture_streams.hpp"
+#include "store/capture/streams.hpp"
 
-#include "store/common/capture_columns.hpp"
+#include "store/capture/columns.hpp"
 
 namespace streamld::store {
 

@@ -1,4 +1,4 @@
-#include "store/common/capture_columns.hpp"
+#include "store/capture/columns.hpp"
 
 #include "store/errors.hpp"
 

@@ -1,4 +1,4 @@
-#include "store/sqlite/admin/index_definition.hpp"
+#include "store/sqlite/capture/index_definition.hpp"
 
 #include <algorithm>
 #include <cctype>
