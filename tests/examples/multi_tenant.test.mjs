@@ -2,14 +2,16 @@
 // The application in web/tenants-example/, started as `./dev example` starts it, and the excerpts in its guide.
 
 import assert from "node:assert/strict";
-import { readFileSync } from "node:fs";
+import { readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { describe, test } from "node:test";
 import { fileURLToPath } from "node:url";
 import { sharedBrowser } from "../browser/support/browser.mjs";
+import { captureTools } from "../integration/support/capture.mjs";
 import { bearer } from "../integration/support/credentials.mjs";
 import { freshDatabase, psqlOk, withSql } from "../integration/support/postgres.mjs";
 import { until, within } from "../integration/support/wait.mjs";
 import { openManualPage } from "./support/manual_page.mjs";
+import { namedBlock } from "./support/named_block.mjs";
 import { shows } from "./support/web_page.mjs";
 
 const guide = "docs/guides/multi-tenant.md";
@@ -171,3 +173,70 @@ describe("the multi-tenant example", () => {
     });
   });
 });
+
+/** Adds the guide's function to the example's backend. The result returns a token, or the status of a refusal. */
+async function orderTokenSigner(manual) {
+  const main = `
+    import { transaction } from "./database.js";
+    const signed = transaction((sql) => signOrderToken(sql, process.argv[2], process.argv[3]));
+    process.stdout.write(await signed.catch((error) => String(error.status ?? error)));`;
+  writeFileSync(`${manual.dir}/sign.ts`, readFileSync(`${example}/backend/access.ts`) + namedBlock(guide, "sign-items") + main);
+  symlinkSync(`${example}/node_modules`, `${manual.dir}/node_modules`);
+  await manual.shell(
+    `(cd '${example}/backend'; ../node_modules/.bin/esbuild --bundle --format=esm --packages=external --loader=ts) <sign.ts >sign.mjs`,
+  );
+  return (user, order) => manual.shell(`JWT_KEY_FILE=data/tenants.key node sign.mjs ${user} ${order}`);
+}
+
+async function assertStreamPerParent(manual, sql) {
+  await sql(`
+    CREATE TABLE order_items (id INTEGER PRIMARY KEY, order_id TEXT, product TEXT);
+    INSERT INTO order_items VALUES (1, 'order-1', 'Assam'), (2, 'order-2', 'Oat'), (3, 'order-3', 'Mocha')`);
+  await manual.shell(namedBlock(guide, "capture-items"));
+  await manual.start("items", `streamld serve --store "$STORE" --jwt-keys data/tenants.key ${namedBlock(guide, "grant-items")}`);
+  const sign = await orderTokenSigner(manual);
+  const headers = bearer(await sign("north-clerk", "order-1"));
+  const read = (stream) => fetch(`${manual.url()}/streams/${stream}/events?after=0`, { headers });
+
+  const { events } = await (await read("items.order-1")).json();
+  assert.deepEqual(
+    events.map(({ payload }) => payload),
+    [{ id: 1, product: "Assam" }],
+  );
+  for (const stream of ["items.order-2", "items.order-3"]) assert.equal((await read(stream)).status, 403, stream);
+  for (const order of ["order-3", "missing"]) assert.equal(await sign("north-clerk", order), "403", order);
+  await sql("UPDATE orders SET tenant_id = 'south' WHERE id = 'order-1'");
+  assert.equal(await sign("north-clerk", "order-1"), "403", "the former tenant cannot renew its token");
+  await manual.stop("items");
+}
+
+async function assertErasure(manual, url, { sql, problems }) {
+  const { gatewayUrl } = await (await (await apiOf(url, "manager"))("GET", "account")).json();
+  await sql(namedBlock(guide, "erase-rows"));
+  await manual.shell(`STREAMLD_URL=${gatewayUrl}\n${namedBlock(guide, "erase-streams")}`);
+
+  const headers = bearer(await manual.shell('printf %s "$STREAMLD_TOKEN"'));
+  const status = async (stream) => (await fetch(`${gatewayUrl}/streams/${stream}?sync=true`, { headers })).status;
+  await sql("UPDATE orders SET quantity = 7");
+  for (const table of ["orders", "members"]) {
+    assert.equal(await status(`${table}.south`), 200);
+    assert.equal(await status(`${table}.north`), 404);
+    assert.equal(await problems(`${table}.{tenant_id}`), "");
+  }
+}
+
+for (const engine of ["sqlite", "postgres"]) {
+  test(`the guide's recipes on ${engine}`, async (t) => {
+    const manual = await openManualPage(t, guide);
+    const path = `${manual.dir}/data/tenants.db`;
+    const database = engine === "postgres" ? await freshDatabase() : undefined;
+    t.after(() => database?.drop());
+    const store = database?.url ?? `sqlite:${path}`;
+    const tools = captureTools({ engine, store, path });
+    const url = await start(manual, 3000, store);
+    await manual.shell(`STORE='${store}'`);
+
+    await t.test("a token per order opens only that order's items", () => assertStreamPerParent(manual, tools.sql));
+    await t.test("an erased tenant has no streams, and the capture stays live", () => assertErasure(manual, url, tools));
+  });
+}
