@@ -16,6 +16,8 @@ constexpr std::chrono::seconds schema_quiet_time{3};
 constexpr std::chrono::milliseconds repair_interval{500};
 constexpr std::chrono::seconds repair_retry_step{1};
 constexpr std::chrono::seconds repair_retry_max{30};
+// A program can publish directly all the time. Comparisons then take at most a fifth of the time.
+constexpr int live_rest_factor = 4;
 
 } // namespace
 
@@ -44,11 +46,15 @@ void capture_repairer::visit(const store::capture_status& capture, const std::st
     schedule& planned = schedules_[capture.stream];
     const bool is_stale = capture.is_stale();
     if (auto state = capture.version + (is_stale ? " stale" : " live"); state != planned.state)
-        planned = {std::move(state), clock::now() + schema_quiet_time};
-    const bool has_work = is_stale || (capture.is_outdated && may_repair_);
-    if (!has_work || clock::now() < planned.next_attempt) return;
+        planned = {std::move(state), clock::now() + schema_quiet_time, {}, planned.rests_until};
+    const bool has_work =
+        is_stale || ((capture.is_outdated || capture.needs_load()) && may_repair_);
+    const auto started = clock::now();
+    if (!has_work || started < planned.next_attempt || (!is_stale && started < planned.rests_until))
+        return;
 
     const std::string obstacle = attempt(capture, stop);
+    planned.rests_until = clock::now() + live_rest_factor * (clock::now() - started);
     if (is_stale) captures_.set_repair_obstacle(capture.stream, obstacle);
     // Outdated triggers still work, so an obstacle to their update is not worth another attempt.
     const bool is_final = !obstacle.empty() && (!is_stale || !may_repair_);
@@ -62,9 +68,18 @@ std::string
 capture_repairer::attempt(const store::capture_status& capture, const std::stop_token& stop) const {
     std::string failure;
     try {
-        if (store::repair_capture(store_url_, capture, may_repair_, stop))
+        const store::repair_report report =
+            store::repair_capture(store_url_, capture, may_repair_, stop);
+        if (report.has_loaded)
             log::write(
                 log::level::info, "store", "repaired a capture", {{"stream", capture.stream}}
+            );
+        for (const std::string& column : report.lost_columns)
+            log::write(
+                log::level::warning,
+                "store",
+                "the captured stream '" + capture.stream + "' no longer has the column '" + column +
+                    "', which was dropped or renamed"
             );
         return may_repair_ ? "" : "--capture-repair is off";
     } catch (const store::error& fault) {

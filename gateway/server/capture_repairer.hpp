@@ -27,6 +27,7 @@ private:
         std::string state; // Of the capture. When it changes, the wait begins again.
         clock::time_point next_attempt;
         clock::duration retry_delay{};
+        clock::time_point rests_until{}; // Unless the capture is stale.
     };
 
     void visit(const store::capture_status& capture, const std::stop_token& stop);

@@ -1,13 +1,10 @@
 #pragma once
-// Decides which columns a capture publishes, so that a hidden column stays hidden
-// (docs/guides/capture.md). The functions only read the database, and throw errc::precondition with
-// a reason for the operator.
+// Resolves the options --columns and --where against a table (docs/reference/capture.md). The
+// functions only read the database, and throw errc::precondition with a reason for the operator.
 
 #include "store/capture/database.hpp"
 
 namespace streamld::store {
-
-[[noreturn]] void refuse_capture(const std::string& reason);
 
 /// Returns the table's spelling of the name. A refusal lists the columns after `remedy`.
 [[nodiscard]] std::string
@@ -17,25 +14,21 @@ require_column(const source_table& table, const std::string& name, const std::st
 [[nodiscard]] std::vector<std::string>
 select_columns(const source_table& table, const std::string& selection);
 
-/// Returns the columns that the capture has published, unless their names may now denote others.
+/// `options` has the values of --where.
+[[nodiscard]] capture_conditions select_conditions(
+    capture_database& db, const source_table& table, const std::vector<std::string>& options
+);
+
+/// A legacy capture has recorded only its --columns. With '*', its rows show what that meant.
 [[nodiscard]] std::vector<std::string>
-remembered_columns(capture_database& db, const capture_record& record, const capture_plan& plan);
+legacy_columns(capture_database& db, const capture_record& record, const source_table& table);
 
-/// Returns why the table's values suggest that a hidden column has taken a published name, or that
-/// another column has taken the name in the template. Otherwise returns an empty string.
-[[nodiscard]] std::string
-find_swapped_column(capture_database& db, const capture_record& record, const capture_plan& plan);
-
-/// Refuses a new capture of all columns if an earlier capture seems to have hidden some of them.
-void require_nothing_hidden(capture_database& db, const capture_plan& plan);
-
-/// Returns a column that matches the streams if the template's column does not, or an empty string.
-[[nodiscard]] std::string find_former_tenant_column(capture_database& db, capture_plan plan);
+/// Refuses a new capture that would, by default, publish columns or rows that an earlier capture
+/// seems to have withheld.
+void require_nothing_withheld(capture_database& db, const capture_plan& plan);
 
 /// Returns the columns that the streams have published so far, and that the plan omits.
 [[nodiscard]] std::vector<std::string>
 withdrawn_columns(capture_database& db, const capture_plan& plan);
-
-[[nodiscard]] bool has_name(const std::vector<std::string>& names, const std::string& name);
 
 } // namespace streamld::store

@@ -1,7 +1,5 @@
 #include "store/capture/history.hpp"
 
-#include "store/capture/columns.hpp"
-
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/use_future.hpp>
@@ -33,10 +31,15 @@ bool continues_table(
 bool continues_column(capture_database& db, const capture_record& earlier, capture_plan plan) {
     const std::string& former = earlier.key.back();
     if (plan.tenant_column == former) {
-        if (earlier.identity == column_identity::same) return true;
-        if (earlier.identity == column_identity::changed && db.count_routes(plan).have_most_moved())
+        const bool is_traced =
+            earlier.identity == column_identity::traced && earlier.table == plan.table.name;
+        const auto present = earlier.present_names.find(former);
+        if (is_traced && (present == earlier.present_names.end() || present->second == former))
+            return true;
+        if ((is_traced || earlier.identity == column_identity::changed) &&
+            db.count_routes(plan).have_most_moved())
             return false;
-        return find_former_tenant_column(db, plan).empty();
+        return row_evidence(db.sample_rows(plan), plan).find_former_tenant_column().empty();
     }
     // A renamed column has a new name, and leaves every row in its stream.
     if (has_name(earlier.all_columns(), plan.tenant_column)) return false;

@@ -4,6 +4,7 @@
 // operator. This header is not installed.
 
 #include "store/capture/status.hpp"
+#include "store/job.hpp"
 
 #include <cstdint>
 #include <stop_token>
@@ -12,14 +13,16 @@
 
 namespace streamld::store {
 
-/// An empty `stream` or `selection` keeps the value of the table's existing capture. For a new
-/// capture, the defaults are the table's name and all columns.
+/// An empty `stream`, `selection` or `conditions` keeps the value of the table's existing capture.
+/// For a new capture, the defaults are the table's name, all columns and all rows.
 struct capture_request {
     std::string table;
     std::string stream;
-    std::string selection;      // Column names separated by commas, or "*".
-    bool is_dry_run = false;    // Only generate the SQL.
-    bool drops_history = false; // Leave only the current rows in the streams.
+    std::string selection;               // Column names separated by commas, or "*".
+    std::vector<std::string> conditions; // Each is COLUMN=VALUE, or the only one is "*".
+    bool is_dry_run = false;             // Only generate the SQL.
+    bool drops_history = false;          // Leave only the current rows in the streams.
+    job_watch watch;                     // Receives the progress of the load, in rows.
 };
 
 struct capture_report {
@@ -30,16 +33,20 @@ struct capture_report {
     std::vector<std::string> key;
     std::vector<std::string> columns;
     std::vector<std::string> hidden_columns;
+    std::vector<std::string> conditions;
     std::vector<std::string> withdrawn_columns; // Earlier events still contain them.
     std::vector<std::string> resolved;          // The problems that the capture no longer has.
     std::vector<std::string> warnings;
     std::int64_t rows = 0; // The number of rows in the stream after the load.
     bool had_rule = false;
-    bool selects_all = false; // The selection is "*".
+    bool selects_all = false;    // The selection is "*".
+    bool withdraws_rows = false; // Earlier events can contain rows that fail a new condition.
 };
 
-/// Quotes an argument of a command that the user may paste into a shell.
-[[nodiscard]] std::string shell_argument(const std::string& text);
+struct repair_report {
+    bool has_loaded = false;
+    std::vector<std::string> lost_columns; // Published names that the table no longer has.
+};
 
 /// Installs or updates the triggers, and publishes the differences between table and stream.
 capture_report install_capture(const std::string& url, const capture_request& request);
@@ -49,9 +56,8 @@ capture_report remove_capture(const std::string& url, const capture_request& req
 
 /// A gateway's work on a capture that is stale or outdated: it updates the triggers, and reloads a
 /// stale stream. Throws errc::precondition if an operator must act, and errc::busy if it should be
-/// called again. Without `may_repair`, it only keeps the problems listed. Returns true if it has
-/// ended a stale state.
-bool repair_capture(
+/// called again. Without `may_repair`, it only keeps the problems listed.
+repair_report repair_capture(
     const std::string& url, const capture_status& seen, bool may_repair, const std::stop_token& stop
 );
 

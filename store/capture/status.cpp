@@ -9,9 +9,12 @@ namespace streamld::store {
 
 namespace {
 
+/// With `reload`, the stream stays live while a gateway compares it with the table.
+enum class capture_effect { none, reload, stale };
+
 struct capture_problem_kind {
     std::string_view code;
-    bool makes_stale = true;
+    capture_effect effect = capture_effect::stale;
     std::string_view cause;
     std::string_view remedy = "run `streamld capture` again";
 };
@@ -19,37 +22,57 @@ struct capture_problem_kind {
 constexpr std::string_view row_remedy = "correct the rows, and run `streamld capture` again";
 
 constexpr capture_problem_kind capture_problem_kinds[] = {
-    {"row-too-large", false, "a row is larger than 16 MiB as JSON", row_remedy},
-    {"invalid-value", false, "a row has a value that cannot be encoded as JSON", row_remedy},
+    {"row-too-large", capture_effect::none, "a row is larger than 16 MiB as JSON", row_remedy},
+    {"invalid-value",
+     capture_effect::none,
+     "a row has a value that cannot be encoded as JSON",
+     row_remedy},
     {"invalid-key",
-     false,
+     capture_effect::none,
      "a primary key is not 1 to 512 bytes of UTF-8 without control characters",
      row_remedy},
     {"invalid-stream",
-     false,
+     capture_effect::none,
      "a row's stream name is longer than 512 bytes, is not UTF-8, or has a control character",
      row_remedy},
-    {"table-altered", false, "the table's definition has changed"},
-    {"loading", true, "the table's rows are being loaded", "wait until the load ends"},
-    {"triggers-missing", true, "the table's triggers were dropped or disabled"},
-    {"changes-missed", true, "rows may have changed without firing the triggers"},
+    {"table-altered", capture_effect::none, "the table's definition has changed"},
+    {"type-widened",
+     capture_effect::reload,
+     "a column has a wider type, and its values were converted"},
+    {"direct-publish",
+     capture_effect::reload,
+     "an event with a key was published directly, and may pass for a row of the table",
+     "write to the table instead of the stream, and run `streamld capture` again"},
+    {"table-replaced",
+     capture_effect::stale,
+     "the table was renamed, and another one has taken its name",
+     "run `streamld capture` for the table that the stream should follow"},
+    {"loading",
+     capture_effect::stale,
+     "the table's rows are being loaded",
+     "wait until the load ends"},
+    {"triggers-missing", capture_effect::stale, "the table's triggers were dropped or disabled"},
+    {"changes-missed", capture_effect::stale, "rows may have changed without firing the triggers"},
     {"columns-changed",
-     true,
-     "a published column was renamed, dropped or replaced, or differs from the stream in most rows",
-     "run `streamld capture` again with --columns"},
-    {"rows-trimmed", true, "a trim without keepLatest has removed rows from the stream"},
-    {"queue-inaccessible", true, "the table's triggers lost access to the queue"},
+     capture_effect::stale,
+     "a column that the capture uses was renamed, dropped or replaced",
+     "run `streamld capture` again, with --columns or --where if it asks for them"},
+    {"rows-trimmed",
+     capture_effect::stale,
+     "a trim without keepLatest has removed rows from the stream"},
+    {"queue-inaccessible", capture_effect::stale, "the table's triggers lost access to the queue"},
     {"stream-closed",
-     true,
+     capture_effect::stale,
      "the stream is closed",
      "delete the stream, and run `streamld capture` again"},
-    {"stream-deleted", true, "the stream was deleted after the table was loaded"},
+    {"stream-deleted", capture_effect::stale, "the stream was deleted after the table was loaded"},
 };
 
 capture_problem_kind capture_problem_kind_of(std::string_view code) noexcept {
     const auto* found = std::ranges::find(capture_problem_kinds, code, &capture_problem_kind::code);
-    return found == std::end(capture_problem_kinds) ? capture_problem_kind{code, true, code}
-                                                    : *found;
+    return found == std::end(capture_problem_kinds)
+               ? capture_problem_kind{code, capture_effect::stale, code}
+               : *found;
 }
 
 } // namespace
@@ -69,7 +92,11 @@ bool stream_range::contains(std::string_view stream) const noexcept {
 }
 
 bool capture_problem::makes_stale() const noexcept {
-    return !is_closed_tenant && capture_problem_kind_of(code).makes_stale;
+    return !is_closed_tenant && capture_problem_kind_of(code).effect == capture_effect::stale;
+}
+
+bool capture_problem::needs_load() const noexcept {
+    return !is_closed_tenant && capture_problem_kind_of(code).effect != capture_effect::none;
 }
 
 std::string capture_problem::description() const {
@@ -89,6 +116,10 @@ bool capture_status::is_stale() const noexcept {
     return std::ranges::any_of(problems, &capture_problem::makes_stale);
 }
 
+bool capture_status::needs_load() const noexcept {
+    return std::ranges::any_of(problems, &capture_problem::needs_load);
+}
+
 bool capture_status::has_problem(std::string_view code) const noexcept {
     return std::ranges::count(problems, code, &capture_problem::code) > 0;
 }
@@ -106,7 +137,7 @@ const capture_status* capture_list::find(std::string_view stream) const noexcept
     return next != begin() && next[-1].streams.contains(stream) ? &next[-1] : nullptr;
 }
 
-void capture_list::add_row(const std::vector<std::string>& row) {
+void capture_list::add_row(const std::vector<std::string>& row, capture_generation generation) {
     enum { stream, table, columns, is_outdated, version, problem, changes, last_key, is_template };
 
     if (empty() || back().stream != row.at(stream))
@@ -115,7 +146,7 @@ void capture_list::add_row(const std::vector<std::string>& row) {
             .streams = stream_range::of(row.at(stream), row.at(is_template) == "1"),
             .table = row.at(table),
             .columns = parse_column_names(row.at(columns)),
-            .is_outdated = row.at(is_outdated) == "1",
+            .is_outdated = row.at(is_outdated) == "1" || generation != capture_generation::current,
             .version = row.at(version),
         });
     if (row.at(problem).empty()) return;

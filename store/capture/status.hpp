@@ -10,6 +10,14 @@
 
 namespace streamld::store {
 
+/// Which release has created the objects that all captures of a database share.
+enum class capture_generation {
+    none,
+    legacy,   // Without capture_record.
+    previous, // Without conditions.
+    current,
+};
+
 /// The streams that a capture owns: one stream, or all that begin with the prefix of a template.
 struct stream_range {
     std::string low;
@@ -33,6 +41,8 @@ struct capture_problem {
 
     /// False for a problem with single rows, and for a change that leaves the stream correct.
     [[nodiscard]] bool makes_stale() const noexcept;
+    /// Whether a comparison of table and stream resolves it. That is so for all that make it stale.
+    [[nodiscard]] bool needs_load() const noexcept;
     [[nodiscard]] std::string description() const;
     /// What an operator must do, unless a gateway repairs the capture.
     [[nodiscard]] std::string_view remedy() const noexcept;
@@ -52,6 +62,7 @@ struct capture_status {
 
     /// Whether the stream as a whole may differ from the table.
     [[nodiscard]] bool is_stale() const noexcept;
+    [[nodiscard]] bool needs_load() const noexcept;
     [[nodiscard]] bool has_problem(std::string_view code) const noexcept;
     /// The name that a grant must cover to see the problems, which can name any tenant's keys.
     [[nodiscard]] std::string guarded_name() const;
@@ -65,7 +76,7 @@ struct capture_list : std::vector<capture_status> {
     [[nodiscard]] const capture_status* find(std::string_view stream) const noexcept;
 
     /// Adds a row of the view capture_status, as text. The rows must be ordered by stream.
-    void add_row(const std::vector<std::string>& row);
+    void add_row(const std::vector<std::string>& row, capture_generation generation);
 };
 
 /// Lists of column names are stored as JSON arrays.

@@ -76,6 +76,7 @@ void watcher::saw_own(commit_report appends, bool is_in_order) {
         const std::string stream(append.stream);
         const offset_t last = append.first + static_cast<offset_t>(append.events.size()) - 1;
         restores_.observe(stream, last);
+        captures_.note_growth(stream);
         if (!is_in_order) {
             heads_.add(stream, last);
         } else if (!heads_.add_own(stream, append.first, last)) {
@@ -106,8 +107,10 @@ void watcher::tell(std::vector<store_observer::grown_stream> streams, bool notif
     std::erase_if(streams, [this](const store_observer::grown_stream& grown) {
         return !heads_.add(grown.stream, grown.head, grown.is_closed);
     });
-    for (const store_observer::grown_stream& grown : streams)
+    for (const store_observer::grown_stream& grown : streams) {
         restores_.observe(grown.stream, grown.head, grown.is_closed);
+        captures_.note_growth(grown.stream);
+    }
     if (streams.empty()) return;
     if (notifies_peers) peers_.add_heads(streams);
     observer_.grown(std::move(streams));
@@ -204,7 +207,7 @@ boost::asio::awaitable<void> watcher::look() {
         query now(queries::current_snapshot);
         const result row = co_await ask(*db, std::move(now), until);
         polled_ = newest_ = {standby_snapshot.value_or(row.text(0, 0)), row.integer(0, 1)};
-        observer_.look_at_all();
+        tell_unknown_changes();
         co_return;
     }
     newest_ = co_await report_changes(*db, polled_, until);
@@ -228,7 +231,7 @@ watcher::report_changes(connection& db, poll_position since, deadline_t until) {
     changes.text(since.snapshot).integer(since.journal_head).integer(changed_max + 1);
     const result rows = co_await ask(db, std::move(changes), until);
     if (rows.rows() > changed_max)
-        observer_.look_at_all();
+        tell_unknown_changes();
     else
         tell_changes(rows);
     poll_position reached{rows.text(0, 0), rows.integer(0, 1)};
@@ -258,6 +261,11 @@ void watcher::tell_changes(const result& rows) {
     tell(
         std::move(grown), relay_.poll_pause() <= std::max(options_.poll_interval, relayed_pause_min)
     );
+}
+
+void watcher::tell_unknown_changes() {
+    captures_.note_unknown_growth();
+    observer_.look_at_all();
 }
 
 void watcher::tell_restored(restore_cause cause) {

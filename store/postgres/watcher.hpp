@@ -86,6 +86,7 @@ private:
     boost::asio::awaitable<poll_position>
     report_changes(connection& db, poll_position since, deadline_t until);
     void tell_changes(const result& rows);
+    void tell_unknown_changes();
     void tell_restored(restore_cause cause);
     boost::asio::awaitable<void> listen();
     boost::asio::awaitable<void> listen_once();

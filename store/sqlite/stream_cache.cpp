@@ -125,6 +125,24 @@ void stream_cache::flush() {
 
 // A staged event is written twice. That pays off only if it is small, and if more events of its
 // stream are likely to follow before the merge.
+const std::string& stream_cache::capture_of(cached_stream& stream) const {
+    if (!stream.capture)
+        stream.capture = find_owning_capture(db_, stream.row.info.stream).value_or("");
+    return *stream.capture;
+}
+
+/// An event with a key would pass for a row of a captured table.
+void stream_cache::report_direct_publish(cached_stream& stream) const {
+    if (stream.capture && stream.capture->empty()) return;
+    const auto has_key = [](const checked_append* publish) {
+        return std::ranges::any_of(publish->request.events, [](const new_event& event) {
+            return event.key.has_value();
+        });
+    };
+    if (std::ranges::any_of(stream.pending, has_key) && !capture_of(stream).empty())
+        record_stream_problem(db_, *stream.capture, "direct-publish");
+}
+
 bool stream_cache::should_stage(cached_stream& stream) const {
     const stream_row& row = stream.row;
     const bool is_active = row.info.last_event_at > now_ms_ / 1000 - staged_seconds_max;
@@ -139,8 +157,7 @@ bool stream_cache::should_stage(cached_stream& stream) const {
         for (const new_event& event : publish->request.events)
             if (event.payload.size() > staged_payload_bytes_max) return false;
     // The triggers of a captured table cannot merge staged events.
-    if (!stream.is_captured) stream.is_captured = is_captured_stream(db_, row.info.stream);
-    return !*stream.is_captured;
+    return capture_of(stream).empty();
 }
 
 void stream_cache::write_events(cached_stream& stream) {
@@ -148,6 +165,7 @@ void stream_cache::write_events(cached_stream& stream) {
     const bool stages = should_stage(stream);
     has_staged_ |= stages;
     if (!stages) {
+        report_direct_publish(stream);
         merge_staged(db_, row, take_staged_copies(stream));
         stream.recent_keys.reset();
     }

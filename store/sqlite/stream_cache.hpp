@@ -17,8 +17,8 @@ struct cached_stream {
     std::vector<const checked_append*> pending;
     offset_t pending_events = 0;
     bool has_pending_close = false;
-    bool may_be_copy = true;         // Until the first write has checked for a mirror's mark.
-    std::optional<bool> is_captured; // Looked up before the first event is staged.
+    bool may_be_copy = true;            // Until the first write has checked for a mirror's mark.
+    std::optional<std::string> capture; // Looked up on first use. Empty if none owns the stream.
     // The hashes of the pending and staged idempotency keys. They are loaded on first use.
     std::optional<std::vector<std::size_t>> recent_keys;
     std::unique_ptr<key_filter> all_keys; // Null unless the stream is short and often uses keys.
@@ -78,7 +78,9 @@ private:
     void take_change();
     std::vector<std::size_t>& recent_keys(cached_stream& stream);
     void load_key_filter(cached_stream& stream);
+    const std::string& capture_of(cached_stream& stream) const;
     [[nodiscard]] bool should_stage(cached_stream& stream) const;
+    void report_direct_publish(cached_stream& stream) const;
     void write_events(cached_stream& stream);
     void stage(cached_stream& stream, const event_view& event, const publish_key& key);
     staged_copies take_staged_copies(cached_stream& stream) noexcept;

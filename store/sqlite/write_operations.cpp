@@ -196,7 +196,9 @@ trim_outcome write_transaction::trim(const trim_request& request) {
         trimmed.purged_through == bounds.purged_through)
         return outcome;
     delete_superseded_expiries(*db_, stream.row, request);
-    if (trimmed.floor() > bounds.floor()) record_trimmed_rows(*db_, request.stream);
+    if (trimmed.floor() > bounds.floor()) // A template has too many streams to inspect.
+        if (const auto capture = find_owning_capture(*db_, request.stream))
+            record_stream_problem(*db_, *capture, "rows-trimmed");
     bounds = trimmed;
     save_horizon(*db_, stream.row);
     plan_.streams.insert(stream.row.id);

@@ -16,7 +16,7 @@ const truncate = usesPostgres ? "TRUNCATE" : "DELETE FROM";
 
 describe("capture", () => {
   const gateway = sharedGateway({ args: ["--poll-interval", "200ms", "--capture-repair", "off"] });
-  const { sql, attempt, capture, drained, events, liveTable, assertEqualTables, logged } = captureTools(gateway);
+  const { sql, attempt, capture, drained, events, liveTable, sqlTable, assertEqualTables, logged, problems } = captureTools(gateway);
   const create = (table) => sql(`CREATE TABLE ${table} (id integer PRIMARY KEY, a text, b text); INSERT INTO ${table} VALUES (1, 'a', 'b')`);
   const first = { id: 1, a: "a", b: "b" };
 
@@ -154,15 +154,17 @@ describe("capture", () => {
     assert.equal(await sql(`SELECT count(*) FROM ${prefix}capture_problems WHERE stream = 'altered'`), "0");
   });
 
-  test("a table that was renamed and replaced is reported, and the refusal names the remedy", async () => {
-    await create("swapped");
-    await capture("swapped");
-    await sql("ALTER TABLE swapped RENAME TO former; CREATE TABLE swapped (id integer PRIMARY KEY); INSERT INTO swapped VALUES (2)");
-    assert.equal(await sql(`SELECT problem FROM ${prefix}capture_problems WHERE stream = 'swapped'`), "table-altered");
-    const [, former] = (await attempt("swapped")).stderr.match(/`streamld capture STORE (\S*former) --remove`/);
-    await capture(former, "--remove");
-    await capture("swapped");
-    await assertEqualTables("swapped");
+  test("a table that was renamed and replaced is reported, and the command chooses which one the stream follows", async () => {
+    for (const [table, followed] of [["swapped", "swapped"], ["archived", "archived_old"]]) {
+      await create(table);
+      await capture(table);
+      await sql(`ALTER TABLE ${table} RENAME TO ${table}_old; CREATE TABLE ${table} (id integer PRIMARY KEY); INSERT INTO ${table} VALUES (2)`);
+      assert.match(await problems(table), /table-replaced/);
+      await capture(followed);
+      await sql(`INSERT INTO ${table} VALUES (3); INSERT INTO ${table}_old (id) VALUES (4)`);
+      assert.deepEqual(await liveTable(table), await sqlTable(followed));
+      assert.equal(await problems(table), "");
+    }
   });
 
   test("the stream has the final row if an earlier trigger changes it again", async () => {

@@ -29,14 +29,14 @@ describe("without --columns, the command", () => {
   });
 
   for (const [table, change, migration, reason] of [
-    ["taken", "a hidden column takes a published name", rename("shown", "other") + rename("hidden", "shown"), /renamed or replaced/],
-    ["swapped", "two names are swapped", swap, /renamed or replaced/],
-    ["copied", "a rebuild swaps the values", rebuild("$", columns, "SELECT id, hidden, shown FROM $"), /'shown'.*differs.*in most rows/],
+    ["taken", "a hidden column takes a published name", rename("shown", "other") + rename("hidden", "shown"), /has taken the published name 'shown'/],
+    ["swapped", "two names are swapped", swap, /has taken the published name 'shown'/],
+    ["copied", "a rebuild swaps the values", rebuild("$", columns, "SELECT id, hidden, shown FROM $"), /'shown'.*'hidden' now has those/],
     [
       "narrowed",
       "a rebuild loses a hidden name",
       rebuild("$", "id integer PRIMARY KEY, shown text", "SELECT id, hidden FROM $"),
-      /no longer has.*'hidden'/,
+      /'shown'.*hidden column that has vanished/,
     ],
     ["rekeyed", "a hidden column becomes the key", rebuild("$", "id integer, shown text, hidden text PRIMARY KEY"), /primary key.*has changed/],
   ]) {
@@ -62,7 +62,7 @@ describe("without --columns, the command", () => {
     await sql("INSERT INTO sparse (id) VALUES (3), (4), (5)");
     await capture("sparse");
     await sql(rebuild("sparse", columns, "SELECT id, hidden, shown FROM sparse"));
-    await assert.rejects(capture("sparse"), /'shown'.*differs/);
+    await assert.rejects(capture("sparse"), /'shown'.*'hidden' now has those/);
   });
 
   test("keeps the columns of a table that was renamed before the removal", async () => {
@@ -78,11 +78,11 @@ describe("without --columns, the command", () => {
     await capture("scripted", "--columns", "id");
     await assert.rejects(sql(script), /again with --columns/);
     await sql(`ALTER TABLE scripted RENAME TO moved; CREATE TABLE scripted (${columns})`);
-    await assert.rejects(sql(script), /already captures another table/);
+    await assert.rejects(sql(`BEGIN; ${(await capture("scripted", "--print")).stdout} COMMIT`), /already captures another table/);
   });
 
   test("has published no hidden value in any of these cases", async () => {
-    if (gateway.engine === "postgres") await sql("SELECT streamld.capture_publish_all(stream) FROM streamld.capture");
+    if (gateway.engine === "postgres") await sql("SELECT streamld.capture_relay_all(stream) FROM streamld.capture");
     const events = await exportOf(gateway.store);
     assert.match(events, /shown/);
     assert.doesNotMatch(events, /secret/);

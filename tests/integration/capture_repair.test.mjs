@@ -65,7 +65,7 @@ describe("a gateway", { concurrency: true }, () => {
 
   test("publishes nothing from a table whose columns seem to be swapped", async () => {
     await migrate("swapped", "id,n", rebuild("swapped", "id integer PRIMARY KEY, hidden integer, n text"));
-    await declined("swapped", "differs from the stream in most rows");
+    await declined("swapped", "now has those of the stream");
     await sql("INSERT INTO swapped VALUES (4, 4, 'secret')");
     assert.equal((await events("swapped")).length, 3);
     assert.equal(await problems("swapped"), "columns-changed\ntriggers-missing");

@@ -100,7 +100,7 @@ describe("capture on Postgres", () => {
     await assertEqualTables("parts");
     await sql("ALTER TABLE parts DETACH PARTITION high; BEGIN; TRUNCATE parts; INSERT INTO parts VALUES (2); COMMIT");
     assert.deepEqual(await liveTable("parts"), { 2: { id: 2 } });
-    await logged(/'parts'.*definition has changed/);
+    await logged(/'parts'.*rows may have changed/);
   });
 
   test("the trigger does not change lastval()", async () => {

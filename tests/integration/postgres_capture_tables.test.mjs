@@ -76,7 +76,7 @@ describe("capture on Postgres", { concurrency: true }, () => {
       await early.run("INSERT INTO masked VALUES (3, 3, 3); COMMIT");
     });
     assert.deepEqual((await liveTable("masked"))[3], { id: 3 });
-    await declined("masked", "renamed or replaced");
+    await declined("masked", "has taken the published name");
   });
 
   test("a row is published although another trigger then changes only its hidden column", async () => {
@@ -149,7 +149,7 @@ describe("capture on Postgres", { concurrency: true }, () => {
       CREATE UNLOGGED TABLE t (id int, during int4range, twice int GENERATED ALWAYS AS (id * 2), PRIMARY KEY (id, during WITHOUT OVERLAPS))`);
     const { stdout, stderr } = await tools.capture("t");
     assert.match(stdout + stderr, /Not published: +twice\n.*unlogged/s);
-    await tools.sql("INSERT INTO t VALUES (1, '[1,9)') \\; UPDATE t SET during = '[1,5)'; SELECT streamld.capture_publish_all('t')");
+    await tools.sql("INSERT INTO t VALUES (1, '[1,9)') \\; UPDATE t SET during = '[1,5)'; SELECT streamld.capture_relay_all('t')");
     assert.equal(await tools.sql("SELECT payload_text FROM streamld.latest('t') WHERE NOT deleted"), '{"id":1,"during":"[1,5)"}');
     assert.equal(await tools.problems("t"), "");
 

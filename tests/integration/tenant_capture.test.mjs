@@ -163,23 +163,21 @@ describe("the repair of a template", { concurrency: true }, () => {
   const gateway = sharedGateway();
   const { sql, capture, captured, history, problems, logged, repaired } = toolsOf(gateway);
 
-  test("skips a deleted and a closed stream, and the command restores the deleted one", async () => {
+  test("restores a deleted stream that had rows, and skips a closed one", async () => {
     await captured("ended");
-    await sql("INSERT INTO ended VALUES (4, 'a', '')");
-    assert.equal(await history("ended.a"), "1 4");
-    await deleteStream(gateway, "ended.a");
-    await sql("DELETE FROM ended WHERE id = 4");
+    await sql("INSERT INTO ended VALUES (4, 'a', ''); DELETE FROM ended WHERE tenant = 'c'");
+    assert.deepEqual(await Promise.all(["ended.a", "ended.c"].map(history)), ["1 4", "3 -3"]);
+    await deleteStream(gateway, "ended.c");
     assert.equal(await problems("ended.{tenant}"), "");
     await sql(
       `${usesPostgres ? "SELECT streamld.close" : "INSERT INTO streamld_close VALUES "}('ended.b'); UPDATE ended SET note = 'x' WHERE id = 2`,
     );
     await logged(/'ended.{tenant}' is live, but .*a tenant's stream is closed/);
 
-    await sql(transaction(rebuild("ended", columns, "SELECT id, replace(tenant, 'c', 'd'), note FROM ended")));
-    await repaired("ended.{tenant}", "ended.d");
-    assert.deepEqual(await Promise.all(["ended.a", "ended.c", "ended.d"].map(history)), [undefined, "3 -3", "3"]);
-    await capture("ended");
-    assert.equal(await history("ended.a"), "1");
+    await deleteStream(gateway, "ended.a");
+    await logged(/'ended.{tenant}' may differ from its table: the stream was deleted/);
+    await repaired("ended.{tenant}", "ended.a");
+    assert.deepEqual(await Promise.all(["ended.a", "ended.c"].map(history)), ["1 4", undefined]);
   });
 
   test("declines if a rebuild has given the tenant's name to another column", async () => {

@@ -22,7 +22,8 @@ constexpr std::string_view clear_line = "\r\x1b[K";
 std::string amount(progress_unit unit, double number) {
     if (unit == progress_unit::bytes) return readable_bytes(number);
     std::ostringstream out;
-    out << static_cast<std::uint64_t>(number) << " events";
+    out << static_cast<std::uint64_t>(number)
+        << (unit == progress_unit::rows ? " rows" : " events");
     return out.str();
 }
 

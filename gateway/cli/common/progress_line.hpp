@@ -11,7 +11,7 @@
 
 namespace streamld::app {
 
-enum class progress_unit { bytes, events };
+enum class progress_unit { bytes, events, rows };
 
 /// How long a job has been doing what it counts. What comes first, such as the database's own
 /// check, would make the rate too low; and a job of several parts counts each from 0.

@@ -1,8 +1,10 @@
-#include "store/capture/operations.hpp"
-
 #include "base/printable.hpp"
+#include "cli/common/progress_line.hpp"
+#include "cli/common/standard_streams.hpp"
 #include "cli/store/command.hpp"
 #include "cli/store/secret_columns.hpp"
+#include "store/capture/operations.hpp"
+#include "store/capture/plan.hpp"
 #include "store/open_store.hpp"
 
 #include <boost/algorithm/string/join.hpp>
@@ -22,8 +24,8 @@ primary key, and its payload is the row as a JSON object. A delete publishes a t
 stream keeps the newest event of each key, and one day of changes.
 
 A gateway repairs the capture after most migrations. After the others, run the command again.
-It keeps the earlier --stream and --columns, and publishes only the rows that differ. If the
-table is captured in several streams, select one with --stream. See docs/guides/capture.md.
+It keeps the earlier --stream, --columns and --where, and publishes only the rows that differ.
+If the table has several captures, select one with --stream. See docs/guides/capture.md.
 
 arguments:
   STORE  sqlite:PATH or postgres://USER@HOST/DB; can also be given as --store STORE
@@ -33,6 +35,9 @@ options:
   --stream NAME   the stream to publish to (default: the table's name); a template such as
                   'orders.{tenant_id}' gives each value of that column its own stream
   --columns LIST  the columns to publish, separated by commas (default: '*', all columns)
+  --where COLUMN=VALUE
+                  publish only the rows that have this value, which can be null, true or
+                  false; if repeated, all conditions must hold (default: '*', all rows)
   --drop-history  delete the earlier events of the capture's streams, even if a consumer has
                   not processed them, and keep only the current rows
   --print         print the SQL for a migration tool instead of running it
@@ -42,6 +47,7 @@ examples:
   streamld capture sqlite:shop.db orders --columns id,status
   streamld capture postgres://shop@127.0.0.1/shop users --columns id,name --stream people
   streamld capture sqlite:shop.db orders --columns id,status --stream 'orders.{tenant_id}'
+  streamld capture sqlite:shop.db issues --where deleted_at=null --where is_private=false
   streamld capture sqlite:shop.db orders --columns id,status --print > capture-orders.sql
 )";
 
@@ -66,6 +72,7 @@ void print_captured_columns(std::ostream& out, const store::capture_report& repo
         visible.push_back(column + " (in the stream's name)");
     print_column_names(out, "Subscribers see: ", visible);
     print_column_names(out, "Not published:   ", report.hidden_columns);
+    print_column_names(out, "Only rows with:  ", report.conditions);
 }
 
 void print_installed_capture(const store::capture_report& report) {
@@ -105,11 +112,13 @@ void warn_of_secret_columns(const store::capture_report& report) {
     );
 }
 
-void warn_of_withdrawn_columns(const invocation& call, const store::capture_report& report) {
+void warn_of_earlier_events(const invocation& call, const store::capture_report& report) {
     using store::shell_argument;
-    if (report.withdrawn_columns.empty()) return;
+    std::vector<std::string> withdrawn = report.withdrawn_columns;
+    if (report.withdraws_rows) withdrawn.emplace_back("the rows that fail the new conditions");
+    if (withdrawn.empty()) return;
     print_capture_warning(
-        "earlier events still contain " + boost::join(report.withdrawn_columns, ", ") +
+        "earlier events still contain " + boost::join(withdrawn, ", ") +
         "; to delete those events and keep the current rows, run this command" +
         (call.has("print") ? " after the script:" : ":")
     );
@@ -120,29 +129,43 @@ void warn_of_withdrawn_columns(const invocation& call, const store::capture_repo
     std::cerr << "  " << printable(line) << "\n";
 }
 
-int run_capture(const invocation& call) {
+void check_capture_options(const invocation& call) {
     for (const std::string option : {"stream", "columns"})
         if (call.has(option) && call.text(option).empty())
             throw usage_error("--" + option + " must not be empty");
     const bool removes = call.has("remove");
-    if (removes && call.has("columns"))
-        throw usage_error("--columns cannot be combined with --remove");
+    if (removes && (call.has("columns") || call.has("where")))
+        throw usage_error("--columns and --where cannot be combined with --remove");
     if (call.has("drop-history") && (removes || call.has("print")))
         throw usage_error("--drop-history cannot be combined with --remove or --print");
     warn_of_literal_star(call.operands.front(), "run the command once for each table");
     warn_of_literal_star(
         call.text("stream"), "for a stream per tenant, use a template such as 'orders.{tenant_id}'"
     );
+}
+
+store::capture_report
+install_with_progress(const std::string& store_url, store::capture_request request) {
+    progress_line line("loading", progress_unit::rows);
+    request.watch = line.watch();
+    return store::install_capture(store_url, request);
+}
+
+int run_capture(const invocation& call) {
+    check_capture_options(call);
+    const bool removes = call.has("remove");
     const store::capture_request request{
         .table = call.operands.front(),
         .stream = call.text("stream"),
         .selection = call.text("columns"),
+        .conditions = call.has("where") ? call.values.at("where") : std::vector<std::string>(),
         .is_dry_run = call.has("print"),
         .drops_history = call.has("drop-history"),
     };
     const auto report = removes ? store::remove_capture(call.text("store"), request)
-                                : store::install_capture(call.text("store"), request);
+                                : install_with_progress(call.text("store"), request);
     if (request.is_dry_run) {
+        set_machine_readable_output();
         std::cout
             << "-- Generated by `streamld capture`. Run this script in one transaction, in a\n"
                "-- database that already has streamld's schema (see `streamld sql`).\n\n"
@@ -164,7 +187,7 @@ int run_capture(const invocation& call) {
     for (const std::string& warning : report.warnings)
         print_capture_warning(warning);
     warn_of_secret_columns(report);
-    warn_of_withdrawn_columns(call, report);
+    warn_of_earlier_events(call, report);
     return exit_done;
 }
 
@@ -177,6 +200,7 @@ command capture_command() {
         .summary = "publish a table's rows and changes to a stream",
         .help = std::string(capture_help),
         .options = {"stream", "columns"},
+        .lists = {"where"},
         .flags = {"drop-history", "print", "remove"},
         .operands_min = 1,
         .operands_max = 1,

@@ -1,23 +1,20 @@
 #include "store/postgres/capture/database.hpp"
 
-#include "store/common/embedded_sql.hpp"
-#include "store/common/silent_observer.hpp"
+#include "store/postgres/capture/load.hpp"
+#include "store/postgres/capture/script.hpp"
+#include "store/postgres/capture/state.hpp"
 #include "store/postgres/schema.hpp"
-
-#include <thread>
 
 namespace streamld::store::postgres {
 
 namespace {
-
-constexpr std::chrono::milliseconds drain_poll_interval{50};
 
 // The exact name takes precedence, so that a name with capital letters needs no quotes.
 constexpr const char* find_source_table = R"(
 SELECT c.oid::text, format('%I.%I', n.nspname, c.relname), c.relname,
     c.relkind IN ('r', 'p') AND n.nspname NOT IN ('streamld', 'pg_catalog'),
     (SELECT condeferrable FROM pg_constraint WHERE conrelid = c.oid AND contype = 'p'),
-    c.relrowsecurity, c.relpersistence = 'u'
+    c.relrowsecurity, c.relpersistence = 'u', row_security_active(c.oid)
 FROM pg_class AS c
 JOIN pg_namespace AS n ON n.oid = c.relnamespace
 WHERE c.oid = (SELECT coalesce(to_regclass(quote_ident($1)), to_regclass($1))))";
@@ -47,32 +44,30 @@ SELECT prosrc
 FROM pg_proc
 WHERE oid IN (SELECT tgfoid FROM pg_trigger WHERE tgrelid = $1 AND starts_with(tgname, 'streamld_capture_')))";
 
-// to_json() hides that the view has fewer columns in a store that has only legacy captures.
+// to_json() hides that the view has fewer columns in earlier generations. The numbers of the
+// columns identify them until the table is replaced, or a dump is restored.
 constexpr const char* list_capture_records = R"(
-SELECT stream, table_name::text, j ->> 'remembered_name', selection, j ->> 'key_columns', j ->> 'columns', j ->> 'hidden_columns',
-    (j ->> 'is_active' IS DISTINCT FROM 'false')::int::text,
-    CASE j ->> 'has_same_columns' WHEN 'true' THEN 'same' WHEN 'false' THEN 'changed' END,
-    j #>> '{present,enabled}' = '-1'
-FROM streamld.capture_state AS s, to_json(s) AS j
+SELECT stream, table_name::text, coalesce(j ->> 'given_name', j ->> 'remembered_name', table_name::text), selection,
+    j ->> 'key_columns', j ->> 'columns', j ->> 'hidden_columns', (j ->> 'is_active' IS DISTINCT FROM 'false')::int::text,
+    CASE WHEN is_known OR j ->> 'has_same_columns' = 'true' THEN 'traced' WHEN j ->> 'has_same_columns' = 'false' THEN 'changed' END,
+    j #>> '{present,enabled}' = '-1', j ->> 'conditions', n.former::text, n.present::text
+FROM streamld.capture_state AS s
+CROSS JOIN to_json(s) AS j
+CROSS JOIN LATERAL (
+    SELECT j #>> '{fingerprint,origin}' = j #>> '{present,origin}' AND j #>> '{fingerprint,table}' = j #>> '{present,table}') AS k (is_known)
+CROSS JOIN LATERAL (
+    SELECT json_agg(c.key), json_agg(coalesce(a.attname, ''))
+    FROM json_each_text(CASE WHEN is_known THEN j #> '{fingerprint,numbers}' END) AS c
+    LEFT JOIN pg_attribute AS a ON a.attrelid = (j #>> '{present,table}')::oid AND a.attnum = c.value::int AND NOT a.attisdropped
+) AS n (former, present)
 ORDER BY stream)";
 
-constexpr const char* sample_table_rows = R"(
-WITH t AS (
-    SELECT * FROM streamld.capture_rows($1, $2, $3, ARRAY(SELECT json_array_elements_text($4)), ARRAY(SELECT json_array_elements_text($5)), 1000)
-    WHERE stream IS NOT NULL),
-s AS MATERIALIZED (SELECT * FROM (SELECT DISTINCT stream FROM t) AS sampled, streamld.latest(stream))
-SELECT t.payload, s.payload_text
-FROM t
-LEFT JOIN s USING (stream, key))";
-
-constexpr std::string_view from_published_rows = R"(
+constexpr const char* find_newest_row = R"(
+SELECT e.payload_text
 FROM streamld.stream_identity AS i, streamld.latest(i.name) AS e
-WHERE i.name >= $1 AND i.name < $2 AND NOT e.deleted)";
-
-// A comparison can take long, so it does not take the lock of begin_schema_change.
-constexpr const char* begin_capture_work = R"(
-BEGIN ISOLATION LEVEL READ COMMITTED;
-SELECT set_config(name, '0', true) FROM pg_settings WHERE name IN ('statement_timeout', 'transaction_timeout'))";
+WHERE i.name >= $1 AND i.name < $2 AND NOT e.deleted
+ORDER BY e.created_at DESC, e.sequence DESC
+LIMIT 1)";
 
 // This query needs no privileges on the table's schema.
 constexpr const char* find_other_owner = R"(
@@ -81,70 +76,17 @@ FROM pg_class AS c
 JOIN pg_namespace AS n ON n.oid = c.relnamespace
 WHERE format('%I.%I', n.nspname, c.relname) = $1 AND NOT pg_has_role(c.relowner, 'USAGE'))";
 
-/// The result does not depend on standard_conforming_strings.
-std::string text_literal(const std::string& text) {
-    std::string literal = text.find('\\') == std::string::npos ? "'" : "E'";
-    for (const char c : text)
-        literal.append(c == '\'' || c == '\\' ? 2 : 1, c);
-    return literal + "'";
-}
-
-std::string boolean_literal(bool value) {
-    return value ? "true" : "false";
-}
-
-std::string shared_capture_sql() {
-    std::string sql;
-    for (const std::string file :
-         {"queue", "encode", "state", "relay", "trigger", "load", "install"})
-        sql.append(embedded_sql("postgres/capture/" + file + ".sql")).append("\n");
-    return sql;
-}
-
-std::string array_literal(const std::vector<std::string>& texts) {
-    std::string list;
-    for (const std::string& text : texts)
-        list.append(list.empty() ? "" : ", ").append(text_literal(text));
-    return "ARRAY[" + list + "]";
-}
-
-std::string template_call_sql(const std::string& function, const capture_plan& plan) {
-    return "SELECT * FROM streamld." + function + "(" + text_literal(plan.table.name) + ", " +
-           text_literal(plan.stream) + ", " + array_literal(plan.address_columns()) + ");\n";
-}
-
-std::string attach_sql(const capture_plan& plan, bool sets_rule) {
-    const std::string stream = text_literal(plan.stream);
-    const std::string is_template = boolean_literal(plan.is_template());
-    std::string sql =
-        "SELECT streamld.capture_attach(\n    " + text_literal(plan.table.name) + ", " + stream +
-        ", " + is_template + ", '" + plan.name + "', " + text_literal(plan.selection) +
-        (plan.is_explicit ? ", true,\n    " : ", false,\n    ") +
-        array_literal(plan.address_columns()) + ", " + array_literal(plan.columns) + ");\n";
-    if (!plan.is_refresh)
-        sql += "DELETE FROM streamld.capture_failure WHERE stream = " + stream + ";\n";
-    if (!sets_rule) return sql;
-    const std::string scope = text_literal(plan.streams().low);
-    if (plan.is_template())
-        sql += "UPDATE streamld.retention_rule SET keep_latest = true WHERE starts_with(name, " +
-               scope + ");\n";
-    return sql +
-           "INSERT INTO streamld.retention_rule (is_prefix, name, age, guard_consumers, "
-           "keep_latest)\n"
-           "VALUES (" +
-           is_template + ", " + scope +
-           ", 86400, false, true)\n"
-           "ON CONFLICT (is_prefix, name) DO UPDATE SET keep_latest = true;\n";
-}
-
 class postgres_capture_database final : public capture_database {
 public:
     postgres_capture_database(const std::string& url, const capture_options& options)
-        : where_(dsn::parse(url)), options_(options),
-          db_(open_setup_session(where_, options.lock_timeout(), nobody_)) {
+        : session_(url, options) {
         require_ownership("streamld.stream_head");
         if (!is_schema_only(db_) && read_format(db_) == 1)
             throw db_.refusal(errc::foreign, "the store has an older format; run streamld migrate");
+    }
+
+    capture_generation generation() override {
+        return capture_generation_of(db_.ask(find_capture_generation));
     }
 
     std::optional<source_table> find_table(const std::string& name) override {
@@ -156,6 +98,7 @@ public:
             .plain_name = found.text(0, 2),
             .is_ordinary = found.boolean(0, 3),
             .has_deferrable_key = found.boolean(0, 4),
+            .hides_rows = found.boolean(0, 7),
         };
         if (found.boolean(0, 5))
             table.warnings.emplace_back("row-level security does not apply to the stream's readers"
@@ -179,9 +122,10 @@ public:
     }
 
     target_stream inspect_stream(const stream_range& streams) override {
-        if (!exists("streamld.stream_head")) return {};
+        if (!has_store()) return {};
         const result found = db_.ask(
-            inspect_target_stream, {streams.low, streams.high(), boolean_literal(streams.is_prefix)}
+            inspect_target_stream,
+            {streams.low, streams.high(), streams.is_prefix ? "true" : "false"}
         );
         return {
             found.boolean(0, 0),
@@ -192,91 +136,115 @@ public:
             found.boolean(0, 5)};
     }
 
+    std::string normalize(
+        const source_table& table, const std::string& column, const std::string& value
+    ) override {
+        constexpr const char* find_type = "SELECT format_type(atttypid, -1) FROM pg_attribute "
+                                          "WHERE attrelid = $1::regclass AND attname = $2";
+        const std::string type = db_.ask(find_type, {table.name, column}).first_text();
+        // The settings are those of the triggers, and the result is that of
+        // capture_condition_text().
+        const std::string sql =
+            "SELECT CASE WHEN pg_typeof(CASE WHEN false THEN v END) = 'numeric'::regtype "
+            "THEN trim_scale(v::text::numeric)::text ELSE v::text END FROM (SELECT $1::text::" +
+            type + ") AS c (v)";
+        std::string text;
+        session_.transact([&] {
+            db_.run_script("SET LOCAL timezone = 'UTC'; SET LOCAL datestyle = 'ISO, MDY'; SET "
+                           "LOCAL intervalstyle = iso_8601; "
+                           "SET LOCAL bytea_output = hex; SET LOCAL extra_float_digits = 1");
+            try {
+                text = db_.ask(sql, {value}).first_text();
+            } catch (const error& fault) {
+                if (fault.which() == errc::unavailable) throw;
+                refuse_capture(
+                    "the column '" + column + "' has the type " + type + ", so it cannot equal '" +
+                    value + "'"
+                );
+            }
+        });
+        return text;
+    }
+
     std::vector<capture_record> records() override {
         std::vector<capture_record> found;
-        if (!exists("streamld.capture_state")) return found;
+        if (generation() == capture_generation::none) return found;
         const result rows = db_.ask(list_capture_records);
         for (int row = 0; row < rows.rows(); ++row) {
-            found.push_back(capture_record::from_row(rows.texts(row)));
-            found.back().has_disabled_triggers = rows.boolean(row, 9);
+            capture_record& record = found.emplace_back(capture_record::from_row(rows.texts(row)));
+            record.has_disabled_triggers = rows.boolean(row, 9);
+            record.conditions = conditions_from_json(rows.text(row, 10));
+            const auto former = parse_column_names(rows.text(row, 11));
+            const auto present = parse_column_names(rows.text(row, 12));
+            for (std::size_t at = 0; at < former.size(); ++at)
+                record.present_names[former[at]] = present.at(at);
         }
         return found;
     }
 
     capture_list status() override {
-        capture_list found;
-        if (!exists("streamld.capture_problems")) return found;
-        const result rows = db_.ask(capture_status_sql(!exists("streamld.capture_status")));
-        for (int row = 0; row < rows.rows(); ++row)
-            found.add_row(rows.texts(row));
-        return found;
+        const capture_generation installed = generation();
+        if (installed == capture_generation::none) return {};
+        return parse_capture_status(db_.ask(capture_queries_for(installed).status), installed);
     }
 
     bool is_empty(const source_table& table) override {
         require_ownership(table.name);
-        return ask_in_transaction("SELECT 1 FROM " + table.name + " LIMIT 1").rows() == 0;
+        return session_.ask_in_transaction("SELECT 1 FROM " + table.name + " LIMIT 1").rows() == 0;
     }
 
     std::string newest_row(const stream_range& streams) override {
-        const auto sql = "SELECT e.payload_text" + std::string(from_published_rows) +
-                         " ORDER BY e.created_at DESC, e.sequence DESC LIMIT 1";
-        return ask_in_transaction(sql, {streams.low, streams.high()}).first_text();
+        return session_.ask_in_transaction(find_newest_row, {streams.low, streams.high()})
+            .first_text();
     }
 
-    std::int64_t count_rows(const stream_range& streams) override {
-        const auto sql = "SELECT count(*)" + std::string(from_published_rows);
-        return ask_in_transaction(sql, {streams.low, streams.high()}).integer(0, 0);
-    }
-
-    std::vector<row_pair> sample_rows(const capture_plan& plan) override {
+    std::vector<sampled_row> sample_rows(const capture_plan& plan) override {
         require_ownership(plan.table.name);
-        std::vector<row_pair> rows;
-        const std::vector parameters{
-            plan.table.name,
-            plan.stream,
-            boolean_literal(plan.is_template()),
-            column_names_json(plan.address_columns()),
-            column_names_json(plan.columns)};
-        in_transaction(begin_capture_work, [&] {
-            db_.run_script("SAVEPOINT sample");
-            if (!is_prepared()) db_.run_script(shared_capture_sql());
-            const result sample = db_.ask(sample_table_rows, parameters);
-            for (int row = 0; row < sample.rows(); ++row)
-                rows.push_back({sample.text(row, 0), sample.text(row, 1)});
-            db_.run_script("ROLLBACK TO sample");
-        });
+        const result sample = ask_shared_function(
+            "SELECT * FROM streamld.capture_sample(" + capture_arguments_sql(plan) +
+                ", ARRAY(SELECT json_array_elements_text($1)))",
+            {column_names_json(plan.table.columns)}
+        );
+        std::vector<sampled_row> rows;
+        for (int row = 0; row < sample.rows(); ++row)
+            rows.push_back(
+                {sample.text(row, 0),
+                 sample.boolean(row, 1),
+                 sample.text(row, 2),
+                 sample.text(row, 3),
+                 sample.text(row, 4)}
+            );
         return rows;
     }
 
     route_counts count_routes(const capture_plan& plan) override {
         require_ownership(plan.table.name);
-        result counts;
-        in_transaction(begin_capture_work, [&] {
-            db_.run_script("SAVEPOINT routes");
-            if (db_.ask("SELECT to_regproc('streamld.capture_count_routes')").is_null(0, 0))
-                db_.run_script(shared_capture_sql());
-            counts = db_.ask(template_call_sql("capture_count_routes", plan));
-            db_.run_script("ROLLBACK TO routes");
-        });
+        const result counts = ask_shared_function(
+            "SELECT * FROM streamld.capture_count_routes(" + capture_arguments_sql(plan) + ")"
+        );
         return {counts.integer(0, 0), counts.integer(0, 1), counts.integer(0, 2)};
     }
 
     std::string install_sql(const capture_plan& plan) override {
-        const auto check =
-            plan.is_template() ? template_call_sql("capture_check_history", plan) : "";
-        return shared_capture_sql() + check + attach_sql(plan, true) +
-               "SELECT streamld.capture_load(" + text_literal(plan.stream) + ");\n";
+        const std::string arguments = '(' + capture_arguments_sql(plan) + ");\n";
+        return shared_capture_sql() +
+               (plan.is_template() ? "SELECT streamld.capture_check_history" + arguments : "") +
+               attach_capture_sql(plan, true) + "SELECT streamld.capture_load" + arguments;
     }
 
-    std::string remove_sql(const capture_plan& plan) override {
-        return shared_capture_sql() + "SELECT streamld.capture_remove(" +
-               text_literal(plan.stream) + ", '" + plan.name + "');\n";
+    std::string remove_sql(const capture_plan& plan) override { return remove_capture_sql(plan); }
+
+    void remove(const capture_plan& plan) override {
+        prepare();
+        drain_capture(
+            session_, plan.stream
+        ); // This leaves little to publish while the table is locked.
+        session_.change_schema([&] { db_.run_script(remove_capture_sql(plan)); });
     }
 
     void prepare() override {
-        if (is_schema_only(db_)) complete_schema_only(db_);
-        if (read_format(db_) == 0) prepare_database(where_, {}, nobody_);
-        in_transaction(begin_schema_change, [&] { db_.run_script(shared_capture_sql()); });
+        session_.prepare_store();
+        session_.change_schema([&] { db_.run_script(shared_capture_sql()); });
     }
 
     void record_problem(const capture_status& capture, const std::string& code) override {
@@ -284,48 +252,50 @@ public:
             INSERT INTO streamld.capture_stale (stream, problem)
             SELECT $1::text, $2::text
             EXCEPT SELECT stream, problem FROM streamld.capture_stale WHERE NOT is_repairing)";
-        in_transaction(begin_schema_change, [&] {
+        session_.change_schema([&] {
             require_version(capture.stream, capture.version);
             db_.ask(sql, {capture.stream, code});
         });
     }
 
+    bool set_lease(const load_claim& lease) override {
+        constexpr const char* sql = R"(
+            INSERT INTO streamld.capture_lease AS l VALUES ($1, $2, clock_timestamp() + make_interval(secs => $3))
+            ON CONFLICT (stream) DO UPDATE SET holder = $2, expires_at = excluded.expires_at
+            WHERE $4 OR l.holder = $2 OR l.expires_at <= clock_timestamp()
+            RETURNING 1)";
+        const std::string seconds = std::to_string(lease.duration.count());
+        return session_
+                   .ask_in_transaction(
+                       sql,
+                       {lease.stream, lease.holder, seconds, lease.takes_over ? "true" : "false"}
+                   )
+                   .rows() > 0;
+    }
+
     void install(const capture_plan& plan) override {
         require_ownership(plan.table.name);
-        if (!is_prepared()) prepare();
-        in_transaction(begin_schema_change, [&] {
-            db_.ask("SELECT streamld.capture_lock($1), streamld.lock_stream($1)", {plan.stream});
-            // This lock excludes changes of columns and triggers, but delays no writer.
-            db_.run_script("LOCK TABLE " + plan.table.name + " IN ROW EXCLUSIVE MODE");
+        session_.change_schema([&] {
+            // This lock excludes changes of columns and triggers, but delays no writer. Autovacuum
+            // gives way to a request for it only after a second.
+            const std::string timeout = db_.ask("SHOW lock_timeout").first_text();
+            db_.run_script(
+                "SET LOCAL lock_timeout = '2s'; LOCK TABLE " + plan.table.name +
+                " IN SHARE UPDATE EXCLUSIVE MODE"
+            );
+            db_.ask("SELECT streamld.capture_lock($1)", {plan.stream});
+            db_.ask("SELECT set_config('lock_timeout', $1, true)", {timeout});
             require_version(plan.stream, plan.expected_version);
-            db_.run_script(attach_sql(plan, !options_.is_gateway));
+            db_.run_script(attach_capture_sql(plan, !session_.options().is_gateway));
         });
     }
 
-    void load(const capture_plan& plan) override {
-        drain(plan.stream);
-        if (options_.is_gateway) {
-            // The queued rows may have been those of another process, which is about to finish.
-            std::this_thread::sleep_for(2 * drain_poll_interval);
-            constexpr const char* sql = "SELECT 1 FROM streamld.capture_stale WHERE stream = $1";
-            if (db_.ask(sql, {plan.stream}).rows() == 0) return;
-        }
-        const auto generation = ask_in_transaction(
-            "SELECT streamld.capture_compare($1, $2)::text",
-            {plan.stream, boolean_literal(plan.restores_deleted)}
-        );
-        drain(plan.stream);
-        ask_in_transaction(
-            "SELECT streamld.capture_finish($1, $2)", {plan.stream, generation.text(0, 0)}
-        );
-        // Until the next vacuum, each poll would pass the deleted entries of the load.
-        if (!options_.is_gateway) db_.run_script("VACUUM (SKIP_LOCKED) streamld.capture_queue");
-    }
+    void load(const capture_plan& plan) override { load_capture(session_, plan); }
 
-    void remove(const capture_plan& plan) override {
-        // This leaves little to publish while the table is locked.
-        if (is_prepared()) drain(plan.stream);
-        in_transaction(begin_schema_change, [&] { db_.run_script(remove_sql(plan)); });
+    std::int64_t count_rows(const capture_plan& plan) override {
+        const std::string sql = "SELECT count(*) FROM (SELECT " + capture_arguments_sql(plan) +
+                                ") AS a (name, spec), streamld.capture_published(spec)";
+        return session_.ask_in_transaction(sql).integer(0, 0);
     }
 
 private:
@@ -341,74 +311,25 @@ private:
         );
     }
 
-    bool exists(const std::string& relation) {
-        return !db_.ask("SELECT to_regclass($1)", {relation}).is_null(0, 0);
+    bool has_store() {
+        return !db_.ask("SELECT to_regclass('streamld.stream_head')").is_null(0, 0);
     }
 
-    /// False if the shared objects are missing, or are those of an earlier release.
-    bool is_prepared() { return exists("streamld.capture_scope"); }
-
-    void in_transaction(const char* begin, const std::function<void()>& work) {
-        db_.run_script(begin);
-        try {
-            db_.run_script(
-                "SET LOCAL lock_timeout = " + std::to_string(options_.lock_timeout().count())
-            );
-            work();
-        } catch (const error& fault) {
-            if (fault.which() != errc::busy) throw;
-            throw db_.refusal(
-                errc::busy, "another transaction holds a lock on the table or the stream; try again"
-            );
-        }
-        db_.run_script("COMMIT");
-    }
-
+    /// A command that only reads creates the shared functions just for this query.
     result
-    ask_in_transaction(const std::string& sql, const std::vector<std::string>& parameters = {}) {
+    ask_shared_function(const std::string& sql, const std::vector<std::string>& parameters = {}) {
         result rows;
-        in_transaction(begin_capture_work, [&] { rows = db_.ask(sql, parameters); });
+        session_.transact([&] {
+            db_.run_script("SAVEPOINT unprepared");
+            if (generation() != capture_generation::current) db_.run_script(shared_capture_sql());
+            rows = db_.ask(sql, parameters);
+            db_.run_script("ROLLBACK TO unprepared");
+        });
         return rows;
     }
 
-    /// Returns once the changes that are queued now are published. A gateway waits for its relay.
-    void drain(const std::string& stream) {
-        const auto scope =
-            db_.ask("SELECT low, high FROM streamld.capture_scope WHERE capture = $1", {stream});
-        if (scope.rows() == 0) return;
-        std::vector<std::string> bounds = scope.texts(0);
-        const std::string queued =
-            " FROM streamld.capture_queue WHERE stream >= $1 AND stream < $2";
-        bounds.push_back(
-            db_.ask("SELECT coalesce(max(serial), 0)::text" + queued, bounds).text(0, 0)
-        );
-        const std::string find_first = "SELECT stream" + queued + " AND serial <= $3 LIMIT 1";
-        for (std::string first, after; !(first = db_.ask(find_first, bounds).first_text()).empty();)
-            if (options_.is_gateway || !publish_batch(stream, first, after))
-                std::this_thread::sleep_for(drain_poll_interval);
-    }
-
-    /// Returns false if a lock or the end of the queue stops it. It waits for one lock at a time
-    /// and holds no other meanwhile, so that the other tenants' changes keep flowing.
-    bool publish_batch(
-        const std::string& capture, const std::string& queued_stream, std::string& after
-    ) {
-        constexpr const char* sql =
-            "SELECT streamld.capture_publish($1, $2, false) WHERE streamld.capture_lock($1)";
-        const result last = ask_in_transaction(sql, {capture, after});
-        const bool is_stopped = last.rows() == 0 || last.is_null(0, 0);
-        if (is_stopped)
-            ask_in_transaction("SELECT streamld.lock_stream($1)", {queued_stream});
-        else
-            after = last.text(0, 0);
-        return !is_stopped;
-    }
-
-    silent_observer nobody_;
-    dsn where_;
-    capture_options options_;
-    blocking_connection db_;
-    std::stop_callback<std::function<void()>> on_stop_{options_.stop, [this] { db_.interrupt(); }};
+    capture_session session_;
+    blocking_connection& db_ = session_.db();
 };
 
 } // namespace
@@ -416,21 +337,6 @@ private:
 std::unique_ptr<capture_database>
 open_capture_database(const std::string& url, const capture_options& options) {
     return std::make_unique<postgres_capture_database>(url, options);
-}
-
-const char* capture_status_sql(bool is_legacy) noexcept {
-    constexpr const char* legacy = R"(
-        SELECT stream, table_name, '', '1', '', replace(problem, 'table-altered', 'changes-missed'), changes::text, last_key, '', ''
-        FROM streamld.capture
-        LEFT JOIN streamld.capture_problems USING (stream)
-        ORDER BY stream, problem)";
-    constexpr const char* current = R"(
-        SELECT stream, table_name, columns::text, (is_outdated | (to_regclass('streamld.capture_scope') IS NULL)::int)::text,
-            version, problem, changes::text, last_key,
-            (SELECT '1'::text FROM streamld.capture WHERE stream = s.stream AND stream_id = 0), needs_inspection::text
-        FROM streamld.capture_status AS s
-        ORDER BY stream, problem)";
-    return is_legacy ? legacy : current;
 }
 
 } // namespace streamld::store::postgres

@@ -1,5 +1,23 @@
 -- Encoding a row as JSON. No value can make these functions fail, so a trigger needs no exception block around them.
 
+-- What a capture publishes. With a template, the last element of `key` is the tenant's column. That column thereby has
+-- the safeguards of a key, and a move between tenants is handled like a change of the key. `conditions` maps columns to
+-- texts or null.
+DO $$
+BEGIN
+    IF to_regtype('streamld.capture_spec') IS NULL THEN
+        CREATE TYPE streamld.capture_spec AS (stream text, is_template boolean, key text[], columns text[], conditions jsonb);
+    END IF;
+END
+$$;
+
+CREATE OR REPLACE FUNCTION streamld.capture_used_columns(p_spec streamld.capture_spec)
+RETURNS text[]
+LANGUAGE sql IMMUTABLE
+AS $$
+    SELECT ARRAY(SELECT unnest(p_spec.key || p_spec.columns) UNION SELECT jsonb_object_keys(p_spec.conditions) ORDER BY 1)
+$$;
+
 -- Quotes the numbers beyond 2^53 - 1, which JavaScript would round, in a JSON number or an array of numbers.
 CREATE OR REPLACE FUNCTION streamld.capture_quote_numbers(p_json text)
 RETURNS text
@@ -141,19 +159,44 @@ BEGIN
 END
 $$;
 
--- Returns two SQL expressions: the stream and the key of the row p_row.
---
--- Wherever a function takes p_is_template and it is true, the last element of p_key is the tenant's column. That column
--- thereby has the safeguards of a key, and a move between tenants is handled like a change of the key.
-CREATE OR REPLACE FUNCTION streamld.capture_row_address_sql(p_row text, p_stream text, p_is_template boolean, p_key text[])
+-- Conditions compare texts, because a comparison of values could fail after a change of the column's type.
+CREATE OR REPLACE FUNCTION streamld.capture_condition_text(p_value anyelement)
 RETURNS text
 LANGUAGE sql STABLE
 AS $$
-    SELECT CASE
-        WHEN p_is_template THEN format('streamld.capture_tenant_stream(%L, %s.%I::text COLLATE "C"), ',
-            split_part(p_stream, '{', 1), p_row, p_key[cardinality(p_key)])
-        ELSE format('%L::text, ', p_stream)
-    END || streamld.capture_row_key_sql(p_row, p_key[1:cardinality(p_key) - p_is_template::int])
+    SELECT CASE pg_typeof(CASE WHEN false THEN p_value END)
+        WHEN 'numeric'::regtype THEN trim_scale(p_value::text::numeric)::text
+        ELSE p_value::text
+    END
+$$;
+
+-- Returns the SQL condition that the row p_row must meet, or NULL if the capture has no conditions. The command
+-- recognizes the comment in the triggers of a table that has no record.
+CREATE OR REPLACE FUNCTION streamld.capture_match_sql(p_row text, p_conditions jsonb)
+RETURNS text
+LANGUAGE sql STABLE
+AS $$
+    SELECT '/* where */ ' || string_agg(format(
+        CASE WHEN value IS NULL THEN '%s.%I IS NULL' ELSE 'streamld.capture_condition_text(%s.%I) COLLATE "C" IN (%L, %L)' END,
+        p_row, key, value, CASE value WHEN 'true' THEN '1' WHEN 'false' THEN '0' ELSE value END), ' AND ')
+    FROM jsonb_each_text(p_conditions)
+$$;
+
+-- Returns two SQL expressions: the stream and the key of the row p_row. The stream is NULL if the row has no tenant or
+-- does not meet the conditions.
+CREATE OR REPLACE FUNCTION streamld.capture_row_address_sql(p_row text, p_spec streamld.capture_spec)
+RETURNS text
+LANGUAGE sql STABLE
+AS $$
+    SELECT coalesce('CASE WHEN ' || streamld.capture_match_sql(p_row, p_spec.conditions) || ' THEN ' || stream || ' END', stream)
+        || ', ' || streamld.capture_row_key_sql(p_row, (p_spec.key)[1:cardinality(p_spec.key) - p_spec.is_template::int])
+    FROM (
+        SELECT CASE
+            WHEN p_spec.is_template THEN format('streamld.capture_tenant_stream(%L, %s.%I::text COLLATE "C")',
+                split_part(p_spec.stream, '{', 1), p_row, (p_spec.key)[cardinality(p_spec.key)])
+            ELSE format('%L::text', p_spec.stream)
+        END
+    ) AS s (stream)
 $$;
 
 -- Returns a statement that queues the rows (place, stream, key, payload) of the query p_changes, in the order of `place`.

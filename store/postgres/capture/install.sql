@@ -89,8 +89,33 @@ BEGIN
 END
 $$;
 
+-- Does a capture take over the streams of the remembered capture p_earlier?
+CREATE OR REPLACE FUNCTION streamld.capture_supersedes(p_stream text, p_is_template boolean, p_earlier text)
+RETURNS boolean
+LANGUAGE sql IMMUTABLE
+AS $$
+    SELECT p_earlier = p_stream COLLATE "C" OR p_is_template AND starts_with(p_earlier, split_part(p_stream, '{', 1) COLLATE "C")
+$$;
+
+-- An earlier script knows no conditions, and would publish all rows. capture_attach() saves them after its own insert.
+CREATE OR REPLACE FUNCTION streamld.capture_protect_conditions()
+RETURNS trigger
+LANGUAGE plpgsql
+AS $$
+BEGIN
+    IF EXISTS (SELECT 1 FROM streamld.capture_condition WHERE streamld.capture_supersedes(NEW.stream, NEW.stream_id = 0, stream)) THEN
+        RAISE EXCEPTION 'streamld: the stream has conditions now, so print this script again with --where';
+    END IF;
+    RETURN NEW;
+END
+$$;
+
 DO $$
 BEGIN
+    IF NOT EXISTS (SELECT 1 FROM pg_trigger WHERE tgrelid = 'streamld.capture'::regclass AND tgname = 'protect_conditions') THEN
+        CREATE TRIGGER protect_conditions BEFORE INSERT ON streamld.capture
+        FOR EACH ROW EXECUTE FUNCTION streamld.capture_protect_conditions();
+    END IF;
     IF NOT EXISTS (SELECT 1 FROM pg_trigger WHERE tgrelid = 'streamld.capture'::regclass AND tgname = 'use_row_trigger') THEN
         CREATE TRIGGER use_row_trigger AFTER INSERT ON streamld.capture
         FOR EACH ROW WHEN (NEW.definition <> '') EXECUTE FUNCTION streamld.capture_use_row_trigger();
@@ -114,45 +139,24 @@ BEGIN
 END
 $$;
 
--- Counts the current rows of a template's streams that would stay in their stream, leave it, or be deleted.
-CREATE OR REPLACE FUNCTION streamld.capture_count_routes(
-    p_table regclass, p_stream text, p_key text[], OUT same bigint, OUT moved bigint, OUT deleted bigint
-)
-LANGUAGE sql SET jit = off
-AS $$
-    SELECT count(*) FILTER (WHERE planned = published), count(*) FILTER (WHERE planned <> published),
-        count(*) FILTER (WHERE planned IS NULL)
-    FROM (
-        SELECT max(published) AS published, max(planned) AS planned
-        FROM (
-            SELECT e.key, i.name, NULL
-            FROM streamld.stream_identity AS i, streamld.latest(i.name) AS e
-            WHERE starts_with(i.name, split_part(p_stream, '{', 1)) AND NOT e.deleted
-            UNION ALL SELECT key, NULL, coalesce(stream, '') FROM streamld.capture_rows(p_table, p_stream, true, p_key, p_key[1:1])
-        ) AS both_sides (key, published, planned)
-        GROUP BY key
-    ) AS routes
-    WHERE published IS NOT NULL
-$$;
-
 -- For the script of a template, because the command has checked the history only in its own database.
-CREATE OR REPLACE FUNCTION streamld.capture_check_history(p_table regclass, p_stream text, p_key text[])
+CREATE OR REPLACE FUNCTION streamld.capture_check_history(p_table regclass, p_spec streamld.capture_spec)
 RETURNS void
 LANGUAGE plpgsql
 AS $$
 DECLARE
-    prefix constant text := split_part(p_stream, '{', 1);
+    prefix constant text := split_part(p_spec.stream, '{', 1);
     earlier record;
 BEGIN
     FOR earlier IN
         SELECT table_name, columns || hidden_columns AS names
         FROM streamld.capture_record
         WHERE starts_with(stream, prefix) AND stream NOT IN (SELECT stream FROM streamld.capture)
-            AND p_stream NOT IN (SELECT stream FROM streamld.capture_record)
+            AND p_spec.stream NOT IN (SELECT stream FROM streamld.capture_record)
             AND EXISTS (SELECT 1 FROM streamld.stream_identity WHERE starts_with(name, prefix))
     LOOP
-        IF streamld.capture_named_table(earlier.table_name) <> p_table OR p_key[cardinality(p_key)] = ANY (earlier.names)
-            OR (streamld.capture_count_routes(p_table, p_stream, p_key)).moved > 0
+        IF streamld.capture_named_table(earlier.table_name) <> p_table OR (p_spec.key)[cardinality(p_spec.key)] = ANY (earlier.names)
+            OR (streamld.capture_count_routes(p_table, p_spec)).moved > 0
         THEN
             RAISE EXCEPTION 'streamld: another table or column has filled these streams; choose another prefix, or withdraw its grants and run streamld capture with --drop-history';
         END IF;
@@ -160,46 +164,79 @@ BEGIN
 END
 $$;
 
+-- Fails if a capture would publish more than the store remembers. p_selections has the remembered values of --columns
+-- that it may replace, and is NULL if that option was given. p_sets_conditions says that --where was given.
+CREATE OR REPLACE FUNCTION streamld.capture_check_scope(p_spec streamld.capture_spec, p_selections text[], p_sets_conditions boolean)
+RETURNS void
+LANGUAGE plpgsql
+AS $$
+BEGIN
+    PERFORM streamld.capture_lock(p_spec.stream);
+    IF EXISTS (SELECT 1 FROM streamld.capture_record WHERE stream = p_spec.stream AND selection <> ALL (p_selections)) THEN
+        RAISE EXCEPTION 'streamld: the stream has other columns now, so print this script again with --columns';
+    ELSIF NOT p_sets_conditions AND EXISTS (
+        SELECT 1
+        FROM streamld.capture_condition
+        WHERE streamld.capture_supersedes(p_spec.stream, p_spec.is_template, stream) AND NOT conditions <@ p_spec.conditions)
+    THEN
+        RAISE EXCEPTION 'streamld: the stream has conditions now, so print this script again with --where';
+    END IF;
+END
+$$;
+
 -- Installs or updates a capture's triggers. If the stream may differ from the table, the capture stays stale until
--- capture_finish(). The stream is locked first, so that the table's writers do not wait for it.
+-- capture_finish(). It locks the table last, so that the table's writers wait for nothing else. With p_moves, it takes
+-- the capture from another table.
 CREATE OR REPLACE FUNCTION streamld.capture_attach(
-    p_table regclass, p_stream text, p_is_template boolean, p_name text, p_selection text, p_is_explicit boolean,
-    p_key text[], p_columns text[]
+    p_table regclass, p_spec streamld.capture_spec, p_name text, p_selection text, p_given_name text, p_moves boolean
 )
 RETURNS void
-LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp SET jit = off
+LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp SET jit = off SET client_min_messages = warning
 SET timezone = 'UTC' SET datestyle = 'ISO, MDY' SET intervalstyle = iso_8601 SET bytea_output = hex
 SET extra_float_digits = 1
 AS $$
 DECLARE
-    primary_key constant text[] := p_key[1:cardinality(p_key) - p_is_template::int];
+    target constant text COLLATE "C" := p_spec.stream;
+    primary_key constant text[] := (p_spec.key)[1:cardinality(p_spec.key) - p_spec.is_template::int];
     locked_id bigint := 0;
+    owned record;
     previous record;
     is_new boolean;
-    saved streamld.capture_record := ROW(p_stream, p_table, p_selection, p_key, p_columns, NULL, NULL, NULL, gen_random_uuid());
     is_always boolean;
     is_per_row boolean;
 BEGIN
-    PERFORM streamld.capture_lock(p_stream);
-    IF NOT p_is_template THEN
-        locked_id := (streamld.lock_or_create(p_stream)).id;
-    ELSIF NOT EXISTS (SELECT 1 FROM pg_trigger WHERE tgrelid = 'streamld.leftover'::regclass AND tgname = 'capture_record_trim') THEN
+    PERFORM streamld.capture_lock(target);
+    IF NOT p_spec.is_template THEN
+        locked_id := (streamld.lock_or_create(target)).id;
+    END IF;
+    IF p_spec.is_template AND NOT EXISTS (SELECT 1 FROM pg_trigger WHERE tgrelid = 'streamld.leftover'::regclass AND tgname = 'capture_record_trim') THEN
         CREATE TRIGGER capture_record_trim AFTER INSERT ON streamld.leftover
         FOR EACH ROW WHEN (pg_trigger_depth() > 0) EXECUTE FUNCTION streamld.capture_record_trim();
     END IF;
+    IF p_spec.is_template AND NOT EXISTS (SELECT 1 FROM pg_trigger WHERE tgrelid = 'streamld.deleted_stream'::regclass AND tgname = 'capture_record_deletion') THEN
+        CREATE TRIGGER capture_record_deletion AFTER INSERT OR UPDATE OF stream_id ON streamld.deleted_stream
+        FOR EACH ROW EXECUTE FUNCTION streamld.capture_record_deletion();
+    END IF;
+    SELECT coalesce(array_agg(name), '{}') AS names, array_agg(id) AS ids
+    INTO owned
+    FROM streamld.stream_identity
+    WHERE streamld.capture_supersedes(target, p_spec.is_template, name);
+    PERFORM streamld.capture_check_heads(owned.names), streamld.capture_save_heads(owned.ids);
+
     EXECUTE format('LOCK TABLE %s IN SHARE ROW EXCLUSIVE MODE', p_table);
-    SELECT * INTO previous FROM streamld.capture_state WHERE stream = p_stream AND is_active;
+    SELECT * INTO previous FROM streamld.capture_state WHERE stream = target AND is_active;
     IF current_setting('transaction_isolation') <> 'read committed' THEN
         RAISE EXCEPTION 'streamld: installing a capture requires the isolation level READ COMMITTED';
-    ELSIF previous.table_id <> p_table THEN
+    ELSIF previous.table_id <> p_table AND NOT p_moves THEN
         RAISE EXCEPTION 'streamld: the stream already captures another table';
     ELSIF primary_key <> streamld.capture_primary_key(p_table) THEN
         RAISE EXCEPTION 'streamld: this script is for a table with the primary key %', primary_key;
-    ELSIF NOT p_is_explicit AND (SELECT selection FROM streamld.capture_record WHERE stream = p_stream) NOT IN ('*', p_selection) THEN
-        RAISE EXCEPTION 'streamld: the stream has other columns now, so print this script again with --columns';
+    ELSIF previous.table_id <> p_table THEN
+        EXECUTE format('DROP FUNCTION streamld.%I() CASCADE', p_name);
     END IF;
     -- This fails if a column is missing, or if policies hide rows.
-    PERFORM streamld.capture_rows(p_table, p_stream, p_is_template, p_key, p_columns, 0);
+    PERFORM streamld.capture_query(format('SELECT %s, %s FROM %s AS t LIMIT 0',
+        streamld.capture_row_address_sql('t', p_spec), streamld.capture_row_payload_sql('t', p_spec.columns), p_table));
     IF NOT (SELECT relispopulated FROM pg_class WHERE oid = 'streamld.capture_origin'::regclass) THEN
         REFRESH MATERIALIZED VIEW streamld.capture_origin;
     END IF;
@@ -210,27 +247,33 @@ BEGIN
     is_per_row := is_always
         OR EXISTS (SELECT 1 FROM pg_inherits WHERE p_table IN (inhrelid, inhparent))
         OR (SELECT relkind = 'p' OR relforcerowsecurity FROM pg_class WHERE oid = p_table);
-    PERFORM streamld.capture_set_function(p_table, p_name, streamld.capture_trigger_body(p_table, p_name, saved, p_is_template, is_per_row));
+    PERFORM streamld.capture_set_function(p_table, p_name, streamld.capture_trigger_body(p_table, p_name, p_spec, is_per_row));
     PERFORM streamld.capture_set_triggers(p_table, p_name, is_per_row, is_always);
 
-    saved.hidden_columns := ARRAY(
-        SELECT attname
-        FROM pg_attribute
-        WHERE attrelid = p_table AND attnum > 0 AND NOT attisdropped AND attgenerated <> 'v' AND attname <> ALL (p_columns));
-    saved.fingerprint := streamld.capture_fingerprint(p_table, p_name, saved.key_columns || p_columns);
-    saved.floor := (SELECT floor FROM streamld.stream_head WHERE stream_id = locked_id ORDER BY generation DESC LIMIT 1);
-    DELETE FROM streamld.capture_record WHERE stream = p_stream OR p_is_template AND starts_with(stream, split_part(p_stream, '{', 1));
-    INSERT INTO streamld.capture_record SELECT saved.*;
-    DELETE FROM streamld.capture WHERE stream = p_stream RETURNING (stream_id = 0) <> p_is_template INTO is_new;
+    DELETE FROM streamld.capture_record WHERE streamld.capture_supersedes(target, p_spec.is_template, stream);
+    INSERT INTO streamld.capture_record (stream, table_name, selection, key_columns, columns, hidden_columns, fingerprint, floor)
+    VALUES (
+        target, p_given_name, p_selection, p_spec.key, p_spec.columns,
+        ARRAY(
+            SELECT attname
+            FROM pg_attribute
+            WHERE attrelid = p_table AND attnum > 0 AND NOT attisdropped AND attgenerated <> 'v' AND attname <> ALL (p_spec.columns)),
+        streamld.capture_describe(p_table, p_name, streamld.capture_used_columns(p_spec), NULL),
+        (SELECT floor FROM streamld.stream_head WHERE stream_id = locked_id ORDER BY generation DESC LIMIT 1));
+    DELETE FROM streamld.capture_condition WHERE streamld.capture_supersedes(target, p_spec.is_template, stream);
+    DELETE FROM streamld.capture WHERE stream = target RETURNING (stream_id = 0) <> p_spec.is_template INTO is_new;
     INSERT INTO streamld.capture (stream, name, table_name, selection, definition, stream_id)
-    VALUES (p_stream, p_name, p_table, p_selection, '', locked_id);
-    PERFORM streamld.capture_require_free(s) FROM streamld.capture_scope AS s WHERE capture = p_stream AND is_new IS NOT FALSE;
+    VALUES (target, p_name, p_table, p_selection, '', locked_id);
+    INSERT INTO streamld.capture_condition SELECT target, p_spec.conditions WHERE p_spec.conditions <> '{}';
+    PERFORM streamld.capture_require_free(s) FROM streamld.capture_scope AS s WHERE capture = target AND is_new IS NOT FALSE;
 
-    DELETE FROM streamld.capture_stale WHERE stream = p_stream AND previous.stream IS NULL;
+    DELETE FROM streamld.capture_stale WHERE stream = target AND previous.stream IS NULL;
     INSERT INTO streamld.capture_stale (stream, problem)
-    SELECT p_stream, unnest(previous.faults)
-    UNION ALL SELECT p_stream, 'loading' WHERE previous.stream IS NULL OR previous.columns <> p_columns OR previous.selection <> p_selection;
-    UPDATE streamld.capture_stale SET is_repairing = true WHERE stream = p_stream;
+    SELECT target, unnest(previous.faults)
+    UNION ALL
+    SELECT target, 'loading'
+    WHERE previous.stream IS NULL OR (previous.columns, previous.selection, previous.conditions) <> (p_spec.columns, p_selection, p_spec.conditions);
+    UPDATE streamld.capture_stale SET is_repairing = true WHERE stream = target;
 END
 $$;
 
@@ -244,7 +287,7 @@ BEGIN
     SET table_name = (SELECT table_name FROM streamld.capture_state WHERE stream = p_stream)
     WHERE stream = p_stream;
     EXECUTE format('DROP FUNCTION IF EXISTS streamld.%I() CASCADE', p_name);
-    PERFORM streamld.capture_publish_all(p_stream);
+    PERFORM streamld.capture_relay_all(p_stream);
     DELETE FROM streamld.capture WHERE stream = p_stream;
     DELETE FROM streamld.capture_failure WHERE stream = p_stream;
 END
@@ -263,6 +306,8 @@ BEGIN
         WHERE relnamespace = 'streamld'::regnamespace AND relname LIKE 'capture%' AND relkind IN ('r', 'v', 'm')
             AND relowner <> store_owner
         UNION ALL
+        SELECT format('ALTER TYPE streamld.capture_spec OWNER TO %1$s; GRANT USAGE ON TYPE streamld.capture_spec TO PUBLIC', store_owner)
+        UNION ALL
         SELECT format(
             'ALTER FUNCTION %1$s OWNER TO %2$s; ' || CASE
                 WHEN prosecdef THEN 'REVOKE ALL ON FUNCTION %1$s FROM PUBLIC'
@@ -273,8 +318,8 @@ BEGIN
         WHERE pronamespace = 'streamld'::regnamespace AND proname LIKE 'capture%'
         UNION ALL
         SELECT format('
-            GRANT EXECUTE ON FUNCTION streamld.capture_backlog, streamld.capture_publish, streamld.capture_newest_queued,
-                streamld.capture_inspect TO %1$s;
+            GRANT EXECUTE ON FUNCTION streamld.capture_backlog, streamld.capture_relay, streamld.capture_newest_queued,
+                streamld.capture_stamp, streamld.capture_inspect, streamld.capture_check_heads TO %1$s;
             GRANT SELECT ON streamld.capture, streamld.capture_problems, streamld.capture_status TO %1$s',
             coalesce(nullif(a.grantee, 0)::regrole::text, 'PUBLIC'))
         FROM aclexplode((SELECT relacl FROM pg_class WHERE oid = 'streamld.event'::regclass)) AS a

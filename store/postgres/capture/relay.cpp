@@ -1,7 +1,7 @@
 #include "store/postgres/capture/relay.hpp"
 
-#include "store/postgres/capture/database.hpp"
 #include "store/postgres/caller_lane.hpp"
+#include "store/postgres/capture/state.hpp"
 #include "store/postgres/queries.hpp"
 #include "store/postgres/watcher.hpp"
 #include "store/postgres/writes.hpp"
@@ -25,51 +25,21 @@ constexpr milliseconds sync_pause_max{128};
 constexpr std::chrono::seconds relay_inspection_timeout{5};
 constexpr std::chrono::seconds relay_timeout{30};
 
-struct relay_sql {
-    const char* pending;
-    const char* publish;
-    const char* newest_queued;
-};
-
-/// A store keeps the functions of an earlier release until the command or a repair adds the new
-/// ones.
-relay_sql relay_sql_for(bool has_old_functions) noexcept {
-    if (has_old_functions)
-        return {
-            "SELECT * FROM streamld.capture_pending()",
-            "SELECT CASE WHEN streamld.capture_drain($1, false) THEN $2 END",
-            "SELECT (SELECT $2 FROM streamld.capture_pending() AS name WHERE name = $1)",
-        };
-    return {
-        "SELECT * FROM streamld.capture_backlog()",
-        "SELECT streamld.capture_publish($1, $2, false)",
-        "SELECT streamld.capture_newest_queued($1, $2::numeric)::text",
-    };
-}
-
-constexpr const char* find_capture_objects = R"(
-    SELECT to_regclass('streamld.capture_problems') IS NOT NULL,
-        current_setting('transaction_read_only') = 'off',
-        to_regclass('streamld.capture_status') IS NULL,
-        to_regclass('streamld.capture_scope') IS NULL)";
+// The stamp does not cover everything, such as the attributes of roles.
+constexpr std::chrono::minutes status_age_max{1};
+constexpr std::size_t grown_streams_max = 10'000;
 
 /// Returns the serial of the stream's newest queued change up to `through`, or an empty string.
 boost::asio::awaitable<std::string>
 find_newest_queued(connection& db, std::string stream, std::string through, deadline_t until) {
-    query find_objects(find_capture_objects);
+    query find_objects(find_capture_generation);
     const result objects = co_await ask(db, std::move(find_objects), until);
-    if (!objects.boolean(0, 0)) co_return std::string();
-    query find_newest(relay_sql_for(objects.boolean(0, 3)).newest_queued);
+    const capture_generation generation = capture_generation_of(objects);
+    if (generation == capture_generation::none) co_return std::string();
+    query find_newest(capture_queries_for(generation).newest_queued);
     find_newest.text(stream).text(through);
     const result newest = co_await ask(db, std::move(find_newest), until);
     co_return newest.text(0, 0);
-}
-
-capture_list parse_capture_status(const result& rows) {
-    capture_list captures;
-    for (int row = 0; row < rows.rows(); ++row)
-        captures.add_row(rows.texts(row));
-    return captures;
 }
 
 } // namespace
@@ -142,7 +112,7 @@ boost::asio::awaitable<milliseconds> capture_relay::take_step() {
     if (!has_captures_ || !watcher_.restores().is_verified()) co_return inspection_interval_;
 
     const auto started = clock::now();
-    query find_pending(relay_sql_for(has_old_functions_).pending);
+    query find_pending(capture_queries_for(generation_).backlog);
     const result pending = co_await ask(*db, std::move(find_pending), started + relay_timeout);
     if (pending.rows() == 0) {
         // The poll becomes slow while an old snapshot retains the queue's deleted rows.
@@ -161,26 +131,67 @@ boost::asio::awaitable<milliseconds> capture_relay::take_step() {
 
 boost::asio::awaitable<void> capture_relay::inspect(connection& db, deadline_t until) {
     next_inspection_ = clock::now() + inspection_interval_;
-    query find_objects(find_capture_objects);
+    query find_objects(find_capture_generation);
     const result objects = co_await ask(db, std::move(find_objects), until);
-    has_old_functions_ = objects.boolean(0, 3);
-    has_captures_ = objects.boolean(0, 0) && objects.boolean(0, 1) && !is_read_only_;
-    if (!objects.boolean(0, 0)) {
-        observer_.captures_inspected(capture_list());
-        co_return;
+    generation_ = capture_generation_of(objects);
+    const bool may_write = objects.boolean(0, 1) && !is_read_only_;
+    has_captures_ = may_write && generation_ != capture_generation::none;
+    std::string stamp;
+    if (generation_ == capture_generation::current) {
+        if (may_write) co_await check_grown_streams(db);
+        until = clock::now() + relay_inspection_timeout;
+        query read_stamp("SELECT streamld.capture_stamp()");
+        const result row = co_await ask(db, std::move(read_stamp), until);
+        stamp = row.text(0, 0);
     }
-    query read_status(capture_status_sql(objects.boolean(0, 2)));
-    const result rows = co_await ask(db, std::move(read_status), until);
-    observer_.captures_inspected(parse_capture_status(rows));
-    has_captures_ = has_captures_ && rows.rows() > 0;
     bool needs_inspection = false;
-    for (int row = 0; row < rows.rows(); ++row)
-        needs_inspection |= rows.text(row, rows.columns() - 1) == "true";
-    if (!has_captures_ || !needs_inspection) co_return;
+    if (generation_ == capture_generation::none) {
+        captures_.clear();
+    } else if (stamp.empty() || stamp != stamp_ || clock::now() >= status_expires_) {
+        query read_status(capture_queries_for(generation_).status);
+        const result rows = co_await ask(db, std::move(read_status), until);
+        const std::size_t known = captures_.size();
+        captures_ = parse_capture_status(rows, generation_);
+        if (captures_.size() > known) note_unknown_growth();
+        status_expires_ = clock::now() + status_age_max;
+        for (int row = 0; row < rows.rows(); ++row)
+            needs_inspection |= may_write && rows.text(row, rows.columns() - 1) == "true";
+    }
+    stamp_ = needs_inspection ? "" : stamp;
+    observer_.captures_inspected(captures_);
+    has_captures_ = has_captures_ && !captures_.empty();
+    if (!needs_inspection) co_return;
 
     std::vector<query> pipeline = begin_patiently(until);
     pipeline.emplace_back("SELECT streamld.capture_inspect()");
     pipeline.emplace_back(queries::commit);
+    co_await db.exchange(std::move(pipeline), until);
+}
+
+void capture_relay::note_growth(std::string_view stream) {
+    if (may_all_have_grown_ || captures_.find(stream) == nullptr) return;
+    grown_.emplace(stream);
+    if (grown_.size() > grown_streams_max) note_unknown_growth();
+}
+
+void capture_relay::note_unknown_growth() noexcept {
+    may_all_have_grown_ = true;
+    grown_.clear();
+}
+
+/// Finds the events that were published directly; see capture_check_heads().
+boost::asio::awaitable<void> capture_relay::check_grown_streams(connection& db) {
+    if (grown_.empty() && !may_all_have_grown_) co_return;
+    const auto until = clock::now() + relay_timeout;
+    std::vector<query> pipeline = begin_patiently(until);
+    const std::vector<std::string> names(grown_.begin(), grown_.end());
+    pipeline
+        .emplace_back("SELECT streamld.capture_check_heads(nullif(ARRAY(SELECT "
+                      "json_array_elements_text($1::json)), '{}'))")
+        .text(column_names_json(names));
+    pipeline.emplace_back(queries::commit);
+    grown_.clear();
+    may_all_have_grown_ = false;
     co_await db.exchange(std::move(pipeline), until);
 }
 
@@ -189,7 +200,7 @@ boost::asio::awaitable<bool> capture_relay::drain(connection& db, std::string st
     const auto until = clock::now() + relay_timeout;
     std::vector<query> pipeline = begin_patiently(until);
     if (!notifies_) pipeline.emplace_back("SET LOCAL streamld.notify = off");
-    pipeline.emplace_back(relay_sql_for(has_old_functions_).publish)
+    pipeline.emplace_back(capture_queries_for(generation_).publish)
         .text(stream)
         .text(cursors_[stream]);
     pipeline.emplace_back(queries::commit);

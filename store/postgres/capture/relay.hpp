@@ -11,6 +11,7 @@
 
 #include <chrono>
 #include <map>
+#include <set>
 #include <string>
 
 namespace streamld::store::postgres {
@@ -34,10 +35,15 @@ public:
     /// See engine::sync_capture(). It holds no connection while it waits.
     boost::asio::awaitable<bool> sync(caller_lane& lane, std::string stream, deadline_t until);
 
+    /// The next inspection looks for direct publishes in this stream, or in all captured streams.
+    void note_growth(std::string_view stream);
+    void note_unknown_growth() noexcept;
+
 private:
     boost::asio::awaitable<void> run();
     boost::asio::awaitable<std::chrono::milliseconds> take_step();
     boost::asio::awaitable<void> inspect(connection& db, deadline_t until);
+    boost::asio::awaitable<void> check_grown_streams(connection& db);
     boost::asio::awaitable<bool> drain(connection& db, std::string stream);
     void log_fault(const postgres_fault& fault);
 
@@ -51,7 +57,12 @@ private:
     deadline_t next_inspection_{};
     deadline_t next_fault_log_{};
     std::map<std::string, std::string> cursors_; // For each capture, the last stream visited.
-    bool has_old_functions_ = false;
+    capture_generation generation_ = capture_generation::none;
+    capture_list captures_;
+    std::string stamp_; // Of captures_. Empty if the status must be read again.
+    deadline_t status_expires_{};
+    std::set<std::string> grown_;
+    bool may_all_have_grown_ = false;
     bool has_captures_ = false; // And the server accepts writes.
     bool is_closing_ = false;
     signal wakeup_;

@@ -179,7 +179,7 @@ $$;
 --
 -- It visits the streams after p_after in the order of their names, so that a busy tenant cannot starve the others. It
 -- returns p_after for the next call, or NULL if it has nothing more to do now.
-CREATE OR REPLACE FUNCTION streamld.capture_publish(p_capture text, p_after text, p_wait boolean)
+CREATE OR REPLACE FUNCTION streamld.capture_relay(p_capture text, p_after text, p_wait boolean)
 RETURNS text
 LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp
 SET plan_cache_mode = force_generic_plan SET enable_seqscan = off SET enable_bitmapscan = off
@@ -259,14 +259,16 @@ BEGIN
         END LOOP;
     END LOOP;
 
+    PERFORM streamld.capture_check_heads(streams);
     PERFORM streamld.capture_append_rows(streams, ids, floors, stream_indexes, keys, payloads);
+    PERFORM streamld.capture_save_heads(ids);
     DELETE FROM streamld.capture_queue WHERE ctid = ANY (taken);
     RETURN CASE WHEN name IS NULL AND is_finished THEN NULL ELSE coalesce(name, '') END;
 END
 $$;
 
 -- Publishes all queued changes of a capture whose table the caller has locked.
-CREATE OR REPLACE FUNCTION streamld.capture_publish_all(p_capture text)
+CREATE OR REPLACE FUNCTION streamld.capture_relay_all(p_capture text)
 RETURNS void
 LANGUAGE plpgsql
 AS $$
@@ -274,7 +276,7 @@ DECLARE
     resume text := '';
 BEGIN
     WHILE resume IS NOT NULL LOOP
-        resume := streamld.capture_publish(p_capture, resume, true);
+        resume := streamld.capture_relay(p_capture, resume, true);
     END LOOP;
 END
 $$;

@@ -27,42 +27,50 @@ BEGIN
 END
 $$;
 
--- Returns the clauses that select the row `t` that this transaction has written with the key of p_row, or NULL if p_key is
--- not the primary key. The index's operator finds the row. The texts must be equal too, because 1.0 and 1.00 are
--- different keys of a stream.
-CREATE OR REPLACE FUNCTION streamld.capture_lookup_sql(p_table regclass, p_key text[], p_row text)
+-- Returns the columns of the primary key, with the schema of the operators that its index supports. A domain over an enum
+-- has no operators, so its values need a cast.
+CREATE OR REPLACE FUNCTION streamld.capture_key_columns(p_table regclass)
+RETURNS TABLE (place int, name name, type text, cast_sql text, operators regnamespace)
+LANGUAGE sql STABLE
+AS $$
+    SELECT n + 1, a.attname, format_type(a.atttypid, -1),
+        (SELECT '::' || oid::regtype FROM pg_type WHERE oid = streamld.capture_base_type(a.atttypid) AND oid <> a.atttypid AND typtype = 'e'),
+        (SELECT o.oprnamespace::regnamespace
+         FROM pg_opclass AS c
+         JOIN pg_amop AS m ON m.amopfamily = c.opcfamily AND m.amoplefttype = c.opcintype
+         JOIN pg_operator AS o ON o.oid = m.amopopr
+         WHERE c.oid = i.indclass[n]
+         LIMIT 1)
+    FROM pg_index AS i
+    CROSS JOIN generate_series(0, i.indnkeyatts - 1) AS n
+    JOIN pg_attribute AS a ON a.attrelid = p_table AND a.attnum = i.indkey[n]
+    WHERE i.indrelid = p_table AND i.indisprimary
+$$;
+
+-- Returns the clauses that select the row `t` that this transaction has written with the stream and the key of p_row, or
+-- NULL if the primary key has changed. The index's operator finds the row. The texts must be equal too, because 1.0 and
+-- 1.00 are different keys of a stream.
+CREATE OR REPLACE FUNCTION streamld.capture_lookup_sql(p_table regclass, p_row text, p_spec streamld.capture_spec)
 RETURNS text
 LANGUAGE plpgsql STABLE SET plan_cache_mode = force_generic_plan SET jit = off
 AS $$
 BEGIN
-    RETURN format('FROM ONLY %s AS t WHERE age(t.xmin) <= 0 AND %s = %s AND ',
-        p_table, streamld.capture_row_key_sql('t', p_key), streamld.capture_row_key_sql(p_row, p_key)) || (
-        SELECT string_agg(format('t.%1$I%2$s OPERATOR(%3$s.=) %4$s.%1$I%2$s',
-            a.attname,
-            -- A domain over an enum has no operator.
-            (SELECT '::' || oid::regtype FROM pg_type WHERE oid = streamld.capture_base_type(a.atttypid) AND oid <> a.atttypid AND typtype = 'e'),
-            (SELECT o.oprnamespace::regnamespace
-             FROM pg_opclass AS c
-             JOIN pg_amop AS m ON m.amopfamily = c.opcfamily AND m.amoplefttype = c.opcintype
-             JOIN pg_operator AS o ON o.oid = m.amopopr
-             WHERE c.oid = i.indclass[n]
-             LIMIT 1),
-            p_row), ' AND ')
-        FROM pg_index AS i
-        CROSS JOIN generate_series(0, i.indnkeyatts - 1) AS n
-        JOIN pg_attribute AS a ON a.attrelid = p_table AND a.attnum = i.indkey[n]
-        WHERE i.indrelid = p_table AND i.indisprimary
-        HAVING bool_and(a.attname = ANY (p_key)));
+    RETURN format('FROM ONLY %s AS t WHERE age(t.xmin) <= 0 AND %s = %s AND %s',
+        p_table, streamld.capture_row_key_sql('t', p_spec.key), streamld.capture_row_key_sql(p_row, p_spec.key),
+        streamld.capture_match_sql('t', p_spec.conditions) || ' AND ') || (
+        SELECT string_agg(format('t.%1$I%2$s OPERATOR(%3$s.=) %4$s.%1$I%2$s', name, cast_sql, operators, p_row), ' AND ')
+        FROM streamld.capture_key_columns(p_table)
+        HAVING bool_and(name = ANY (p_spec.key)));
 END
 $$;
 
--- Returns the row that this transaction has written with the key of p_row, if there is one.
-CREATE OR REPLACE FUNCTION streamld.capture_reread(p_table regclass, p_key text[], p_row anyelement)
+-- Returns that row, if there is one.
+CREATE OR REPLACE FUNCTION streamld.capture_find_written(p_table regclass, p_row anyelement, p_spec streamld.capture_spec)
 RETURNS SETOF anyelement
 LANGUAGE plpgsql
 AS $$
 DECLARE
-    lookup constant text := streamld.capture_lookup_sql(p_table, p_key, '($1)');
+    lookup constant text := streamld.capture_lookup_sql(p_table, '($1)', p_spec);
 BEGIN
     IF lookup IS NOT NULL AND streamld.capture_can_read(p_table) THEN
         RETURN QUERY EXECUTE 'SELECT t.* ' || lookup USING p_row;
@@ -79,21 +87,23 @@ AS $$
 $$;
 
 -- Returns what a trigger may publish after its table was altered, restored or copied. A column counts only if it has
--- kept both its number and its name, because a hidden column may have taken the name. The key follows a rename. It is
--- NULL if the trigger must publish nothing.
-CREATE OR REPLACE FUNCTION streamld.capture_usable_columns(
-    p_stream text, p_name text, p_relation oid, OUT key_columns text[], OUT columns text[], OUT table_name text
+-- kept both its number and its name, because a hidden column may have taken the name. The key and the conditions follow
+-- a rename. The result is NULL if the trigger must publish nothing.
+CREATE OR REPLACE FUNCTION streamld.capture_usable_spec(
+    p_spec streamld.capture_spec, p_name text, p_table_name text, p_relation oid
 )
+RETURNS streamld.capture_spec
 LANGUAGE plpgsql
 AS $$
 DECLARE
-    saved constant streamld.capture_record := (SELECT r FROM streamld.capture_record AS r WHERE stream = p_stream);
-    known constant oid := streamld.capture_known_table(saved.fingerprint);
-    source constant oid := streamld.capture_table(p_name, saved.table_name, known);
+    saved constant jsonb := (SELECT fingerprint FROM streamld.capture_record WHERE stream = p_spec.stream);
+    known constant oid := streamld.capture_known_table(saved);
+    source constant oid := streamld.capture_table(p_name, p_table_name, known);
+    usable streamld.capture_spec;
     names jsonb;
 BEGIN
     IF (source = p_relation OR source IN (SELECT pg_partition_ancestors(p_relation))) IS NOT TRUE THEN
-        RETURN;
+        RETURN NULL;
     END IF;
     WITH attribute AS (
         SELECT attnum, (streamld.capture_column_path(source, attnum))[3] AS name
@@ -101,34 +111,36 @@ BEGIN
         WHERE attrelid = source AND attnum > 0 AND has_column_privilege(source, attnum, 'SELECT') IS NOT NULL) -- Not dropped.
     SELECT jsonb_object_agg(c.key, a.name)
     INTO names
-    FROM jsonb_each(saved.fingerprint -> 'numbers') AS c
+    FROM jsonb_each(saved -> 'numbers') AS c
     JOIN attribute AS a ON CASE WHEN known IS NULL THEN a.name = c.key ELSE a.attnum = c.value::int END
     WHERE known IS NOT NULL
-        OR starts_with((SELECT string_agg(format('%I,', name), '' ORDER BY attnum) FROM attribute), saved.fingerprint ->> 'names');
-    IF names ?& saved.key_columns THEN
-        key_columns := ARRAY(SELECT names ->> name FROM unnest(saved.key_columns) AS name);
-        columns := ARRAY(SELECT name FROM unnest(saved.columns) AS name WHERE names ->> name = name);
-        table_name := source::regclass;
+        OR starts_with((SELECT string_agg(format('%I,', name), '' ORDER BY attnum) FROM attribute), saved ->> 'names');
+    IF names ?& p_spec.key AND names ?& ARRAY(SELECT jsonb_object_keys(p_spec.conditions)) THEN
+        usable := p_spec;
+        usable.key := ARRAY(SELECT names ->> name FROM unnest(p_spec.key) AS name);
+        usable.columns := ARRAY(SELECT name FROM unnest(p_spec.columns) AS name WHERE names ->> name = name);
+        usable.conditions := (SELECT coalesce(jsonb_object_agg(names ->> key, value), '{}') FROM jsonb_each(p_spec.conditions));
     END IF;
     -- The column may get its name back before a gateway notices.
-    IF columns IS DISTINCT FROM saved.columns THEN
+    IF usable.columns IS DISTINCT FROM p_spec.columns THEN
         INSERT INTO streamld.capture_stale (stream, problem)
-        SELECT p_stream, 'columns-changed' EXCEPT SELECT stream, problem FROM streamld.capture_stale WHERE NOT is_repairing;
+        SELECT p_spec.stream, 'columns-changed' EXCEPT SELECT stream, problem FROM streamld.capture_stale WHERE NOT is_repairing;
     END IF;
+    RETURN usable;
 END
 $$;
 
 -- Returns the query for the changes in a statement's transition tables. With p_rereads, it takes only the keys from
 -- them. Old and new rows are paired by position, because foreign keys can update a row twice in one statement.
 CREATE OR REPLACE FUNCTION streamld.capture_changes_sql(
-    p_table regclass, p_stream text, p_is_template boolean, p_key text[], p_columns text[], p_operation text, p_rereads boolean
+    p_table regclass, p_spec streamld.capture_spec, p_operation text, p_rereads boolean
 )
 RETURNS text
 LANGUAGE plpgsql STABLE
 AS $$
 DECLARE
-    used constant text[] := ARRAY(SELECT DISTINCT unnest(p_key || p_columns));
-    current_row constant text := CASE WHEN p_rereads THEN '(SELECT ' || streamld.capture_row_payload_sql('t', p_columns) || ' ' END;
+    used constant text[] := streamld.capture_used_columns(p_spec);
+    current_row constant text := CASE WHEN p_rereads THEN '(SELECT ' || streamld.capture_row_payload_sql('t', p_spec.columns) || ' ' END;
 BEGIN
     RETURN format(
         CASE p_operation
@@ -144,19 +156,17 @@ BEGIN
                     SELECT 2 * streamld_place + 1, %3$s, %4$s) AS c
                 WHERE NOT record_image_eq(ROW(%5$s), ROW(%6$s))'
         END,
-        streamld.capture_row_address_sql('o', p_stream, p_is_template, p_key),
-        coalesce(current_row || streamld.capture_lookup_sql(p_table, p_key, 'o') || ')', 'NULL::text'),
-        streamld.capture_row_address_sql('n', p_stream, p_is_template, p_key),
-        coalesce(current_row || streamld.capture_lookup_sql(p_table, p_key, 'n') || ')', streamld.capture_row_payload_sql('n', p_columns)),
+        streamld.capture_row_address_sql('o', p_spec),
+        coalesce(current_row || streamld.capture_lookup_sql(p_table, 'o', p_spec) || ')', 'NULL::text'),
+        streamld.capture_row_address_sql('n', p_spec),
+        coalesce(current_row || streamld.capture_lookup_sql(p_table, 'n', p_spec) || ')', streamld.capture_row_payload_sql('n', p_spec.columns)),
         streamld.capture_list_sql('o.%I', used),
         streamld.capture_list_sql('n.%I', used));
 END
 $$;
 
 -- Returns the part of the trigger function that handles a whole statement.
-CREATE OR REPLACE FUNCTION streamld.capture_statement_body(
-    p_table regclass, p_name text, p_capture streamld.capture_record, p_is_template boolean
-)
+CREATE OR REPLACE FUNCTION streamld.capture_statement_body(p_table regclass, p_name text, p_spec streamld.capture_spec)
 RETURNS text
 LANGUAGE sql STABLE
 AS $$
@@ -170,7 +180,7 @@ SELECT format($body$
         IF starts_with(current_setting(%1$L, true), this_statement) AND (TG_OP = 'UPDATE' OR current_setting(%1$L, true) <> marker) THEN
             marker := this_statement;
             rereads := streamld.capture_can_read(TG_RELID)
-                AND streamld.capture_primary_key(TG_RELID) = key_columns[1:cardinality(key_columns) - is_template::int];
+                AND streamld.capture_primary_key(TG_RELID) = (spec.key)[1:cardinality(spec.key) - spec.is_template::int];
             BEGIN
                 IF rereads AND is_current THEN
                     PERFORM (SELECT 1 %3$s) FROM ONLY %2$s AS n WHERE false;
@@ -180,23 +190,21 @@ SELECT format($body$
             END;
         END IF;
         IF NOT is_current THEN
-            EXECUTE streamld.capture_enqueue_sql('$1',
-                streamld.capture_changes_sql(TG_RELID, target, is_template, key_columns, columns, TG_OP, rereads))
+            EXECUTE streamld.capture_enqueue_sql('$1', streamld.capture_changes_sql(TG_RELID, spec, TG_OP, rereads))
             USING next_serial;%4$s
         END IF;
         IF FOUND OR NOT is_current THEN
             marker := set_config(%1$L, marker, true);
         END IF;
     END;$body$,
-    'streamld.' || p_name, p_table, streamld.capture_lookup_sql(p_table, p_capture.key_columns, 'n'),
+    'streamld.' || p_name, p_table, streamld.capture_lookup_sql(p_table, 'n', p_spec),
     string_agg(format(E'\n        ELSIF TG_OP = %L AND rereads = %L THEN%s;', operation, rereads, streamld.capture_enqueue_sql(
-        'next_serial',
-        streamld.capture_changes_sql(p_table, p_capture.stream, p_is_template, p_capture.key_columns, p_capture.columns, operation, rereads))), ''))
+        'next_serial', streamld.capture_changes_sql(p_table, p_spec, operation, rereads))), ''))
 FROM unnest('{UPDATE,INSERT,DELETE}'::text[]) AS operation, unnest('{f,t}'::boolean[]) AS rereads
 $$;
 
 -- Returns the part of the trigger function that handles one row.
-CREATE OR REPLACE FUNCTION streamld.capture_row_body(p_capture streamld.capture_record, p_is_template boolean)
+CREATE OR REPLACE FUNCTION streamld.capture_row_body(p_spec streamld.capture_spec)
 RETURNS text
 LANGUAGE sql STABLE
 AS $$
@@ -216,8 +224,8 @@ SELECT format($body$
             is_reread := streamld.capture_is_superseded(TG_RELID, NEW.ctid);
         END IF;
         IF is_reread THEN
-            has_new := EXISTS (SELECT FROM streamld.capture_reread(TG_RELID, key_columns, NEW));
-            NEW := coalesce((SELECT streamld.capture_reread(TG_RELID, key_columns, NEW)), NEW);
+            has_new := EXISTS (SELECT FROM streamld.capture_find_written(TG_RELID, NEW, spec));
+            NEW := coalesce((SELECT streamld.capture_find_written(TG_RELID, NEW, spec)), NEW);
         END IF;
         BEGIN
             IF is_current THEN
@@ -233,15 +241,15 @@ SELECT format($body$
         END;
         IF NOT is_current THEN
             EXECUTE format('SELECT ARRAY[%%s], CASE WHEN $3 THEN ARRAY[%%s] END, %%s',
-                streamld.capture_row_address_sql('($1)', target, is_template, key_columns),
-                streamld.capture_row_address_sql('($2)', target, is_template, key_columns),
-                streamld.capture_row_payload_sql('($2)', columns))
+                streamld.capture_row_address_sql('($1)', spec),
+                streamld.capture_row_address_sql('($2)', spec),
+                streamld.capture_row_payload_sql('($2)', spec.columns))
             INTO old_address, new_address, new_row
             USING OLD, NEW, has_new;
         END IF;
         has_old := has_old AND old_address[1] IS NOT NULL AND old_address IS DISTINCT FROM new_address;
         IF has_old AND current_setting('streamld.capture_added', true) = this_statement THEN
-            has_old := NOT EXISTS (SELECT FROM streamld.capture_reread(TG_RELID, key_columns, OLD));
+            has_old := NOT EXISTS (SELECT FROM streamld.capture_find_written(TG_RELID, OLD, spec));
         END IF;
 
         IF TG_OP <> 'INSERT' THEN
@@ -257,28 +265,24 @@ SELECT format($body$
             VALUES (next_serial + 1e-20, new_address[1], new_address[2], (CASE WHEN failure IS NULL THEN new_row END)::json, failure);
         END IF;
     END;$body$,
-    streamld.capture_list_sql('OLD.%I', p_capture.key_columns || p_capture.columns),
-    streamld.capture_list_sql('NEW.%I', p_capture.key_columns || p_capture.columns),
-    streamld.capture_row_address_sql('OLD', p_capture.stream, p_is_template, p_capture.key_columns),
-    streamld.capture_row_address_sql('NEW', p_capture.stream, p_is_template, p_capture.key_columns),
-    streamld.capture_row_payload_sql('NEW', p_capture.columns))
+    streamld.capture_list_sql('OLD.%I', streamld.capture_used_columns(p_spec)),
+    streamld.capture_list_sql('NEW.%I', streamld.capture_used_columns(p_spec)),
+    streamld.capture_row_address_sql('OLD', p_spec),
+    streamld.capture_row_address_sql('NEW', p_spec),
+    streamld.capture_row_payload_sql('NEW', p_spec.columns))
 $$;
 
 -- Returns the body of a capture's trigger function. `is_current` says whether the SQL that was generated into it still
 -- fits the table. If not, the function generates its SQL at each call.
 CREATE OR REPLACE FUNCTION streamld.capture_trigger_body(
-    p_table regclass, p_name text, p_capture streamld.capture_record, p_is_template boolean, p_is_per_row boolean
+    p_table regclass, p_name text, p_spec streamld.capture_spec, p_is_per_row boolean
 )
 RETURNS text
 LANGUAGE sql STABLE
 AS $$
 SELECT format($body$
 DECLARE
-    target constant text := %1$L;
-    is_template constant boolean := %10$L;
-    key_columns text[] := %3$L;
-    columns text[] := %4$L;
-    table_name text;
+    spec record; -- Declaring its type would need access to the schema.
     next_serial numeric;
     is_current boolean;
     this_statement text := statement_timestamp();
@@ -288,53 +292,52 @@ BEGIN
         IF NOT has_table_privilege('streamld.capture_queue'::regclass, 'INSERT') THEN
             RAISE insufficient_privilege USING MESSAGE = 'permission denied for table capture_queue';
         END IF;
+        spec := %1$L::streamld.capture_spec;
         next_serial := streamld.capture_serial();
-        is_current := (TG_RELID = %6$s OR pg_partition_root(TG_RELID) = %6$s) IS TRUE
-            AND 'streamld.capture_serial'::regproc = %7$s AND %8$s;
+        is_current := (TG_RELID = %4$s OR pg_partition_root(TG_RELID) = %4$s) IS TRUE
+            AND 'streamld.capture_serial'::regproc = %5$s AND %6$s;
         IF is_current IS NOT TRUE THEN
-            SELECT * INTO key_columns, columns, table_name FROM streamld.capture_usable_columns(target, %2$L, TG_RELID);
-            is_current := key_columns = %3$L AND columns = %4$L AND table_name = %5$L;
+            spec := streamld.capture_usable_spec(spec, %2$L, %3$L, TG_RELID);
+            IF spec.key IS NULL THEN
+                RETURN NULL;
+            END IF;
+            is_current := spec::text = %1$L
+                AND %3$L IN (SELECT TG_RELID::regclass::text UNION ALL SELECT pg_partition_ancestors(TG_RELID)::text);
         END IF;
     EXCEPTION WHEN insufficient_privilege OR object_not_in_prerequisite_state THEN
         IF current_setting('streamld.capture_warned', true) IS DISTINCT FROM this_statement THEN
             PERFORM set_config('streamld.capture_warned', this_statement, true);
-            RAISE WARNING 'streamld: changes are not published to the stream "%%": %%', target, SQLERRM
+            RAISE WARNING 'streamld: changes are not published to the stream "%%": %%', %8$L, SQLERRM
             USING HINT = 'Run "streamld capture" again.';
         END IF;
         RETURN NULL;
     END;
 
-    IF key_columns IS NULL THEN
-        RETURN NULL;
-    ELSIF TG_OP = 'TRUNCATE' THEN
+    IF TG_OP = 'TRUNCATE' THEN
         IF TG_NARGS = 0 THEN
             INSERT INTO streamld.capture_queue (stream, key, is_truncate)
-            VALUES (CASE WHEN is_template THEN split_part(target, '{', 1) ELSE target END, '', true);
+            VALUES (CASE WHEN spec.is_template THEN split_part(spec.stream, '{', 1) ELSE spec.stream END, '', true);
             RETURN NULL;
         END IF;
         -- One partition is being truncated. That also removes the rows that an older snapshot does not show.
         IF streamld.capture_can_read(TG_RELID) THEN
             EXECUTE streamld.capture_enqueue_sql('$1', format('SELECT row_number() OVER (), %%s, NULL::text FROM %%s AS t',
-                streamld.capture_row_address_sql('t', target, is_template, key_columns), TG_RELID::regclass))
+                streamld.capture_row_address_sql('t', spec), TG_RELID::regclass))
             USING next_serial;
         END IF;
         IF NOT streamld.capture_can_read(TG_RELID) OR current_setting('transaction_isolation') <> 'read committed' THEN
-            INSERT INTO streamld.capture_stale (stream, problem) VALUES (target, 'changes-missed');
+            INSERT INTO streamld.capture_stale (stream, problem) VALUES (spec.stream, 'changes-missed');
         END IF;
         RETURN NULL;
     END IF;
-%9$s
+%7$s
     RETURN NULL;
 END
 $body$,
-    p_capture.stream, p_name, p_capture.key_columns, p_capture.columns, p_table, p_table::oid,
-    'streamld.capture_serial'::regproc::oid,
+    p_spec, p_name, p_table, p_table::oid, 'streamld.capture_serial'::regproc::oid,
     string_agg(format('streamld.capture_column_path(%s, %s) = %L', p_table::oid, attnum, streamld.capture_column_path(p_table, attnum)), ' AND '),
-    CASE
-        WHEN p_is_per_row THEN streamld.capture_row_body(p_capture, p_is_template)
-        ELSE streamld.capture_statement_body(p_table, p_name, p_capture, p_is_template)
-    END,
-    p_is_template)
+    CASE WHEN p_is_per_row THEN streamld.capture_row_body(p_spec) ELSE streamld.capture_statement_body(p_table, p_name, p_spec) END,
+    p_spec.stream)
 FROM pg_attribute
-WHERE attrelid = p_table AND attname = ANY (p_capture.key_columns || p_capture.columns)
+WHERE attrelid = p_table AND attname = ANY (streamld.capture_used_columns(p_spec))
 $$;

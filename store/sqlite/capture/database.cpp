@@ -2,6 +2,7 @@
 
 #include "store/sqlite/capture/load.hpp"
 #include "store/sqlite/capture/row.hpp"
+#include "store/sqlite/capture/script.hpp"
 #include "store/sqlite/capture/state.hpp"
 #include "store/sqlite/file/database_file.hpp"
 #include "store/sqlite/schema.hpp"
@@ -24,7 +25,7 @@ class sqlite_capture_database final : public capture_database {
 public:
     sqlite_capture_database(const std::string& path, const capture_options& options)
         : path_(path), options_(options),
-          db_(path, {std::max(options.lock_timeout(), std::chrono::milliseconds(1000))}, false) {
+          db_(path, {std::chrono::milliseconds(options.is_gateway ? 1000 : 10'000)}, false) {
         if (supported_format(db_, path) == 1)
             throw error(errc::foreign, path + " has an older format; run streamld migrate");
         db_.execute("PRAGMA synchronous = FULL; PRAGMA cache_size = -16000");
@@ -32,6 +33,8 @@ public:
         if (options.is_gateway)
             db_.execute("PRAGMA wal_autocheckpoint = 0; PRAGMA temp_store = MEMORY");
     }
+
+    capture_generation generation() override { return read_capture_generation(db_); }
 
     std::optional<source_table> find_table(const std::string& name) override {
         constexpr const char* sql = R"(
@@ -50,6 +53,11 @@ public:
             WHERE tbl_name = ?1 AND name GLOB 'streamld_capture_*_insert' AND name NOT GLOB '*_before_insert')";
         table.trigger_sql = names(list_triggers, table.name);
         return table;
+    }
+
+    std::string
+    normalize(const source_table&, const std::string&, const std::string& value) override {
+        return value;
     }
 
     target_stream inspect_stream(const stream_range& streams) override {
@@ -86,15 +94,20 @@ public:
         return db_.text(sql, streams.low, streams.high()).value_or("");
     }
 
-    std::int64_t count_rows(const stream_range& streams) override {
-        constexpr const char* sql = "SELECT count(*) FROM streamld_latest WHERE stream >= ?1 AND "
-                                    "stream < ?2 AND NOT deleted";
-        return db_.integer(sql, streams.low, streams.high()).value_or(0);
+    std::int64_t count_rows(const capture_plan& plan) override {
+        constexpr const char* sql =
+            "SELECT count(*) FROM streamld_latest WHERE stream BETWEEN {range} AND NOT deleted";
+        return db_.integer_of(capture_script(db_, plan).fill(sql));
     }
 
-    std::vector<row_pair> sample_rows(const capture_plan& plan) override {
+    std::vector<sampled_row> sample_rows(const capture_plan& plan) override {
         require_readable(plan);
-        return sample_capture(db_, plan);
+        std::vector<sampled_row> rows;
+        for (statement row(db_, capture_script(db_, plan).fill("{sample}")); row.step();) {
+            const auto text = [&row](int column) { return std::string(row.bytes(column)); };
+            rows.push_back({text(0), row.integer(1) != 0, text(2), text(3), text(4)});
+        }
+        return rows;
     }
 
     route_counts count_routes(const capture_plan& plan) override {
@@ -105,12 +118,12 @@ public:
 
     std::string install_sql(const capture_plan& plan) override {
         const capture_script script(db_, plan);
-        return capture_shared_script() + (plan.is_template() ? script.check_history() : "") +
-               script.install(true) + script.load();
+        return capture_shared_script() + (plan.is_template() ? script.fill("{history}\n\n") : "") +
+               script.fill("{install}\n\n{rule}\n\n{load}\n");
     }
 
     std::string remove_sql(const capture_plan& plan) override {
-        return capture_shared_script() + "\n" + capture_remove_script(plan);
+        return capture_remove_script(plan);
     }
 
     void prepare() override {
@@ -125,8 +138,23 @@ public:
         if (db_.integer(is_recorded, capture.stream, code)) return;
         db_.execute("BEGIN IMMEDIATE");
         require_version(capture.stream, capture.version);
-        db_.run("REPLACE INTO streamld_capture_stale VALUES (?1, ?2, 0)", capture.stream, code);
+        record_stream_problem(db_, capture.stream, code);
         db_.execute("COMMIT");
+    }
+
+    bool set_lease(const load_claim& lease) override {
+        constexpr const char* sql = R"(
+            INSERT INTO streamld_capture_lease VALUES (?1, ?2, unixepoch() + ?3)
+            ON CONFLICT DO UPDATE SET holder = ?2, expires_at = excluded.expires_at
+            WHERE ?4 OR holder = ?2 OR expires_at <= unixepoch())";
+        db_.run(
+            sql,
+            lease.stream,
+            lease.holder,
+            std::int64_t{lease.duration.count()},
+            std::int64_t{lease.takes_over ? 1 : 0}
+        );
+        return sqlite3_changes(db_.raw()) > 0;
     }
 
     void install(const capture_plan& plan) override {
@@ -136,7 +164,9 @@ public:
         // SQLite resolves the names in a trigger only when it compiles a write. This check is not
         // possible if the table needs a function or collation that only the application has.
         const bool can_check = can_compile_writes(plan.table);
-        if (!can_run(capture_script(db_, plan).install(!options_.is_gateway)) ||
+        if (!can_run(capture_script(db_, plan).fill(
+                options_.is_gateway ? "{install}" : "{install}{rule}"
+            )) ||
             (can_check && !can_compile_writes(plan.table)))
             throw error(
                 errc::statement,
@@ -150,7 +180,7 @@ public:
         db_.execute("COMMIT");
     }
 
-    void load(const capture_plan& plan) override { load_capture(db_, plan, options_.stop); }
+    void load(const capture_plan& plan) override { load_capture(db_, plan, options_); }
 
     void remove(const capture_plan& plan) override {
         db_.execute(("BEGIN IMMEDIATE;" + remove_sql(plan) + "COMMIT").c_str());

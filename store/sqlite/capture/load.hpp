@@ -3,14 +3,13 @@
 // published in short transactions, so that other writers barely wait. Blocking, on the connection's
 // thread.
 
-#include "store/sqlite/capture/script.hpp"
+#include "store/capture/database.hpp"
+#include "store/sqlite/file/connection.hpp"
 
 namespace streamld::store::sqlite {
 
 /// The triggers must be installed. This also ends the stale state. After an interruption, another
 /// call publishes only what is left.
-void load_capture(connection& db, const capture_plan& plan, const std::stop_token& stop);
-
-[[nodiscard]] std::vector<row_pair> sample_capture(connection& db, const capture_plan& plan);
+void load_capture(connection& db, const capture_plan& plan, const capture_options& options);
 
 } // namespace streamld::store::sqlite

@@ -3,8 +3,9 @@
 // floating-point numbers, and which a trigger cannot call before SQLite 3.41 if trusted_schema is
 // off. `row` is NEW, OLD or a table alias. Pure functions; any thread.
 
-#include "store/capture/database.hpp"
+#include "store/capture/plan.hpp"
 
+#include <map>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -22,6 +23,12 @@ sql_list(const std::vector<std::string>& parts, std::string_view separator);
 /// The row's tenant as text. The plan must have a template.
 [[nodiscard]] std::string row_tenant_sql(const std::string& row, const capture_plan& plan);
 
+/// 1 if the row meets the plan's conditions, and otherwise 0. The plan must have conditions.
+[[nodiscard]] std::string row_match_sql(const std::string& row, const capture_plan& plan);
+
+/// The row's stream, regardless of the conditions.
+[[nodiscard]] std::string row_tenant_stream_sql(const std::string& row, const capture_plan& plan);
+
 /// The value is NULL if the row belongs to no stream. The name is not checked.
 [[nodiscard]] std::string row_stream_sql(const std::string& row, const capture_plan& plan);
 
@@ -31,5 +38,13 @@ sql_list(const std::vector<std::string>& parts, std::string_view separator);
 
 /// The part of row_payload_sql() that names the columns.
 [[nodiscard]] std::string row_values_sql(const capture_plan& plan);
+
+/// These columns of the row `t` as JSON, with only the beginning of a long value.
+[[nodiscard]] std::string row_excerpt_sql(const std::vector<std::string>& columns);
+
+/// Returns the present name of each column in `values`, a result of row_values_sql(). RENAME COLUMN
+/// has rewritten its copy in the trigger.
+[[nodiscard]] std::map<std::string, std::string>
+trace_columns(std::string_view values, std::string_view trigger);
 
 } // namespace streamld::store::sqlite

@@ -3,7 +3,7 @@
 // triggers refer to it, so a migration can still drop and rebuild it. Runs on the connection's
 // thread, and changes nothing.
 
-#include "store/capture/database.hpp"
+#include "store/capture/plan.hpp"
 #include "store/sqlite/file/connection.hpp"
 
 #include <map>
@@ -19,14 +19,8 @@ class capture_script {
 public:
     capture_script(connection& db, const capture_plan& plan);
 
-    /// Replaces the triggers and the capture's record.
-    [[nodiscard]] std::string install(bool sets_rule) const;
-    /// Publishes the differences between table and stream, in the transaction of install().
-    [[nodiscard]] std::string load() const;
-    /// For a template. Fails if another table or column has filled the streams.
-    [[nodiscard]] std::string check_history() const;
-
-    /// Replaces each {placeholder} with a piece of this capture's SQL; see the constructor.
+    /// Replaces each {placeholder} with a section of the *.template.sql files, or with a piece of
+    /// this capture's SQL; see the constructor.
     [[nodiscard]] std::string fill(std::string_view text) const;
 
 private:

@@ -1,67 +1,49 @@
--- What the store remembers of each capture, and how it detects that a stream may differ from its table. These objects
--- are not part of the storage format: `streamld capture` creates them.
+-- How the store detects that a stream may differ from its table, and protects a capture's conditions.
 
-DROP TABLE IF EXISTS temp.streamld_capture_guard;
-CREATE TEMP TABLE streamld_capture_guard (
-    format INTEGER CONSTRAINT "streamld: this script requires a store in format 2" CHECK (format IS 2)
-);
-INSERT INTO streamld_capture_guard VALUES ((SELECT value FROM streamld_meta WHERE key = 'schema_version'));
-DROP TABLE streamld_capture_guard;
+-- The conditions of --where as a JSON object. They outlive their capture. Earlier scripts replace the rows of
+-- streamld_capture_record.
+CREATE TABLE IF NOT EXISTS streamld_capture_condition (stream TEXT PRIMARY KEY NOT NULL, conditions TEXT NOT NULL) WITHOUT ROWID;
 
---   name         the prefix of the names of the capture's triggers
---   selection    the value of --columns
---   definition   NULL if `stream` is a template, and otherwise empty except for a legacy capture
---                (docs/development/storage.md)
---   deletion     the journal position of the stream's last deletion before the load
-CREATE TABLE IF NOT EXISTS streamld_capture (
+-- Who is loading a capture's rows. Gateways leave the load to the holder until the lease expires.
+CREATE TABLE IF NOT EXISTS streamld_capture_lease (
     stream TEXT PRIMARY KEY NOT NULL,
-    name TEXT NOT NULL,
-    table_name TEXT NOT NULL,
-    selection TEXT NOT NULL,
-    definition TEXT,
-    deletion INTEGER
+    holder TEXT NOT NULL,
+    expires_at INTEGER NOT NULL
 ) WITHOUT ROWID;
 
--- A row outlives its capture. A legacy capture has only the first three columns. The lists are JSON arrays.
---   row_sql      the part of the triggers that names the published columns, which RENAME COLUMN rewrites
---   generation   changes with each installation
--- The columns between these two have the values of streamld_capture_source at that time.
-CREATE TABLE IF NOT EXISTS streamld_capture_record (
-    stream TEXT PRIMARY KEY NOT NULL,
-    table_name TEXT NOT NULL,
-    selection TEXT NOT NULL,
-    key_columns TEXT,
-    columns TEXT,
-    hidden_columns TEXT,
-    row_sql TEXT,
-    triggers INTEGER,
-    definition TEXT,
-    root_page INTEGER,
-    floor INTEGER,
-    generation INTEGER
-) WITHOUT ROWID;
+-- An earlier script knows no conditions, and would publish all rows. The current one saves them after this insert.
+CREATE TRIGGER IF NOT EXISTS streamld_capture_protect_conditions BEFORE INSERT ON streamld_capture
+BEGIN
+    SELECT RAISE(ABORT, 'streamld: the stream has conditions now, so print this script again with --where')
+    FROM streamld_capture_condition
+    WHERE stream = NEW.stream OR instr(NEW.stream, '{') AND instr(stream, substr(NEW.stream, 1, instr(NEW.stream, '{') - 1)) = 1;
+END;
 
--- The reasons why a capture is stale, until its repair ends. With is_repairing, the triggers work again, but the stream
--- is not complete yet.
-CREATE TABLE IF NOT EXISTS streamld_capture_stale (
-    stream TEXT NOT NULL,
-    problem TEXT NOT NULL,
-    is_repairing INTEGER NOT NULL,
-    PRIMARY KEY (stream, problem)
-) WITHOUT ROWID;
+-- This stops most earlier scripts before they drop the triggers, which matters outside a transaction. The suffix of
+-- streamld_capture.selection makes them announce a load.
+CREATE TRIGGER IF NOT EXISTS streamld_capture_protect_triggers BEFORE INSERT ON streamld_capture_stale
+WHEN NEW.problem = 'loading' AND NEW.is_repairing
+BEGIN
+    SELECT RAISE(ABORT, 'streamld: the stream has conditions now, so print this script again with --where')
+    FROM streamld_capture_condition
+    WHERE stream = NEW.stream;
+END;
 
-CREATE TABLE IF NOT EXISTS streamld_capture_failure (
-    stream TEXT NOT NULL,
-    problem TEXT NOT NULL,
-    changes INTEGER NOT NULL,
-    last_key TEXT,
-    PRIMARY KEY (stream, problem)
-) WITHOUT ROWID;
-
-REPLACE INTO streamld_capture_record (stream, table_name, selection)
-SELECT stream, table_name, selection FROM streamld_capture WHERE definition <> '';
+-- Only a legacy capture publishes through this view. The engine records its own publishes; see state.hpp.
+CREATE TRIGGER IF NOT EXISTS streamld_capture_record_publish INSTEAD OF INSERT ON streamld_publish
+WHEN NEW.key IS NOT NULL
+BEGIN
+    INSERT INTO streamld_capture_stale
+    SELECT stream, 'direct-publish', 0
+    FROM streamld_capture
+    WHERE iif(definition IS NULL, instr(NEW.stream, substr(stream, 1, instr(stream, '{') - 1)) = 1, stream = NEW.stream AND definition = '')
+    ON CONFLICT DO UPDATE SET is_repairing = 0;
+END;
 
 -- The present state of each capture. The table is found through a trigger, because it may have been renamed.
+--
+-- is_recreated shows that a tool has dropped the triggers and restored them, as for a rebuild of the table. They then
+-- follow their mark in the schema. Unlike a root page, that order survives VACUUM.
 DROP VIEW IF EXISTS streamld_capture_source;
 CREATE VIEW streamld_capture_source AS
 SELECT c.stream, coalesce(t.name, c.table_name) AS table_name, t.rootpage AS root_page,
@@ -74,17 +56,24 @@ SELECT c.stream, coalesce(t.name, c.table_name) AS table_name, t.rootpage AS roo
         ORDER BY name)) AS definition,
     nullif(c.definition, '') AS legacy_definition,
     (SELECT position FROM streamld_deleted WHERE name = c.stream) IS NOT c.deletion AND c.definition IS NOT NULL AS is_deleted,
-    s.is_closed, coalesce(s.kept_after, s.horizon) AS floor
+    s.is_closed, coalesce(s.kept_after, s.horizon) AS floor,
+    iif(r.root_page IS NULL AND r.generation IS NOT NULL,
+        (SELECT max(rowid) FROM sqlite_master WHERE type = 'trigger' AND instr(name, c.name) = 1)
+            > coalesce((SELECT rowid FROM sqlite_master WHERE name = 'streamld_capture_mark_' || c.name), 0),
+        t.rootpage IS NOT r.root_page AND NOT instr(coalesce(r.definition, c.definition), t.sql)) AS is_recreated,
+    EXISTS (
+        SELECT 1 FROM sqlite_master WHERE type = 'table' AND name = r.table_name COLLATE NOCASE AND name <> c.followed COLLATE NOCASE
+    ) AS is_replaced
 FROM (
     SELECT *, (SELECT tbl_name FROM sqlite_master WHERE type = 'trigger' AND instr(name, a.name) = 1) AS followed
     FROM streamld_capture AS a
     LIMIT -1
 ) AS c
 LEFT JOIN sqlite_master AS t ON t.type = 'table' AND t.name = coalesce(c.followed, c.table_name) COLLATE NOCASE
+LEFT JOIN streamld_capture_record AS r ON r.stream = c.stream
 LEFT JOIN streamld_stream AS s ON s.name = c.stream AND c.definition IS NOT NULL;
 
--- The present problems with each capture's table and stream. A table that has both a new definition and a new root page
--- was rebuilt by a tool that restores triggers. With a new unique index, REPLACE can delete rows unnoticed.
+-- The present problems with each capture's table and stream. With a new unique index, REPLACE can delete rows unnoticed.
 DROP VIEW IF EXISTS streamld_capture_fault;
 CREATE VIEW streamld_capture_fault (stream, problem) AS
 SELECT s.stream, column1
@@ -92,15 +81,17 @@ FROM (SELECT * FROM streamld_capture_source LIMIT -1) AS s
 LEFT JOIN streamld_capture_record AS r ON r.stream = s.stream AND s.legacy_definition IS NULL
 CROSS JOIN (
     VALUES ('triggers-missing'), ('columns-changed'), ('changes-missed'), ('table-altered'), ('stream-deleted'),
-        ('stream-closed'), ('rows-trimmed'))
+        ('stream-closed'), ('rows-trimmed'), ('table-replaced'))
 WHERE CASE column1
     WHEN 'triggers-missing' THEN s.triggers < coalesce(r.triggers, 3)
     WHEN 'columns-changed' THEN instr(s.trigger_sql, r.row_sql) = 0
     WHEN 'stream-deleted' THEN s.is_deleted
     WHEN 'stream-closed' THEN s.is_closed
     WHEN 'rows-trimmed' THEN s.floor > r.floor AND NOT s.is_deleted
-    ELSE s.triggers AND s.definition <> coalesce(r.definition, s.legacy_definition) AND (
-        column1 = 'table-altered' OR s.root_page IS NOT r.root_page OR EXISTS (
+    WHEN 'table-replaced' THEN s.is_replaced
+    WHEN 'table-altered' THEN s.triggers AND s.definition <> coalesce(r.definition, s.legacy_definition)
+    ELSE s.triggers AND (
+        s.is_recreated OR s.definition <> s.legacy_definition OR s.definition <> r.definition AND EXISTS (
             SELECT 1
             FROM sqlite_master
             WHERE tbl_name = s.table_name AND sql GLOB 'CREATE UNIQUE *'

@@ -54,3 +54,29 @@ BEGIN
     INSERT INTO streamld_capture_row VALUES (NEW.stream, NEW.key, NEW.payload, NULL);
     INSERT INTO streamld_capture_tenant_failure VALUES (NEW.template, NEW.stream, NEW.key, 0);
 END;
+
+-- A template has too many streams to inspect, so these triggers record each deletion of a stream that still has rows.
+-- They fire before the stream is gone.
+DROP VIEW IF EXISTS streamld_capture_deletion;
+CREATE VIEW streamld_capture_deletion (stream) AS SELECT NULL;
+
+CREATE TRIGGER streamld_capture_deletion_insert INSTEAD OF INSERT ON streamld_capture_deletion
+BEGIN
+    INSERT INTO streamld_capture_stale
+    SELECT stream, 'stream-deleted', 0
+    FROM streamld_capture
+    WHERE iif(
+        definition IS NULL AND instr(NEW.stream, substr(stream, 1, instr(stream, '{') - 1)) = 1,
+        EXISTS (SELECT 1 FROM streamld_latest WHERE stream = NEW.stream AND NOT deleted), 0)
+    ON CONFLICT DO UPDATE SET is_repairing = 0;
+END;
+
+CREATE TRIGGER IF NOT EXISTS streamld_capture_record_deletion AFTER INSERT ON streamld_deleted
+BEGIN
+    INSERT INTO streamld_capture_deletion VALUES (NEW.name);
+END;
+
+CREATE TRIGGER IF NOT EXISTS streamld_capture_record_redeletion AFTER UPDATE OF position ON streamld_deleted
+BEGIN
+    INSERT INTO streamld_capture_deletion VALUES (NEW.name);
+END;

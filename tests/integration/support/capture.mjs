@@ -23,7 +23,7 @@ export const byId = (rows) => Object.fromEntries(rows.map((row) => [row.id, row]
 export const rebuild = (table, columns, rows = `SELECT * FROM ${table}`) =>
   `CREATE TABLE ${table}_new (${columns}); INSERT INTO ${table}_new ${rows}; DROP TABLE ${table}; ALTER TABLE ${table}_new RENAME TO ${table};`;
 
-const repairable = /loading|triggers-missing|changes-missed|columns-changed|rows-trimmed/;
+const repairable = /loading|triggers-missing|changes-missed|columns-changed|rows-trimmed|stream-deleted|table-replaced|direct-publish|type-widened/;
 
 export function captureTools(gateway) {
   const isPostgres = gateway.engine === "postgres";

@@ -1,0 +1,45 @@
+#pragma once
+// Decides whether an existing capture is live, can be repaired, or needs an operator
+// (docs/reference/capture.md). The command and the gateways both ask this function, with the facts
+// that the engine has reported. Pure; any thread.
+
+#include "store/capture/evidence.hpp"
+#include "store/capture/plan.hpp"
+
+#include <optional>
+
+namespace streamld::store {
+
+struct capture_facts {
+    capture_record record;
+    capture_status status; // Empty after a removal.
+    /// The table, the streams, and what the operator's options have set.
+    capture_plan plan;
+    bool is_operator = false;
+    target_stream target;
+    bool is_table_empty = false;
+    bool has_published_rows = false;
+    std::optional<std::vector<sampled_row>> sample;
+};
+
+enum class capture_verdict {
+    live, // At most the triggers need an update.
+    repair,
+    needs_operator,
+};
+
+struct capture_decision {
+    capture_verdict verdict = capture_verdict::live;
+    /// The facts' plan, completed with the columns and conditions that may be published.
+    capture_plan plan;
+    /// The verdict is provisional. Sample the plan's rows, and ask again.
+    bool needs_sample = false;
+    std::string reason; // Why an operator must act, and how.
+    /// The reason concerns the columns. Later writes can erase its evidence, so it must be
+    /// recorded.
+    bool suspects_columns = false;
+};
+
+[[nodiscard]] capture_decision decide_capture(const capture_facts& facts);
+
+} // namespace streamld::store

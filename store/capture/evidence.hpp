@@ -1,0 +1,74 @@
+#pragma once
+// What a sample of rows shows about a table whose columns no catalog can trace, as after a rebuild.
+// The application may have written to the table meanwhile, so a difference alone proves nothing.
+// Pure; any thread.
+
+#include "store/capture/plan.hpp"
+
+#include <functional>
+#include <map>
+#include <string>
+#include <vector>
+
+namespace streamld::store {
+
+/// A row of the table, and the current row of the streams that has its key.
+struct sampled_row {
+    std::string key;
+    bool belongs = true; // It has a tenant, and meets the conditions.
+    std::string stored;  // A JSON object with all columns. A long value may be cut short.
+    std::string stream;  // Empty if no stream has the key.
+    std::string published;
+};
+
+/// Returns the names of the members of a captured row.
+[[nodiscard]] std::vector<std::string> published_names(const std::string& payload);
+
+/// Each function that returns a column returns an empty string if there is none.
+class row_evidence {
+public:
+    /// The plan must outlive this object.
+    row_evidence(const std::vector<sampled_row>& sample, const capture_plan& plan);
+
+    /// Whether some rows belong to a stream, but none of the sample is published.
+    [[nodiscard]] bool has_only_unpublished_rows() const;
+    /// Whether most of the rows that belong to a stream are published with their present values.
+    [[nodiscard]] bool continues_streams() const;
+
+    /// A published column, or that of the tenant or a condition, that disagrees with the streams.
+    [[nodiscard]] std::string find_changed_column() const;
+    /// An unpublished column that has the stream's values of `column`. Unless it is in `hidden`, a
+    /// column that has only one value does not count, because that may be the default of a new one.
+    [[nodiscard]] std::string
+    find_holder_of(const std::string& column, const std::vector<std::string>& hidden) const;
+    /// A column that names the streams of most rows, while the template's column does not.
+    [[nodiscard]] std::string find_former_tenant_column() const;
+    /// A column that separates published from unpublished rows better than that of the condition.
+    [[nodiscard]] std::string find_former_condition_column(const std::string& column) const;
+    /// Whether the condition excludes no row any more, and admits one that was excluded.
+    [[nodiscard]] bool has_lost_values(const std::string& column) const;
+
+private:
+    using values = std::map<std::string, std::string>; // Comparable texts by column.
+
+    struct row {
+        bool belongs = true;
+        bool is_published = false;
+        std::string key;
+        std::string tenant; // From the name of its stream.
+        values stored;
+        values published;
+    };
+
+    [[nodiscard]] std::ptrdiff_t count(const std::function<bool(const row&)>& is_counted) const;
+    [[nodiscard]] std::ptrdiff_t count_published(const std::function<bool(const row&)>& is_counted
+    ) const;
+    /// Whether the row would meet the condition on `column` if that were on `substitute`.
+    [[nodiscard]] bool
+    meets(const row& one, const std::string& column, const std::string& substitute) const;
+
+    const capture_plan& plan_;
+    std::vector<row> rows_;
+};
+
+} // namespace streamld::store

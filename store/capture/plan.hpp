@@ -1,0 +1,106 @@
+#pragma once
+// The values that describe a table, what the store remembers of its capture, and the capture that
+// is about to be installed. Any thread.
+
+#include "store/capture/conditions.hpp"
+#include "store/capture/status.hpp"
+
+#include <map>
+#include <string>
+#include <vector>
+
+namespace streamld::store {
+
+struct source_table {
+    std::string name; // On Postgres, it is qualified and quoted.
+    std::string plain_name;
+    std::vector<std::string> columns;
+    std::vector<std::string> virtual_columns; // Not in `columns`: triggers cannot read them.
+    std::vector<std::string> key;
+    std::vector<std::string> trigger_sql; // One text for each set of capture triggers.
+    bool is_ordinary = true;              // False for views, virtual tables and our own tables.
+    bool has_deferrable_key = false;
+    bool hides_rows = false; // Row-level security applies to our role.
+    std::vector<std::string> warnings;
+};
+
+/// What the catalog or the triggers show about the columns that a capture uses.
+enum class column_identity {
+    traced,  // capture_record::present_names has what became of each.
+    unknown, // Only the names remain, as after a rebuild.
+    changed, // Some name denotes another column, but it is not known which.
+};
+
+/// What the store remembers of a capture, also after its removal. The lists are empty for a legacy
+/// capture.
+struct capture_record {
+    std::string stream;
+    std::string table;      // The table that has the triggers, or else the one that had them last.
+    std::string given_name; // The table's name when the command last ran.
+    std::string selection;
+    std::vector<std::string> key; // See capture_plan::address_columns().
+    std::vector<std::string> columns;
+    std::vector<std::string> hidden_columns;
+    bool is_active = true;
+    column_identity identity = column_identity::unknown;
+    // By remembered name; empty for a dropped column. A column without an entry has kept its name.
+    std::map<std::string, std::string> present_names;
+    capture_conditions conditions;
+    bool has_disabled_triggers = false;
+
+    /// `row` has the members up to `identity`, as text.
+    static capture_record from_row(const std::vector<std::string>& row);
+
+    [[nodiscard]] bool is_restricted() const noexcept { return selection != "*"; }
+
+    [[nodiscard]] std::vector<std::string> all_columns() const;
+};
+
+/// A prefix exists if any stream has it, and is never closed.
+struct target_stream {
+    bool exists = false;
+    bool has_events = false;
+    bool is_closed = false;
+    bool has_rule = false;
+    bool keeps_latest = false;
+    bool has_lossy_inner_rule = false; // A rule for a part of the prefix lacks keepLatest.
+};
+
+struct capture_plan {
+    source_table table;
+    std::string stream;
+    std::string tenant_column; // Set if `stream` is a template.
+    std::string name; // The prefix of the names of the capture's objects. It needs no quotes.
+    std::string given_name;
+    std::string selection;
+    std::string former_selection; // The remembered one, from which `selection` is derived.
+    std::vector<std::string> columns;
+    capture_conditions conditions;
+    bool sets_columns = false;    // --columns was given, so it may widen the selection.
+    bool sets_conditions = false; // --where was given, so it may widen the conditions.
+    bool moves = false;           // The triggers are on a table that has lost the given name.
+    bool is_refresh = false;      // No load follows, so the problems with single rows remain.
+    std::string expected_version; // If set, install() fails unless capture_status has this one.
+
+    [[nodiscard]] bool is_template() const noexcept { return !tenant_column.empty(); }
+
+    [[nodiscard]] stream_range streams() const { return stream_range::of(stream, is_template()); }
+
+    /// The primary key, followed by the tenant's column.
+    [[nodiscard]] std::vector<std::string> address_columns() const;
+    /// The address columns and those of the conditions, each once.
+    [[nodiscard]] std::vector<std::string> routing_columns() const;
+};
+
+/// Throws errc::precondition with a reason for the operator.
+[[noreturn]] void refuse_capture(const std::string& reason);
+
+[[nodiscard]] bool has_name(const std::vector<std::string>& names, const std::string& name);
+
+/// Removes the spaces around a name or a value of an option.
+[[nodiscard]] std::string without_spaces(std::string text);
+
+/// Quotes an argument of a command that the user may paste into a shell.
+[[nodiscard]] std::string shell_argument(const std::string& text);
+
+} // namespace streamld::store

@@ -1,0 +1,151 @@
+#include "store/postgres/capture/load.hpp"
+
+#include "store/postgres/capture/script.hpp"
+
+#include <algorithm>
+#include <thread>
+
+namespace streamld::store::postgres {
+
+namespace {
+
+constexpr std::chrono::milliseconds drain_poll_interval{20};
+constexpr std::int64_t removed_keys_max = 500'000; // Limits the memory of one search.
+
+// Rows can have any size, so the size of a batch follows the time that the previous one took.
+constexpr std::chrono::milliseconds batch_time_target{100};
+constexpr std::int64_t batch_rows_first = 100;
+constexpr std::int64_t batch_rows_max = 6400;
+
+class capture_loader {
+public:
+    capture_loader(capture_session& session, const capture_plan& plan)
+        : session_(session), plan_(plan), arguments_(capture_arguments_sql(plan)) {}
+
+    void publish_removed_keys() {
+        const std::string find =
+            "SELECT keys::text, count FROM streamld.capture_removed_keys(" + arguments_ + ", $1)";
+        for (std::int64_t found = removed_keys_max; found == removed_keys_max;) {
+            report(session_.options().watch, {});
+            const result batches =
+                session_.ask_in_transaction(find, {std::to_string(removed_keys_max)});
+            found = 0;
+            for (int row = 0; row < batches.rows(); ++row) {
+                found += batches.integer(row, 1);
+                ask_under_lock(
+                    "SELECT streamld.capture_queue_tombstones($1, $2)",
+                    {plan_.stream, batches.text(row, 0)}
+                );
+                drain_capture(session_, plan_.stream);
+                report(session_.options().watch, {static_cast<std::uint64_t>(found), 0});
+            }
+        }
+    }
+
+    void publish_changed_rows() {
+        constexpr const char* estimate_rows = R"(
+            SELECT coalesce(sum(greatest(reltuples, 0)), 0)::bigint
+            FROM pg_class
+            WHERE relkind = 'r' AND oid IN (SELECT $1::regclass UNION SELECT relid FROM pg_partition_tree($1::regclass)))";
+        const std::string compare =
+            "SELECT last_key::text, count FROM streamld.capture_queue_rows(" + arguments_ +
+            ", nullif($1, '')::text[], $2)";
+        job_progress progress{
+            0,
+            static_cast<std::uint64_t>(
+                session_.ask_in_transaction(estimate_rows, {plan_.table.name}).integer(0, 0)
+            )};
+        std::int64_t limit = batch_rows_first;
+        for (std::string after;;) {
+            const auto started = std::chrono::steady_clock::now();
+            const result batch = ask_under_lock(compare, {after, std::to_string(limit)});
+            const bool was_quick = std::chrono::steady_clock::now() - started < batch_time_target;
+            drain_capture(session_, plan_.stream);
+            if (batch.is_null(0, 0) || batch.integer(0, 1) < limit) return;
+            after = batch.text(0, 0);
+            progress.done += static_cast<std::uint64_t>(limit);
+            report(session_.options().watch, progress);
+            limit = std::clamp<std::int64_t>(was_quick ? 2 * limit : limit / 2, 1, batch_rows_max);
+        }
+    }
+
+    void finish() {
+        session_.ask_in_transaction(
+            "SELECT streamld.capture_finish($1, $2)", {plan_.stream, generation_}
+        );
+    }
+
+private:
+    /// A migration between two batches could give a published name to a hidden column.
+    result ask_under_lock(const std::string& sql, const std::vector<std::string>& parameters) {
+        result rows;
+        bool is_same = false;
+        session_.transact([&] {
+            blocking_connection& db = session_.db();
+            db.run_script("LOCK TABLE " + plan_.table.name + " IN ACCESS SHARE MODE");
+            db.ask("SELECT streamld.capture_lock($1)", {plan_.stream});
+            const std::string generation =
+                db.ask("SELECT streamld.capture_generation(" + arguments_ + ")::text").text(0, 0);
+            if (generation_.empty()) generation_ = generation;
+            is_same = !generation.empty() && generation == generation_;
+            if (is_same) rows = db.ask(sql, parameters);
+        });
+        if (!is_same)
+            throw error(errc::busy, "the table or its capture changed during the load; try again");
+        return rows;
+    }
+
+    capture_session& session_;
+    const capture_plan& plan_;
+    const std::string arguments_;
+    std::string generation_;
+};
+
+/// Returns false if a lock or the end of the queue stops it. It waits for one lock at a time and
+/// holds no other meanwhile, so that the other tenants' changes keep flowing.
+bool publish_queued_batch(
+    capture_session& session,
+    const std::string& capture,
+    const std::string& queued_stream,
+    std::string& after
+) {
+    constexpr const char* sql =
+        "SELECT streamld.capture_relay($1, $2, false) WHERE streamld.capture_lock($1)";
+    const result last = session.ask_in_transaction(sql, {capture, after});
+    const bool is_stopped = last.rows() == 0 || last.is_null(0, 0);
+    if (is_stopped)
+        session.ask_in_transaction("SELECT streamld.lock_stream($1)", {queued_stream});
+    else
+        after = last.text(0, 0);
+    return !is_stopped;
+}
+
+} // namespace
+
+void load_capture(capture_session& session, const capture_plan& plan) {
+    drain_capture(session, plan.stream);
+    capture_loader loader(session, plan);
+    loader.publish_removed_keys();
+    loader.publish_changed_rows();
+    loader.finish();
+    // Until the next vacuum, each poll would pass the deleted entries of the load.
+    if (!session.options().is_gateway)
+        session.db().run_script("VACUUM (SKIP_LOCKED) streamld.capture_queue");
+}
+
+void drain_capture(capture_session& session, const std::string& stream) {
+    blocking_connection& db = session.db();
+    const auto scope =
+        db.ask("SELECT low, high FROM streamld.capture_scope WHERE capture = $1", {stream});
+    if (scope.rows() == 0) return;
+    std::vector<std::string> bounds = scope.texts(0);
+    const std::string queued = " FROM streamld.capture_queue WHERE stream >= $1 AND stream < $2";
+    bounds.push_back(db.ask("SELECT coalesce(max(serial), 0)::text" + queued, bounds).text(0, 0));
+    const std::string find_first = "SELECT stream" + queued + " AND serial <= $3 LIMIT 1";
+    for (std::string first, after; !(first = db.ask(find_first, bounds).first_text()).empty();) {
+        if (session.options().is_gateway || !publish_queued_batch(session, stream, first, after))
+            std::this_thread::sleep_for(drain_poll_interval);
+    }
+}
+
+} // namespace streamld::store::postgres

@@ -1,0 +1,96 @@
+#include "store/postgres/capture/script.hpp"
+
+#include "store/common/embedded_sql.hpp"
+
+namespace streamld::store::postgres {
+
+namespace {
+
+/// The result does not depend on standard_conforming_strings.
+std::string text_literal(const std::string& text) {
+    std::string literal = text.find('\\') == std::string::npos ? "'" : "E'";
+    for (const char c : text)
+        literal.append(c == '\'' || c == '\\' ? 2 : 1, c);
+    return literal + "'";
+}
+
+std::string boolean_literal(bool value) {
+    return value ? "true" : "false";
+}
+
+std::string array_literal(const std::vector<std::string>& texts) {
+    std::string list;
+    for (const std::string& text : texts)
+        list.append(list.empty() ? "" : ", ").append(text_literal(text));
+    return "ARRAY[" + list + "]";
+}
+
+std::string spec_sql(const capture_plan& plan) {
+    return "ROW(" + text_literal(plan.stream) + ", " + boolean_literal(plan.is_template()) + ", " +
+           array_literal(plan.address_columns()) + ", " + array_literal(plan.columns) + ", " +
+           text_literal(conditions_json(plan.conditions)) + ")::streamld.capture_spec";
+}
+
+std::string retention_rule_sql(const capture_plan& plan) {
+    const std::string scope = text_literal(plan.streams().low);
+    std::string sql;
+    if (plan.is_template())
+        sql = "UPDATE streamld.retention_rule SET keep_latest = true WHERE starts_with(name, " +
+              scope + ");\n";
+    return sql +
+           "INSERT INTO streamld.retention_rule (is_prefix, name, age, guard_consumers, "
+           "keep_latest)\nVALUES (" +
+           boolean_literal(plan.is_template()) + ", " + scope +
+           ", 86400, false, true)\nON CONFLICT (is_prefix, name) DO UPDATE SET keep_latest = "
+           "true;\n";
+}
+
+} // namespace
+
+std::string shared_capture_sql() {
+    std::string sql;
+    for (const std::string file :
+         {"queue",
+          "encode",
+          "fingerprint",
+          "state",
+          "streams",
+          "relay",
+          "trigger",
+          "load",
+          "evidence",
+          "install"})
+        sql.append(embedded_sql("postgres/capture/" + file + ".sql")).append("\n");
+    return sql;
+}
+
+std::string capture_arguments_sql(const capture_plan& plan) {
+    return text_literal(plan.table.name) + ",\n    " + spec_sql(plan);
+}
+
+std::string attach_capture_sql(const capture_plan& plan, bool sets_rule) {
+    const std::string selections =
+        plan.sets_columns ? "NULL" : array_literal({"*", plan.selection, plan.former_selection});
+    std::string sql = "SELECT streamld.capture_check_scope(\n    " + spec_sql(plan) + ",\n    " +
+                      selections + ", " + boolean_literal(plan.sets_conditions) + ");\n";
+    sql += "SELECT streamld.capture_attach(" + capture_arguments_sql(plan) + ",\n    '" +
+           plan.name + "', " + text_literal(plan.selection) + ", " + text_literal(plan.given_name) +
+           ", " + boolean_literal(plan.moves) + ");\n";
+    if (!plan.is_refresh)
+        sql += "DELETE FROM streamld.capture_failure WHERE stream = " + text_literal(plan.stream) +
+               ";\n";
+    return sets_rule ? sql + retention_rule_sql(plan) : sql;
+}
+
+std::string remove_capture_sql(const capture_plan& plan) {
+    const std::string call =
+        "PERFORM streamld.capture_remove(" + text_literal(plan.stream) + ", '" + plan.name + "');";
+    std::string quote = "$$";
+    while (call.find(quote) != std::string::npos)
+        quote.insert(1, "q");
+    return "DO " + quote +
+           "\nBEGIN\n    IF to_regclass('streamld.capture') IS NOT NULL THEN\n        " + call +
+           "\n    END IF;\nEND\n" + quote + ";\n";
+}
+
+} // namespace streamld::store::postgres

@@ -1,0 +1,79 @@
+#include "store/postgres/capture/session.hpp"
+
+#include "store/postgres/schema.hpp"
+
+#include <thread>
+
+namespace streamld::store::postgres {
+
+namespace {
+
+constexpr std::chrono::milliseconds blocking_lock_timeout{100};
+constexpr std::chrono::milliseconds blocking_lock_pause{
+    400}; // Writers run freely between attempts.
+constexpr std::chrono::seconds capture_lock_patience{30};
+constexpr std::chrono::milliseconds command_connect_timeout{10'000};
+
+// A comparison can take long, so it does not take the lock of begin_schema_change.
+constexpr const char* begin_capture_work = R"(
+BEGIN ISOLATION LEVEL READ COMMITTED;
+SELECT set_config(name, '0', true) FROM pg_settings WHERE name IN ('statement_timeout', 'transaction_timeout'))";
+
+} // namespace
+
+capture_session::capture_session(const std::string& url, const capture_options& options)
+    : where_(dsn::parse(url)), options_(options),
+      db_(open_setup_session(
+          where_, options.is_gateway ? blocking_lock_timeout : command_connect_timeout, nobody_
+      )) {}
+
+void capture_session::prepare_store() {
+    if (is_schema_only(db_)) complete_schema_only(db_);
+    if (read_format(db_) == 0) prepare_database(where_, {}, nobody_);
+}
+
+void capture_session::change_schema(const std::function<void()>& work) {
+    const auto deadline = std::chrono::steady_clock::now() + capture_lock_patience;
+    while (!try_transaction(begin_schema_change, blocking_lock_timeout, work)) {
+        if (options_.is_gateway || std::chrono::steady_clock::now() >= deadline) throw_locked();
+        report(options_.watch, {});
+        std::this_thread::sleep_for(blocking_lock_pause);
+    }
+}
+
+void capture_session::transact(const std::function<void()>& work) {
+    if (!try_transaction(begin_capture_work, capture_lock_patience, work)) throw_locked();
+}
+
+result capture_session::ask_in_transaction(
+    const std::string& sql, const std::vector<std::string>& parameters
+) {
+    result rows;
+    transact([&] { rows = db_.ask(sql, parameters); });
+    return rows;
+}
+
+bool capture_session::try_transaction(
+    const char* begin, std::chrono::milliseconds lock_timeout, const std::function<void()>& work
+) {
+    db_.run_script(
+        std::string(begin) + ";\nSET LOCAL lock_timeout = " + std::to_string(lock_timeout.count())
+    );
+    try {
+        work();
+    } catch (const error& fault) {
+        if (fault.which() != errc::busy) throw;
+        db_.run_script("ROLLBACK");
+        return false;
+    }
+    db_.run_script("COMMIT");
+    return true;
+}
+
+void capture_session::throw_locked() const {
+    throw db_.refusal(
+        errc::busy, "another transaction holds a lock on the table or the stream; try again"
+    );
+}
+
+} // namespace streamld::store::postgres

@@ -1,0 +1,54 @@
+#include "store/postgres/capture/state.hpp"
+
+namespace streamld::store::postgres {
+
+const char* const find_capture_generation = R"(
+    SELECT
+        CASE
+            WHEN EXISTS (SELECT 1 FROM pg_attribute WHERE attrelid = to_regclass('streamld.capture_state') AND attname = 'conditions') THEN 3
+            WHEN to_regclass('streamld.capture_scope') IS NOT NULL THEN 2
+            WHEN to_regclass('streamld.capture_problems') IS NOT NULL THEN 1
+            ELSE 0
+        END::bigint,
+        current_setting('transaction_read_only') = 'off')";
+
+capture_generation capture_generation_of(const result& row) {
+    return static_cast<capture_generation>(row.integer(0, 0));
+}
+
+capture_queries capture_queries_for(capture_generation generation) noexcept {
+    constexpr const char* legacy_status = R"(
+        SELECT stream, table_name, '', '1', '', replace(problem, 'table-altered', 'changes-missed'), changes::text, last_key, '', ''
+        FROM streamld.capture
+        LEFT JOIN streamld.capture_problems USING (stream)
+        ORDER BY stream, problem)";
+    constexpr const char* status = R"(
+        SELECT stream, table_name, columns::text, is_outdated::text, version, problem, changes::text, last_key,
+            (SELECT '1'::text FROM streamld.capture WHERE stream = s.stream AND stream_id = 0), needs_inspection::text
+        FROM streamld.capture_status AS s
+        ORDER BY stream, problem)";
+    if (generation == capture_generation::legacy)
+        return {
+            legacy_status,
+            "SELECT * FROM streamld.capture_pending()",
+            "SELECT CASE WHEN streamld.capture_drain($1, false) THEN $2 END",
+            "SELECT (SELECT $2 FROM streamld.capture_pending() AS name WHERE name = $1)",
+        };
+    return {
+        status,
+        "SELECT * FROM streamld.capture_backlog()",
+        generation == capture_generation::previous
+            ? "SELECT streamld.capture_publish($1, $2, false)"
+            : "SELECT streamld.capture_relay($1, $2, false)",
+        "SELECT streamld.capture_newest_queued($1, $2::numeric)::text",
+    };
+}
+
+capture_list parse_capture_status(const result& rows, capture_generation generation) {
+    capture_list captures;
+    for (int row = 0; row < rows.rows(); ++row)
+        captures.add_row(rows.texts(row), generation);
+    return captures;
+}
+
+} // namespace streamld::store::postgres
