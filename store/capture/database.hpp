@@ -39,6 +39,13 @@ struct load_claim {
     bool takes_over = false;         // Even if the lease of another holder has not expired.
 };
 
+/// The plan is outdated, because a migration or another installation has happened meanwhile.
+class capture_changed : public error {
+public:
+    capture_changed()
+        : error(errc::busy, "the table or its capture has changed again; try again") {}
+};
+
 class capture_database {
 public:
     virtual ~capture_database() = default;
@@ -83,8 +90,7 @@ protected:
         if (version.empty()) return;
         const capture_list captures = status();
         const capture_status* capture = captures.find(stream);
-        if (capture == nullptr || capture->version != version)
-            throw error(errc::busy, "the table or its capture has changed again");
+        if (capture == nullptr || capture->version != version) throw capture_changed();
     }
 };
 

@@ -44,8 +44,13 @@ public:
 
     /// Rows can reveal something only if the capture separates tenants, or withholds something.
     [[nodiscard]] bool needs_rows() const {
-        return !is_traced() && (keeps_conditions() || (plan_.moves && !facts_.is_operator) ||
-                                (keeps_columns_ && (plan_.is_template() || hides_columns())));
+        // ALTER TABLE can copy a hidden column's values, and drop it in the same statement.
+        const bool may_be_converted = facts_.status.has_problem("changes-missed") ||
+                                      facts_.status.has_problem("type-widened");
+        if (is_traced() && !(may_be_converted && has_lost_any(record_.hidden_columns)))
+            return false;
+        return keeps_conditions() || (plan_.moves && !facts_.is_operator) ||
+               (keeps_columns_ && (plan_.is_template() || hides_columns()));
     }
 
     [[nodiscard]] std::string find_lost_column() const {
@@ -74,22 +79,7 @@ public:
 
     [[nodiscard]] std::string find_evidence(const row_evidence& rows) const {
         std::string reason = keeps_columns_ ? find_swapped_column(rows) : "";
-        if (reason.empty() && keeps_conditions()) reason = find_swapped_condition(rows);
-        if (!reason.empty()) return reason;
-        // A hidden column that has vanished may have been renamed to one that the capture uses.
-        const auto is_gone = [this](const std::string& name) {
-            return !has_name(plan_.table.columns, name);
-        };
-        const bool is_legacy = record_.key.empty() && record_.is_restricted();
-        const std::string changed = rows.find_changed_column();
-        const bool is_checked = keeps_columns_ || plan_.conditions.contains(changed);
-        if (changed.empty() || !is_checked ||
-            !(is_legacy || std::ranges::any_of(record_.hidden_columns, is_gone)))
-            return {};
-        return about(changed) +
-               " no longer matches the stream, and may be a hidden column that has vanished" +
-               (plan_.conditions.contains(changed) && keeps_conditions() ? ask_for_conditions()
-                                                                         : ask_for_columns());
+        return reason.empty() && keeps_conditions() ? find_swapped_condition(rows) : reason;
     }
 
     [[nodiscard]] std::string find_untraced_change() const {
@@ -106,6 +96,13 @@ private:
 
     [[nodiscard]] bool hides_columns() const {
         return record_.is_restricted() || !record_.hidden_columns.empty();
+    }
+
+    /// A column that has vanished may have been renamed to one that the capture uses.
+    [[nodiscard]] bool has_lost_any(const std::vector<std::string>& names) const {
+        return !std::ranges::all_of(names, [this](const std::string& name) {
+            return has_name(plan_.table.columns, name);
+        });
     }
 
     /// Returns an empty string if the column is gone.
@@ -144,7 +141,12 @@ private:
                 !holder.empty())
                 return about(column) + " may have hidden values, because '" + holder +
                        "' now has those of the stream" + ask_for_columns();
-        return {};
+        const std::string changed = rows.find_changed_column();
+        const bool is_legacy = record_.key.empty(); // Its hidden columns are unknown.
+        if (changed.empty() || !(is_legacy || has_lost_any(record_.hidden_columns))) return {};
+        return about(changed) +
+               " no longer matches the stream, and may be a hidden column that has vanished" +
+               ask_for_columns();
     }
 
     [[nodiscard]] std::string find_swapped_condition(const row_evidence& rows) const {
@@ -155,11 +157,13 @@ private:
                 return "the published rows match the column '" + former + "' instead of '" +
                        column + "'" + ask_for_conditions();
             if (rows.has_lost_values(column))
-                return about(column) +
-                       " may have lost its values, because it excludes no row any more" +
+                return "the conditions admit rows of " + plan_.table.name +
+                       " that they may have excluded, as if a column had lost its values" +
                        ask_for_conditions();
         }
-        return {};
+        if (!rows.has_changed_membership() || !has_lost_any(record_.all_columns())) return {};
+        return "other rows of " + plan_.table.name +
+               " meet the conditions now, and a column has vanished" + ask_for_conditions();
     }
 
     [[nodiscard]] std::string about(const std::string& column) const {

@@ -5,7 +5,6 @@
 
 #include <algorithm>
 #include <cstdlib>
-#include <limits>
 
 namespace streamld::store {
 
@@ -83,7 +82,7 @@ row_evidence::row_evidence(const std::vector<sampled_row>& sample, const capture
         row parsed{
             .belongs = each.belongs,
             .is_published = !each.stream.empty(),
-            .key = each.key,
+            .number = as_number(each.key),
             .tenant = comparable_text(
                 decode_tenant(each.stream.substr(std::min(prefix_size, each.stream.size())))
             ),
@@ -129,8 +128,6 @@ bool row_evidence::continues_streams() const {
 
 std::string row_evidence::find_changed_column() const {
     for (const row& one : rows_) {
-        if (!plan_.conditions.empty() && one.belongs != one.is_published)
-            return plan_.conditions.begin()->first;
         if (!one.is_published) continue;
         if (plan_.is_template() && value_of(one.stored, plan_.tenant_column) != one.tenant)
             return plan_.tenant_column;
@@ -204,16 +201,25 @@ std::string row_evidence::find_former_condition_column(const std::string& column
     return {};
 }
 
-bool row_evidence::has_lost_values(const std::string& column) const {
-    if (count([&](const row& one) { return !meets(one, column, column); }) > 0) return false;
-    // Only a numeric key above all published ones shows that a row is new.
-    auto newest = std::numeric_limits<long double>::lowest();
+bool row_evidence::has_changed_membership() const {
+    std::optional<long double> newest; // A row with a higher key counts as new.
     for (const row& one : rows_)
-        if (one.is_published) newest = std::max(newest, as_number(one.key).value_or(newest));
-    return count([newest](const row& one) {
-               return one.belongs && !one.is_published &&
-                      as_number(one.key).value_or(newest) <= newest;
+        if (one.is_published || !one.belongs) newest = std::max(newest, one.number);
+    return count([&newest](const row& one) {
+               return one.belongs != one.is_published && (one.is_published || one.number <= newest);
            }) > 0;
+}
+
+bool row_evidence::has_lost_values(const std::string& column) const {
+    std::vector<std::optional<long double>> admitted;
+    std::vector<std::optional<long double>> excluded;
+    for (const row& one : rows_) {
+        if (one.belongs && !one.is_published) admitted.push_back(one.number);
+        if (!meets(one, column, column)) excluded.push_back(one.number);
+    }
+    if (admitted.empty() || excluded.empty()) return !admitted.empty();
+    const auto oldest = std::ranges::min(admitted);
+    return oldest ? oldest < std::ranges::min(excluded) : admitted.size() > excluded.size();
 }
 
 } // namespace streamld::store

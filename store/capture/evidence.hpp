@@ -35,8 +35,10 @@ public:
     /// Whether most of the rows that belong to a stream are published with their present values.
     [[nodiscard]] bool continues_streams() const;
 
-    /// A published column, or that of the tenant or a condition, that disagrees with the streams.
+    /// A published column, or that of the tenant, that disagrees with the streams.
     [[nodiscard]] std::string find_changed_column() const;
+    /// Whether a row that is not new has begun or ceased to meet the conditions.
+    [[nodiscard]] bool has_changed_membership() const;
     /// An unpublished column that has the stream's values of `column`. Unless it is in `hidden`, a
     /// column that has only one value does not count, because that may be the default of a new one.
     [[nodiscard]] std::string
@@ -45,7 +47,7 @@ public:
     [[nodiscard]] std::string find_former_tenant_column() const;
     /// A column that separates published from unpublished rows better than that of the condition.
     [[nodiscard]] std::string find_former_condition_column(const std::string& column) const;
-    /// Whether the condition excludes no row any more, and admits one that was excluded.
+    /// Whether the condition admits unpublished rows, and excludes none that seems older.
     [[nodiscard]] bool has_lost_values(const std::string& column) const;
 
 private:
@@ -54,8 +56,8 @@ private:
     struct row {
         bool belongs = true;
         bool is_published = false;
-        std::string key;
-        std::string tenant; // From the name of its stream.
+        std::optional<long double> number; // A numeric key shows which of two rows is older.
+        std::string tenant;                // From the name of its stream.
         values stored;
         values published;
     };

@@ -99,6 +99,7 @@ void drop_history(
     report.withdraws_rows = false;
     // A new version of the capture makes the gateways drop their cached events.
     plan.is_refresh = true;
+    plan.expected_version.clear();
     db.install(plan);
 }
 
@@ -119,12 +120,10 @@ void report_result(
         report.warnings.push_back(problem.description());
 }
 
-} // namespace
-
-capture_report install_capture(const std::string& url, const capture_request& request) try {
-    const auto db = open_capture_database(url, {.watch = request.watch});
-    capture_plan plan = plan_capture(*db, request);
-    const std::string foreign_history = find_foreign_history(*db, plan);
+capture_report
+plan_and_install(capture_database& db, const std::string& url, const capture_request& request) {
+    capture_plan plan = plan_capture(db, request);
+    const std::string foreign_history = find_foreign_history(db, plan);
     if (!foreign_history.empty() && !request.drops_history)
         refuse_capture(
             "the streams of the prefix '" + plan.streams().low +
@@ -133,26 +132,42 @@ capture_report install_capture(const std::string& url, const capture_request& re
             "streams by running this command with --drop-history" +
             (request.is_dry_run ? " instead of --print" : "")
         );
-    capture_report report = describe_plan(*db, plan);
+    capture_report report = describe_plan(db, plan);
     if (request.is_dry_run) {
         plan.moves = false; // In another database, the other table may be the right one.
-        report.sql = db->install_sql(plan);
+        report.sql = db.install_sql(plan);
         return report;
     }
 
-    const auto before = problems_of_capture(*db, plan.stream);
-    db->prepare();
-    const load_lease lease(*db, connector_of(url), plan.stream, true);
+    const auto before = problems_of_capture(db, plan.stream);
+    db.prepare();
+    const load_lease lease(db, connector_of(url), plan.stream, true);
     if (!foreign_history.empty()) {
         // Tombstones would reveal other tenants' keys. A deletion also makes live tables reload.
-        db->remove(plan);
+        db.remove(plan);
+        plan.expected_version.clear();
         delete_streams(open_engine(url, {}, nullptr), plan.streams());
     }
-    db->install(plan);
-    db->load(plan);
-    if (request.drops_history) drop_history(*db, url, plan, report);
-    report_result(*db, plan, before, report);
+    db.install(plan);
+    db.load(plan);
+    if (request.drops_history) drop_history(db, url, plan, report);
+    report_result(db, plan, before, report);
     return report;
+}
+
+} // namespace
+
+capture_report install_capture(const std::string& url, const capture_request& request) try {
+    constexpr int attempts_max = 5;
+    for (int attempt = 1;; ++attempt) {
+        try {
+            return plan_and_install(
+                *open_capture_database(url, {.watch = request.watch}), url, request
+            );
+        } catch (const capture_changed&) {
+            if (attempt == attempts_max) throw;
+        }
+    }
 
 } catch (const sqlite::storage_fault& fault) {
 
@@ -185,8 +200,7 @@ repair_report repair_capture(
     const capture_list captures = db->status();
     const capture_status* status = captures.find(seen.stream);
     if (status == nullptr || !(status->is_outdated || status->needs_load())) return {};
-    if (status->version != seen.version && !upgrades)
-        throw error(errc::busy, "the schema is still changing");
+    if (status->version != seen.version && !upgrades) throw capture_changed();
     for (const capture_problem& problem : status->problems)
         if (problem.needs_load() && status->is_outdated) db->record_problem(*status, problem.code);
     if (!may_repair) return {};

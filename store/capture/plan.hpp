@@ -73,11 +73,11 @@ struct capture_plan {
     std::string name; // The prefix of the names of the capture's objects. It needs no quotes.
     std::string given_name;
     std::string selection;
-    std::string former_selection; // The remembered one, from which `selection` is derived.
     std::vector<std::string> columns;
     capture_conditions conditions;
-    bool sets_columns = false;    // --columns was given, so it may widen the selection.
-    bool sets_conditions = false; // --where was given, so it may widen the conditions.
+    capture_conditions former_conditions; // The remembered ones, which a printed script may remove.
+    bool sets_columns = false;            // --columns was given, so it may widen the selection.
+    bool sets_conditions = false;         // --where was given, so it may widen the conditions.
     bool moves = false;           // The triggers are on a table that has lost the given name.
     bool is_refresh = false;      // No load follows, so the problems with single rows remain.
     std::string expected_version; // If set, install() fails unless capture_status has this one.

@@ -112,7 +112,6 @@ find_capture(capture_database& db, const std::string& table, const std::string& 
 capture_decision examine(capture_database& db, capture_facts facts) {
     capture_plan& plan = facts.plan;
     const capture_record& record = facts.record;
-    plan.former_selection = record.selection;
     plan.moves =
         record.is_active && record.table != plan.table.name && record.given_name == plan.table.name;
     if (record.columns.empty() && !plan.sets_columns &&
@@ -148,13 +147,14 @@ void require_usable_stream(
 } // namespace
 
 capture_plan plan_capture(capture_database& db, const capture_request& request) {
+    const capture_list captures =
+        db.status(); // All later facts are at least as new as its versions.
     capture_plan plan{.table = require_source_table(db, request.table)};
     plan.stream = request.stream.empty() ? plan.table.plain_name : request.stream;
     auto existing = find_capture(db, plan.table.name, request.stream);
     if (!existing) existing = find_capture(db, plan.table.name, plan.stream);
     if (existing) plan.stream = existing->stream;
     require_stream_name(plan.stream);
-    const capture_list captures = db.status();
     plan.tenant_column = find_tenant_column(plan, captures, existing.has_value());
     plan.name = capture_name(plan.stream);
     plan.given_name = plan.table.name;
@@ -163,6 +163,9 @@ capture_plan plan_capture(capture_database& db, const capture_request& request) 
     plan.columns = select_columns(plan.table, plan.selection);
     plan.sets_conditions = !request.conditions.empty();
     plan.conditions = select_conditions(db, plan.table, request.conditions);
+    for (const capture_record& record : db.records())
+        if (plan.streams().contains(record.stream))
+            plan.former_conditions.insert(record.conditions.begin(), record.conditions.end());
 
     const auto target = db.inspect_stream(plan.streams());
     require_free_streams(plan, captures, target);
@@ -172,6 +175,7 @@ capture_plan plan_capture(capture_database& db, const capture_request& request) 
         return plan;
     }
     const capture_status* status = captures.find(plan.stream);
+    if (status != nullptr) plan.expected_version = status->version;
     const capture_decision decision =
         examine(db, {*existing, status != nullptr ? *status : capture_status(), plan, true});
     if (decision.verdict == capture_verdict::needs_operator) refuse_capture(decision.reason);
@@ -202,7 +206,7 @@ capture_plan plan_removal(
 
 capture_decision plan_repair(capture_database& db, const capture_status& status) {
     const auto record = find_capture(db, status.table, status.stream);
-    if (!record) throw error(errc::busy, "the capture has changed");
+    if (!record) throw capture_changed();
     const auto successor = db.find_table(record->given_name);
     capture_plan plan{
         .table = require_source_table(

@@ -123,8 +123,6 @@ void stream_cache::flush() {
     dirty_.clear();
 }
 
-// A staged event is written twice. That pays off only if it is small, and if more events of its
-// stream are likely to follow before the merge.
 const std::string& stream_cache::capture_of(cached_stream& stream) const {
     if (!stream.capture)
         stream.capture = find_owning_capture(db_, stream.row.info.stream).value_or("");
@@ -143,6 +141,8 @@ void stream_cache::report_direct_publish(cached_stream& stream) const {
         record_stream_problem(db_, *stream.capture, "direct-publish");
 }
 
+// A staged event is written twice. That pays off only if it is small, and if more events of its
+// stream are likely to follow before the merge.
 bool stream_cache::should_stage(cached_stream& stream) const {
     const stream_row& row = stream.row;
     const bool is_active = row.info.last_event_at > now_ms_ / 1000 - staged_seconds_max;

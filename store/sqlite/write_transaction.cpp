@@ -89,7 +89,7 @@ void write_transaction::bypass_cache_for_user_triggers() {
     constexpr const char* sql = R"(
         SELECT 1
         FROM sqlite_schema
-        WHERE type = 'trigger' AND lower(tbl_name) IN (
+        WHERE type = 'trigger' AND name NOT GLOB 'streamld_capture_*' AND lower(tbl_name) IN (
             SELECT name FROM sqlite_schema WHERE type = 'table' AND name GLOB 'streamld_*'))";
     if (!has_user_triggers_) has_user_triggers_ = db_->integer(sql).has_value();
     // A temporary trigger exists only in the transaction whose caller created it.

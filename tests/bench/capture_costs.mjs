@@ -29,12 +29,21 @@ async function sqliteCosts({ path }) {
 
 async function postgresCosts(gateway) {
   const now = "SELECT split_part(pg_read_file('/proc/self/schedstat'), ' ', 1)";
-  const times = [];
-  while (times.length < 7) {
-    const [start, end] = (await captureTools(gateway).sql(`VACUUM FULL orders; ${now}; ${update}; ${now}`)).split("\n");
-    times.push((end - start) / 1e6);
-  }
-  return { [`update of ${rows} rows, ms`]: Math.round(Math.min(...times)) };
+  const measure = async (statements) => {
+    const times = [];
+    while (times.length < 7) {
+      const [start, end] = (await captureTools(gateway).sql(`VACUUM FULL orders; ${now}; ${statements}; ${now}`)).split("\n");
+      times.push(Math.round((end - start) / 1e6));
+    }
+    times.sort((a, b) => a - b);
+    return `${times[3]} (${times[0]} to ${times[6]})`;
+  };
+  return {
+    [`update of ${rows} rows, ms`]: await measure(update),
+    [`${rows / 5} updates of one row, ms`]: await measure(
+      `BEGIN; ${Array.from({ length: rows / 5 }, (_, n) => `${update} WHERE id = ${n + 1};`).join("")} COMMIT`,
+    ),
+  };
 }
 
 export async function measureTriggerCosts() {

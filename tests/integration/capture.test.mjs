@@ -102,6 +102,14 @@ describe("capture", () => {
     assert.match((await tools.capture("t")).stdout, /Not published: +a\n/);
   });
 
+  test("printed SQL names a column exactly, and the script that removes a capture is short", async () => {
+    const column = "שם\u200f";
+    await sql(`CREATE TABLE marked (id integer PRIMARY KEY, "${column}" text); INSERT INTO marked VALUES (1, 'x')`);
+    await sql(`BEGIN ${usesPostgres ? "" : "IMMEDIATE"}; ${(await capture("marked", "--print")).stdout} COMMIT`);
+    assert.deepEqual(await liveTable("marked"), { 1: { id: 1, [column]: "x" } });
+    assert.ok((await capture("marked", "--print", "--remove")).stdout.split("\n").length < 100);
+  });
+
   test("printed SQL refuses a store in another format", async () => {
     await create("future");
     const { stdout } = await capture("future", "--print");
@@ -155,7 +163,10 @@ describe("capture", () => {
   });
 
   test("a table that was renamed and replaced is reported, and the command chooses which one the stream follows", async () => {
-    for (const [table, followed] of [["swapped", "swapped"], ["archived", "archived_old"]]) {
+    for (const [table, followed] of [
+      ["swapped", "swapped"],
+      ["archived", "archived_old"],
+    ]) {
       await create(table);
       await capture(table);
       await sql(`ALTER TABLE ${table} RENAME TO ${table}_old; CREATE TABLE ${table} (id integer PRIMARY KEY); INSERT INTO ${table} VALUES (2)`);

@@ -3,9 +3,10 @@
 
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
+import { isDeepStrictEqual } from "node:util";
 import { captureTools, rebuild } from "./support/capture.mjs";
 import { sharedGateway, startGateway } from "./support/gateway.mjs";
-import { at, call, streamInfo } from "./support/http.mjs";
+import { at, call, publish, streamInfo } from "./support/http.mjs";
 import { usesPostgres } from "./support/postgres.mjs";
 import { generator, seed } from "./support/random.mjs";
 import { deleteStream, setRule } from "./support/retention.mjs";
@@ -17,17 +18,20 @@ const transaction = (statements) => `BEGIN ${usesPostgres ? "" : "IMMEDIATE"}; $
 
 describe("a gateway", { concurrency: true }, () => {
   const gateway = sharedGateway();
-  const { sql, capture, events, liveTable, assertEqualTables, problems, repaired, declined } = captureTools(gateway);
+  const { sql, capture, events, liveTable, sqlTable, assertEqualTables, problems, repaired, declined, logged } = captureTools(gateway);
 
-  // The migrations take turns, because a command waits only ten seconds for SQLite's write lock.
+  // The migrations take turns, because a command waits only ten seconds for SQLite's write lock. No repair starts
+  // on SQLite before the last one has ended.
   let previous;
-  function migrate(table, selection, migration) {
-    previous = Promise.allSettled([previous]).then(async () => {
+  async function migrate(table, selection, migration) {
+    const own = Promise.allSettled([previous]).then(async () => {
       await sql(create(table));
       await capture(table, "--columns", selection);
       await sql(transaction(migration));
     });
-    return previous;
+    previous = own;
+    await own;
+    await Promise.allSettled([previous]);
   }
 
   test("repairs a rebuilt table with its columns, although one has a new type", async () => {
@@ -70,6 +74,66 @@ describe("a gateway", { concurrency: true }, () => {
     assert.equal((await events("swapped")).length, 3);
     assert.equal(await problems("swapped"), "columns-changed\ntriggers-missing");
   });
+
+  test("repairs a rebuild although all published values have changed since", async () => {
+    await migrate("written", "id,n", `${rebuild("written", columns)} UPDATE written SET n = n + 10`);
+    await repaired("written");
+    assert.deepEqual((await liveTable("written"))[3], { id: 3, n: 13 });
+  });
+
+  for (const [table, change, migration, row] of [
+    ["unhidden", "a rebuild drops a hidden column", rebuild("$", "id integer PRIMARY KEY, n integer", "SELECT id, n FROM $"), { id: 9, n: null }],
+    [
+      "narrowed",
+      "a published column is dropped",
+      usesPostgres ? "ALTER TABLE $ DROP n" : rebuild("$", "id integer PRIMARY KEY, hidden text", "SELECT id, hidden FROM $"),
+      { id: 9 },
+    ],
+    ["relabeled", "a published column and the key are renamed", "ALTER TABLE $ RENAME n TO m; ALTER TABLE $ RENAME id TO k", { k: 9, m: null }],
+    [
+      "replaced",
+      "a copy takes the table's name",
+      `CREATE TABLE $_new (${columns}); INSERT INTO $_new SELECT * FROM $; ALTER TABLE $ RENAME TO $_old; ALTER TABLE $_new RENAME TO $`,
+      { id: 9, n: null },
+    ],
+  ])
+    test(`needs no operator after ${change}`, async () => {
+      await migrate(table, "id,n", migration.replaceAll("$", table));
+      await repaired(table);
+      await sql(`INSERT INTO ${table} (${Object.keys(row)[0]}) VALUES (9)`);
+      const rows = await liveTable(table);
+      assert.deepEqual([Object.keys(rows), Object.keys(rows[1]), rows[9]], [["1", "2", "3", "9"], Object.keys(row), row]);
+      assert.equal(await problems(table), "");
+    });
+
+  test("does not follow a table with other rows that takes the name, even after it has seen the rename", async () => {
+    await migrate("reused", "id,n", "ALTER TABLE reused RENAME TO reused_old");
+    await until(async () => (await problems("reused")) === "", "updated triggers");
+    await sql(transaction(`${create("reused")}; UPDATE reused SET n = -n`));
+    await declined("reused", "has other rows");
+    assert.equal((await events("reused")).length, 3);
+  });
+
+  for (const [table, forge] of [
+    ["posted", (key) => publish(gateway, "posted", { id: 0 }, { query: `?key=${key}` })],
+    [
+      "called",
+      (key) =>
+        sql(
+          usesPostgres
+            ? `SELECT streamld.publish('called', '0', key => '${key}')`
+            : `INSERT INTO streamld_publish (stream, key, payload) VALUES ('called', '${key}', '0')`,
+        ),
+    ],
+  ])
+    test(`reports and corrects a direct publish: ${table}`, async () => {
+      await migrate(table, "*", "SELECT 1");
+      await forge(1);
+      await forge(9);
+      await logged(new RegExp(`'${table}' is live, but .*published directly`));
+      const expected = await sqlTable(table);
+      await until(async () => isDeepStrictEqual(await liveTable(table), expected) && (await problems(table)) === "", "the correction");
+    });
 
   test("waits until an empty table has rows", async () => {
     await migrate("emptied", "*", `DROP TABLE emptied; CREATE TABLE emptied (${columns})`);

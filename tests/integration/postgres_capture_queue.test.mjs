@@ -220,6 +220,9 @@ describe("capture on Postgres", () => {
     await psqlOk(as(writer), "INSERT INTO app.notes VALUES (3)");
 
     await until(async () => (await streamInfo(limited, "notes")).head === 3, "three rows");
-    assert.equal(await psqlOk(as(server), "TABLE streamld.capture_problems"), "");
+    // This gateway may not update the restored triggers.
+    assert.equal(await psqlOk(as(server), "SELECT problem FROM streamld.capture_problems"), "table-altered");
+    await psqlOk(database.url, "ALTER TABLE app.notes FORCE ROW LEVEL SECURITY");
+    assert.match((await runToEnd(["capture", as(admin), "app.notes"])).stderr, /use a role with BYPASSRLS/);
   });
 });

@@ -8,6 +8,7 @@ import { captureTools } from "./support/capture.mjs";
 import { sharedGateway, startGateway } from "./support/gateway.mjs";
 import { freshDatabase, PostgresServer, withSql } from "./support/postgres.mjs";
 import { run } from "./support/process.mjs";
+import { until } from "./support/wait.mjs";
 
 const partitioned = (table) => `
   CREATE TABLE ${table} (id int PRIMARY KEY, a int, b int) PARTITION BY RANGE (id);
@@ -65,6 +66,61 @@ describe("capture on Postgres", { concurrency: true }, () => {
     });
     await repaired("cut");
     await assertEqualTables("cut");
+  });
+
+  test("without a gateway's help, only changes that can alter rows make the stream stale", async (t) => {
+    const database = await freshDatabase();
+    t.after(database.drop);
+    const tools = captureTools({ engine: "postgres", store: database.url });
+    const added = "CREATE TABLE #_2 PARTITION OF # FOR VALUES IN (2); INSERT INTO # VALUES (2)";
+    const attached = (rows) => `CREATE TABLE #_2 (LIKE #); ${rows} ALTER TABLE # ATTACH PARTITION #_2 FOR VALUES IN (2)`;
+    const changes = [
+      [added, ""],
+      [attached(""), ""],
+      ["ALTER TABLE # ALTER a TYPE varchar(50)", ""],
+      ["ALTER TABLE # ALTER a TYPE text", ""],
+      ["ALTER TABLE # ALTER n TYPE bigint", "type-widened"],
+      [attached("INSERT INTO #_2 VALUES (2);"), "changes-missed"],
+      [`${added}; COMMIT; BEGIN; TRUNCATE #_2`, "changes-missed"],
+      [`${added}; SELECT streamld.capture_inspect(); COMMIT; BEGIN; TRUNCATE #_2`, "changes-missed"],
+      [
+        `CREATE TABLE #_2 (LIKE #) PARTITION BY LIST (id); CREATE TABLE #_3 PARTITION OF #_2 DEFAULT; INSERT INTO #_2 VALUES (2);
+         ALTER TABLE # ATTACH PARTITION #_2 FOR VALUES IN (2)`,
+        "changes-missed",
+      ],
+      ["DROP TABLE #_1", "changes-missed"],
+      ["ALTER TABLE # ALTER a TYPE varchar(1) USING left(a, 1)", "changes-missed"],
+      ["ALTER TABLE # ALTER n TYPE text", "changes-missed"],
+    ];
+    for (const [index, [change, problem]] of changes.entries()) {
+      const run = (text) => tools.sql(text.replaceAll("#", `t${index}`));
+      await run(`CREATE TABLE # (id int PRIMARY KEY, a varchar(9), n int) PARTITION BY LIST (id);
+        CREATE TABLE #_1 PARTITION OF # FOR VALUES IN (1); INSERT INTO # VALUES (1, 'abc', 1)`);
+      await tools.capture(`t${index}`);
+      await run(`BEGIN; ${change}; COMMIT`);
+      assert.equal(await tools.problems(`t${index}`), problem, change);
+    }
+  });
+
+  test("values that change together with a wider type are corrected", async () => {
+    await sql("CREATE TABLE cents (id int PRIMARY KEY, n int); INSERT INTO cents VALUES (1, 2)");
+    await capture("cents");
+    await sql("ALTER TABLE cents ALTER id TYPE bigint, ALTER n TYPE bigint USING n * 100");
+    await repaired("cents");
+    await assertEqualTables("cents");
+    assert.doesNotMatch(gateway.stderr, /warning.*'cents' may differ/);
+  });
+
+  test("a gateway updates the triggers of a restored dump", async (t) => {
+    const database = await freshDatabase();
+    const tools = captureTools({ engine: "postgres", store: database.url });
+    await tools.sql("CREATE TABLE t (id int PRIMARY KEY)");
+    await tools.capture("t");
+    await tools.sql((await run("pg_dump", ["--clean", database.url])).stdout);
+    assert.equal(await tools.problems("t"), "table-altered");
+    await startGateway(t, { store: database.url });
+    t.after(database.drop);
+    await until(async () => (await tools.problems("t")) === "", "updated triggers");
   });
 
   test("a hidden column that takes a published name stays hidden from a writer with an old snapshot", async () => {

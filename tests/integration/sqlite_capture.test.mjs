@@ -5,14 +5,14 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { describe, test } from "node:test";
 import { DatabaseSync } from "@photostructure/sqlite";
-import { captureTools } from "./support/capture.mjs";
+import { captureTools, rebuild } from "./support/capture.mjs";
 import { runToEnd, sharedGateway } from "./support/gateway.mjs";
 import { publish } from "./support/http.mjs";
 import { until } from "./support/wait.mjs";
 
 describe("capture on SQLite", () => {
   const gateway = sharedGateway({ args: ["--poll-interval", "200ms", "--capture-repair", "off"] });
-  const { sql, capture, liveTable, assertEqualTables, logged } = captureTools(gateway);
+  const { sql, capture, liveTable, assertEqualTables, logged, problems } = captureTools(gateway);
 
   for (const [table, definition, write] of [
     ["collation", "(id, a, b, PRIMARY KEY (id COLLATE NOCASE)) WITHOUT ROWID", "REPLACE INTO $ VALUES ('P', 1, 1)"],
@@ -94,6 +94,16 @@ describe("capture on SQLite", () => {
     await logged(/'rebuilt'.*triggers were dropped/);
     await capture("rebuilt");
     await assertEqualTables("rebuilt");
+  });
+
+  test("VACUUM does not look like a rebuild, but restored triggers do", async () => {
+    await sql("CREATE TABLE filler AS SELECT zeroblob(50000); CREATE TABLE packed (id INTEGER PRIMARY KEY, hidden)");
+    await capture("packed", "--columns", "id");
+    await sql("DROP TABLE filler; VACUUM; ALTER TABLE packed DROP hidden");
+    assert.equal(await problems("packed"), "table-altered");
+    const triggers = await sql("SELECT sql || ';' FROM sqlite_master WHERE type = 'trigger' AND tbl_name = 'packed'");
+    await sql(`${rebuild("packed", "id INTEGER PRIMARY KEY", "VALUES (1)")} ${triggers} VACUUM`);
+    assert.equal(await problems("packed"), "changes-missed\ntable-altered");
   });
 
   test("another run, or the removal of the capture, repairs writes after a legacy rename", async () => {

@@ -13,12 +13,14 @@ import { until } from "./support/wait.mjs";
 
 const streams = { a: "t.a", A: "t.A", "a.b": "t.a%2Eb", "a%2Eb": "t.a%252Eb", "*": "t.%2A" };
 const tenants = Object.keys(streams);
-const columns = `id integer PRIMARY KEY, tenant text, code integer ${usesPostgres ? "" : "UNIQUE"}, version integer`;
+const kept = `id integer PRIMARY KEY, tenant text, code integer ${usesPostgres ? "" : "UNIQUE"}, version integer, private boolean`;
+const names = "id, tenant, code, version, private";
+const hidden = "secret text DEFAULT 'secret'";
 
 /** Generates statements, and records the rows that result from them. */
 class Model {
   rows = new Map();
-  /** Has "TENANT ID" and "TENANT ID VERSION" for each row that has ever existed. */
+  /** Has "TENANT ID" and "TENANT ID VERSION" for each row that has ever met the condition. */
   owned = new Set();
   #random = generator();
   #version = 0;
@@ -28,15 +30,21 @@ class Model {
   /** Stores a new version of a row, and returns its values as SQL. */
   #store(row) {
     const { id, tenant, code } = row;
-    const version = ++this.#version;
-    this.rows.set(id, { ...row, version });
-    this.owned.add(`${tenant} ${id}`).add(`${tenant} ${id} ${version}`);
-    return `(${id}, ${tenant === null ? "NULL" : `'${tenant}'`}, ${code}, ${version})`;
+    const stored = { ...row, version: ++this.#version, private: this.#random.chance(0.25) };
+    this.rows.set(id, stored);
+    this.#own(stored);
+    return `(${id}, ${tenant === null ? "NULL" : `'${tenant}'`}, ${code}, ${stored.version}, ${stored.private})`;
   }
+
+  #own(row) {
+    if (!row.private) this.owned.add(`${row.tenant} ${row.id}`).add(`${row.tenant} ${row.id} ${row.version}`);
+  }
+
+  visibleTo = (tenant) => [...this.rows.values()].filter((row) => row.tenant === tenant && !row.private);
 
   insert() {
     const id = this.#version + 1;
-    return `INSERT INTO t VALUES ${this.#store({ id, tenant: this.pick(tenants), code: id })}`;
+    return `INSERT INTO t (${names}) VALUES ${this.#store({ id, tenant: this.pick(tenants), code: id })}`;
   }
 
   statement() {
@@ -47,17 +55,17 @@ class Model {
       return usesPostgres ? "TRUNCATE t" : "DELETE FROM t";
     }
     const [row, tenant, id] = [this.pick(all), this.pick([...tenants, "", null]), this.#version + 1];
-    const update = (change) => `SET (id, tenant, code, version) = ${this.#store({ ...row, ...change })} WHERE t.id = ${row.id}`;
+    const update = (change) => `SET (${names}) = ${this.#store({ ...row, ...change })} WHERE t.id = ${row.id}`;
     const replace = (change) =>
       usesPostgres
         ? `INSERT INTO t (id) VALUES (${row.id}) ON CONFLICT (id) DO UPDATE ${update(change)}`
-        : `REPLACE INTO t VALUES ${this.#store({ ...row, ...change })}`;
+        : `REPLACE INTO t (${names}) VALUES ${this.#store({ ...row, ...change })}`;
     const moveAll = () => {
       this.rows.set(row.id, row);
       const target = this.pick(tenants);
       for (const each of all.filter((other) => other.id % 3 === row.id % 3)) {
         each.tenant = target;
-        this.owned.add(`${target} ${each.id}`).add(`${target} ${each.id} ${each.version}`);
+        this.#own(each);
       }
       return `UPDATE t SET tenant = '${target}' WHERE id % 3 = ${row.id % 3}`;
     };
@@ -71,32 +79,64 @@ class Model {
   }
 }
 
-test(`each tenant's reader ends with exactly its rows, and never receives another's (seed ${seed})`, async (t) => {
+test(`each tenant's reader ends with exactly its rows or is told, and never receives another's (seed ${seed})`, async (t) => {
   const grants = Object.fromEntries(tenants.map((tenant, n) => [`tenant${n}`, { subscribe: [streams[tenant]] }]));
   const gateway = await startClosedGateway(t, grants, ["--poll-interval", "100ms"]);
   const { sql, capture, problems, sqlTable } = captureTools(gateway);
   const model = new Model();
   const statements = () => [...Array.from({ length: 25 }, () => model.statement()), model.insert()].join(";\n");
   const commit = (script) => sql(`BEGIN ${usesPostgres ? "" : "IMMEDIATE"}; ${script}; COMMIT`);
-  await commit(`CREATE TABLE t (${columns}); ${statements()}`);
-  await capture("t", "--stream", "t.{tenant}");
+  // The columns `extra` and `spare` exist to be dropped, and only the former is published.
+  let optional = ["extra", "spare"];
+  const columns = () => [kept, hidden, ...optional.map((name) => `${name} text`)].join(", ");
+  const copy = () => `SELECT ${[names, "secret", ...optional].join(", ")} FROM t`;
+  const options = () => ["--columns", ["id,version", ...optional.filter((name) => name === "extra")].join(), "--where", "private=false"];
+  await commit(`CREATE TABLE t (${columns()}); ${statements()}`);
+  await capture("t", "--stream", "t.{tenant}", ...options());
 
   const readers = tenants.map((tenant, n) => {
-    const events = [];
+    const reader = { tenant, events: [] };
     const client = connect(t, gateway, { token: tokenOf(`tenant${n}`), transport: n < 3 ? "websocket" : "sse" });
-    const options = { from: "latest", gap: "stop", onEvent: (event) => events.push(event) };
-    return { tenant, events, subscription: n % 2 ? client.subscribeMatching("t.*", options) : client.subscribe(streams[tenant], options) };
+    const handlers = { from: "latest", gap: "stop", onEvent: (event) => reader.events.push(event) };
+    reader.subscribe = () => {
+      reader.subscription = n % 2 ? client.subscribeMatching("t.*", handlers) : client.subscribe(streams[tenant], handlers);
+    };
+    reader.subscribe();
+    return reader;
   });
+  const versions = (rows) => Object.fromEntries(Object.values(rows).map(({ id, version }) => [id, version]));
 
-  async function check(step) {
-    assert.deepEqual(await sqlTable("t"), byId([...model.rows.values()]), "the model");
-    await until(async () => ["", "table-altered"].includes(await problems("t.{tenant}")), "the repair");
-    for (const { tenant, events } of readers) {
+  function assertOnlyOwnValues({ tenant, events }) {
+    for (const { key, payload, deleted } of events) {
+      assert.ok(model.owned.has(deleted ? `${tenant} ${key}` : `${tenant} ${key} ${payload.version}`), `${tenant} received the row ${key}`);
+      assert.doesNotMatch(JSON.stringify(payload ?? null), /secret|private|spare/);
+    }
+  }
+
+  let seenRefusals = 1;
+
+  /** A random change can resemble a swap of columns. Readers are then told, and the operator confirms the options. */
+  async function settle(mayNeedOperator) {
+    const refusals = () => gateway.stderr.split("is not repaired automatically").length;
+    const [before, isHealthy] = [mayNeedOperator ? seenRefusals : Infinity, async () => ["", "table-altered"].includes(await problems("t.{tenant}"))];
+    await until(async () => refusals() > before || (await isHealthy()), "the repair");
+    if (!(await isHealthy())) {
+      await until(() => readers.every(({ subscription }) => subscription.stale), "the stale state of all readers");
+      readers.forEach(assertOnlyOwnValues);
+      await capture("t", ...options());
+    }
+    seenRefusals = refusals();
+  }
+
+  async function check(step, mayNeedOperator) {
+    assert.deepEqual(versions(await sqlTable("t")), versions([...model.rows.values()]), "the model");
+    await settle(mayNeedOperator);
+    for (const reader of readers) {
+      const { tenant, events } = reader;
       const { head = 0 } = (await call(gateway, "GET", at(streams[tenant], "?sync=true"))).json;
       await until(() => (events.at(-1)?.sequence ?? 0) >= head, `event ${head} of ${tenant}`);
-      assert.deepEqual(tableFrom(events), byId([...model.rows.values()].filter((row) => row.tenant === tenant)), `${tenant} after ${step}`);
-      for (const { key, payload, deleted } of events)
-        assert.ok(model.owned.has(deleted ? `${tenant} ${key}` : `${tenant} ${key} ${payload.version}`), `${tenant} received the row ${key}`);
+      assert.deepEqual(versions(tableFrom(events)), versions(model.visibleTo(tenant)), `${tenant} after ${step}`);
+      assertOnlyOwnValues(reader);
     }
   }
 
@@ -104,17 +144,33 @@ test(`each tenant's reader ends with exactly its rows, and never receives anothe
     await Promise.all([commit(statements()), gateway.kill9()]);
     await commit(statements());
     await gateway.start("--listen", `127.0.0.1:${gateway.port}`);
+    seenRefusals = 1;
   }
 
   const steps = {
     kill,
-    alter: () => commit("ALTER TABLE t RENAME TO u; ALTER TABLE u ADD extra text; ALTER TABLE u DROP extra; ALTER TABLE u RENAME TO t"),
+    alter: () => commit("ALTER TABLE t RENAME TO u; ALTER TABLE u ADD added text; ALTER TABLE u DROP added; ALTER TABLE u RENAME TO t"),
+    vacuum: () => sql(usesPostgres ? "VACUUM FULL t" : "VACUUM"),
+    swap: () =>
+      commit(`CREATE TABLE n (${columns()}); INSERT INTO n ${copy()}; ALTER TABLE t RENAME TO former; ALTER TABLE n RENAME TO t; ${model.insert()}`),
+    async drop() {
+      optional = [];
+      await commit(usesPostgres ? "ALTER TABLE t DROP extra, DROP spare" : `${rebuild("t", columns(), copy())} SELECT 1`);
+    },
+    async deleteStream() {
+      const reader = model.pick(readers);
+      assertOnlyOwnValues(reader);
+      reader.subscription.close();
+      await call(gateway, "DELETE", at(streams[reader.tenant]));
+      reader.events.length = 0;
+      reader.subscribe();
+    },
     // A gateway repairs the changes that are made without triggers.
-    rebuild: () => commit(`${rebuild("t", columns)} ${statements()}`).then(kill),
+    rebuild: () => commit(`${rebuild("t", columns(), copy())} ${statements()}`).then(kill),
     async recapture() {
       // This gives the table row triggers on Postgres.
-      await commit(`${rebuild("t", columns)} ${usesPostgres ? "ALTER TABLE t FORCE ROW LEVEL SECURITY;" : ""} ${statements()}`);
-      await Promise.all([capture("t"), commit(statements())]);
+      await commit(`${rebuild("t", columns(), copy())} ${usesPostgres ? "ALTER TABLE t FORCE ROW LEVEL SECURITY;" : ""} ${statements()}`);
+      await Promise.all([capture("t", ...options()), commit(statements())]);
     },
   };
   await until(() => readers.every(({ subscription }) => subscription.state === "live"), "the first rows");
@@ -122,8 +178,8 @@ test(`each tenant's reader ends with exactly its rows, and never receives anothe
     const step = model.pick([...left]);
     left.delete(step);
     await steps[step]();
-    await check(step);
+    await check(step, ["rebuild", "swap", "drop"].includes(step));
     await commit(`${statements()}; ${statements()}`);
-    await check(`the writes that follow ${step}`);
+    await check(`the writes that follow ${step}`, false);
   }
 });

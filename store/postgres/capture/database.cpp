@@ -14,7 +14,7 @@ constexpr const char* find_source_table = R"(
 SELECT c.oid::text, format('%I.%I', n.nspname, c.relname), c.relname,
     c.relkind IN ('r', 'p') AND n.nspname NOT IN ('streamld', 'pg_catalog'),
     (SELECT condeferrable FROM pg_constraint WHERE conrelid = c.oid AND contype = 'p'),
-    c.relrowsecurity, c.relpersistence = 'u', row_security_active(c.oid)
+    c.relrowsecurity, c.relpersistence = 'u', row_security_active(c.oid) AND pg_has_role(c.relowner, 'USAGE')
 FROM pg_class AS c
 JOIN pg_namespace AS n ON n.oid = c.relnamespace
 WHERE c.oid = (SELECT coalesce(to_regclass(quote_ident($1)), to_regclass($1))))";
@@ -48,7 +48,7 @@ WHERE oid IN (SELECT tgfoid FROM pg_trigger WHERE tgrelid = $1 AND starts_with(t
 // columns identify them until the table is replaced, or a dump is restored.
 constexpr const char* list_capture_records = R"(
 SELECT stream, table_name::text, coalesce(j ->> 'given_name', j ->> 'remembered_name', table_name::text), selection,
-    j ->> 'key_columns', j ->> 'columns', j ->> 'hidden_columns', (j ->> 'is_active' IS DISTINCT FROM 'false')::int::text,
+    coalesce(j ->> 'address_columns', j ->> 'key_columns'), j ->> 'columns', j ->> 'hidden_columns', (j ->> 'is_active' IS DISTINCT FROM 'false')::int::text,
     CASE WHEN is_known OR j ->> 'has_same_columns' = 'true' THEN 'traced' WHEN j ->> 'has_same_columns' = 'false' THEN 'changed' END,
     j #>> '{present,enabled}' = '-1', j ->> 'conditions', n.former::text, n.present::text
 FROM streamld.capture_state AS s
@@ -68,6 +68,10 @@ FROM streamld.stream_identity AS i, streamld.latest(i.name) AS e
 WHERE i.name >= $1 AND i.name < $2 AND NOT e.deleted
 ORDER BY e.created_at DESC, e.sequence DESC
 LIMIT 1)";
+
+constexpr const char* use_trigger_settings = R"(
+SET LOCAL timezone = 'UTC'; SET LOCAL datestyle = 'ISO, MDY'; SET LOCAL intervalstyle = iso_8601;
+SET LOCAL bytea_output = hex; SET LOCAL extra_float_digits = 1)";
 
 // This query needs no privileges on the table's schema.
 constexpr const char* find_other_owner = R"(
@@ -142,27 +146,23 @@ public:
         constexpr const char* find_type = "SELECT format_type(atttypid, -1) FROM pg_attribute "
                                           "WHERE attrelid = $1::regclass AND attname = $2";
         const std::string type = db_.ask(find_type, {table.name, column}).first_text();
-        // The settings are those of the triggers, and the result is that of
-        // capture_condition_text().
-        const std::string sql =
-            "SELECT CASE WHEN pg_typeof(CASE WHEN false THEN v END) = 'numeric'::regtype "
-            "THEN trim_scale(v::text::numeric)::text ELSE v::text END FROM (SELECT $1::text::" +
-            type + ") AS c (v)";
+        // The settings and the result are those of capture_condition_text() in a trigger.
+        const std::string sql = R"(
+            SELECT CASE pg_typeof(CASE WHEN false THEN v END) WHEN 'numeric'::regtype THEN trim_scale(v::text::numeric)::text ELSE v::text END
+            FROM (SELECT $1::text::)" +
+                                type + " OFFSET 0) AS c (v)";
         std::string text;
-        session_.transact([&] {
-            db_.run_script("SET LOCAL timezone = 'UTC'; SET LOCAL datestyle = 'ISO, MDY'; SET "
-                           "LOCAL intervalstyle = iso_8601; "
-                           "SET LOCAL bytea_output = hex; SET LOCAL extra_float_digits = 1");
-            try {
+        try {
+            session_.transact([&] {
+                db_.run_script(use_trigger_settings);
                 text = db_.ask(sql, {value}).first_text();
-            } catch (const error& fault) {
-                if (fault.which() == errc::unavailable) throw;
-                refuse_capture(
-                    "the column '" + column + "' has the type " + type + ", so it cannot equal '" +
-                    value + "'"
-                );
-            }
-        });
+            });
+        } catch (const error& fault) {
+            refuse_capture(
+                "cannot compare the column '" + column + "', which has the type " + type + ": " +
+                fault.detail()
+            );
+        }
         return text;
     }
 
@@ -226,10 +226,9 @@ public:
     }
 
     std::string install_sql(const capture_plan& plan) override {
-        const std::string arguments = '(' + capture_arguments_sql(plan) + ");\n";
-        return shared_capture_sql() +
-               (plan.is_template() ? "SELECT streamld.capture_check_history" + arguments : "") +
-               attach_capture_sql(plan, true) + "SELECT streamld.capture_load" + arguments;
+        return shared_capture_sql() + check_capture_script_sql(plan) +
+               attach_capture_sql(plan, true) + "SELECT streamld.capture_load(" +
+               capture_arguments_sql(plan) + ");\n";
     }
 
     std::string remove_sql(const capture_plan& plan) override { return remove_capture_sql(plan); }

@@ -159,13 +159,14 @@ BEGIN
 END
 $$;
 
--- Conditions compare texts, because a comparison of values could fail after a change of the column's type.
+-- Conditions compare texts, because a comparison of values could fail after a change of the column's type. A
+-- number loses its trailing zeros without a cast, which the planner could evaluate for a constant of another type.
 CREATE OR REPLACE FUNCTION streamld.capture_condition_text(p_value anyelement)
 RETURNS text
 LANGUAGE sql STABLE
 AS $$
     SELECT CASE pg_typeof(CASE WHEN false THEN p_value END)
-        WHEN 'numeric'::regtype THEN trim_scale(p_value::text::numeric)::text
+        WHEN 'numeric'::regtype THEN regexp_replace(p_value::text, '[.]0*$|([.][0-9]*[1-9])0+$', E'\\1')
         ELSE p_value::text
     END
 $$;

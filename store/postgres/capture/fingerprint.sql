@@ -155,7 +155,7 @@ AS $$
             WHERE a.attrelid = p_partition AND a.attnum > 0 AND s.attrelid = p_partition AND s.attnum = -1
                 AND a.xmin = s.xmin AND a.cmin = s.cmin)
             THEN true
-        ELSE pg_relation_size(oid) = 0
+        ELSE relkind = 'r' AND pg_relation_size(oid) = 0
     END
     FROM pg_class
     WHERE oid = p_partition

@@ -104,7 +104,7 @@ LANGUAGE plpgsql
 AS $$
 BEGIN
     IF EXISTS (SELECT 1 FROM streamld.capture_condition WHERE streamld.capture_supersedes(NEW.stream, NEW.stream_id = 0, stream)) THEN
-        RAISE EXCEPTION 'streamld: the stream has conditions now, so print this script again with --where';
+        RAISE EXCEPTION 'streamld: the stream has other conditions now, so print this script again with --where';
     END IF;
     RETURN NEW;
 END
@@ -164,31 +164,41 @@ BEGIN
 END
 $$;
 
--- Fails if a capture would publish more than the store remembers. p_selections has the remembered values of --columns
--- that it may replace, and is NULL if that option was given. p_sets_conditions says that --where was given.
-CREATE OR REPLACE FUNCTION streamld.capture_check_scope(p_spec streamld.capture_spec, p_selections text[], p_sets_conditions boolean)
+-- Fails if a script would publish more than the store remembers. p_former has the conditions from the time when it was
+-- printed, which it may remove. The flags say whether it was printed with --columns and with --where.
+CREATE OR REPLACE FUNCTION streamld.capture_check_scope(
+    p_spec streamld.capture_spec, p_selection text, p_former jsonb, p_sets_columns boolean, p_sets_conditions boolean
+)
 RETURNS void
 LANGUAGE plpgsql
 AS $$
+DECLARE
+    has_other_columns constant boolean :=
+        EXISTS (SELECT 1 FROM streamld.capture_problems WHERE stream = p_spec.stream AND problem = 'columns-changed');
 BEGIN
     PERFORM streamld.capture_lock(p_spec.stream);
-    IF EXISTS (SELECT 1 FROM streamld.capture_record WHERE stream = p_spec.stream AND selection <> ALL (p_selections)) THEN
-        RAISE EXCEPTION 'streamld: the stream has other columns now, so print this script again with --columns';
-    ELSIF NOT p_sets_conditions AND EXISTS (
-        SELECT 1
-        FROM streamld.capture_condition
-        WHERE streamld.capture_supersedes(p_spec.stream, p_spec.is_template, stream) AND NOT conditions <@ p_spec.conditions)
+    IF NOT p_sets_columns AND EXISTS (
+        SELECT 1 FROM streamld.capture_record WHERE stream = p_spec.stream AND selection <> '*' AND (selection <> p_selection OR has_other_columns))
     THEN
-        RAISE EXCEPTION 'streamld: the stream has conditions now, so print this script again with --where';
+        RAISE EXCEPTION 'streamld: the stream has other columns now, so print this script again with --columns';
+    ELSIF EXISTS (
+        SELECT 1
+        FROM streamld.capture_condition, jsonb_each(conditions)
+        WHERE streamld.capture_supersedes(p_spec.stream, p_spec.is_template, stream)
+            AND (value IS DISTINCT FROM p_spec.conditions -> key AND value IS DISTINCT FROM p_former -> key
+                OR has_other_columns AND NOT p_sets_conditions))
+    THEN
+        RAISE EXCEPTION 'streamld: the stream has other conditions now, so print this script again with --where';
     END IF;
 END
 $$;
 
 -- Installs or updates a capture's triggers. If the stream may differ from the table, the capture stays stale until
 -- capture_finish(). It locks the table last, so that the table's writers wait for nothing else. With p_moves, it takes
--- the capture from another table.
+-- the capture from another table. p_loads says that a load follows.
 CREATE OR REPLACE FUNCTION streamld.capture_attach(
-    p_table regclass, p_spec streamld.capture_spec, p_name text, p_selection text, p_given_name text, p_moves boolean
+    p_table regclass, p_spec streamld.capture_spec, p_name text, p_selection text, p_given_name text, p_moves boolean,
+    p_loads boolean
 )
 RETURNS void
 LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp SET jit = off SET client_min_messages = warning
@@ -199,7 +209,6 @@ DECLARE
     target constant text COLLATE "C" := p_spec.stream;
     primary_key constant text[] := (p_spec.key)[1:cardinality(p_spec.key) - p_spec.is_template::int];
     locked_id bigint := 0;
-    owned record;
     previous record;
     is_new boolean;
     is_always boolean;
@@ -217,11 +226,12 @@ BEGIN
         CREATE TRIGGER capture_record_deletion AFTER INSERT OR UPDATE OF stream_id ON streamld.deleted_stream
         FOR EACH ROW EXECUTE FUNCTION streamld.capture_record_deletion();
     END IF;
-    SELECT coalesce(array_agg(name), '{}') AS names, array_agg(id) AS ids
-    INTO owned
-    FROM streamld.stream_identity
-    WHERE streamld.capture_supersedes(target, p_spec.is_template, name);
-    PERFORM streamld.capture_check_heads(owned.names), streamld.capture_save_heads(owned.ids);
+    -- A load corrects the direct publishes so far. The capture of an earlier script has no saved heads.
+    IF p_loads OR NOT EXISTS (SELECT 1 FROM streamld.capture_record WHERE stream = target AND fingerprint ? 'tables') THEN
+        PERFORM streamld.capture_save_heads(array_agg(id))
+        FROM streamld.stream_identity
+        WHERE streamld.capture_supersedes(target, p_spec.is_template, name);
+    END IF;
 
     EXECUTE format('LOCK TABLE %s IN SHARE ROW EXCLUSIVE MODE', p_table);
     SELECT * INTO previous FROM streamld.capture_state WHERE stream = target AND is_active;

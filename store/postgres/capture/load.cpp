@@ -79,7 +79,6 @@ private:
     /// A migration between two batches could give a published name to a hidden column.
     result ask_under_lock(const std::string& sql, const std::vector<std::string>& parameters) {
         result rows;
-        bool is_same = false;
         session_.transact([&] {
             blocking_connection& db = session_.db();
             db.run_script("LOCK TABLE " + plan_.table.name + " IN ACCESS SHARE MODE");
@@ -87,11 +86,9 @@ private:
             const std::string generation =
                 db.ask("SELECT streamld.capture_generation(" + arguments_ + ")::text").text(0, 0);
             if (generation_.empty()) generation_ = generation;
-            is_same = !generation.empty() && generation == generation_;
-            if (is_same) rows = db.ask(sql, parameters);
+            if (generation.empty() || generation != generation_) throw capture_changed();
+            rows = db.ask(sql, parameters);
         });
-        if (!is_same)
-            throw error(errc::busy, "the table or its capture changed during the load; try again");
         return rows;
     }
 

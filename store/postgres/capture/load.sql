@@ -13,7 +13,7 @@ BEGIN
         SELECT generation
         FROM streamld.capture_state
         WHERE stream = p_spec.stream AND table_id = p_table AND faults = '{}'
-            AND (key_columns, columns, conditions) = (p_spec.key, p_spec.columns, p_spec.conditions));
+            AND (address_columns, columns, conditions) = (p_spec.key, p_spec.columns, p_spec.conditions));
 END
 $$;
 

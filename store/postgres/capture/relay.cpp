@@ -192,7 +192,12 @@ boost::asio::awaitable<void> capture_relay::check_grown_streams(connection& db) 
     pipeline.emplace_back(queries::commit);
     grown_.clear();
     may_all_have_grown_ = false;
-    co_await db.exchange(std::move(pipeline), until);
+    try {
+        co_await db.exchange(std::move(pipeline), until);
+    } catch (const error&) {
+        note_unknown_growth();
+        throw;
+    }
 }
 
 /// Returns true if the capture may have more queued changes.

@@ -68,14 +68,22 @@ std::string capture_arguments_sql(const capture_plan& plan) {
     return text_literal(plan.table.name) + ",\n    " + spec_sql(plan);
 }
 
-std::string attach_capture_sql(const capture_plan& plan, bool sets_rule) {
-    const std::string selections =
-        plan.sets_columns ? "NULL" : array_literal({"*", plan.selection, plan.former_selection});
+std::string check_capture_script_sql(const capture_plan& plan) {
     std::string sql = "SELECT streamld.capture_check_scope(\n    " + spec_sql(plan) + ",\n    " +
-                      selections + ", " + boolean_literal(plan.sets_conditions) + ");\n";
-    sql += "SELECT streamld.capture_attach(" + capture_arguments_sql(plan) + ",\n    '" +
-           plan.name + "', " + text_literal(plan.selection) + ", " + text_literal(plan.given_name) +
-           ", " + boolean_literal(plan.moves) + ");\n";
+                      text_literal(plan.selection) + ", " +
+                      text_literal(conditions_json(plan.former_conditions)) + ", " +
+                      boolean_literal(plan.sets_columns) + ", " +
+                      boolean_literal(plan.sets_conditions) + ");\n";
+    if (plan.is_template())
+        sql += "SELECT streamld.capture_check_history(" + capture_arguments_sql(plan) + ");\n";
+    return sql;
+}
+
+std::string attach_capture_sql(const capture_plan& plan, bool sets_rule) {
+    std::string sql = "SELECT streamld.capture_attach(" + capture_arguments_sql(plan) + ",\n    '" +
+                      plan.name + "', " + text_literal(plan.selection) + ", " +
+                      text_literal(plan.given_name) + ", " + boolean_literal(plan.moves) + ", " +
+                      boolean_literal(!plan.is_refresh) + ");\n";
     if (!plan.is_refresh)
         sql += "DELETE FROM streamld.capture_failure WHERE stream = " + text_literal(plan.stream) +
                ";\n";

@@ -61,6 +61,9 @@ bool capture_session::try_transaction(
     );
     try {
         work();
+    } catch (const capture_changed&) {
+        db_.run_script("ROLLBACK");
+        throw;
     } catch (const error& fault) {
         if (fault.which() != errc::busy) throw;
         db_.run_script("ROLLBACK");

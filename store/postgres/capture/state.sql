@@ -60,7 +60,9 @@ BEGIN
     SELECT a.stream, a.selection, triggered AS table_id,
         coalesce((pg_identify_object('pg_class'::regclass, (present ->> 'table')::oid, 0)).identity, a.table_name) AS table_name,
         t.has_triggers, q.can_queue, a.name IS NOT NULL AS is_active, a.table_name AS remembered_name, a.generation,
-        r.key_columns, r.columns, r.hidden_columns, r.fingerprint, present, t.is_altered,
+        -- The load of an earlier script would ignore the conditions, but fails without a key.
+        CASE a.conditions WHEN '{}' THEN r.key_columns END AS key_columns,
+        r.columns, r.hidden_columns, r.fingerprint, present, t.is_altered,
         CASE
             WHEN known = (present ->> 'table')::oid THEN present -> 'numbers' = r.fingerprint -> 'numbers'
             WHEN r.stream IS NOT NULL AND triggered IS NOT NULL THEN starts_with(present ->> 'names', r.fingerprint ->> 'names')
@@ -80,7 +82,7 @@ BEGIN
                 WHEN h.is_closed THEN 'stream-closed'
                 WHEN h.floor > r.floor THEN 'rows-trimmed'
             END], NULL) AS faults,
-        a.given_name, a.conditions,
+        a.given_name, a.conditions, r.key_columns AS address_columns,
         q.is_restored AND r.stream IS NOT NULL AS is_restored
     FROM (
         SELECT stream, c.name, c.stream_id, r.generation, nullif(c.definition, '') AS legacy_definition,
@@ -213,7 +215,7 @@ BEGIN
         (SELECT sum(hashtext(concat(c.stream, (
             SELECT concat(is_closed, floor) FROM streamld.stream_head WHERE stream_id = c.stream_id ORDER BY generation DESC LIMIT 1))))
          FROM streamld.capture AS c),
-        (pg_stat_get_archiver()).stats_reset);
+        (SELECT (pg_stat_get_archiver()).stats_reset FROM pg_class WHERE oid = ANY (tables) AND relpersistence = 'u' LIMIT 1));
 END
 $$;
 

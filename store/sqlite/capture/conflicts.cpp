@@ -1,7 +1,7 @@
 #include "store/sqlite/capture/conflicts.hpp"
 
-#include "store/sqlite/capture/row.hpp"
 #include "store/sqlite/capture/index_definition.hpp"
+#include "store/sqlite/capture/row.hpp"
 
 #include <algorithm>
 

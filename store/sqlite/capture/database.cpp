@@ -119,7 +119,7 @@ public:
     std::string install_sql(const capture_plan& plan) override {
         const capture_script script(db_, plan);
         return capture_shared_script() + (plan.is_template() ? script.fill("{history}\n\n") : "") +
-               script.fill("{install}\n\n{rule}\n\n{load}\n");
+               script.fill("{scope}\n\n{install}\n\n{rule}\n\n{load}\n");
     }
 
     std::string remove_sql(const capture_plan& plan) override {

@@ -5,21 +5,12 @@
 CREATE TEMP TABLE streamld_capture_guard (
     source CONSTRAINT "streamld: the stream already captures another table"
         CHECK ({moves} OR source = {table_name} COLLATE NOCASE),
-    selection CONSTRAINT "streamld: the stream has other columns now, so print this script again with --columns"
-        CHECK ({sets_columns} OR selection IN ('*', {selection}, {former_selection})),
-    condition CONSTRAINT "streamld: the stream has conditions now, so print this script again with --where"
-        CHECK ({sets_conditions} OR condition IS NULL),
     other CONSTRAINT "streamld: the capture overlaps another one" CHECK (other IS NULL),
     taken CONSTRAINT "streamld: the prefix already has streams" CHECK (taken IS NULL)
 );
 INSERT INTO streamld_capture_guard
 VALUES (
     (SELECT tbl_name FROM sqlite_master WHERE name = '{name}_insert'),
-    (SELECT selection FROM streamld_capture_record WHERE stream = {stream}),
-    (SELECT key
-     FROM (
-         SELECT key, value FROM streamld_capture_condition, json_each(conditions) WHERE stream BETWEEN {range}
-         EXCEPT SELECT key, value FROM json_each({conditions}))),
     (SELECT stream
      FROM streamld_capture
      WHERE stream <> {stream}
@@ -77,6 +68,27 @@ UPDATE streamld_rule SET keep_latest = 1 WHERE {is_template} AND name BETWEEN {r
 INSERT INTO streamld_rule (is_prefix, name, age, guard_consumers, keep_latest)
 VALUES ({is_template}, {low}, 86400, 0, 1)
 ON CONFLICT (is_prefix, name) DO UPDATE SET keep_latest = 1;
+
+--- name: scope
+--- Fails if a script would publish more than the store remembers. It may remove only the conditions from the time when
+--- it was printed.
+CREATE TEMP TABLE streamld_capture_guard (
+    selection CONSTRAINT "streamld: the stream has other columns now, so print this script again with --columns"
+        CHECK ({sets_columns} OR selection = '*' OR selection IS NULL OR selection = {selection} AND NOT has_other_columns),
+    lost CONSTRAINT "streamld: the stream has other conditions now, so print this script again with --where"
+        CHECK (lost IS NULL AND ({sets_conditions} OR NOT {has_conditions} OR NOT has_other_columns)),
+    has_other_columns
+);
+INSERT INTO streamld_capture_guard
+VALUES (
+    (SELECT selection FROM streamld_capture_record WHERE stream = {stream}),
+    (SELECT key
+     FROM (
+         SELECT key, value FROM streamld_capture_condition, json_each(conditions) WHERE stream BETWEEN {range}
+         EXCEPT SELECT key, value FROM json_each({conditions})
+         EXCEPT SELECT key, value FROM json_each({former_conditions}))),
+    EXISTS (SELECT 1 FROM streamld_capture_problems WHERE stream = {stream} AND problem = 'columns-changed'));
+DROP TABLE streamld_capture_guard;
 
 --- name: history
 --- The command has checked the history only in its own database.

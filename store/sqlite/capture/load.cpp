@@ -60,8 +60,7 @@ private:
         db_.execute("BEGIN IMMEDIATE");
         const std::string stamp = read_capture_stamp(db_);
         if (std::exchange(stamp_, stamp) == stamp) return;
-        if (generation_ == 0 || healthy_generation() != generation_)
-            throw error(errc::busy, "the table or its capture changed during the load; try again");
+        if (generation_ == 0 || healthy_generation() != generation_) throw capture_changed();
     }
 
     connection& db_;

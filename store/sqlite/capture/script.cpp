@@ -178,7 +178,7 @@ capture_script::capture_script(connection& db, const capture_plan& plan) {
         {"table_name", sql_literal(table.name)},
         {"tenant_name", sql_literal(plan.tenant_column)},
         {"selection", sql_literal(plan.selection)},
-        {"former_selection", sql_literal(plan.former_selection)},
+        {"former_conditions", sql_literal(conditions_json(plan.former_conditions))},
         {"sets_columns", flag_sql(plan.sets_columns)},
         {"conditions", sql_literal(conditions_json(plan.conditions))},
         {"has_conditions", flag_sql(!plan.conditions.empty())},

@@ -14,7 +14,7 @@ CREATE TABLE IF NOT EXISTS streamld_capture_lease (
 -- An earlier script knows no conditions, and would publish all rows. The current one saves them after this insert.
 CREATE TRIGGER IF NOT EXISTS streamld_capture_protect_conditions BEFORE INSERT ON streamld_capture
 BEGIN
-    SELECT RAISE(ABORT, 'streamld: the stream has conditions now, so print this script again with --where')
+    SELECT RAISE(ABORT, 'streamld: the stream has other conditions now, so print this script again with --where')
     FROM streamld_capture_condition
     WHERE stream = NEW.stream OR instr(NEW.stream, '{') AND instr(stream, substr(NEW.stream, 1, instr(NEW.stream, '{') - 1)) = 1;
 END;
@@ -24,7 +24,7 @@ END;
 CREATE TRIGGER IF NOT EXISTS streamld_capture_protect_triggers BEFORE INSERT ON streamld_capture_stale
 WHEN NEW.problem = 'loading' AND NEW.is_repairing
 BEGIN
-    SELECT RAISE(ABORT, 'streamld: the stream has conditions now, so print this script again with --where')
+    SELECT RAISE(ABORT, 'streamld: the stream has other conditions now, so print this script again with --where')
     FROM streamld_capture_condition
     WHERE stream = NEW.stream;
 END;
