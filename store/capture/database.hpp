@@ -50,13 +50,19 @@ class capture_database {
 public:
     virtual ~capture_database() = default;
 
+    /// Returns the records as they were at the first call, because reading them inspects each
+    /// table.
+    const std::vector<capture_record>& records() {
+        if (!records_) records_ = read_records();
+        return *records_;
+    }
+
     virtual capture_generation generation() = 0;
     virtual std::optional<source_table> find_table(const std::string& name) = 0;
     /// Returns the text with which the triggers compare the column. Refuses an impossible value.
     virtual std::string
     normalize(const source_table& table, const std::string& column, const std::string& value) = 0;
     virtual target_stream inspect_stream(const stream_range& streams) = 0;
-    virtual std::vector<capture_record> records() = 0;
     virtual capture_list status() = 0;
     virtual bool is_empty(const source_table& table) = 0;
     /// Returns the payload of the newest row, or an empty string.
@@ -92,6 +98,11 @@ protected:
         const capture_status* capture = captures.find(stream);
         if (capture == nullptr || capture->version != version) throw capture_changed();
     }
+
+private:
+    virtual std::vector<capture_record> read_records() = 0;
+
+    std::optional<std::vector<capture_record>> records_;
 };
 
 } // namespace streamld::store

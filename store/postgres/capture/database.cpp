@@ -166,7 +166,7 @@ public:
         return text;
     }
 
-    std::vector<capture_record> records() override {
+    std::vector<capture_record> read_records() override {
         std::vector<capture_record> found;
         if (generation() == capture_generation::none) return found;
         const result rows = db_.ask(list_capture_records);

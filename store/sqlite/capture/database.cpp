@@ -75,7 +75,7 @@ public:
         return {flag(0), flag(1), flag(2), flag(3), flag(4), flag(5)};
     }
 
-    std::vector<capture_record> records() override { return read_capture_records(db_); }
+    std::vector<capture_record> read_records() override { return read_capture_records(db_); }
 
     capture_list status() override { return read_capture_status(db_); }
 
