@@ -301,7 +301,7 @@ set(only_waiting
     proxies.containers proxies.idle
 )
 set(mostly_waiting
-    client.credentials examples.answer examples.migrated_tables integration.capture_repair
+    client.credentials examples.answer examples.migrated_tables integration.capture_repair integration.tenant_isolation
     integration.capture_tables integration.cursor_verdicts integration.ended_streams integration.failures
     integration.file_reload integration.internals integration.jwt integration.limits integration.listener
     integration.logs integration.long_poll integration.operations integration.pgbouncer integration.earlier_releases

@@ -167,7 +167,7 @@ void add_capture_problems(
         for (const store::capture_problem& cause : capture.problems) {
             if (has_superseded_remedy(capture, cause.code)) continue;
             found.push_back(describe_capture_problem(capture, cause, obstacle));
-            if (shows_obstacle && cause.makes_stale())
+            if (shows_obstacle && cause.needs_load())
                 found.back().description += " (not repaired automatically: " + obstacle + ')';
         }
     }

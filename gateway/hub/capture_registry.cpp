@@ -14,7 +14,7 @@ bool capture_registry::update(const store::capture_list& captures) {
     log_problems(captures);
     std::erase_if(obstacles_, [&captures](const auto& obstacle) {
         const store::capture_status* capture = captures.find(obstacle.first);
-        return capture == nullptr || !capture->is_stale();
+        return capture == nullptr || !capture->needs_load();
     });
     if (*captures_ == captures) return false;
     captures_ = std::make_shared<store::capture_list>(captures);

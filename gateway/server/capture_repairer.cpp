@@ -55,7 +55,7 @@ void capture_repairer::visit(const store::capture_status& capture, const std::st
 
     const std::string obstacle = attempt(capture, stop);
     planned.rests_until = clock::now() + live_rest_factor * (clock::now() - started);
-    if (is_stale) captures_.set_repair_obstacle(capture.stream, obstacle);
+    if (capture.needs_load()) captures_.set_repair_obstacle(capture.stream, obstacle);
     // Outdated triggers still work, so an obstacle to their update is not worth another attempt.
     const bool is_final = !obstacle.empty() && (!is_stale || !may_repair_);
     planned.retry_delay =

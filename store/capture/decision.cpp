@@ -47,8 +47,10 @@ public:
         // ALTER TABLE can copy a hidden column's values, and drop it in the same statement.
         const bool may_be_converted = facts_.status.has_problem("changes-missed") ||
                                       facts_.status.has_problem("type-widened");
-        if (is_traced() && !(may_be_converted && has_lost_any(record_.hidden_columns)))
+        if (is_traced() && (!may_be_converted || first_vanished(record_.hidden_columns).empty()))
             return false;
+        // Another sample cannot clear a suspicion, but it gives the operator the details.
+        if (identity_ == column_identity::changed && !facts_.is_operator) return false;
         return keeps_conditions() || (plan_.moves && !facts_.is_operator) ||
                (keeps_columns_ && (plan_.is_template() || hides_columns()));
     }
@@ -57,23 +59,22 @@ public:
         if (keeps_conditions())
             for (const auto& condition : plan_.conditions)
                 if (present_name(condition.first) != condition.first)
-                    return about(condition.first) + " was renamed, dropped or replaced" +
-                           ask_for_conditions();
+                    return about(condition.first) + " was renamed, dropped or replaced" + remedy();
         if (!keeps_columns_) return {};
         if (plan_.is_template() && present_name(plan_.tenant_column) != plan_.tenant_column)
             return about(plan_.tenant_column) +
-                   " names the streams, but was renamed, dropped or replaced" + ask_for_columns();
+                   " names the streams, but was renamed, dropped or replaced" + remedy();
         std::vector<std::string> key = record_.key;
         for (std::string& column : key)
             column = present_name(column);
         if (!key.empty() && key != plan_.address_columns())
-            return "the primary key of " + plan_.table.name + " has changed" + ask_for_columns();
+            return "the primary key of " + plan_.table.name + " has changed" + remedy();
         for (const std::string& column : record_.columns)
             if (has_name(plan_.table.columns, column) && !has_name(plan_.columns, column))
                 return "a hidden column of " + plan_.table.name +
-                       " has taken the published name '" + column + "'" + ask_for_columns();
+                       " has taken the published name '" + column + "'" + remedy();
         if (plan_.columns.empty())
-            return plan_.table.name + " has none of the published columns" + ask_for_columns();
+            return plan_.table.name + " has none of the published columns" + remedy();
         return {};
     }
 
@@ -85,8 +86,8 @@ public:
     [[nodiscard]] std::string find_untraced_change() const {
         if (identity_ != column_identity::changed || !(keeps_columns_ || keeps_conditions()))
             return {};
-        return "a column of " + plan_.table.name + " was renamed or replaced" +
-               (keeps_columns_ ? ask_for_columns() : ask_for_conditions());
+        return "a column of " + plan_.table.name +
+               " may have been renamed or replaced, according to an earlier check" + remedy();
     }
 
 private:
@@ -99,10 +100,11 @@ private:
     }
 
     /// A column that has vanished may have been renamed to one that the capture uses.
-    [[nodiscard]] bool has_lost_any(const std::vector<std::string>& names) const {
-        return !std::ranges::all_of(names, [this](const std::string& name) {
-            return has_name(plan_.table.columns, name);
+    [[nodiscard]] std::string first_vanished(const std::vector<std::string>& names) const {
+        const auto found = std::ranges::find_if(names, [this](const std::string& name) {
+            return !has_name(plan_.table.columns, name);
         });
+        return found == names.end() ? "" : *found;
     }
 
     /// Returns an empty string if the column is gone.
@@ -135,18 +137,31 @@ private:
         if (!hides_columns()) return {};
         if (facts_.has_published_rows && rows.has_only_unpublished_rows())
             return "the primary key of " + plan_.table.name + " matches no row of the stream" +
-                   ask_for_columns();
+                   remedy();
         for (const std::string& column : plan_.columns)
             if (const std::string holder = rows.find_holder_of(column, record_.hidden_columns);
                 !holder.empty())
                 return about(column) + " may have hidden values, because '" + holder +
-                       "' now has those of the stream" + ask_for_columns();
-        const std::string changed = rows.find_changed_column();
+                       "' now has those of the stream" + remedy();
+        return find_successor_of_vanished(rows);
+    }
+
+    [[nodiscard]] std::string find_successor_of_vanished(const row_evidence& rows) const {
+        const std::string vanished = first_vanished(record_.hidden_columns);
         const bool is_legacy = record_.key.empty(); // Its hidden columns are unknown.
-        if (changed.empty() || !(is_legacy || has_lost_any(record_.hidden_columns))) return {};
-        return about(changed) +
-               " no longer matches the stream, and may be a hidden column that has vanished" +
-               ask_for_columns();
+        if (vanished.empty() && !is_legacy) return {};
+        std::vector<std::string> used = plan_.columns;
+        if (plan_.is_template()) used.push_back(plan_.tenant_column);
+        const std::string column = std::ranges::max(used, {}, [&rows](const std::string& name) {
+            return rows.count_changed(name);
+        });
+        if (rows.count_changed(column) == 0) return {};
+        return about(column) + " has changed in " + std::to_string(rows.count_changed(column)) +
+               " of " + std::to_string(rows.count_compared()) +
+               " sampled rows, and may now have the values of " +
+               (is_legacy ? "a hidden column"
+                          : "the hidden column '" + vanished + "', which has vanished") +
+               remedy();
     }
 
     [[nodiscard]] std::string find_swapped_condition(const row_evidence& rows) const {
@@ -155,31 +170,33 @@ private:
             if (const std::string former = rows.find_former_condition_column(column);
                 !former.empty())
                 return "the published rows match the column '" + former + "' instead of '" +
-                       column + "'" + ask_for_conditions();
+                       column + "'" + remedy();
             if (rows.has_lost_values(column))
-                return "the conditions admit rows of " + plan_.table.name +
-                       " that they may have excluded, as if a column had lost its values" +
-                       ask_for_conditions();
+                return std::to_string(rows.count_unpublished()) + " sampled rows of " +
+                       plan_.table.name +
+                       " were not published but meet the conditions now, as if a column had lost "
+                       "its values" +
+                       remedy();
         }
-        if (!rows.has_changed_membership() || !has_lost_any(record_.all_columns())) return {};
+        const std::string vanished = first_vanished(record_.all_columns());
+        if (vanished.empty() || !rows.has_changed_membership()) return {};
         return "other rows of " + plan_.table.name +
-               " meet the conditions now, and a column has vanished" + ask_for_conditions();
+               " meet the conditions now, so a condition's column may have the values of the "
+               "vanished column '" +
+               vanished + "'" + remedy();
     }
 
     [[nodiscard]] std::string about(const std::string& column) const {
         return "the column '" + column + "' of " + plan_.table.name;
     }
 
-    [[nodiscard]] std::string ask_for_columns() const {
-        return "; choose the published columns with --columns (the selection was " +
-               shell_argument(record_.selection) + ")";
-    }
-
-    [[nodiscard]] std::string ask_for_conditions() const {
-        std::string options;
+    [[nodiscard]] std::string remedy() const {
+        std::string options = "--columns " + shell_argument(record_.selection);
         for (const auto& condition : record_.conditions)
             options += " --where " + shell_argument(condition_text(condition));
-        return "; choose the published rows with --where (the conditions were" + options + ")";
+        return std::string("; check the table, and choose what is published with --columns") +
+               (record_.conditions.empty() ? "" : " and --where") + " (the options were " +
+               options + ")";
     }
 
     const capture_facts& facts_;

@@ -126,15 +126,20 @@ bool row_evidence::continues_streams() const {
     return 2 * count_published(is_unchanged) > count(&row::belongs);
 }
 
-std::string row_evidence::find_changed_column() const {
-    for (const row& one : rows_) {
-        if (!one.is_published) continue;
-        if (plan_.is_template() && value_of(one.stored, plan_.tenant_column) != one.tenant)
-            return plan_.tenant_column;
-        for (const std::string& column : plan_.columns)
-            if (value_of(one.stored, column) != value_of(one.published, column)) return column;
-    }
-    return {};
+std::ptrdiff_t row_evidence::count_compared() const {
+    return count(&row::is_published);
+}
+
+std::ptrdiff_t row_evidence::count_changed(const std::string& column) const {
+    return count_published([&](const row& one) {
+        const bool names_stream = column == plan_.tenant_column;
+        return value_of(one.stored, column) !=
+               (names_stream ? std::string_view(one.tenant) : value_of(one.published, column));
+    });
+}
+
+std::ptrdiff_t row_evidence::count_unpublished() const {
+    return count([](const row& one) { return one.belongs && !one.is_published; });
 }
 
 std::string row_evidence::find_holder_of(
@@ -213,11 +218,18 @@ bool row_evidence::has_changed_membership() const {
 bool row_evidence::has_lost_values(const std::string& column) const {
     std::vector<std::optional<long double>> admitted;
     std::vector<std::optional<long double>> excluded;
+    std::optional<long double> newest_published;
     for (const row& one : rows_) {
+        if (one.is_published) newest_published = std::max(newest_published, one.number);
         if (one.belongs && !one.is_published) admitted.push_back(one.number);
         if (!meets(one, column, column)) excluded.push_back(one.number);
     }
     if (admitted.empty() || excluded.empty()) return !admitted.empty();
+    // After a reset, only new rows would be both excluded and unpublished.
+    const auto still_excluded = count([&](const row& one) {
+        return !one.is_published && one.number < newest_published && !meets(one, column, column);
+    });
+    if (still_excluded > std::ssize(admitted)) return false;
     const auto oldest = std::ranges::min(admitted);
     return oldest ? oldest < std::ranges::min(excluded) : admitted.size() > excluded.size();
 }

@@ -35,8 +35,11 @@ public:
     /// Whether most of the rows that belong to a stream are published with their present values.
     [[nodiscard]] bool continues_streams() const;
 
-    /// A published column, or that of the tenant, that disagrees with the streams.
-    [[nodiscard]] std::string find_changed_column() const;
+    /// The number of published rows, and of those in which the column disagrees with the stream.
+    [[nodiscard]] std::ptrdiff_t count_compared() const;
+    [[nodiscard]] std::ptrdiff_t count_changed(const std::string& column) const;
+    /// The number of rows that belong to a stream, but are not published.
+    [[nodiscard]] std::ptrdiff_t count_unpublished() const;
     /// Whether a row that is not new has begun or ceased to meet the conditions.
     [[nodiscard]] bool has_changed_membership() const;
     /// An unpublished column that has the stream's values of `column`. Unless it is in `hidden`, a
@@ -47,7 +50,7 @@ public:
     [[nodiscard]] std::string find_former_tenant_column() const;
     /// A column that separates published from unpublished rows better than that of the condition.
     [[nodiscard]] std::string find_former_condition_column(const std::string& column) const;
-    /// Whether the condition admits unpublished rows, and excludes none that seems older.
+    /// Whether the condition admits unpublished rows, and excludes few or none that seem older.
     [[nodiscard]] bool has_lost_values(const std::string& column) const;
 
 private:

@@ -19,7 +19,7 @@ const renames = (...pairs) => ({
 const drop = (column) => ({ Django: [`RemoveField(TABLE, "${column}")`], Alembic: [batch(`drop_column("${column}")`)] });
 
 // The column `total` is published, and `card` is hidden. Without `ends`, the outcome depends on whether the framework
-// rebuilds the table.
+// rebuilds the table. So does the name of a renamed column, which `totalNames` lists; null stands for none.
 const migrations = {
   add_column: {
     ends: "live",
@@ -45,16 +45,16 @@ const migrations = {
   },
   rename_hidden: renames(["card", "account"]),
   drop_hidden: drop("card"),
-  rename_published: { ends: "stale", ...renames(["total", "amount"]) },
-  drop_published: { ends: "stale", ...drop("total") },
+  rename_published: { ends: "live", totalNames: ["amount", null], ...renames(["total", "amount"]) },
+  drop_published: { ends: "live", totalNames: [null], ...drop("total") },
   swap_names: { ends: "stale", ...renames(["total", "amount"], ["card", "total"], ["amount", "card"]) },
 };
 const tables = Object.keys(migrations);
 
 const ids = [1, 2, 3, 4];
 const fill = (table) => `INSERT INTO ${table} (id, status, total, card) VALUES ${ids.map((id) => `(${id}, 'new', ${id}, 'secret')`)}`;
-const rowsText = (firstStatus, totalType = Number) =>
-  JSON.stringify(byId(ids.map((id) => ({ id, status: id === 1 ? firstStatus : "new", total: totalType(id) }))));
+const rowsText = (firstStatus, totalType = Number, totalName = "total") =>
+  JSON.stringify(byId(ids.map((id) => ({ id, status: id === 1 ? firstStatus : "new", ...(totalName && { [totalName]: totalType(id) }) }))));
 
 const program = await bundle("captured_tables.jsx");
 
@@ -76,7 +76,8 @@ async function watchTables(page) {
 /** Returns "live" or "stale", or nothing while the page is behind or a repair may follow. */
 async function outcome(gateway, table, text) {
   if (text === "stale") return gateway.stderr.includes(`'${table}' is not repaired automatically`) && "stale";
-  if (text !== rowsText("paid", migrations[table].totalType)) return false;
+  const { totalType, totalNames = ["total"] } = migrations[table];
+  if (!totalNames.some((name) => text === rowsText("paid", totalType, name))) return false;
   return ["", "table-altered"].includes(await captureTools(gateway).problems(table)) && "live";
 }
 

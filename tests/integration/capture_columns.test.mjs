@@ -36,7 +36,7 @@ describe("without --columns, the command", () => {
       "narrowed",
       "a rebuild loses a hidden name",
       rebuild("$", "id integer PRIMARY KEY, shown text", "SELECT id, hidden FROM $"),
-      /'shown'.*hidden column that has vanished/,
+      /'shown'.* in 1 of 1 .*'hidden', which has vanished/,
     ],
     ["rekeyed", "a hidden column becomes the key", rebuild("$", "id integer, shown text, hidden text PRIMARY KEY"), /primary key.*has changed/],
   ]) {

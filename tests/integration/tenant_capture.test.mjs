@@ -161,7 +161,7 @@ describe("a template", () => {
 
 describe("the repair of a template", { concurrency: true }, () => {
   const gateway = sharedGateway();
-  const { sql, capture, captured, history, problems, logged, repaired } = toolsOf(gateway);
+  const { sql, captured, history, problems, logged, repaired } = toolsOf(gateway);
 
   test("restores a deleted stream that had rows, and skips a closed one", async () => {
     await captured("ended");

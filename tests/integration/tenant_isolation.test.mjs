@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { connect } from "../client/support/client.mjs";
-import { byId, captureTools, rebuild, tableFrom } from "./support/capture.mjs";
+import { captureTools, rebuild, tableFrom } from "./support/capture.mjs";
 import { startClosedGateway } from "./support/closed_gateway.mjs";
 import { tokenOf } from "./support/credentials.mjs";
 import { at, call } from "./support/http.mjs";

@@ -5,6 +5,7 @@
 #include "cli/store/secret_columns.hpp"
 #include "store/capture/operations.hpp"
 #include "store/capture/plan.hpp"
+#include "store/errors.hpp"
 #include "store/open_store.hpp"
 
 #include <boost/algorithm/string/join.hpp>
@@ -148,7 +149,14 @@ store::capture_report
 install_with_progress(const std::string& store_url, store::capture_request request) {
     progress_line line("loading", progress_unit::rows);
     request.watch = line.watch();
-    return store::install_capture(store_url, request);
+    try {
+        return store::install_capture(store_url, request);
+    } catch (const store::error& fault) {
+        if (fault.which() != store::errc::closed) throw;
+        throw std::runtime_error(
+            "stopped; if the triggers are installed, a gateway or another run completes the load"
+        );
+    }
 }
 
 int run_capture(const invocation& call) {

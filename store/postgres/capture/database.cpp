@@ -306,7 +306,7 @@ private:
             "the role " + found.text(0, 1) +
                 " must own both the table and the schema streamld, or be a member of the roles "
                 "that do; it lacks the privileges of the role " +
-                found.text(0, 0)
+                found.text(0, 0) + ", so run `streamld capture` with another role"
         );
     }
 

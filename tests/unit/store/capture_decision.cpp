@@ -107,6 +107,10 @@ std::vector<decision_case> decision_cases() {
     const capture_change traced = [](capture_facts& facts) {
         facts.record.identity = column_identity::traced;
     };
+    const capture_change republished_last = [](capture_facts& facts) {
+        facts.sample->push_back(facts.sample->front());
+        facts.sample->back().key = "9";
+    };
     const capture_change lossy = [](capture_facts& facts) { facts.target.keeps_latest = false; };
     const capture_change disabled = [](capture_facts& facts) {
         facts.record.has_disabled_triggers = true;
@@ -187,6 +191,10 @@ std::vector<decision_case> decision_cases() {
         {"a conversion that copies a hidden column",
          {written, traced, with_problem("changes-missed"), without_name("secret")},
          "has vanished"},
+        {"one of several private rows that has become public",
+         {rebuilt_as({first, row_of("b", "x", 0, "null"), third, second, second}),
+          republished_last},
+         "repair id name"},
         {"a replacement table", {unchanged, moved}, "repair id name"},
         {"an unrelated table under the name", {written, moved}, "has other rows"},
         {"the same, for the command", {written, moved, by_operator}, "repair id name"},
