@@ -169,8 +169,8 @@ private:
             const std::string& column = condition.first;
             if (const std::string former = rows.find_former_condition_column(column);
                 !former.empty())
-                return "the published rows match the column '" + former + "' instead of '" +
-                       column + "'" + remedy();
+                return about(former) + " matches the published rows instead of '" + column + "'" +
+                       remedy();
             if (rows.has_lost_values(column))
                 return std::to_string(rows.count_unpublished()) + " sampled rows of " +
                        plan_.table.name +

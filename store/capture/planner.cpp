@@ -147,8 +147,8 @@ void require_usable_stream(
 } // namespace
 
 capture_plan plan_capture(capture_database& db, const capture_request& request) {
-    const capture_list captures =
-        db.status(); // All later facts are at least as new as its versions.
+    // All later facts are at least as new as these versions.
+    const capture_list captures = db.status();
     capture_plan plan{.table = require_source_table(db, request.table)};
     plan.stream = request.stream.empty() ? plan.table.plain_name : request.stream;
     auto existing = find_capture(db, plan.table.name, request.stream);
@@ -192,8 +192,8 @@ capture_plan plan_removal(
         plan.stream = existing->stream;
     } else if (!request.is_dry_run) {
         refuse_capture("the table " + plan.table.name + " has no such capture");
-    } else if (request.stream.empty(
-               )) { // A migration's reverse step is written before it is applied.
+    } else if (request.stream.empty()) {
+        // A migration's reverse step is written before it is applied.
         plan.stream = require_source_table(db, request.table).plain_name;
         warnings.push_back(
             "the table has no capture yet, so this script is for the stream '" + plan.stream +

@@ -206,6 +206,7 @@ public:
             {column_names_json(plan.table.columns)}
         );
         std::vector<sampled_row> rows;
+        rows.reserve(static_cast<std::size_t>(sample.rows()));
         for (int row = 0; row < sample.rows(); ++row)
             rows.push_back(
                 {sample.text(row, 0),
@@ -235,9 +236,8 @@ public:
 
     void remove(const capture_plan& plan) override {
         prepare();
-        drain_capture(
-            session_, plan.stream
-        ); // This leaves little to publish while the table is locked.
+        // This leaves little to publish while the table is locked.
+        drain_capture(session_, plan.stream);
         session_.change_schema([&] { db_.run_script(remove_capture_sql(plan)); });
     }
 

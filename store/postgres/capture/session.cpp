@@ -9,8 +9,7 @@ namespace streamld::store::postgres {
 namespace {
 
 constexpr std::chrono::milliseconds blocking_lock_timeout{100};
-constexpr std::chrono::milliseconds blocking_lock_pause{
-    400}; // Writers run freely between attempts.
+constexpr std::chrono::milliseconds blocking_lock_pause{400}; // Writers run freely meanwhile.
 constexpr std::chrono::seconds capture_lock_patience{30};
 constexpr std::chrono::milliseconds command_connect_timeout{10'000};
 

@@ -74,6 +74,7 @@ BEGIN
             (SELECT 'table-replaced' FROM pg_class WHERE oid = given AND oid <> triggered AND relkind IN ('r', 'p')),
             CASE
                 WHEN r.stream IS NULL AND t.is_altered THEN 'changes-missed'
+                WHEN a.conditions <> '{}' AND NOT r.fingerprint ? 'tables' THEN 'changes-missed' -- An earlier dump was restored.
                 WHEN r.stream IS NOT NULL AND triggered IS NOT NULL THEN streamld.capture_find_change(r.fingerprint, present)
             END,
             CASE

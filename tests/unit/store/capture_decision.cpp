@@ -63,14 +63,12 @@ capture_change rebuilt_as(const std::vector<std::string>& rows) {
         facts.sample.emplace();
         for (const std::string& members : rows) {
             const std::string key = std::to_string(facts.sample->size() + 1);
+            const std::string start = R"({"id":)" + key + ',';
             capture::sampled_row row{
-                key,
-                members.find(R"("private":0)") != std::string::npos,
-                R"({"id":)" + key + ',' + members + '}'};
+                key, members.find(R"("private":0)") != std::string::npos, start + members + '}'};
             if (key == "1" || key == "3") {
                 row.stream = key == "1" ? "t.x" : "t.y%2Ez";
-                row.published =
-                    R"({"id":)" + key + (key == "1" ? R"(,"name":"a"})" : R"(,"name":"c"})");
+                row.published = start + (key == "1" ? R"("name":"a"})" : R"("name":"c"})");
             }
             facts.sample->push_back(row);
         }
@@ -90,35 +88,38 @@ struct decision_case {
     std::string expected; // The verdict with the columns, or a part of the reason.
 };
 
-std::vector<decision_case> decision_cases() {
-    const std::string first = row_of("a", "x", 0, R"("s1")");
-    const std::string second = row_of("b", "x", 1, R"("s2")");
-    const std::string third = row_of("c", "y.z", 0, R"("s3")");
-    const capture_change unchanged = rebuilt_as({first, second, third});
-    const capture_change written =
-        rebuilt_as({row_of("A", "x", 0, "1"), second, row_of("C", "y.z", 0, "3"), first});
-    const capture_change swapped =
-        rebuilt_as({row_of("s1", "x", 0, R"("a")"), second, row_of("s3", "y.z", 0, R"("c")")});
-    const capture_change by_operator = [](capture_facts& facts) { facts.is_operator = true; };
-    const capture_change chosen = [](capture_facts& facts) {
-        facts.is_operator = facts.plan.sets_columns = true;
-        facts.plan.columns = {"id"};
-    };
-    const capture_change traced = [](capture_facts& facts) {
-        facts.record.identity = column_identity::traced;
-    };
-    const capture_change republished_last = [](capture_facts& facts) {
-        facts.sample->push_back(facts.sample->front());
-        facts.sample->back().key = "9";
-    };
-    const capture_change lossy = [](capture_facts& facts) { facts.target.keeps_latest = false; };
-    const capture_change disabled = [](capture_facts& facts) {
-        facts.record.has_disabled_triggers = true;
-    };
-    const capture_change moved = [](capture_facts& facts) {
-        facts.record.table = "t_old";
-        facts.plan.moves = true;
-    };
+void by_operator(capture_facts& facts) {
+    facts.is_operator = true;
+}
+
+void chosen(capture_facts& facts) {
+    facts.is_operator = facts.plan.sets_columns = true;
+    facts.plan.columns = {"id"};
+}
+
+void traced(capture_facts& facts) {
+    facts.record.identity = column_identity::traced;
+}
+
+void republished_last(capture_facts& facts) {
+    facts.sample->push_back(facts.sample->front());
+    facts.sample->back().key = "9";
+}
+
+void lossy(capture_facts& facts) {
+    facts.target.keeps_latest = false;
+}
+
+void disabled(capture_facts& facts) {
+    facts.record.has_disabled_triggers = true;
+}
+
+void moved(capture_facts& facts) {
+    facts.record.table = "t_old";
+    facts.plan.moves = true;
+}
+
+std::vector<decision_case> traced_cases() {
     return {
         {"a harmless change", {with_problem("table-altered")}, "live id name"},
         {"a dropped hidden column", {without_name("secret")}, "live id name"},
@@ -148,6 +149,19 @@ std::vector<decision_case> decision_cases() {
         {"a replaced condition",
          {with_column("private", "old"), with_column("secret", "private")},
          "--where"},
+    };
+}
+
+std::vector<decision_case> rebuild_cases() {
+    const std::string first = row_of("a", "x", 0, R"("s1")");
+    const std::string second = row_of("b", "x", 1, R"("s2")");
+    const std::string third = row_of("c", "y.z", 0, R"("s3")");
+    const capture_change unchanged = rebuilt_as({first, second, third});
+    const capture_change written =
+        rebuilt_as({row_of("A", "x", 0, "1"), second, row_of("C", "y.z", 0, "3"), first});
+    const capture_change swapped =
+        rebuilt_as({row_of("s1", "x", 0, R"("a")"), second, row_of("s3", "y.z", 0, R"("c")")});
+    return {
         {"a rebuild", {unchanged}, "repair id name"},
         {"a rebuild before the sample",
          {unchanged, [](capture_facts& facts) { facts.sample.reset(); }},
@@ -210,12 +224,9 @@ std::string describe_decision(const capture::capture_decision& decision) {
     return text;
 }
 
-} // namespace
-
-BOOST_AUTO_TEST_SUITE(store_capture_decision)
-
-BOOST_AUTO_TEST_CASE(each_change_gets_its_verdict_and_keeps_the_conditions) {
-    for (const decision_case& each : decision_cases()) {
+/// No decision may change the conditions.
+void check_decisions(const std::vector<decision_case>& cases) {
+    for (const decision_case& each : cases) {
         capture_facts facts = healthy_capture();
         for (const capture_change& change : each.changes)
             change(facts);
@@ -227,6 +238,18 @@ BOOST_AUTO_TEST_CASE(each_change_gets_its_verdict_and_keeps_the_conditions) {
         BOOST_TEST(is_expected, each.subject << ": " << text);
         BOOST_TEST((decision.plan.conditions == facts.record.conditions), each.subject);
     }
+}
+
+} // namespace
+
+BOOST_AUTO_TEST_SUITE(store_capture_decision)
+
+BOOST_AUTO_TEST_CASE(the_catalog_decides_while_it_traces_the_columns) {
+    check_decisions(traced_cases());
+}
+
+BOOST_AUTO_TEST_CASE(the_rows_decide_after_a_rebuild) {
+    check_decisions(rebuild_cases());
 }
 
 BOOST_AUTO_TEST_SUITE_END()
