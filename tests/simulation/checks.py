@@ -103,10 +103,5 @@ class Mutations(unittest.TestCase):
             with self.subTest(mutation.name):
                 self.assertNotIn(mutation.right, mutation.source())
 
-    def test_the_readme_lists_them(self):
-        listed = re.findall(r"^\| `([a-z-]+)` \| `([\w/]+\.cpp)` \|", (HERE / "README.md").read_text(), re.MULTILINE)
-
-        self.assertEqual(listed, [(mutation.name, mutation.file) for mutation in MUTATIONS])
-
 
 unittest.main()

@@ -1,4 +1,4 @@
-"""Faults that are made on purpose in copies of gateway/hub/. README.md lists them."""
+"""Faults that are made on purpose in copies of gateway/hub/."""
 
 from pathlib import Path
 from typing import NamedTuple
