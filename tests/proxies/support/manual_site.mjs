@@ -1,10 +1,12 @@
-// A proxy and its gateway, configured as in docs/operations/proxies.md. Only host names, ports and file paths are replaced.
+// A proxy and its gateway, configured as in docs/operations/proxies.md and, for h2c, load-balancing.md. Only host names, ports and file
+// paths are replaced.
 
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { connect } from "node:http2";
 import { text as readText } from "node:stream/consumers";
 import { connect as connectTls } from "node:tls";
+import { namedBlock } from "../../examples/support/named_block.mjs";
 import { makeCertificate } from "../../integration/support/certificate.mjs";
 import { startGateway } from "../../integration/support/gateway.mjs";
 import { freePort } from "../../integration/support/port.mjs";
@@ -50,7 +52,8 @@ export function configuration(program, layout, upstream) {
   const host = manualBlock(`${program}-host`);
   const edits = layout === "path" ? prefixEdits[program](manualBlock(`${program}-prefix`), host) : [];
   const block = changed(host, [...edits, [layouts.host.name, "localhost"]]);
-  return upstream === "h2c" ? changed(block, [[upstreamParts[program].exec(block)[0], manualBlock(`${program}-h2c`)]]) : block;
+  if (upstream !== "h2c") return block;
+  return changed(block, [[upstreamParts[program].exec(block)[0], namedBlock("docs/operations/load-balancing.md", `${program}-h2c`)]]);
 }
 
 /** Starts the proxy and its gateway. `upstream` is "HTTP/1.1" or "h2c". `base` is the public URL, with a trailing slash. */
