@@ -1,10 +1,15 @@
 // engine: sqlite
-// Runs docs/guides/live-chart.md, and uses its page in Chromium.
+// Runs docs/guides/live-chart.md, and uses its page in Chromium, directly and behind the documented nginx.
 
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { sharedBrowser } from "../browser/support/browser.mjs";
+import { makeCertificate } from "../integration/support/certificate.mjs";
+import { freePort } from "../integration/support/port.mjs";
+import { configuration } from "../proxies/support/manual_site.mjs";
+import { changed, runPastedBlock, startServer } from "../proxies/support/proxies.mjs";
 import { openChartGuide } from "./support/live_chart.mjs";
+import { namedBlock } from "./support/named_block.mjs";
 import { shows } from "./support/web_page.mjs";
 
 describe("the guide to a live chart", () => {
@@ -35,5 +40,37 @@ describe("the guide to a live chart", () => {
     await shows(page, "[role=status]", `live, ${loads.length} samples`);
     assert.ok((await page.evaluate(() => `${window.chart.data[1]}`)) === `${loads}`, "the chart has the stored samples");
     assert.ok(await page.evaluate(() => window.chart.scales.y.max >= 9), "the new sample is drawn");
+  });
+
+  it("stays live behind nginx, where visitors can only read the samples", async (t) => {
+    const gatewayPort = await freePort();
+    const location = namedBlock("docs/guides/live-chart.md", "chart-location");
+    const proxy = await startServer(t, {}, async (server) => {
+      const block = changed(configuration("nginx", "path"), [
+        ["127.0.0.1:8080", `127.0.0.1:${gatewayPort}`],
+        // Debian's nginx.conf includes these types.
+        ["server {", `server { include /etc/nginx/mime.types; ${changed(location, [["/var/www", server.folder]])}`],
+      ]);
+      return runPastedBlock.nginx(server, block, await makeCertificate(server.folder));
+    });
+    const site = `https://localhost:${proxy.port}`;
+    const guide = await openChartGuide(t, {
+      "https://app.example": site,
+      "/var/www": proxy.folder,
+      "sudo ": "",
+      "--trusted-proxy": `--listen 127.0.0.1:${gatewayPort} --trusted-proxy`,
+    });
+    await guide.stop("web");
+    await guide.shell(`sed -i 's|${guide.url()}|http://127.0.0.1:${gatewayPort}|' sample.sh`);
+    await guide.run();
+
+    const page = await open(t, site, { ignoreHTTPSErrors: true });
+    const status = await page.getByText(/^live, \d{5} samples/).textContent();
+    await page.getByText(/^live/).filter({ hasNotText: status }).waitFor();
+
+    const statusOf = (path, options) => page.evaluate(async (args) => (await fetch(...args)).status, [`/live/streams/${path}`, options ?? {}]);
+    assert.equal(await statusOf("load/events", { method: "POST", body: "1" }), 401);
+    assert.equal(await statusOf("load", { method: "DELETE" }), 401);
+    assert.equal(await statusOf("other/events"), 401);
   });
 });

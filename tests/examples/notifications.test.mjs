@@ -5,16 +5,21 @@ import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { sharedBrowser } from "../browser/support/browser.mjs";
 import { openManualPage } from "./support/manual_page.mjs";
+import { namedBlock } from "./support/named_block.mjs";
 import { shows } from "./support/web_page.mjs";
+
+const path = "docs/guides/notifications.md";
 
 describe("the guide to notifications", () => {
   const open = sharedBrowser();
   const showsInbox = (page, ...texts) => shows(page, "[role=status], li", ...texts);
 
   it("keeps the unread state of a user's devices equal until the user is revoked", async (t) => {
-    const guide = await openManualPage(t, "docs/guides/notifications.md");
+    const guide = await openManualPage(t, path);
     await guide.run({ until: "Withdraw a notification" });
-    const visit = (user) => open(t, `${guide.url(3000)}/?user=${user}`);
+    await guide.listening(3000);
+    const printUrl = namedBlock(path, "page-url").replace("http://127.0.0.1:3000", guide.url(3000));
+    const visit = async (user) => open(t, (await guide.shell(printUrl.replaceAll("alice", user))).trim());
     const [laptop, phone, bob] = [await visit("alice"), await visit("alice"), await visit("bob@example.org")];
     await showsInbox(phone, "2 unread", "Please review", "The build passed");
 

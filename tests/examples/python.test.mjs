@@ -1,5 +1,5 @@
 // engine: sqlite
-// Installs the Python client from a git URL and from its wheel, runs docs/guides/python.md, and uses its page in Chromium.
+// Installs the Python client from a git URL and from its wheel, runs docs/guides/python.md, and uses its backend from Chromium.
 
 import assert from "node:assert/strict";
 import { readFile, rm, writeFile } from "node:fs/promises";
@@ -92,10 +92,12 @@ describe("the Python guide", () => {
       find from-wheel -type f`);
     assert.match(files, /\/streamld\/py\.typed$/m);
     assert.match(files, /\.dist-info\/(licenses\/)?LICENSE$/m);
+    const [, html] = /^```html file=index.html\n([^]*?)^```$/m.exec(await readFile(join(root, "docs/guides/llm-streaming.md"), "utf8"));
+    await writeFile(join(guide.dir, "index.html"), html.replaceAll("http://127.0.0.1:8080", guide.url()));
     await guide.run();
     await guide.listening(8000);
 
-    const serve = `streamld serve --jwt-keys jwt.key --allow-origin ${guide.url(8000)}`;
+    const serve = `streamld serve --allow-origin ${guide.url(8000)}`;
     const pauses = [40, 80];
     for (const word of pauses) await writeFile(join(guide.dir, `pause-${word}`), "");
     const page = await open(t, guide.url(8000));
