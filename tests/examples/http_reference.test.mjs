@@ -100,7 +100,7 @@ test("http-admin.md", async (t) => {
   await check("POST /streams/orders/events", 201, { json: 1, fields: { sequence: 5 } });
 });
 
-test("http-monitoring.md and internal-endpoints.md", async (t) => {
+test("http-monitoring.md, and the internal paths that http.md names", async (t) => {
   const { page, check } = await runPage(t, "http-monitoring.md");
   const headers = { Host: "other.example" };
 

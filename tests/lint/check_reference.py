@@ -14,6 +14,7 @@ from markdown_text import headings
 from sources import ROOT, finish, source_files
 
 REFERENCE = ROOT / "docs/reference"
+INTERNAL_PATHS = re.compile(r"/doctor/.*|/streamld/mirror")  # http.md says only that these are internal.
 SOURCES = {name: (ROOT / name).read_text() for name in source_files() if re.fullmatch(r"gateway/.*\.cpp", name)}
 
 
@@ -50,13 +51,15 @@ def without_placeholder_names(endpoint: str) -> str:
 
 def endpoints() -> set[str]:
     rows = find("gateway/api/routes.cpp", r'\{("[A-Z]+",\s*"[^"]+")')
+    routes = [json.loads(f"[{row}]") for row in rows]
     # The manual shows the Durable Streams routes under the path /ds.
-    return {without_placeholder_names(" ".join(json.loads(f"[{row}]")).replace("{durable}", "/ds")) for row in rows}
+    return {without_placeholder_names(f"{method} {path}".replace("{durable}", "/ds"))
+            for method, path in routes if not INTERNAL_PATHS.fullmatch(path)}
 
 
 def documented_endpoints() -> set[str]:
     """The endpoints that have a heading or start a table row. A link, as in the list in http.md, does not count."""
-    pages = [*REFERENCE.glob("*.md"), ROOT / "docs/development/internal-endpoints.md"]
+    pages = REFERENCE.glob("*.md")
     titles = [title for page in pages for title in headings(page) + re.findall(r"\n\| (`[^|]*)", page.read_text())]
     return {without_placeholder_names(found) for title in titles for found in re.findall(r"`([A-Z]+ /[^`?]*)", title)}
 
