@@ -62,14 +62,16 @@ describe("readers that stop reading", () => {
     const gateway = await startGateway(t);
     const warmUp = scaled(20_000, 2_000);
     const witness = await open.WebSocket(gateway, "poured", 0);
-    const readWarmUp = takeFrames(witness, 1, warmUp);
-    await pour(gateway, "poured", 1, warmUp);
-    await within(readWarmUp, "the warm-up", 60);
-
     const stalled = [];
     for (let i = 0; i < 5; i += 1) {
-      for (const transport of Object.keys(open)) stalled.push(await open[transport](gateway, "poured", warmUp));
+      for (const transport of Object.keys(open)) stalled.push(await open[transport](gateway, "poured", 0));
     }
+    // A shard caches a stream only while it has a reader of it. All readers take part in the warm-up, so that every
+    // shard's cache is full before the measurement, and its growth is not counted as a cost of the stall.
+    const readWarmUp = Promise.all([witness, ...stalled].map((reader) => takeFrames(reader, 1, warmUp)));
+    await pour(gateway, "poured", 1, warmUp);
+    await within(readWarmUp, "the warm-up", workloadSeconds);
+
     for (const reader of stalled) reader.pause();
     const before = await gateway.rss();
     let highest = before;
