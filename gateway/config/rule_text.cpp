@@ -153,14 +153,17 @@ std::int64_t parse_limit(const rule_limit& limit, std::string_view text) {
 }
 
 std::string limits_text(const store::retention_rule& rule, char separator) {
-    if (!has_limit(rule)) return "keep-all";
+    return has_limit(rule) ? fields_text(rule, separator) : "keep-all";
+}
+
+std::string fields_text(const store::retention_rule& rule, char separator) {
     std::string text;
     for (const auto& limit : rule_limits)
         if (const auto value = rule.*limit.value)
             text += std::string(limit.word) + '=' + limit_text(limit, *value) + separator;
     for (const auto& flag : rule_flags)
         if (rule.*flag.value) text += std::string(flag.word) + separator;
-    text.pop_back();
+    if (!text.empty()) text.pop_back();
     return text;
 }
 

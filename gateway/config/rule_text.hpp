@@ -24,4 +24,7 @@ namespace streamld::app {
 /// `age=7d`, `guard-consumers` and so on; `keep-all` where it has no limit.
 [[nodiscard]] std::string limits_text(const store::retention_rule& rule, char separator);
 
+/// Like limits_text(), but lists the fields that are set even if none of them is a limit.
+[[nodiscard]] std::string fields_text(const store::retention_rule& rule, char separator);
+
 } // namespace streamld::app

@@ -166,6 +166,36 @@ describe("rules of retention", { concurrency: 2 }, () => {
       assert.equal((await command(...words)).code, 2, words.join(" "));
   });
 
+  test("the command names the limits and guards that a new rule does not keep", async (t) => {
+    const gateway = await startGateway(t, { args: ["--retention", "*?age=30d"] });
+    const dropped = async (...words) => {
+      const { code, stderr } = await runToEnd(["retention", ...words, "--url", gateway.base]);
+      assert.equal(code, 0, stderr);
+      return stderr.replace("streamld: warning: the new rule does not keep these settings of the rule for ", "").trim();
+    };
+
+    assert.equal(await dropped("job.*", "--age", "2h", "--bytes", "1MB", "--guard-consumers"), "");
+    assert.equal(await dropped("job.*", "--age", "1h", "--dry-run"), "job.*: bytes=1MB guard-consumers");
+    assert.equal(await dropped("job.1", "--count", "5", "--keep-latest"), "job.*: age=2h bytes=1MB guard-consumers");
+    assert.equal(await dropped("job.1", "--count", "9", "--json"), "job.1: keep-latest");
+    assert.equal(await dropped("job.1*", "--age", "1h", "--bytes", "2MB"), "job.*: guard-consumers");
+    assert.equal(await dropped("job.*", "--keep-all"), "job.*: age=2h bytes=1MB guard-consumers");
+    assert.equal(await dropped("job.*", "--count", "1"), "");
+    assert.equal(await dropped("other", "--count", "1"), "*: age=30d");
+  });
+
+  test("the command also names them if its token cannot subscribe", async (t) => {
+    const tokens = operatorFile('publisher-token-0123456789 {"publish":["job.*"],"admin":true}\n', t);
+    const gateway = await startGateway(t, { args: ["--tokens", tokens] });
+    const command = (...words) => runToEnd(["retention", "job.1", ...words, "--url", gateway.base, "--token-file", tokens]);
+    await command("--count", "5", "--guard-consumers");
+
+    const { code, stderr } = await command("--age", "1h");
+
+    assert.equal(code, 0, stderr);
+    assert.match(stderr, /the rule for job\.1: count=5 guard-consumers\n/);
+  });
+
   test("a command that looks into a store applies none; the next gateway does", async (t) => {
     const gateway = await startGateway(t);
     await fill(gateway, "s", 5);

@@ -7,8 +7,10 @@
 #include "config/rule_text.hpp"
 
 #include <boost/json/array.hpp>
+#include <boost/json/parse.hpp>
 #include <boost/json/serialize.hpp>
 
+#include <iostream>
 #include <utility>
 
 namespace streamld::app {
@@ -21,8 +23,8 @@ constexpr std::string_view retention_help =
     "Lists, sets or removes retention rules, which delete old events and streams automatically.\n"
     "STREAMS is a stream name, or a prefix followed by *. Without options, the command shows\n"
     "the rules for STREAMS. With a limit such as --count or --age, it replaces the rule for\n"
-    "STREAMS. A stream uses its own rule or, if it has none, the rule with the longest\n"
-    "matching prefix.\n"
+    "STREAMS, and warns of each limit or guard that the new rule lacks. A stream uses its own\n"
+    "rule or, if it has none, the rule with the longest matching prefix.\n"
     "\n"
     "A rule starts deleting at once, without confirmation. Use --dry-run first to see what it\n"
     "would delete. See docs/operations/retention.md.\n"
@@ -113,10 +115,22 @@ std::string rules_in_columns(const boost::json::array& rules) {
     return in_columns(rows);
 }
 
-int run_retention(const invocation& call) {
-    const rule_kind kind{"/retention", "/retention", &rules_in_columns};
-    const std::optional<new_rule> wanted = read_new_rule(call);
-    if (!call.has("dry-run")) return run_rule_command(kind, call, wanted);
+/// Names the limits and guards of the current rule that the new rule lacks. Empty if it has all.
+std::string dropped_fields_warning(const boost::json::object& current, const new_rule& wanted) {
+    boost::json::object dropped = current;
+    const boost::json::value fields = boost::json::parse(wanted.body);
+    for (const auto& field : fields.as_object())
+        dropped.erase(field.key());
+    const store::retention_rule rule = rule_in(dropped);
+    const std::string text = fields_text(rule, ' ');
+    if (text.empty()) return {};
+    return "streamld: warning: the new rule does not keep these settings of the rule for " +
+           scope_text(rule.scope) + ": " + text + "\n";
+}
+
+void preview_rule(
+    const rule_kind& kind, const invocation& call, const std::optional<new_rule>& wanted
+) {
     if (!wanted && !call.has("remove"))
         throw usage_error(
             "--dry-run requires a limit such as --count 1000, or --keep-all or --remove"
@@ -124,7 +138,19 @@ int run_retention(const invocation& call) {
     const http_client::request change = change_request(kind, call, wanted);
     http_client::connection gateway(read_target(call));
     print_retention_preview(gateway, change, call.has("json"));
-    return exit_done;
+}
+
+int run_retention(const invocation& call) {
+    const rule_kind kind{"/retention", "/retention", &rules_in_columns};
+    const std::optional<new_rule> wanted = read_new_rule(call);
+    const auto current = wanted ? fetch_current_rule(kind, call) : std::nullopt;
+    int status = exit_done;
+    if (call.has("dry-run"))
+        preview_rule(kind, call, wanted);
+    else
+        status = run_rule_command(kind, call, wanted);
+    if (wanted && current) std::cerr << dropped_fields_warning(*current, *wanted);
+    return status;
 }
 
 } // namespace

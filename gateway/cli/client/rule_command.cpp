@@ -87,6 +87,28 @@ http_client::request change_request(
     return change;
 }
 
+std::optional<boost::json::object>
+fetch_current_rule(const rule_kind& kind, const invocation& call) {
+    const auto scope = named_scope(call, true);
+    http_client::connection gateway(read_target(call));
+    boost::json::array rules;
+    try {
+        rules = fetch_rules(gateway, kind, scope);
+    } catch (const refusal& error) {
+        // A token that can set a stream's rule but not read the stream can still list the rules.
+        if (error.slug() != "forbidden") throw;
+        rules = fetch_rules(gateway, kind, {scope.name, true});
+    }
+    // The list has prefixes before streams, and a prefix before the longer ones that start with it.
+    std::optional<boost::json::object> current;
+    for (const boost::json::value& each : rules) {
+        const auto other = scope_in(each.as_object());
+        if (other == scope || (other.is_prefix && scope.name.starts_with(other.name)))
+            current = each.as_object();
+    }
+    return current;
+}
+
 int run_rule_command(
     const rule_kind& kind, const invocation& call, const std::optional<new_rule>& wanted
 ) {

@@ -26,6 +26,11 @@ struct new_rule {
     const rule_kind& kind, const invocation& call, const std::optional<new_rule>& wanted
 );
 
+/// Fetches the rule that a new rule for STREAMS would replace or override: the one for exactly
+/// STREAMS, or else the one with the longest prefix. Rules that the token cannot read are ignored.
+[[nodiscard]] std::optional<boost::json::object>
+fetch_current_rule(const rule_kind& kind, const invocation& call);
+
 /// Sets the rule, or removes it, or neither, and prints what holds.
 [[nodiscard]] int run_rule_command(
     const rule_kind& kind, const invocation& call, const std::optional<new_rule>& wanted
