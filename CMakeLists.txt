@@ -131,7 +131,7 @@ endif()
 
 # streamld_sources(<target> <optimization> <parent> <directory>...) adds the sources of directories in <parent> to
 # <target>. A unity build compiles them as one file. A release build uses the given optimization level: -O2 for the
-# path of an event, and lower levels, which compile faster, for the rest (docs/development/benchmarks.md).
+# path of an event, and lower levels, which compile faster, for the rest (see CONTRIBUTING.md).
 function(streamld_sources target optimization parent)
   list(TRANSFORM ARGN REPLACE ".+" "${PROJECT_SOURCE_DIR}/${parent}/\\0/*.cpp" OUTPUT_VARIABLE patterns)
   file(GLOB sources CONFIGURE_DEPENDS RELATIVE "${PROJECT_SOURCE_DIR}" ${patterns})

@@ -13,6 +13,7 @@
 #include "cli/doctor/doctor.hpp"
 #include "cli/serve_commands.hpp"
 #include "cli/store/command.hpp"
+#include "config/suggestion.hpp"
 #include "store/open_store.hpp"
 
 #include <algorithm>
@@ -114,7 +115,7 @@ int report_unknown_command(const std::string& word) {
         for (const command& each : group.commands)
             names.emplace_back(each.name);
     return report_usage_error(
-        "", "'" + word + "' is not a command" + did_you_mean(nearest_word(word, names))
+        "", "'" + word + "' is not a command" + did_you_mean(suggest_name(word, names))
     );
 }
 

@@ -23,7 +23,7 @@ options:
   --ca FILE          trust the CA certificates in this PEM file instead of the system's
 
 examples:
-  streamld mirror wss://events.example/replication --stream 'orders.*' --token-file token
+  streamld mirror https://events.example --stream 'orders.*' --token-file token
   streamld mirror http://127.0.0.1:8080 --listen 127.0.0.1:8081 --store sqlite:edge.db
 
 exit status: 0 stopped by a signal, 1 failed to start, 2 invalid settings

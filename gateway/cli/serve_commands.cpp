@@ -10,6 +10,7 @@
 #include "store/errors.hpp"
 #include "store/maintenance.hpp"
 
+#include <algorithm>
 #include <cerrno>
 #include <iostream>
 #include <string>
@@ -22,9 +23,35 @@ namespace {
 
 constexpr std::chrono::seconds health_timeout{3};
 
+// The text of -h. It must fit on a screen of 24 lines and 80 columns, with the prompt.
+constexpr std::string_view serve_summary = R"(usage: streamld serve [options]
+
+Runs a gateway. These are the settings that most installations need:
+
+  --listen ADDRESS         IP:PORT or unix:PATH (default: 127.0.0.1:8080)
+  --store STORE            sqlite:PATH or postgres://USER@HOST/DB
+                           (default: sqlite:streamld.db)
+  --retention RULE         delete old events, such as 'orders.*?age=7d'
+  --allow-origin ORIGIN    allow web pages at this origin (CORS)
+  --public-url URL         the URL that clients use, if there is a proxy
+  --trusted-proxy ADDRESS  trust this proxy's X-Forwarded-* headers
+  --tokens FILE            accept the tokens that `streamld token make` prints
+  --jwt-keys FILE|URL      accept JWTs that are signed with these keys
+  --jwt-grant JSON         what a JWT allows: {"subscribe":["user.{sub}"]}
+  --anonymous-grant JSON   what a client without a token is allowed
+  --tls-certificate FILE   serve HTTPS with this PEM certificate chain
+  --tls-key FILE           the private key of that certificate
+  --log-level LEVEL        debug, info, warning or error (default: info)
+  --config FILE            read settings from this file
+
+Each setting is also an environment variable, such as STREAMLD_STORE.
+`streamld serve --help` describes all settings.
+)";
+
 constexpr std::string_view serve_introduction = R"(usage: streamld serve [options]
 
-Runs a gateway until it receives SIGTERM or SIGINT.
+Runs a gateway until it receives SIGTERM or SIGINT. `streamld serve -h` lists only the most
+common settings.
 
 Every option is a setting that you can also put in an environment variable
 (`STREAMLD_HEARTBEAT=20s`) or in the config file (`heartbeat = 20s`). Options override
@@ -83,6 +110,8 @@ int report_faults(std::string_view command, const config_result& settings) {
 int run_serve(const invocation& call) {
     const config_result settings = read_config(call.arguments);
     if (settings.wants_help) {
+        const auto is_long_form = [](std::string_view argument) { return argument == "--help"; };
+        if (std::ranges::none_of(call.arguments, is_long_form)) return print_help(serve_summary);
         std::cout << serve_introduction << settings_help() << serve_examples;
         return exit_done;
     }

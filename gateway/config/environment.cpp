@@ -55,6 +55,8 @@ void warn_of_slips(std::vector<std::string>& warnings) {
         const std::string_view name = variable.substr(variable_prefix.size());
         if (name == "CONFIG" || find_setting(name) != nullptr) continue;
         if (std::ranges::find(others, variable) != others.end()) continue;
+        // Kubernetes sets STREAMLD_PORT to such a URL if a service is named streamld.
+        if (entry.substr(variable.size()).starts_with("=tcp://")) continue;
         const std::string nearest = nearest_setting(name);
         if (!nearest.empty())
             warnings.push_back(

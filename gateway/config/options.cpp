@@ -21,13 +21,17 @@ bool is_setting_value(const std::string& name, std::string_view next) {
     return (row == nullptr || !row->is_flag) && !next.starts_with("--");
 }
 
+/// For example "; did you mean --listen?".
+std::string setting_hint(std::string_view name) {
+    const std::string nearest = nearest_setting(name);
+    return nearest.empty() ? "" : did_you_mean("--" + nearest);
+}
+
 void add_setting(const parsed_argument& option, source_result& to) {
     const std::string label = "--" + option.name;
     const setting* const row = find_option(option.name);
     if (row == nullptr && option.name != "config") {
-        const std::string nearest = nearest_setting(option.name);
-        const std::string hint = nearest.empty() ? "" : did_you_mean("--" + nearest);
-        to.faults.push_back(label + " is not an option" + hint);
+        to.faults.push_back(label + " is not an option" + setting_hint(option.name));
     } else if (!option.value && (row == nullptr || !row->is_flag)) {
         to.faults.push_back(label + " needs a value");
     } else {
@@ -38,6 +42,12 @@ void add_setting(const parsed_argument& option, source_result& to) {
     }
 }
 
+/// An operand with one dash, such as -p, is a guess at a short option.
+std::string operand_fault(const std::string& operand) {
+    const std::string hint = operand.starts_with('-') ? setting_hint(operand.substr(1)) : "";
+    return "'" + operand + "' is not an option" + hint;
+}
+
 /// If an option names a file of secrets, an operand may be part of a secret given by mistake.
 void reject_operands(const std::vector<std::string>& operands, source_result& to) {
     bool is_shown = true;
@@ -45,7 +55,7 @@ void reject_operands(const std::vector<std::string>& operands, source_result& to
         if (const setting* const row = find_setting(name)) is_shown &= !row->names_secrets;
     for (const std::string& operand : operands)
         to.faults.push_back(
-            is_shown ? "'" + operand + "' is not an option"
+            is_shown ? operand_fault(operand)
                      : "unexpected argument (not shown, because it may be a secret); --tokens, "
                        "--jwt-keys and --webhooks each accept one file name"
         );

@@ -1,7 +1,7 @@
 #include "config/table.hpp"
 
 #include "base/ascii.hpp"
-#include "base/nearest_word.hpp"
+#include "config/suggestion.hpp"
 
 #include <algorithm>
 
@@ -44,7 +44,7 @@ std::string nearest_setting(std::string_view name) {
     for (const setting_group& group : all_settings())
         for (const setting& row : group.settings)
             names.push_back(row.name);
-    return nearest_word(spelled_as_setting(name), names);
+    return suggest_name(spelled_as_setting(name), names);
 }
 
 } // namespace streamld::app

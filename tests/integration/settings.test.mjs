@@ -108,6 +108,16 @@ describe("the command line", () => {
     [["bakup"], 2, /'bakup' is not a command; did you mean backup\?/],
     [["--listen", "127.0.0.1:0"], 2, /streamld serve --listen/],
     [["sql", "--role"], 2, /did you mean --roles\?/],
+    [["subscribe", "orders"], 2, /'subscribe' is not a command; did you mean tail\?/],
+    [["start"], 2, /did you mean serve\?/],
+    [["ls"], 2, /did you mean streams\?/],
+    [["serve", "--port", "9000"], 2, /--port is not an option; did you mean --listen\?/],
+    [["serve", "-p", "9000"], 2, /'-p' is not an option; did you mean --listen\?/],
+    [["serve", "--cors=*"], 2, /did you mean --allow-origin\?/],
+    [["serve", "--db", "events.db"], 2, /did you mean --store\?/],
+    [["tail", "orders", "--port=9000"], 2, /did you mean --url\?/],
+    [["tail", "orders", "--from", "1"], 2, /did you mean --after\?/],
+    [["backup", "--port", "9000"], 2, /--port is not an option\n/],
   ]) {
     test(args.join(" "), async () => {
       const end = await runToEnd(args);
@@ -116,4 +126,18 @@ describe("the command line", () => {
       assert.match(code === 0 ? end.stdout : end.stderr, told);
     });
   }
+
+  test("serve -h fits on one screen and agrees with --help", async () => {
+    const summary = (await runToEnd(["serve", "-h"])).stdout;
+    const complete = (await runToEnd(["serve", "--help"])).stdout;
+
+    const lines = summary.trimEnd().split("\n");
+    assert.ok(lines.length < 24 && lines.every((line) => line.length <= 80), summary);
+    const rows = summary.split("\n  --").slice(1);
+    assert.ok(rows.length > 10 && complete.includes("\n  --max-payload "));
+    for (const row of rows) {
+      const [synopsis] = complete.match(new RegExp(`^  --${row.split(" ")[0]} .*`, "m"));
+      assert.equal(row.match(/\(default: .*\)/)?.[0], synopsis.match(/\(default: .*\)/)?.[0], synopsis);
+    }
+  });
 });

@@ -3,6 +3,7 @@
 #include "api/http/parameters.hpp"
 #include "base/nearest_word.hpp"
 #include "base/printable.hpp"
+#include "config/suggestion.hpp"
 #include "store/errors.hpp"
 
 #include <algorithm>
@@ -26,12 +27,12 @@ bool takes_value(const command& definition, const std::string& name) {
            is_operand_alias(name);
 }
 
-std::string nearest_option(const command& definition, const std::string& typed) {
-    std::vector<std::string> known{"--help"};
+std::string nearest_option(const command& definition, const std::string& name) {
+    std::vector<std::string> known{"help"};
     for (const auto* names : {&definition.lists, &definition.options, &definition.flags})
-        for (const std::string& name : *names)
-            known.push_back("--" + name);
-    return nearest_word(typed, known);
+        known.insert(known.end(), names->begin(), names->end());
+    const std::string nearest = suggest_name(name, known);
+    return nearest.empty() ? nearest : "--" + nearest;
 }
 
 void check_option(const command& definition, const parsed_argument& option) {
@@ -44,7 +45,7 @@ void check_option(const command& definition, const parsed_argument& option) {
     if (!needs_value && option.name != "help" && !is_listed(definition.flags, option.name))
         throw usage_error(
             option.text + " is not an option" +
-            did_you_mean(nearest_option(definition, option.text))
+            did_you_mean(nearest_option(definition, option.name))
         );
     if (needs_value && !option.value)
         throw usage_error("the required argument for " + label + " is missing");

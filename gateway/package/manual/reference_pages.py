@@ -25,8 +25,8 @@ This page lists every command of the `streamld` program with its options. `strea
 text. For an introduction, see the [command-line guide](../guides/command-line.md). All options that accept a size or
 a duration use [the same units](../operations/configuration.md#sizes-and-durations).
 
-Unless a command says otherwise, its exit status is 0 on success, 1 on failure, and 2 if the arguments or settings
-are invalid."""
+Unless a command says otherwise, its exit status is 0 on success, 2 if it rejects its arguments or settings, and 1
+after any other failure. Some values, such as that of `--since`, are checked by the gateway, so an invalid one gives 1."""
 
 METRICS_INTRODUCTION = """\
 This page lists every metric that a gateway exports at `GET /metrics`, in the Prometheus text format. Each gateway
@@ -153,7 +153,7 @@ def block_markdown(block: Block) -> Iterator[str]:
         yield table((heading, "Description"), [(f"`{row.term}`", inline(row.text)) for row in block.rows])
 
 
-def command_section(command: Command, shared: Block) -> Iterator[str]:
+def command_section(command: Command, shared: Block, rows_of_read: list[Row]) -> Iterator[str]:
     yield f"{'###' if ' ' in command.name else '##'} streamld {command.name}"
     for block in command.blocks:
         if block == shared:
@@ -161,6 +161,9 @@ def command_section(command: Command, shared: Block) -> Iterator[str]:
         elif command.name == "serve" and block.kind == "rows":
             if block.rows[0].term.startswith("--config "):
                 yield "[Settings](settings.md) lists all options of this command."
+        elif command.name == "tail" and block.kind == "rows":
+            yield "The options are those of [`streamld read`](#streamld-read), with these differences:"
+            yield from block_markdown(Block("rows", rows=[row for row in block.rows if row not in rows_of_read]))
         else:
             yield from block_markdown(block)
 
@@ -170,12 +173,13 @@ def commands_page(program: str) -> Iterator[str]:
     # The commands that talk to a gateway repeat one block of options. The page has that block only once.
     tables = [block for command in commands for block in command.blocks if block.kind == "rows"]
     shared = max(tables, key=tables.count)
+    rows_of_read = [row for block in help_of(program, "read") for row in block.rows]
     yield from ("# Commands", NOTICE, COMMANDS_INTRODUCTION)
     yield table(("Command", "Purpose"), [
         (f"[`{command.name}`](#streamld-{command.name.replace(' ', '-')})", inline(command.summary))
         for command in commands])
     for command in commands:
-        yield from command_section(command, shared)
+        yield from command_section(command, shared, rows_of_read)
     yield from ("## Connection options", "These options select the gateway or store that a command works with.")
     yield from block_markdown(Block("rows", rows=shared.rows))
 

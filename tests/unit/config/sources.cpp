@@ -172,6 +172,18 @@ BOOST_AUTO_TEST_CASE(a_strange_variable_is_no_fault) {
     );
 }
 
+BOOST_AUTO_TEST_CASE(a_port_variable_gets_a_suggestion_unless_kubernetes_set_it) {
+    {
+        const variable guess{"STREAMLD_PORT", "9000"};
+        BOOST_TEST(
+            joined(read_words({}).warnings) ==
+            "STREAMLD_PORT is not a setting; did you mean STREAMLD_LISTEN?\n"
+        );
+    }
+    const variable service{"STREAMLD_PORT", "tcp://10.0.0.1:8080"};
+    BOOST_TEST(joined(read_words({}).warnings) == "");
+}
+
 // As in STREAMLD_TOKENS=$TOKENS without such a variable.
 BOOST_AUTO_TEST_CASE(an_empty_variable_for_a_file_of_secrets_is_kept) {
     const variable tokens{"STREAMLD_TOKENS", ""};
