@@ -1,11 +1,11 @@
 // How the cost of one delivery and the server's memory grow: with readers, with streams, with the length of the log and
-// with the size of a payload. Plots go to tests/bench/plots/, figures to build/bench/growth.json.
+// with the size of a payload. The plots and growth.json go to build/bench/.
 
 import { execFile } from "node:child_process";
-import { mkdir, writeFile } from "node:fs/promises";
+import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { here, outputs, runLoad } from "./machine.mjs";
+import { outputs, runLoad } from "./machine.mjs";
 import { streamld, withServer } from "./servers.mjs";
 
 const run = promisify(execFile);
@@ -112,13 +112,12 @@ plot "${file}" using 1:2 with linespoints title "latency, median", \\
      "${file}" using 1:5 axes x1y2 with linespoints dashtype 2 title "memory"
 `;
 
-async function plot(curve, points, folder) {
+async function plot(curve, points) {
   const file = join(outputs, `growth-${curve.name}.tsv`);
   const lines = points.map(({ x, p50, p99, cpu, memory }) => [x, p50, p99, cpu, memory].join("\t"));
   await writeFile(file, `${lines.join("\n")}\n`);
-  await mkdir(folder, { recursive: true });
   const script = join(outputs, `growth-${curve.name}.gp`);
-  await writeFile(script, plotScript(curve, file, join(folder, `${curve.name}.svg`)));
+  await writeFile(script, plotScript(curve, file, join(outputs, `${curve.name}.svg`)));
   await run("gnuplot", [script]);
 }
 
@@ -137,7 +136,7 @@ export async function measureGrowth(names, isQuick) {
     say(`growth: ${curve.name}`);
     const points = await curve.measure();
     all[curve.name] = points;
-    await plot(curve, points, isQuick ? outputs : join(here, "plots"));
+    await plot(curve, points);
     tables.push(toTable(curve, points));
     await writeFile(join(outputs, "growth.json"), JSON.stringify(all, null, 2));
     await writeFile(join(outputs, "growth.md"), `${tables.join("\n\n")}\n`);

@@ -33,7 +33,7 @@ if (given.help) {
        ./dev bench production [--against BINARY] [--quick] [--seconds N] [retention|restart|rate...]
        ./dev bench --list
 
-See docs/development/benchmarks.md for examples and the method.`);
+See tests/bench/README.md for examples, and docs/development/benchmarks.md for the method.`);
   process.exit(0);
 }
 

@@ -1,4 +1,4 @@
-// The command `./dev instructions`. docs/development/benchmarks.md describes the method.
+// The command `./dev instructions`. tests/bench/README.md describes the method.
 
 import { mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
