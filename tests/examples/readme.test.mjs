@@ -1,7 +1,7 @@
 // engine: sqlite
 // The examples of README.md, except those that captured_table.test.mjs runs.
 
-import assert from "node:assert/strict";
+import { readFile } from "node:fs/promises";
 import { describe, test } from "node:test";
 import { sharedBrowser } from "../browser/support/browser.mjs";
 import { until } from "../integration/support/wait.mjs";
@@ -10,7 +10,7 @@ import { openManualPage } from "./support/manual_page.mjs";
 describe("README.md", () => {
   const open = sharedBrowser();
 
-  test("events from curl and SQL reach curl and a web page of another origin", async (t) => {
+  test("curl's numbers reach the chart, curl, and a web page over WebSocket and SSE", async (t) => {
     const manual = await openManualPage(t, "README.md");
     const site = manual.url(5173, "localhost");
     // This is what `./dev run` does after it has built the program.
@@ -18,13 +18,19 @@ describe("README.md", () => {
     await manual.run({ until: "Make any table live" });
     await manual.start("web", `python3 -m http.server ${new URL(site).port} --bind 127.0.0.1`);
     await manual.listening(5173);
+    await until(() => manual.output("subscriber").includes('{"temperature":30}'), "the event from SQL");
+
+    const [, chartPath] = /<http:\/\/127\.0\.0\.1:8080(\/#.*?)>/.exec(await readFile(new URL("../../README.md", import.meta.url), "utf8"));
+    const chart = await open(t, manual.url() + chartPath);
+    await chart.getByText("max 30").waitFor();
 
     const page = await open(t, "about:blank");
     const logged = [];
     page.on("console", (message) => message.type() === "log" && logged.push(message.text()));
     await page.goto(site);
+    await manual.shell(`streamld publish demo '{"temperature":31}'`);
 
-    await until(() => logged.length === 2, "two lines in the console");
-    assert.deepEqual(logged, ["{hello: world}", "{from: sql}"]);
+    for (const transport of ["WebSocket", "SSE"]) await until(() => logged.includes(`${transport} {temperature: 31}`), transport);
+    await chart.getByText("max 31").waitFor();
   });
 });

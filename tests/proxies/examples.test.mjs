@@ -15,7 +15,9 @@ const printed = (path, pattern = /.*/s) => pattern.exec(readFileSync(new URL(`..
 
 /** The last three are also served by the gateway. */
 const pages = {
-  "readme.html": printed("README.md", /^<script>$.*?<\/script>$/ms).replace("http://127.0.0.1:8080", ""),
+  "readme.html": printed("README.md", /^<script>$.*?<\/script>$/ms)
+    .replace(/^ {2}.*socket.*\n/gim, "") // The WebSocket would hide a delay of the EventSource.
+    .replace("http://127.0.0.1:8080", ""),
   "client_readme.html": printed("web/client/README.md", /^<script type="module">$.*?<\/script>$/ms),
   "eventsource.html": printed("web/examples/eventsource.html"),
   "websocket.html": printed("web/examples/websocket.html"),

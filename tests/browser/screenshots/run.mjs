@@ -1,7 +1,8 @@
 // ./dev screenshot [DIRECTORY]: takes screenshots of the dashboard of a gateway with live traffic.
-// Without a directory it writes docs/images/dashboard.png. With one, it writes every view there: at 375 and
+// Without a directory it writes the images in docs/images/. With one, it writes every view there: at 375 and
 // 1280 px, light and dark.
 
+import { randomInt } from "node:crypto";
 import { stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { argv } from "node:process";
@@ -9,12 +10,13 @@ import { setTimeout as delay } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { tokenLines, tokenOf } from "../../integration/support/credentials.mjs";
 import { Gateway } from "../../integration/support/gateway.mjs";
+import { publish } from "../../integration/support/http.mjs";
 import { launchBrowser } from "../support/browser.mjs";
 import { startShop } from "./shop.mjs";
 import { emptyViews, shopViews, tokenViews } from "./views.mjs";
 
-const readmeImage = fileURLToPath(new URL("../../../docs/images/dashboard.png", import.meta.url));
-const readmeImageBytesMax = 200_000;
+const images = fileURLToPath(new URL("../../../docs/images/", import.meta.url));
+const imageBytesMax = 200_000;
 const chartMilliseconds = 64_000; // The overview's chart is full after one minute.
 
 const [, , directory] = argv;
@@ -22,25 +24,39 @@ const browser = await launchBrowser("--font-render-hinting=none", "--disable-lcd
 const gateway = new Gateway({ engine: "sqlite" });
 try {
   await gateway.start();
-  await (directory ? writeAllViews() : writeReadmeImage());
+  await (directory ? writeAllViews() : writeManualImages());
 } finally {
   await browser.close();
   await gateway.discard();
 }
 
-async function writeReadmeImage() {
+async function writeManualImages() {
   const stopShop = await startShop(gateway);
   try {
     const page = await openPage({ viewport: { width: 1280, height: 738 } });
     await delay(chartMilliseconds);
     await page.getByText("warehouse-export").waitFor();
-    await page.screenshot({ path: readmeImage });
+    await writeImage(page, "dashboard.png");
   } finally {
     await stopShop();
   }
-  const { size } = await stat(readmeImage);
-  if (size > readmeImageBytesMax) throw new Error(`${readmeImage} has ${size} bytes; the limit is ${readmeImageBytesMax}`);
-  console.log(readmeImage);
+
+  // This is the README's loop.
+  const page = await openPage({ viewport: { width: 1100, height: 520 } });
+  for (let second = 0; second < 60; second += 1) {
+    await publish(gateway, "demo", { temperature: 20 + randomInt(5) });
+    await delay(1000);
+  }
+  await openView(page, { hash: "#/streams/demo/chart", shows: "· max" });
+  await writeImage(page, "chart.png");
+}
+
+async function writeImage(page, name) {
+  const path = join(images, name);
+  await page.screenshot({ path });
+  const { size } = await stat(path);
+  if (size > imageBytesMax) throw new Error(`${path} has ${size} bytes; the limit is ${imageBytesMax}`);
+  console.log(path);
 }
 
 async function writeAllViews() {
