@@ -27,7 +27,7 @@ const foreignOptions = Object.values({
   curl: ["--compressed", "--data-binary", "--fail-with-body", "--retry"],
   docker: ["--network", "--scale"],
   pg_restore: ["--single-transaction"],
-  "./dev bench": ["--cores", "--epoll", "--only"],
+  "./dev bench": ["--only"],
   "the example of a typo": ["--hartbeat"],
 }).flat();
 

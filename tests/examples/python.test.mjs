@@ -92,7 +92,7 @@ describe("the Python guide", () => {
       find from-wheel -type f`);
     assert.match(files, /\/streamld\/py\.typed$/m);
     assert.match(files, /\.dist-info\/(licenses\/)?LICENSE$/m);
-    const [, html] = /^```html file=index.html\n([^]*?)^```$/m.exec(await readFile(join(root, "docs/guides/llm-streaming.md"), "utf8"));
+    const [, html] = /^```html file=index.html\n(.*?)^```$/ms.exec(await readFile(join(root, "docs/guides/llm-streaming.md"), "utf8"));
     await writeFile(join(guide.dir, "index.html"), html.replaceAll("http://127.0.0.1:8080", guide.url()));
     await guide.run();
     await guide.listening(8000);

@@ -1,4 +1,4 @@
-// The model in each of its forms: context, shapes, JSON Schemas, TypeScript and a table.
+// The model in each of its forms: context, shapes, JSON Schemas and TypeScript.
 
 import { answers, envelope, messages, shapes } from "./records.mjs";
 import { linked, namespace, terms, xsd } from "./terms.mjs";
@@ -171,25 +171,4 @@ export function typescript() {
     return `\nexport interface ${name} {\n  readonly "@type": "${record.type}";\n${lines.join("")}}\n`;
   });
   return `// The records on the wire. \`./dev format\` writes this file from web/model/.\n${types.join("")}`;
-}
-
-export const tableHead =
-  "| `@type` | Required fields | Also requires one of | Optional fields |\n|---|---|---|---|\n";
-
-export function table() {
-  /** @param {string[]} names */
-  const quoted = (names) => names.filter((name) => name !== "@type").map((name) => `\`${name}\``);
-  const rows = Object.entries(records).map(([name, record]) => {
-    const { type, required = [], either = [] } = record;
-    const wanted = [...required, ...either.flat()];
-    const others = Object.keys(membersOf(record)).filter((member) => !wanted.includes(member));
-    const cells = [
-      `\`${type}\`${name === "StreamPosition" ? " in SSE" : ""}`,
-      quoted(required).join(", "),
-      either.map((names) => quoted(names).join(" + ")).join("; "),
-      quoted(others).join(", "),
-    ];
-    return `| ${cells.join(" | ")} |\n`;
-  });
-  return tableHead + rows.join("");
 }

@@ -33,19 +33,12 @@ function withSchema(text, { path, schema }) {
   return `${text.slice(0, pos)} ${wanted}${text.slice(end)}`;
 }
 
-function withTable(text) {
-  const start = text.indexOf("| `@type` |");
-  if (start < 0) throw new Error(`json-ld.md needs a table that begins\n${forms.tableHead}`);
-  return text.slice(0, start) + text.slice(start).replace(/^(\|.*\n)+/, forms.table);
-}
-
 const documents = "gateway/api/site/documents";
 const results = {
   [`${documents}/context.jsonld`]: () => `${printed(forms.context())}\n`,
   [`${documents}/envelope.ttl`]: forms.turtle,
   [`${documents}/openapi.json`]: (text) => forms.httpSchemas().reduce(withSchema, text),
   [`${documents}/asyncapi.json`]: (text) => forms.messageSchemas().reduce(withSchema, text),
-  "docs/reference/json-ld.md": withTable,
   "web/client/src/records.ts": forms.typescript,
 };
 

@@ -18,7 +18,9 @@ This page lists every setting of `streamld serve`. You can give a setting as an 
 environment variable (`STREAMLD_MAX_PAYLOAD=2MB`), or as a line in the config file (`max-payload = 2MB`).
 [Configuration](../operations/configuration.md) explains which source takes precedence, how to write
 [sizes and durations](../operations/configuration.md#sizes-and-durations), and how to
-[reload the settings](../operations/configuration.md#reload-the-settings)."""
+[reload the settings](../operations/configuration.md#reload-the-settings).
+
+A setting without a default is not set. A change requires a restart, unless the setting is marked as reloadable."""
 
 COMMANDS_INTRODUCTION = """\
 This page lists every command of the `streamld` program with its options. `streamld COMMAND --help` prints the same
@@ -26,11 +28,18 @@ text. For an introduction, see the [command-line guide](../guides/command-line.m
 a duration use [the same units](../operations/configuration.md#sizes-and-durations).
 
 Unless a command says otherwise, its exit status is 0 on success, 2 if it rejects its arguments or settings, and 1
-after any other failure. Some values, such as that of `--since`, are checked by the gateway, so an invalid one gives 1."""
+after any other failure. The gateway checks some values, such as that of `--since`, so an invalid one gives 1."""
+
+STORE_INTRODUCTION = """\
+The argument `STORE` is `sqlite:PATH` or `postgres://USER@HOST/DB`. You can also give it as `--store STORE`."""
+
+# These commands accept all options of another command.
+INHERITS_OPTIONS = {"tail": "read", "token sign": "token make"}
 
 METRICS_INTRODUCTION = """\
 This page lists every metric that a gateway exports at `GET /metrics`, in the Prometheus text format. Each gateway
-reports its own values, and counters restart from 0 with the process.
+reports its own values. A metric whose name ends in `_total` is a counter, which restarts from 0 with the process. A
+metric with buckets is a histogram, and all others are gauges.
 [Monitoring](../operations/monitoring.md) explains how to collect the metrics and which alerts to set up."""
 
 # Title, pattern for the names after "streamld_", and introduction. A metric belongs to the first section that matches.
@@ -118,10 +127,11 @@ def setting_section(row: Row) -> Iterator[str]:
         facts[0] += " (repeatable)"
     if default:
         facts.append(f"Default: {default}" if " " in default else f"Default: `{default}`")
-    else:
-        facts.append("Default: not set" if value else "Default: `off`")
+    elif not value:
+        facts.append("Default: `off`")
     facts.append(f"Environment variable: `STREAMLD_{name.upper().replace('-', '_')}`")
-    facts.append("A change requires: " + ("a reload" if "[reloadable]" in row.term else "a restart"))
+    if "[reloadable]" in row.term:
+        facts.append("Reloadable")
     yield from (f"### `--{name}`", paragraph(row.text), "\n".join(f"- {fact}" for fact in facts))
 
 
@@ -153,7 +163,7 @@ def block_markdown(block: Block) -> Iterator[str]:
         yield table((heading, "Description"), [(f"`{row.term}`", inline(row.text)) for row in block.rows])
 
 
-def command_section(command: Command, shared: Block, rows_of_read: list[Row]) -> Iterator[str]:
+def command_section(command: Command, shared: Block, inherited: list[Row]) -> Iterator[str]:
     yield f"{'###' if ' ' in command.name else '##'} streamld {command.name}"
     for block in command.blocks:
         if block == shared:
@@ -161,25 +171,31 @@ def command_section(command: Command, shared: Block, rows_of_read: list[Row]) ->
         elif command.name == "serve" and block.kind == "rows":
             if block.rows[0].term.startswith("--config "):
                 yield "[Settings](settings.md) lists all options of this command."
-        elif command.name == "tail" and block.kind == "rows":
-            yield "The options are those of [`streamld read`](#streamld-read), with these differences:"
-            yield from block_markdown(Block("rows", rows=[row for row in block.rows if row not in rows_of_read]))
-        else:
+        elif block.kind != "rows":
             yield from block_markdown(block)
+        elif rows := [row for row in block.rows if row not in inherited]:
+            if base := INHERITS_OPTIONS.get(command.name):
+                yield f"The options are those of {command_link(base)}, with these additions or differences:"
+            yield from block_markdown(Block("rows", block.title, rows=rows))
+
+
+def command_link(name: str) -> str:
+    return f"[`{name}`](#streamld-{name.replace(' ', '-')})"
 
 
 def commands_page(program: str) -> Iterator[str]:
     commands = commands_of(program)
-    # The commands that talk to a gateway repeat one block of options. The page has that block only once.
+    # The page prints the blocks and rows that several commands share only once.
     tables = [block for command in commands for block in command.blocks if block.kind == "rows"]
     shared = max(tables, key=tables.count)
-    rows_of_read = [row for block in help_of(program, "read") for row in block.rows]
-    yield from ("# Commands", NOTICE, COMMANDS_INTRODUCTION)
-    yield table(("Command", "Purpose"), [
-        (f"[`{command.name}`](#streamld-{command.name.replace(' ', '-')})", inline(command.summary))
-        for command in commands])
+    rows = {command.name: [row for block in command.blocks for row in block.rows] for command in commands}
+    store_argument = rows["migrate"][0]
+    subcommands = rows["token"]
+    yield from ("# Commands", NOTICE, COMMANDS_INTRODUCTION, STORE_INTRODUCTION)
+    yield table(("Command", "Purpose"), [(command_link(command.name), inline(command.summary)) for command in commands])
     for command in commands:
-        yield from command_section(command, shared, rows_of_read)
+        base = rows[INHERITS_OPTIONS[command.name]] if command.name in INHERITS_OPTIONS else []
+        yield from command_section(command, shared, [store_argument, *subcommands, *base])
     yield from ("## Connection options", "These options select the gateway or store that a command works with.")
     yield from block_markdown(Block("rows", rows=shared.rows))
 
@@ -193,6 +209,13 @@ def label_item(label: str, values: list[str]) -> str:
     return textwrap.fill(item, 120, subsequent_indent="  ", break_on_hyphens=False)
 
 
+def check_type(family: Family) -> None:
+    """The page does not list the types, so each one must follow the rule in its introduction."""
+    implied = "counter" if family.name.endswith("_total") else "histogram" if "le" in family.labels else "gauge"
+    if family.type != implied:
+        raise ValueError(f"{family.name} is a {family.type}, but its name and labels suggest a {implied}")
+
+
 def section_of(family: Family) -> str:
     return next(title for title, names, _ in METRIC_SECTIONS if re.match(f"streamld_({names})", family.name))
 
@@ -203,8 +226,9 @@ def metrics_page(program: str) -> Iterator[str]:
     for title, _, introduction in METRIC_SECTIONS:
         yield from filter(None, (f"## {title}", introduction))
         for family in (family for family in families if section_of(family) == title):
-            facts = [f"- Type: {family.type}", *(label_item(*label) for label in family.labels.items())]
-            yield from (f"### `{family.name}`", paragraph(family.help), "\n".join(facts))
+            check_type(family)
+            labels = "\n".join(label_item(*label) for label in family.labels.items())
+            yield from filter(None, (f"### `{family.name}`", paragraph(family.help), labels))
 
 
 def main(program: str, directory: Path) -> None:
