@@ -105,6 +105,16 @@ void print_usage(std::ostream& out) {
     out << "\nexit status: 0 success, 1 failure, 2 invalid arguments or settings\n";
 }
 
+/// For guesses at tasks that have no command. Empty for other words.
+std::string task_advice(std::string_view word) {
+    if (word == "reload") return "; to reload the settings, send SIGHUP to the gateway";
+    if (word == "stop") return "; to stop a gateway, send it SIGTERM";
+    if (word == "create") return "; the first publish creates a stream";
+    if (word == "init") return "; streamld serve creates the store";
+    if (word == "dashboard") return "; a gateway serves the dashboard at its own URL";
+    return {};
+}
+
 int report_unknown_command(const std::string& word) {
     if (word.starts_with('-'))
         return report_usage_error(
@@ -114,9 +124,9 @@ int report_unknown_command(const std::string& word) {
     for (const command_group& group : all_commands())
         for (const command& each : group.commands)
             names.emplace_back(each.name);
-    return report_usage_error(
-        "", "'" + word + "' is not a command" + did_you_mean(suggest_name(word, names))
-    );
+    std::string hint = task_advice(word);
+    if (hint.empty()) hint = did_you_mean(suggest_name(word, names));
+    return report_usage_error("", "'" + word + "' is not a command" + hint);
 }
 
 int dispatch(std::span<const char* const> arguments) {

@@ -44,7 +44,8 @@ void take_variable(const setting& row, const char* text, source_result& to) {
     if (!values.empty()) to.values[row.name] = std::move(values);
 }
 
-/// Other programs have variables with our prefix, so only what reads like a slip is worth a word.
+/// Other programs can have variables with our prefix, so only a likely typo or guess gets a
+/// warning.
 void warn_of_slips(std::vector<std::string>& warnings) {
     // What the commands for a running gateway read.
     constexpr std::array<std::string_view, 2> others{"STREAMLD_TOKEN", "STREAMLD_URL"};

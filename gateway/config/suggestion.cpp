@@ -31,7 +31,7 @@ constexpr synonyms all_synonyms[] = {
     // Settings.
     {"config", "c conf config-file"},
     {"listen", "p port host bind address addr socket"},
-    {"store", "db database database-url db-url dsn data data-dir sqlite postgres postgres-url"},
+    {"store", "db database database-url db-url dsn data-dir sqlite postgres postgres-url"},
     {"allow-origin", "cors origin origins cors-origin cors-origins allowed-origins"},
     {"public-url", "base-url base-path external-url prefix"},
     {"trusted-proxy", "proxy trust-proxy"},
@@ -45,10 +45,10 @@ constexpr synonyms all_synonyms[] = {
     {"url", "port host server gateway address"},
     {"token-file", "token"},
     {"after", "from offset cursor"},
-    {"last", "lines tail"},
+    {"last", "n lines tail"},
     {"where", "filter"},
     {"age", "max-age ttl"},
-    {"count", "max-events max-count"},
+    {"count", "keep max-events max-count"},
     {"bytes", "max-bytes size"},
     {"remove", "delete"},
     {"yes", "force"},
@@ -62,7 +62,9 @@ std::string suggest_name(std::string_view typed, std::span<const std::string> kn
         while (!guesses.empty())
             if (take_until(guesses, ' ') == typed) return std::string(name);
     }
-    return nearest_word(typed, known);
+    // The nearest name to --no-guard-consumers would be its opposite.
+    std::string nearest = nearest_word(typed, known);
+    return typed.starts_with("no-") && !nearest.starts_with("no-") ? "" : nearest;
 }
 
 } // namespace streamld::app

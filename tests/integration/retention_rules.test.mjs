@@ -156,6 +156,7 @@ describe("rules of retention", { concurrency: 2 }, () => {
     assert.match((await command()).stdout, /\njob\.\* +age=2h bytes=1MB guard-consumers +store +0 +0\njob\.1 +keep-all /);
     const { prefix, age, bytes } = JSON.parse((await command("job.1", "--remove", "--json")).stdout);
     assert.deepEqual([prefix, age, bytes], ["job.", 7200, 1e6]);
+    assert.match((await command("list")).stderr, /'list' was taken as a stream name/);
     assert.equal((await command("job.*", "--remove")).stdout, "no rule\n");
     for (const words of [
       ["--count", "1"],
@@ -184,10 +185,11 @@ describe("rules of retention", { concurrency: 2 }, () => {
     assert.equal(await dropped("other", "--count", "1"), "*: age=30d");
   });
 
-  test("the command also names them if its token cannot subscribe", async (t) => {
+  test("the command also names them if its token cannot subscribe, and comes from a pipe", async (t) => {
     const tokens = operatorFile('publisher-token-0123456789 {"publish":["job.*"],"admin":true}\n', t);
     const gateway = await startGateway(t, { args: ["--tokens", tokens] });
-    const command = (...words) => runToEnd(["retention", "job.1", ...words, "--url", gateway.base, "--token-file", tokens]);
+    const script = `"$0" retention job.1 "$@" --url ${gateway.base} --token-file <(cat ${tokens})`;
+    const command = (...words) => run("bash", ["-c", script, program, ...words]);
     await command("--count", "5", "--guard-consumers");
 
     const { code, stderr } = await command("--age", "1h");

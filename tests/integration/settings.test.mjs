@@ -117,6 +117,9 @@ describe("the command line", () => {
     [["serve", "--db", "events.db"], 2, /did you mean --store\?/],
     [["tail", "orders", "--port=9000"], 2, /did you mean --url\?/],
     [["tail", "orders", "--from", "1"], 2, /did you mean --after\?/],
+    [["read", "orders", "-n", "2"], 2, /'-n' is not an option; did you mean --last\?/],
+    [["reload"], 2, /send SIGHUP to the gateway/],
+    [["retention", "orders", "--no-guard-consumers"], 2, /--no-guard-consumers is not an option\n/],
     [["backup", "--port", "9000"], 2, /--port is not an option\n/],
   ]) {
     test(args.join(" "), async () => {

@@ -60,9 +60,14 @@ void check_client_arguments(const invocation& call) {
     for (const auto& [name, values] : call.values)
         if (std::ranges::count(definition.options, name) > 0 && values.front().empty())
             throw usage_error("--" + name + " is empty");
-    // Later operands can be negative numbers.
-    if (!call.operands.empty() && call.operands.front().starts_with('-'))
-        throw usage_error("'" + call.operands.front() + "' is not an option");
+    // The other operands can be negative numbers.
+    for (const std::size_t index : {std::size_t{0}, definition.operands_max}) {
+        if (index >= call.operands.size() || !call.operands[index].starts_with('-')) continue;
+        const std::string& word = call.operands[index];
+        throw usage_error(
+            "'" + word + "' is not an option" + option_hint(definition, word.substr(1))
+        );
+    }
     if (call.operands.size() < definition.operands_min)
         throw usage_error(std::string(definition.missing_operand_error));
     if (call.operands.size() > definition.operands_max)

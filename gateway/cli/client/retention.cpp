@@ -128,29 +128,22 @@ std::string dropped_fields_warning(const boost::json::object& current, const new
            scope_text(rule.scope) + ": " + text + "\n";
 }
 
-void preview_rule(
-    const rule_kind& kind, const invocation& call, const std::optional<new_rule>& wanted
-) {
-    if (!wanted && !call.has("remove"))
-        throw usage_error(
-            "--dry-run requires a limit such as --count 1000, or --keep-all or --remove"
-        );
-    const http_client::request change = change_request(kind, call, wanted);
-    http_client::connection gateway(read_target(call));
-    print_retention_preview(gateway, change, call.has("json"));
-}
-
 int run_retention(const invocation& call) {
     const rule_kind kind{"/retention", "/retention", &rules_in_columns};
     const std::optional<new_rule> wanted = read_new_rule(call);
-    const auto current = wanted ? fetch_current_rule(kind, call) : std::nullopt;
-    int status = exit_done;
+    if (call.has("dry-run") && !wanted && !call.has("remove"))
+        throw usage_error(
+            "--dry-run requires a limit such as --count 1000, or --keep-all or --remove"
+        );
+    // All requests use one connection, because a token from a pipe can be read only once.
+    http_client::connection gateway(read_target(call));
+    const auto current = wanted ? fetch_current_rule(gateway, kind, call) : std::nullopt;
     if (call.has("dry-run"))
-        preview_rule(kind, call, wanted);
+        print_retention_preview(gateway, change_request(kind, call, wanted), call.has("json"));
     else
-        status = run_rule_command(kind, call, wanted);
+        run_rule_command(gateway, kind, call, wanted);
     if (wanted && current) std::cerr << dropped_fields_warning(*current, *wanted);
-    return status;
+    return exit_done;
 }
 
 } // namespace

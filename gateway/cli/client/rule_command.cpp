@@ -3,7 +3,6 @@
 #include "base/percent_encoding.hpp"
 #include "cli/client/answer.hpp"
 #include "cli/client/output.hpp"
-#include "cli/common/target_options.hpp"
 #include "config/rule_text.hpp"
 
 #include <boost/json/serialize.hpp>
@@ -87,10 +86,10 @@ http_client::request change_request(
     return change;
 }
 
-std::optional<boost::json::object>
-fetch_current_rule(const rule_kind& kind, const invocation& call) {
+std::optional<boost::json::object> fetch_current_rule(
+    http_client::connection& gateway, const rule_kind& kind, const invocation& call
+) {
     const auto scope = named_scope(call, true);
-    http_client::connection gateway(read_target(call));
     boost::json::array rules;
     try {
         rules = fetch_rules(gateway, kind, scope);
@@ -109,11 +108,13 @@ fetch_current_rule(const rule_kind& kind, const invocation& call) {
     return current;
 }
 
-int run_rule_command(
-    const rule_kind& kind, const invocation& call, const std::optional<new_rule>& wanted
+void run_rule_command(
+    http_client::connection& gateway,
+    const rule_kind& kind,
+    const invocation& call,
+    const std::optional<new_rule>& wanted
 ) {
     const auto scope = named_scope(call, wanted || call.has("remove"));
-    http_client::connection gateway(read_target(call));
     boost::json::array rules;
     if (wanted) {
         rules.push_back(ask(gateway, change_request(kind, call, wanted)));
@@ -133,7 +134,8 @@ int run_rule_command(
     out.flush();
     for (const boost::json::value& each : rules)
         print_warnings(each.as_object());
-    return exit_done;
+    if (scope == store::retention_scope{"list"} && !wanted)
+        std::cerr << "streamld: 'list' was taken as a stream name; to list all rules, omit it\n";
 }
 
 } // namespace streamld::app

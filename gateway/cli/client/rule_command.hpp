@@ -27,13 +27,16 @@ struct new_rule {
 );
 
 /// Fetches the rule that a new rule for STREAMS would replace or override: the one for exactly
-/// STREAMS, or else the one with the longest prefix. Rules that the token cannot read are ignored.
+/// STREAMS, or else the one with the longest prefix. It finds only rules that the token may see.
 [[nodiscard]] std::optional<boost::json::object>
-fetch_current_rule(const rule_kind& kind, const invocation& call);
+fetch_current_rule(http_client::connection& gateway, const rule_kind& kind, const invocation& call);
 
-/// Sets the rule, or removes it, or neither, and prints what holds.
-[[nodiscard]] int run_rule_command(
-    const rule_kind& kind, const invocation& call, const std::optional<new_rule>& wanted
+/// Sets the rule, or removes it, or neither, and prints the rules that then apply.
+void run_rule_command(
+    http_client::connection& gateway,
+    const rule_kind& kind,
+    const invocation& call,
+    const std::optional<new_rule>& wanted
 );
 
 [[nodiscard]] store::retention_scope scope_in(const boost::json::object& answer);

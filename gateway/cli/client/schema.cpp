@@ -3,6 +3,7 @@
 #include "base/text_file.hpp"
 #include "cli/client/rule_command.hpp"
 #include "cli/client/table.hpp"
+#include "cli/common/target_options.hpp"
 #include "config/rule_text.hpp"
 #include "store/schema_rule.hpp"
 
@@ -75,9 +76,10 @@ std::string schemas_in_columns(const boost::json::array& rules) {
 }
 
 int run_schema(const invocation& call) {
-    return run_rule_command(
-        {"/schemas", "/schema", &schemas_in_columns}, call, read_new_schema(call)
-    );
+    const std::optional<new_rule> wanted = read_new_schema(call);
+    http_client::connection gateway(read_target(call));
+    run_rule_command(gateway, {"/schemas", "/schema", &schemas_in_columns}, call, wanted);
+    return exit_done;
 }
 
 } // namespace

@@ -27,14 +27,6 @@ bool takes_value(const command& definition, const std::string& name) {
            is_operand_alias(name);
 }
 
-std::string nearest_option(const command& definition, const std::string& name) {
-    std::vector<std::string> known{"help"};
-    for (const auto* names : {&definition.lists, &definition.options, &definition.flags})
-        known.insert(known.end(), names->begin(), names->end());
-    const std::string nearest = suggest_name(name, known);
-    return nearest.empty() ? nearest : "--" + nearest;
-}
-
 void check_option(const command& definition, const parsed_argument& option) {
     const std::string label = "option '--" + option.name + "'";
     const bool needs_value = takes_value(definition, option.name);
@@ -43,10 +35,7 @@ void check_option(const command& definition, const parsed_argument& option) {
             "the argument for " + label + " should follow immediately after the equal sign"
         );
     if (!needs_value && option.name != "help" && !is_listed(definition.flags, option.name))
-        throw usage_error(
-            option.text + " is not an option" +
-            did_you_mean(nearest_option(definition, option.name))
-        );
+        throw usage_error(option.text + " is not an option" + option_hint(definition, option.name));
     if (needs_value && !option.value)
         throw usage_error("the required argument for " + label + " is missing");
     if (!needs_value && option.value) throw usage_error(label + " does not take any arguments");
@@ -103,6 +92,14 @@ int execute(const command& definition, command_arguments arguments) {
         std::cerr << "streamld: " << error.what() << "\n";
     }
     return exit_failed;
+}
+
+std::string option_hint(const command& definition, std::string_view name) {
+    std::vector<std::string> known{"help"};
+    for (const auto* names : {&definition.lists, &definition.options, &definition.flags})
+        known.insert(known.end(), names->begin(), names->end());
+    const std::string nearest = suggest_name(name, known);
+    return nearest.empty() ? "" : did_you_mean("--" + nearest);
 }
 
 int print_help(std::string_view text) {

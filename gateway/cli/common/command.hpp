@@ -70,6 +70,9 @@ struct invocation {
 /// Parses the arguments, runs the command and reports its exceptions. Returns the exit status.
 [[nodiscard]] int execute(const command& definition, command_arguments arguments);
 
+/// For example "; did you mean --last?", or an empty string. `name` has no leading dashes.
+[[nodiscard]] std::string option_hint(const command& definition, std::string_view name);
+
 /// Prints the text and returns exit_done.
 int print_help(std::string_view text);
 

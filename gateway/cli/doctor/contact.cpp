@@ -46,7 +46,8 @@ finding judge_answer(const http_client::response& answer, std::string_view proxy
         return {
             "gateway",
             verdict::fault,
-            "the proxy cannot reach a gateway (status " + std::to_string(answer.status) + ")",
+            "the proxy cannot reach a gateway (status " + std::to_string(answer.status) +
+                "); if you have stopped the gateway, this is expected and needs no fix",
             cures_of(cause::no_gateway, proxy)};
     return {
         "gateway",

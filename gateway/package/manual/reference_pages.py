@@ -189,7 +189,7 @@ def commands_page(program: str) -> Iterator[str]:
     tables = [block for command in commands for block in command.blocks if block.kind == "rows"]
     shared = max(tables, key=tables.count)
     rows = {command.name: [row for block in command.blocks for row in block.rows] for command in commands}
-    store_argument = rows["migrate"][0]
+    store_argument = next(row for row in rows["migrate"] if row.term == "STORE")
     subcommands = rows["token"]
     yield from ("# Commands", NOTICE, COMMANDS_INTRODUCTION, STORE_INTRODUCTION)
     yield table(("Command", "Purpose"), [(command_link(command.name), inline(command.summary)) for command in commands])
