@@ -1,4 +1,4 @@
-// Measures streamld beside its peers and beside what the machine allows; prints tables. See docs/development/benchmarks.md.
+// Measures streamld beside its peers and beside what the machine allows; prints tables. See README.md in this directory.
 
 import { access, constants, mkdir, writeFile } from "node:fs/promises";
 import { cpus, loadavg, release } from "node:os";
