@@ -34,7 +34,10 @@ describe("with several users in a browser", () => {
       incoming.pipe(upstream).on("error", () => response.destroy());
       response.on("close", () => upstream.destroy());
     });
-    t.after(() => server.close().closeAllConnections());
+    t.after(() => {
+      server.close();
+      server.closeAllConnections();
+    });
     await once(server.listen(0, "127.0.0.1"), "listening");
     return { base: `http://127.0.0.1:${server.address().port}` };
   }

@@ -38,7 +38,10 @@ async function startModel(t) {
     responses.push(response.writeHead(200, { "Content-Type": "text/event-stream" }));
   });
   await once(server.listen(0, "127.0.0.1"), "listening");
-  t.after(() => server.close().closeAllConnections());
+  t.after(() => {
+    server.close();
+    server.closeAllConnections();
+  });
   return { url: `http://127.0.0.1:${server.address().port}`, next: () => responses.next("a request to the model") };
 }
 

@@ -168,7 +168,10 @@ async function startStandIn(t, { issuer, jwksUrl, keys, cacheControl }) {
       response.writeHead(document ? 200 : 404, { "content-type": "application/json", ...(cacheControl && { "cache-control": cacheControl }) });
       response.end(localize(JSON.stringify(document ?? {})));
     });
-    t.after(() => server.close().closeAllConnections());
+    t.after(() => {
+      server.close();
+      server.closeAllConnections();
+    });
     await once(server.listen(0, "127.0.0.1"), "listening");
     origins.set(origin, `http://127.0.0.1:${server.address().port}`);
   }

@@ -18,7 +18,10 @@ async function startEcho(t) {
     hasRefused ||= refuses;
     response.writeHead(refuses ? 425 : 200, { "content-type": "application/json" }).end(JSON.stringify(request.headers));
   }).listen(0, "127.0.0.1");
-  t.after(() => server.close().closeAllConnections());
+  t.after(() => {
+    server.close();
+    server.closeAllConnections();
+  });
   await once(server, "listening");
   return server.address();
 }

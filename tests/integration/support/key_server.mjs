@@ -33,7 +33,10 @@ export async function startKeyServer(t, keys, tls) {
     response.writeHead(200, { "content-type": "application/json", ...provider.headers }).end(JSON.stringify(document));
   };
   const server = tls ? https.createServer(tls, handle) : http.createServer(handle);
-  t.after(() => server.close().closeAllConnections());
+  t.after(() => {
+    server.close();
+    server.closeAllConnections();
+  });
   await once(server.listen(0, "127.0.0.1"), "listening");
   provider.issuer = `${tls ? "https" : "http"}://127.0.0.1:${server.address().port}`;
   provider.jwksUrl = `${provider.issuer}/keys`;

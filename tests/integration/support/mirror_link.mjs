@@ -19,7 +19,10 @@ export class MirrorLink {
     const link = Object.assign(new MirrorLink(), options);
     const server = http.createServer((request, response) => link.#relay(upstream, request, response).catch(() => response.destroy()));
     await new Promise((resolve) => server.listen(0, "127.0.0.1", resolve));
-    t.after(() => server.close().closeAllConnections());
+    t.after(() => {
+      server.close();
+      server.closeAllConnections();
+    });
     link.base = `http://127.0.0.1:${server.address().port}`;
     return link;
   }

@@ -46,7 +46,10 @@ export async function compressingServer(t, gateway) {
   const pass = createProxyMiddleware({ target: gateway.base });
   const server = http.createServer((request, response) => compress(request, response, () => pass(request, response)));
   server.on("upgrade", pass.upgrade);
-  t.after(() => server.close().closeAllConnections());
+  t.after(() => {
+    server.close();
+    server.closeAllConnections();
+  });
   await once(server.listen(0, "127.0.0.1"), "listening");
   return atPort(server.address().port);
 }
