@@ -1,5 +1,8 @@
 // Time that a test can move on: what waits for a timer is called, and nothing else has to wait.
 
+/** Node's fetch uses the global setTimeout, too. Its connect timeout must not expire while a real connection is being made. */
+const isCalledByNode = (stack) => stack.split("\n")[2].includes("node:internal/");
+
 export class Clock {
   #ahead = 0;
   #timers = new Map();
@@ -8,7 +11,8 @@ export class Clock {
   /** From here to the end of the test. */
   constructor(t) {
     Date.now = () => this.#real.now() + this.#ahead;
-    globalThis.setTimeout = (act, delay = 0, ...given) => this.#set(() => act(...given), delay);
+    globalThis.setTimeout = (act, delay = 0, ...given) =>
+      isCalledByNode(new Error().stack) ? this.#real.setTimeout(act, delay, ...given) : this.#set(() => act(...given), delay);
     globalThis.clearTimeout = (id) => this.#clear(id);
     t.after(() => {
       Date.now = this.#real.now;
