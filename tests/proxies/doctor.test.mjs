@@ -156,7 +156,9 @@ describe("doctor, on outages", { concurrency: 2 }, () => {
     const withoutCors = await shippedNginx(t, [gateway], { changes: [["add_header Access-Control", "#"]] });
     assert.match(outageIn(await examine(plain.base)).text, /while the gateway is stopped/);
     await gateway.stop();
-    assert.equal(outageIn(await examine(plain.base)).verdict, "fault");
+    const report = await examine(plain.base);
+    assert.equal(outageIn(report).verdict, "fault");
+    assert.match(faultsIn(report)[0].text, /cannot reach a gateway .* if you have stopped the gateway, this is expected/);
     assert.match(outageIn(await examine(withoutCors.base)).text, /no CORS headers/);
   });
 });

@@ -22,7 +22,7 @@ set(tool_patterns
     "pgbouncer=support/pgbouncer[.]mjs"
     "postgres18=STREAMLD_TEST_POSTGRES_18"
     "prometheus=promtool"
-    "proxies=^(proxies|soak)[.]"
+    "proxies=^(proxies|soak)[.]|^examples[.]live_chart$"
     "python=support/python_client[.]mjs"
     "rails=[.]capture_recipes$"
     "repack=pg_repack"
