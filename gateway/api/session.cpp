@@ -70,7 +70,8 @@ bool is_publish_attempt(const exchange& request) {
         // An outage may have delayed the read.
         if (answer && must_wait_for_revocations(request) && !admitted.row->is_write())
             co_await wait_for_revocations(request);
-        co_return answer.has_value() && send_response(request, std::move(*answer));
+        if (answer) co_return send_response(request, std::move(*answer));
+        co_return request.http && !request.http->is_streaming();
     } catch (const keys_pending& pending) {
         fetch = pending.fetch;
     } catch (...) {

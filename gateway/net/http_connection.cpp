@@ -293,9 +293,10 @@ asio::awaitable<body_state> http_connection::read_chunked_body(std::size_t bytes
     }
 }
 
-/// Can the end of the current request be found? A client that was to be told whether its body is
-/// wanted may leave it out.
-bool http_connection::can_read_on() {
+/// Returns true if another request can follow the current one. That requires finding the end of the
+/// current body, which a client that awaits 100 Continue may never send.
+bool http_connection::can_keep_alive() {
+    if (outlook_ != outlook::keeps_alive || !heard_->head.keep_alive) return false;
     if (heard_->parts) return has_read_body_;
     if (!heard_->head.has_body || has_read_body_ || take_arrived_body(unwanted_bytes_max))
         return true;
@@ -306,8 +307,7 @@ bool http_connection::can_read_on() {
 
 [[gnu::flatten]] void http_connection::respond(response&& answer) {
     response_framing framing;
-    framing.keeps_alive = outlook_ == outlook::keeps_alive && heard_->head.keep_alive &&
-                          !answer.must_close && can_read_on();
+    framing.keeps_alive = !answer.must_close && can_keep_alive();
     framing.says_keep_alive = heard_->head.version < 11;
     const bool is_head = heard_->head.method == "HEAD";
     const bool has_body = may_have_body(answer.status) && !is_head;
@@ -327,19 +327,22 @@ bool http_connection::can_read_on() {
 void http_connection::begin_stream(response head, bool is_finite) {
     response_framing framing;
     framing.is_chunked = heard_->head.version >= 11;
-    // Behind `Connection: close` Node's fetch takes a cut body for a whole one. That the connection
-    // is of no use afterwards is said in another way.
+    resumes_after_stream_ = is_finite && framing.is_chunked && can_keep_alive();
+    // With `Connection: close`, Node's fetch treats a truncated body as complete, so a chunked
+    // response announces the end of the connection in Keep-Alive instead.
     framing.keeps_alive = framing.is_chunked;
-    if (framing.is_chunked) head.set("Keep-Alive", "timeout=0");
+    if (framing.is_chunked && !resumes_after_stream_) head.set("Keep-Alive", "timeout=0");
     link_->context.shard_probes.request_answered(head.status);
     link_->out.push_copy(response_head(head, framing));
     if (framing.is_chunked) link_->out.begin_chunks();
-    is_finite_ = is_finite;
+    phase_ = phase::streaming;
+    link_->clear_deadline();
+    // During a finite response, the client may send its next request, or half-close as `nc -N`
+    // does. If it has left, the next write fails.
+    if (is_finite) return;
     discarded_bytes_ = input_.size();
     free_text(input_);
     heard_.reset();
-    phase_ = phase::streaming;
-    link_->clear_deadline();
     watching_ = std::make_shared<http_connection*>(this);
     watch_peer();
 }
@@ -361,6 +364,10 @@ void http_connection::on_stall(std::function<void()> stalled) {
 asio::awaitable<void> http_connection::end_stream() {
     link_->out.end_chunks();
     const bool all_sent = co_await link_->out.drained();
+    if (all_sent && resumes_after_stream_) {
+        phase_ = phase::in_request;
+        co_return;
+    }
     if (watching_) *watching_ = nullptr;
     watching_.reset();
     // The watcher's wait ends; from here on end_gently() reads.
@@ -389,14 +396,12 @@ void http_connection::watch_peer() {
     );
 }
 
-// What a client sends during a stream has no meaning. Its end of sending is its leaving, unless the
-// answer ends by itself: then it may only have said all it had to say (`nc -N`), and if it did
-// leave, the next write tells.
+// During an endless response, the client's bytes are ignored, and a half-close means that it has
+// left.
 void http_connection::discard_from_peer() {
     constexpr std::size_t discarded_bytes_max = 64 * 1024;
     const auto outcome = link_->read_now();
     discarded_bytes_ += outcome.bytes.size();
-    if (outcome.has_left && is_finite_) return;
     if (outcome.has_left || discarded_bytes_ > discarded_bytes_max) {
         link_->out.close(ending::client_left);
         return;

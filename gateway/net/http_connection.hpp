@@ -67,6 +67,7 @@ public:
 
     void on_stall(std::function<void()> stalled) override;
 
+    /// If is_streaming() is false afterwards, the connection is still open: call read_head() next.
     boost::asio::awaitable<void> end_stream() override;
     boost::asio::awaitable<void> drain_and_abort() override;
 
@@ -102,7 +103,7 @@ public:
 
 private:
     void forget_request();
-    [[nodiscard]] bool can_read_on();
+    [[nodiscard]] bool can_keep_alive();
     [[nodiscard]] bool has_heard_all();
     boost::asio::awaitable<bool> settle();
     std::optional<head_state> look_for_head(std::size_t from);
@@ -142,7 +143,7 @@ private:
         chunked_decoder decoder;
     };
 
-    /// The current request, which a stream has no need to keep.
+    /// The current request. An endless stream frees it to save memory.
     struct heard {
         request head; // Has its views into the text.
         std::string head_text;
@@ -160,9 +161,9 @@ private:
     bool has_read_body_ = false;
     bool resets_on_close_ = false;
     bool owes_body_ = false; // Of a request that was answered without it.
-    bool is_finite_ = false; // The stream has an end of its own.
-    std::string input_;      // Read, but not yet part of anything.
-    std::unique_ptr<heard> heard_ = std::make_unique<heard>(); // Null once a stream has begun.
+    bool resumes_after_stream_ = false;
+    std::string input_; // Read, but not yet part of anything.
+    std::unique_ptr<heard> heard_ = std::make_unique<heard>(); // Null in an endless stream.
     wire::clock::time_point waits_since_{}; // For a request, its rest, or the peer's end.
     wire::clock::time_point body_end_{};
     std::size_t discarded_bytes_ = 0;

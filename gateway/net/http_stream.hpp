@@ -40,8 +40,9 @@ public:
     /// Queues a complete response. The body is omitted for HEAD, 204 and 304.
     virtual void respond(response&& answer) = 0;
 
-    /// Starts a response of unknown length, whose body goes to out(). It frees the request, and
-    /// must not be used for HEAD. Unless `is_finite`, a client that half-closes counts as gone.
+    /// Starts a response of unknown length, whose body goes to out(). It may free the request,
+    /// and must not be used for HEAD. Unless `is_finite`, a client that half-closes counts as gone,
+    /// and the response is the last on an HTTP/1.1 connection.
     virtual void begin_stream(response head, bool is_finite) = 0;
 
     /// Over HTTP/1.0, an orderly close looks like the end of the body. If this is called before

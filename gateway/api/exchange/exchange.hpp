@@ -90,8 +90,7 @@ struct exchange {
     }
 };
 
-/// The answer, or none if the handler has answered by itself (a stream, an upgrade): the
-/// connection is over then.
+/// The response, or none if the handler has streamed its response or upgraded the connection.
 using answer_t = boost::asio::awaitable<std::optional<net::response>>;
 using handler = answer_t (*)(exchange& request);
 

@@ -28,8 +28,6 @@ function requestOverHttp1(port, { method, path, headers, body, socketPath, fresh
   const address = socketPath ? { socketPath } : { host: "127.0.0.1", port };
   const request = http.request({ ...address, method, path, headers, agent: fresh || isLongLived || isStreaming ? false : agent });
   const response = new Promise((resolve, reject) => request.on("response", resolve).on("error", reject));
-  // The gateway closes the connection after a chunked response. Node 18 ignores the header that says so.
-  request.on("response", ({ headers }) => (request.shouldKeepAlive &&= headers["keep-alive"] !== "timeout=0"));
   if (isStreaming) {
     request.setNoDelay(true);
     request.flushHeaders();

@@ -5,10 +5,18 @@ import { answered, chunked, events, get, head, hello, helloChunks, post, stored,
 const old = (...fields) => hello(`POST ${events} HTTP/1.0`, ...fields);
 const range = "Accept: application/x-ndjson";
 const afterOne = (...answers) => ({ ...answered(201, ...answers), payloads: ["a"] });
+const oneLine = (keepAlive) => ({ status: 200, fields: { "transfer-encoding": /^chunked$/, "keep-alive": keepAlive }, body: /^\{.*\}\n$/ });
 const numbers = Array.from({ length: 100 }, (_, i) => `${i}`);
 
 export const demands = [
   ["9112 9.3", "HTTP/1.1 persists", post("a") + chunked(helloChunks) + post("b"), stored("a", "hello", "b")],
+  ["9112 9.3", "it persists after a range", post("a") + get(events, range) + get(events, range), afterOne(oneLine(null), oneLine(null))],
+  [
+    "9112 9.3",
+    "the body of a range request is not read as the next request",
+    `${post("a")}${get(events, range, "Transfer-Encoding: chunked")}${helloChunks}${get("/nowhere")}`,
+    afterOne(oneLine(null), 404),
+  ],
   ["9112 9.3", "an unknown option does not end it", post("hello", "Connection: closed"), stored("hello")],
   ...["close", "CLOSE", "keep-alive, close", ", close ,", "other\r\nConnection: close"].map((value) => [
     "9112 9.6",
@@ -64,10 +72,13 @@ export const choices = [
     post("hello", "Connection: Upgrade, HTTP2-Settings", "Upgrade: h2c", "HTTP2-Settings:"),
     stored("hello"),
   ],
-  ...["keep-alive", "close"].map((option) => [
+  ...[
+    ["Connection: close", get(events, range, "Connection: close")],
+    ["a long unread body", get(events, range, "Content-Length: 100000")],
+  ].map(([cause, request]) => [
     "9112 9.5",
-    `a chunked answer to Connection: ${option} is the last, and says so in Keep-Alive`,
-    post("a") + get(events, range, `Connection: ${option}`),
-    thenClosedUnannounced(afterOne({ status: 200, fields: { "transfer-encoding": /^chunked$/, "keep-alive": /^timeout=0$/ }, body: /^\{.*\}\n$/ })),
+    `a range that is the last response because of ${cause} says so in Keep-Alive`,
+    post("a") + request,
+    thenClosedUnannounced(afterOne(oneLine(/^timeout=0$/))),
   ]),
 ];
