@@ -16,9 +16,16 @@ for (const transport of transports) {
     /** Takes one event, and no more until the subscription was given up. */
     async function stall(t, stream, options) {
       await fill(gateway, stream, count);
-      const subscription = connect(t, gateway, { transport }).subscribe(stream, { after: 0, ...options });
+      // Over WebSocket, the backlog comes as a range, which the gateway may finish long before the client has parsed it.
+      let download;
+      const watchedFetch = (url, request) => {
+        if (url.includes("/events?")) download = request.signal;
+        return fetch(url, request);
+      };
+      const subscription = connect(t, gateway, { transport, fetch: watchedFetch }).subscribe(stream, { after: 0, ...options });
       const events = subscription[Symbol.asyncIterator]();
       assert.equal((await events.next()).value.sequence, 1);
+      await until(() => download.aborted, "the end of the download");
       await until(async () => (await subscriptionCount(gateway, stream)) === 0, "the end of the subscription");
       return { subscription, events };
     }

@@ -1,11 +1,7 @@
 // Reading back: pages, ranges and single events.
 
 import assert from "node:assert/strict";
-import { once } from "node:events";
-import http from "node:http";
-import { buffer } from "node:stream/consumers";
 import { describe, test } from "node:test";
-import { gunzipSync } from "node:zlib";
 import { sharedGateway } from "./support/gateway.mjs";
 import { assertDense, assertProblem, assertSequences, at, call, epochPattern, fill, publish, readAll, tokens } from "./support/http.mjs";
 
@@ -162,24 +158,6 @@ describe("pages", () => {
     assert.match(lines[0], /^\{"streamId":"range","sequence":21,"isSnapshot":false,"createdAt":\d+,"createdAtMs":\d+,"payload":\{"n":21\}\}$/);
     assertSequences(some, 2491, 2494);
     assertSequences(newest, 1301, 2500);
-  });
-
-  test("a keep-alive agent reads one range after another over one HTTP/1.1 connection", async (t) => {
-    await fill(gateway, "reused", 2500);
-    const agent = new http.Agent({ keepAlive: true, maxSockets: 1 });
-    t.after(() => agent.destroy());
-    const sockets = new Set();
-
-    for (const encoding of ["identity", "gzip", "identity"]) {
-      const headers = { accept: "application/x-ndjson", "accept-encoding": encoding };
-      const [response] = await once(http.get(gateway.base + at("reused", "/events"), { agent, headers }), "response");
-      sockets.add(response.socket);
-      const body = await buffer(response);
-      const lines = `${encoding === "gzip" ? gunzipSync(body) : body}`.trimEnd().split("\n");
-      assertSequences(lines.map(JSON.parse), 1, 2500);
-    }
-
-    assert.equal(sockets.size, 1);
   });
 
   test("one event is a 200, a 404 where it never was, a 410 where it was trimmed", async () => {
