@@ -12,7 +12,7 @@ describe("README.md", () => {
 
   test("curl's numbers reach the chart, curl, and a web page over WebSocket and SSE", async (t) => {
     const manual = await openManualPage(t, "README.md");
-    const site = manual.url(5173, "localhost");
+    const site = manual.url(5173);
     // This is what `./dev run` does after it has built the program.
     await manual.start("gateway", `mkdir data; streamld serve --store data/streamld.db --allow-origin ${site}`);
     await manual.run({ until: "Make any table live" });
