@@ -164,22 +164,14 @@ boost::asio::awaitable<void> serve_http2(
     co_await connection->run(std::move(input), std::move(handler));
 }
 
-} // namespace
-
-boost::asio::awaitable<void> run_session(
-    boost::asio::ip::tcp::socket socket,
-    shard_services& shard,
-    const net::connection_context& context
-) {
-    connection_info info{net::peer_of(socket)};
-    info.local_address = local_address(socket, info.from);
-    auto owned = std::make_unique<net::http_connection>(std::move(socket), context);
-    net::http_connection* const connection = owned.get();
-    // If a handler takes ownership, the loop ends.
-    std::unique_ptr<net::http_stream> http = std::move(owned);
-    shard.connections.add(*connection);
+/// Serves requests until the connection closes, or a handler takes ownership of `http`.
+boost::asio::awaitable<void>
+serve_http1(std::unique_ptr<net::http_stream> http, shard_services& shard) {
+    auto* const connection = static_cast<net::http_connection*>(http.get());
+    connection_info info{net::peer_of(connection->socket())};
+    info.local_address = local_address(connection->socket(), info.from);
     info.is_surplus = shard.shared.limits.gate.is_crowded();
-    if (shard.shared.is_draining) connection->serve_one_request();
+    if (shard.shared.is_draining) connection->close_after_response();
     auth::digest_memo last_token;
     for (bool goes_on = true; goes_on;) {
         const auto state = co_await connection->read_head();
@@ -200,8 +192,21 @@ boost::asio::awaitable<void> run_session(
         }
         exchange request = begin_exchange(shard, http, info);
         request.last_token = &last_token;
+        request.serve_next_requests = &serve_http1;
         goes_on = co_await answer_request(request);
     }
+}
+
+} // namespace
+
+boost::asio::awaitable<void> run_session(
+    boost::asio::ip::tcp::socket socket,
+    shard_services& shard,
+    const net::connection_context& context
+) {
+    auto connection = std::make_unique<net::http_connection>(std::move(socket), context);
+    shard.connections.add(*connection);
+    co_await serve_http1(std::move(connection), shard);
 }
 
 } // namespace streamld::api

@@ -327,11 +327,13 @@ bool http_connection::can_keep_alive() {
 void http_connection::begin_stream(response head, bool is_finite) {
     response_framing framing;
     framing.is_chunked = heard_->head.version >= 11;
-    resumes_after_stream_ = is_finite && framing.is_chunked && can_keep_alive();
+    resumes_after_stream_ = framing.is_chunked && can_keep_alive();
     // With `Connection: close`, Node's fetch treats a truncated body as complete, so a chunked
-    // response announces the end of the connection in Keep-Alive instead.
+    // response advises against reuse in Keep-Alive instead. An endless response always does,
+    // because it may end with a shutdown.
     framing.keeps_alive = framing.is_chunked;
-    if (framing.is_chunked && !resumes_after_stream_) head.set("Keep-Alive", "timeout=0");
+    const bool stays_open = is_finite && resumes_after_stream_;
+    if (framing.is_chunked && !stays_open) head.set("Keep-Alive", "timeout=0");
     link_->context.shard_probes.request_answered(head.status);
     link_->out.push_copy(response_head(head, framing));
     if (framing.is_chunked) link_->out.begin_chunks();
@@ -341,6 +343,7 @@ void http_connection::begin_stream(response head, bool is_finite) {
     // does. If it has left, the next write fails.
     if (is_finite) return;
     discarded_bytes_ = input_.size();
+    resumes_after_stream_ &= !owes_body_;
     free_text(input_);
     heard_.reset();
     watching_ = std::make_shared<http_connection*>(this);
@@ -362,22 +365,22 @@ void http_connection::on_stall(std::function<void()> stalled) {
 }
 
 asio::awaitable<void> http_connection::end_stream() {
-    link_->out.end_chunks();
-    const bool all_sent = co_await link_->out.drained();
-    if (all_sent && resumes_after_stream_) {
-        phase_ = phase::in_request;
-        co_return;
-    }
+    // The watcher must not discard a request that follows the last chunk.
     if (watching_) *watching_ = nullptr;
     watching_.reset();
-    // The watcher's wait ends; from here on end_gently() reads.
+    link_->out.end_chunks();
+    const bool all_sent = co_await link_->out.drained();
+    link_->on_tick = nullptr;
     boost::system::error_code ignored;
-    link_->socket.cancel(ignored);
-    if (all_sent) {
+    link_->socket.cancel(ignored); // Ends the watcher's wait.
+    if (!all_sent) {
+        link_->abort();
+    } else if (resumes_after_stream_ && discarded_bytes_ == 0 && outlook_ == outlook::keeps_alive) {
+        if (!heard_) heard_ = std::make_unique<heard>();
+        phase_ = phase::in_request;
+    } else {
         if (resets_on_close_) link_->socket.set_option(tcp::socket::linger(false, 0), ignored);
         co_await link_->end_gently();
-    } else {
-        link_->abort();
     }
 }
 

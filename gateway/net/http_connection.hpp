@@ -67,11 +67,14 @@ public:
 
     void on_stall(std::function<void()> stalled) override;
 
-    /// If is_streaming() is false afterwards, the connection is still open: call read_head() next.
     boost::asio::awaitable<void> end_stream() override;
     boost::asio::awaitable<void> drain_and_abort() override;
 
     [[nodiscard]] outbox& out() noexcept override { return link_->out; }
+
+    [[nodiscard]] const boost::asio::ip::tcp::socket& socket() const noexcept {
+        return link_->socket;
+    }
 
     [[nodiscard]] bool is_secure() const noexcept override { return link_->is_secure(); }
 
@@ -82,9 +85,8 @@ public:
     void begin_drain() override;
     bool make_room(wire::clock::time_point now) noexcept override;
 
-    /// The current request is the last, or the next one if there was none yet; that is not awaited
-    /// for long. Its answer closes.
-    void serve_one_request() noexcept { outlook_ = outlook::last_request; }
+    /// Before the first request, it applies to that request, and shortens the wait for it.
+    void close_after_response() noexcept override { outlook_ = outlook::last_request; }
 
     void turn_away() noexcept override { outlook_ = outlook::turned_away; }
 

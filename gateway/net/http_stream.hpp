@@ -41,20 +41,23 @@ public:
     virtual void respond(response&& answer) = 0;
 
     /// Starts a response of unknown length, whose body goes to out(). It may free the request,
-    /// and must not be used for HEAD. Unless `is_finite`, a client that half-closes counts as gone,
-    /// and the response is the last on an HTTP/1.1 connection.
+    /// and must not be used for HEAD. Unless `is_finite`, a client that half-closes counts as gone.
     virtual void begin_stream(response head, bool is_finite) = 0;
 
     /// Over HTTP/1.0, an orderly close looks like the end of the body. If this is called before
     /// begin_stream(), every end except end_stream() resets such a connection, even a crash.
     virtual void reset_if_incomplete() noexcept {}
 
+    /// Makes the current response the last on an HTTP/1.x connection.
+    virtual void close_after_response() noexcept {}
+
     [[nodiscard]] virtual bool is_streaming() const noexcept = 0;
     [[nodiscard]] virtual stream_writer& out() noexcept = 0;
     /// When the client has read nothing for write_timeout, calls `stalled` once instead of closing.
     /// The client then has another write_timeout to read what is queued.
     virtual void on_stall(std::function<void()> stalled) = 0;
-    /// Marks the body as complete, and sends what is queued. write_timeout limits the wait.
+    /// Marks the body as complete, and sends what is queued. write_timeout limits the wait. If
+    /// is_streaming() is false afterwards, an HTTP/1.1 connection is ready for its next request.
     virtual boost::asio::awaitable<void> end_stream() = 0;
     /// Ends the response at once, so that the client can tell that it is incomplete.
     virtual void abort() noexcept = 0;

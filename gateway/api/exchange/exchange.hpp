@@ -22,6 +22,10 @@ namespace streamld::api {
 /// A path's variable segments, percent-decoded once: {s}, then {c} or {n}.
 using path_names = boost::container::small_vector<std::string, 2>;
 
+/// Serves the requests that follow on a connection that a handler has owned.
+using connection_loop =
+    boost::asio::awaitable<void> (*)(std::unique_ptr<net::http_stream>, shard_services&);
+
 struct exchange {
     shard_services& shard;
     std::unique_ptr<net::http_stream>& http; // Null once an SSE or WebSocket session owns it.
@@ -38,8 +42,9 @@ struct exchange {
     std::optional<representation> accepted = {};
     parameters query = {}; // Decoded, checked against the row's known names.
     access rights = {};    // What its credential grants; read by admission, if the row asks.
-    auth::right needed = auth::right::by_handler; // What the route requires for stream().
-    auth::digest_memo* last_token = nullptr;      // Null unless the connection is HTTP/1.x.
+    auth::right needed = auth::right::by_handler;  // What the route requires for stream().
+    auth::digest_memo* last_token = nullptr;       // Null unless the connection is HTTP/1.x.
+    connection_loop serve_next_requests = nullptr; // Null unless the connection is HTTP/1.x.
     bool has_waited_for_keys = false;
     std::string_view ignored_credential = {}; // Why one was ignored, for the log. A literal.
     // A signed publish, whose signature is judged with its body: the secrets that there are.

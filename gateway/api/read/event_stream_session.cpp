@@ -50,8 +50,9 @@ std::chrono::milliseconds longest_silence(const shard_services& shard) noexcept 
 } // namespace
 
 event_stream_session::event_stream_session(exchange& request, const sse_options& options)
-    : log_(request.shard.client_log), client_(live_client_of(request, transport::sse)),
-      rights_(std::move(request.rights)), http_(std::move(request.http)), options_(options),
+    : shard_(request.shard), client_(live_client_of(request, transport::sse)),
+      rights_(std::move(request.rights)), http_(std::move(request.http)),
+      serve_next_requests_(request.serve_next_requests), options_(options),
       silence_max_(longest_silence(request.shard)),
       tasks_(request.shard.turn, log::failed_jobs_of("api")),
       subscriptions_(
@@ -123,13 +124,17 @@ boost::asio::awaitable<bool> event_stream_session::work() {
     // The reads refer to this session, so it waits for them even if it is cancelled.
     co_await boost::asio::this_coro::throw_if_cancelled(false);
     const bool was_cancelled = co_await tasks_.join_though_cancelled();
-    log_.ended(client_, *ended_, last_positions_);
+    shard_.client_log.ended(client_, *ended_, last_positions_);
     if (is_cancelled_ || was_cancelled) {
         http_->abort();
         co_return false;
     }
     co_await boost::asio::this_coro::throw_if_cancelled(true);
+    // During a shutdown, the client must reconnect to another gateway.
+    if (shard_.shared.is_draining) http_->close_after_response();
     co_await finish_response(*ended_);
+    if (!http_->is_streaming())
+        shard_.sessions.spawn("session", serve_next_requests_(std::move(http_), shard_));
     co_return false;
 }
 

@@ -38,10 +38,11 @@ private:
     void end(ending why) noexcept;
     boost::asio::awaitable<void> finish_response(ending why);
 
-    api::client_log& log_;
+    shard_services& shard_;
     live_client client_;
     access rights_;
     std::unique_ptr<net::http_stream> http_;
+    connection_loop serve_next_requests_;
     sse_options options_;
     std::chrono::milliseconds silence_max_;
     std::chrono::milliseconds duration_max_ = std::chrono::milliseconds::max();

@@ -74,9 +74,8 @@ BOOST_AUTO_TEST_CASE(all_that_leaves_together_is_one_chunk_and_the_last_one_says
     BOOST_TEST(it.peers.until_received("\r\n\r\n11\r\n0123456789abcdefx\r\n"));
     it.push("y");
     it.end();
-    BOOST_TEST(it.peers.until_ended());
-    BOOST_TEST(!it.peers.was_reset);
-    BOOST_TEST(it.peers.received.ends_with("x\r\n1\r\ny\r\n0\r\n\r\n"));
+    BOOST_TEST(it.peers.until_received("x\r\n1\r\ny\r\n0\r\n\r\n"));
+    BOOST_TEST(it.shard.until([&] { return !it.connection->is_streaming(); }));
 }
 
 BOOST_AUTO_TEST_CASE(a_cut_body_lacks_the_last_chunk) {
