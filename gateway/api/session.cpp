@@ -164,13 +164,16 @@ boost::asio::awaitable<void> serve_http2(
     co_await connection->run(std::move(input), std::move(handler));
 }
 
+boost::asio::awaitable<void>
+resume_http1(std::unique_ptr<net::http_stream> http, shard_services& shard);
+
 /// Serves requests until the connection closes, or a handler takes ownership of `http`.
 boost::asio::awaitable<void>
-serve_http1(std::unique_ptr<net::http_stream> http, shard_services& shard) {
+serve_http1(std::unique_ptr<net::http_stream> http, shard_services& shard, bool is_surplus) {
     auto* const connection = static_cast<net::http_connection*>(http.get());
     connection_info info{net::peer_of(connection->socket())};
     info.local_address = local_address(connection->socket(), info.from);
-    info.is_surplus = shard.shared.limits.gate.is_crowded();
+    info.is_surplus = is_surplus;
     if (shard.shared.is_draining) connection->close_after_response();
     auth::digest_memo last_token;
     for (bool goes_on = true; goes_on;) {
@@ -192,9 +195,17 @@ serve_http1(std::unique_ptr<net::http_stream> http, shard_services& shard) {
         }
         exchange request = begin_exchange(shard, http, info);
         request.last_token = &last_token;
-        request.serve_next_requests = &serve_http1;
+        request.serve_next_requests = &resume_http1;
         goes_on = co_await answer_request(request);
     }
+}
+
+boost::asio::awaitable<void>
+resume_http1(std::unique_ptr<net::http_stream> http, shard_services& shard) {
+    // A proxy keeps the connection in its pool, where it must not count for the client that has
+    // left.
+    http->client_place() = {};
+    return serve_http1(std::move(http), shard, false);
 }
 
 } // namespace
@@ -206,7 +217,7 @@ boost::asio::awaitable<void> run_session(
 ) {
     auto connection = std::make_unique<net::http_connection>(std::move(socket), context);
     shard.connections.add(*connection);
-    co_await serve_http1(std::move(connection), shard);
+    co_await serve_http1(std::move(connection), shard, shard.shared.limits.gate.is_crowded());
 }
 
 } // namespace streamld::api

@@ -27,6 +27,11 @@ async function subscribe(connection, stream, ...fields) {
   assert.equal((await connection.readHead()).status, 200);
 }
 
+async function statusOf(connection, target, ...fields) {
+  connection.write(requestHead(target, ...fields));
+  return (await connection.readAnswer()).status;
+}
+
 describe("an HTTP/1.1 connection", () => {
   const gateway = sharedGateway();
 
@@ -56,9 +61,8 @@ describe("an HTTP/1.1 connection", () => {
       await closeStream(gateway, `job-${round}`);
       assert.match(`${await connection.takeThrough(lastChunk)}`, /"n":0/);
     }
-    connection.write(requestHead("/healthz"));
 
-    assert.equal((await connection.readAnswer()).status, 200);
+    assert.equal(await statusOf(connection, "/healthz"), 200);
   });
 
   for (const [stream, field] of [
@@ -82,6 +86,35 @@ describe("an HTTP/1.1 connection", () => {
     connection.write(requestHead(at("pipelined", "/events?after=0"), "Accept: text/event-stream") + requestHead("/healthz"));
 
     assert.ok(`${await connection.takeAll()}`.endsWith(lastChunk));
+  });
+
+  test("keeps its admission after an SSE response, although the gateway has become crowded", async (t) => {
+    const limited = await startGateway(t, { args: ["--shards", "1", "--max-connections", "2"] });
+    const [admitted, publisher] = [await connect(t, limited), await connect(t, limited)];
+    await subscribe(admitted, "job");
+    await statusOf(publisher, "/streams");
+    const surplus = await connect(t, limited);
+    surplus.write("GET /streams");
+
+    publisher.write(`POST ${at("job", "/events?close=true")} HTTP/1.1\r\nHost: localhost\r\nContent-Length: 1\r\n\r\n1`);
+    await admitted.takeThrough(lastChunk);
+
+    assert.equal(await statusOf(admitted, "/streams"), 200);
+  });
+
+  test("of a proxy does not count for a client whose SSE response has ended", async (t) => {
+    const limited = await startGateway(t, { args: ["--max-connections-per-address", "1", "--trusted-proxy", "127.0.0.1"] });
+    const client = "X-Forwarded-For: 192.0.2.1";
+    const pooled = await connect(t, limited);
+    await subscribe(pooled, "job", client);
+    assert.equal(await statusOf(await connect(t, limited), "/streams", client), 429);
+
+    await closeStream(limited, "job");
+    await pooled.takeThrough(lastChunk);
+    // The gateway has left the SSE session once it answers. This route does not count for any address.
+    await statusOf(pooled, "/healthz");
+
+    assert.equal(await statusOf(await connect(t, limited), "/streams", client), 200);
   });
 
   test("closes after an SSE response that a shutdown ends", async (t) => {

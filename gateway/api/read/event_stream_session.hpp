@@ -41,6 +41,7 @@ private:
     shard_services& shard_;
     live_client client_;
     access rights_;
+    // Null after the connection has returned to the request loop, so tick() must test `ended_`.
     std::unique_ptr<net::http_stream> http_;
     connection_loop serve_next_requests_;
     sse_options options_;
