@@ -1,5 +1,7 @@
 #include "store/capture/columns.hpp"
 
+#include <boost/json/parse.hpp>
+
 #include <algorithm>
 #include <set>
 #include <sstream>
@@ -18,6 +20,18 @@ std::vector<std::string> split_selection(const std::string& selection) {
     std::istringstream list(selection);
     for (std::string name; std::getline(list, name, ',');)
         names.push_back(without_spaces(name));
+    return names;
+}
+
+/// Returns the names of the members of a captured row.
+std::vector<std::string> published_names(const std::string& payload) {
+    boost::system::error_code ignored;
+    const boost::json::parse_options options{.max_depth = 64, .allow_invalid_utf8 = true};
+    const boost::json::value row = boost::json::parse(payload, ignored, {}, options);
+    std::vector<std::string> names;
+    if (row.is_object())
+        for (const auto& member : row.get_object())
+            names.emplace_back(member.key());
     return names;
 }
 
@@ -141,6 +155,23 @@ capture_conditions select_conditions(
             );
     }
     return conditions;
+}
+
+bool is_valid_condition(
+    capture_database& db, const source_table& table, const capture_conditions::value_type& condition
+) {
+    const auto is_possible = [&](const std::string& text) {
+        try {
+            return db.normalize(table, condition.first, text) == text;
+        } catch (const error& fault) {
+            if (fault.which() != errc::precondition) throw;
+            return false;
+        }
+    };
+    if (!has_name(table.columns, condition.first)) return false;
+    const auto& value = condition.second;
+    return !value || is_possible(*value) || (value == "true" && is_possible("1")) ||
+           (value == "false" && is_possible("0"));
 }
 
 std::vector<std::string>

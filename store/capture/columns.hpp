@@ -19,6 +19,11 @@ select_columns(const source_table& table, const std::string& selection);
     capture_database& db, const source_table& table, const std::vector<std::string>& options
 );
 
+/// Whether a value of the column's present type can meet a remembered condition.
+[[nodiscard]] bool is_valid_condition(
+    capture_database& db, const source_table& table, const capture_conditions::value_type& condition
+);
+
 /// A legacy capture has recorded only its --columns. With '*', its rows show what that meant.
 [[nodiscard]] std::vector<std::string>
 legacy_columns(capture_database& db, const capture_record& record, const source_table& table);

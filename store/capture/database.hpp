@@ -3,7 +3,6 @@
 // engine implements it in its capture/database.cpp. All calls block, and throw store::error with a
 // detail for the operator. docs/development/storage.md describes the steps of an installation.
 
-#include "store/capture/evidence.hpp"
 #include "store/capture/plan.hpp"
 #include "store/errors.hpp"
 #include "store/job.hpp"
@@ -21,15 +20,6 @@ struct capture_options {
     bool is_gateway = false; // It leaves the retention rule alone, and gives up sooner on a lock.
     std::stop_token stop;    // Makes the current call throw.
     job_watch watch;         // Receives the progress of a load, in rows.
-};
-
-/// The current rows of the streams, by where a plan would publish them.
-struct route_counts {
-    std::int64_t same = 0;
-    std::int64_t moved = 0;   // To another stream, or to none.
-    std::int64_t deleted = 0; // The table has no row with the key.
-
-    [[nodiscard]] bool have_most_moved() const noexcept { return moved > same; }
 };
 
 struct load_claim {
@@ -67,11 +57,10 @@ public:
     virtual bool is_empty(const source_table& table) = 0;
     /// Returns the payload of the newest row, or an empty string.
     virtual std::string newest_row(const stream_range& streams) = 0;
-    /// Returns up to 1,000 random rows that belong to a stream, and as many that do not.
-    virtual std::vector<sampled_row> sample_rows(const capture_plan& plan) = 0;
-    virtual route_counts count_routes(const capture_plan& plan) = 0;
+    /// On Postgres, the queued changes are published first.
+    virtual row_comparison compare_rows(const capture_plan& plan, comparison_depth depth) = 0;
 
-    /// The scripts contain no transaction control, so that a migration tool can run them.
+    /// A script is atomic, and can run inside the transaction of a migration tool.
     virtual std::string install_sql(const capture_plan& plan) = 0;
     virtual std::string remove_sql(const capture_plan& plan) = 0;
 

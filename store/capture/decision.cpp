@@ -42,17 +42,13 @@ public:
 
     [[nodiscard]] bool is_traced() const noexcept { return identity_ == column_identity::traced; }
 
-    /// Rows can reveal something only if the capture separates tenants, or withholds something.
-    [[nodiscard]] bool needs_rows() const {
-        // ALTER TABLE can copy a hidden column's values, and drop it in the same statement.
-        const bool may_be_converted = facts_.status.has_problem("changes-missed") ||
-                                      facts_.status.has_problem("type-widened");
-        if (is_traced() && (!may_be_converted || first_vanished(record_.hidden_columns).empty()))
-            return false;
-        // Another sample cannot clear a suspicion, but it gives the operator the details.
-        if (identity_ == column_identity::changed && !facts_.is_operator) return false;
-        return keeps_conditions() || (plan_.moves && !facts_.is_operator) ||
-               (keeps_columns_ && (plan_.is_template() || hides_columns()));
+    [[nodiscard]] std::optional<comparison_depth> needed_comparison() const {
+        // Another comparison cannot clear a suspicion, but it gives the operator the details.
+        if (identity_ == column_identity::changed && !facts_.is_operator) return std::nullopt;
+        if (changes_table() || may_have_hidden_values()) return comparison_depth::values;
+        if (plan_.is_template() && !plan_.sets_columns && !is_traced())
+            return comparison_depth::tenants;
+        return std::nullopt;
     }
 
     [[nodiscard]] std::string find_lost_column() const {
@@ -70,7 +66,8 @@ public:
         if (!key.empty() && key != plan_.address_columns())
             return "the primary key of " + plan_.table.name + " has changed" + remedy();
         for (const std::string& column : record_.columns)
-            if (has_name(plan_.table.columns, column) && !has_name(plan_.columns, column))
+            if (has_name(plan_.table.columns, column) && !has_name(plan_.columns, column) &&
+                !has_name(record_.added_columns, column))
                 return "a hidden column of " + plan_.table.name +
                        " has taken the published name '" + column + "'" + remedy();
         if (plan_.columns.empty())
@@ -78,16 +75,42 @@ public:
         return {};
     }
 
-    [[nodiscard]] std::string find_evidence(const row_evidence& rows) const {
-        std::string reason = keeps_columns_ ? find_swapped_column(rows) : "";
-        return reason.empty() && keeps_conditions() ? find_swapped_condition(rows) : reason;
+    [[nodiscard]] std::string find_invalid_condition() const {
+        if (!keeps_conditions() || facts_.invalid_condition.empty()) return {};
+        return "the condition " + facts_.invalid_condition +
+               " is no longer valid for the type of its column" + remedy();
+    }
+
+    [[nodiscard]] std::string find_unrelated_table(const row_comparison& rows) const {
+        const std::int64_t compared = rows.selected > 0 ? rows.selected : rows.published;
+        if (!changes_table() || 2 * rows.unchanged >= compared) return {};
+        return "another table has taken the name " + plan_.table.name +
+               ", but has other rows; run the command for the table that the stream should follow";
+    }
+
+    [[nodiscard]] std::string find_replaced_column(const row_comparison& rows) const {
+        if (rows.moved > 0)
+            return about(plan_.tenant_column) + " may have been replaced, because " +
+                   std::to_string(rows.moved) + " of " + std::to_string(rows.published) +
+                   " published rows would change their tenant" + remedy();
+        // Inserts alone or deletes alone then do not count, but a row with a replaced key does.
+        const std::int64_t compared = std::min(rows.selected, rows.published);
+        if (!may_have_hidden_values() || 2 * rows.unchanged >= compared) return {};
+        const std::string vanished = vanished_hidden_column();
+        return std::to_string(compared - rows.unchanged) + " of " + std::to_string(compared) +
+               " rows of " + plan_.table.name +
+               " differ from the stream, so a published column may now have the values of " +
+               (vanished.empty() ? "a hidden column"
+                                 : "the hidden column '" + vanished + "', which has vanished") +
+               remedy();
     }
 
     [[nodiscard]] std::string find_untraced_change() const {
         if (identity_ != column_identity::changed || !(keeps_columns_ || keeps_conditions()))
             return {};
         return "a column of " + plan_.table.name +
-               " may have been renamed or replaced, according to an earlier check" + remedy();
+               " may have been renamed or replaced, according to an earlier check" +
+               (facts_.is_operator ? remedy() : "; run `streamld capture` for the details");
     }
 
 private:
@@ -95,16 +118,24 @@ private:
         return !plan_.sets_conditions && !plan_.conditions.empty();
     }
 
-    [[nodiscard]] bool hides_columns() const {
-        return record_.is_restricted() || !record_.hidden_columns.empty();
+    /// Whether a gateway would move the capture to another table.
+    [[nodiscard]] bool changes_table() const { return plan_.moves && !facts_.is_operator; }
+
+    /// A hidden column whose name has vanished may have replaced a published one.
+    [[nodiscard]] bool may_have_hidden_values() const {
+        if (!keeps_columns_) return false;
+        // A legacy capture has not recorded its hidden columns.
+        if (record_.key.empty()) return record_.is_restricted() && !is_traced();
+        // ALTER TABLE can copy a hidden column's values, and drop it in the same statement.
+        const bool may_be_converted = facts_.status.has_problem("changes-missed") ||
+                                      facts_.status.has_problem("type-widened");
+        return (!is_traced() || may_be_converted) && !vanished_hidden_column().empty();
     }
 
-    /// A column that has vanished may have been renamed to one that the capture uses.
-    [[nodiscard]] std::string first_vanished(const std::vector<std::string>& names) const {
-        const auto found = std::ranges::find_if(names, [this](const std::string& name) {
-            return !has_name(plan_.table.columns, name);
-        });
-        return found == names.end() ? "" : *found;
+    [[nodiscard]] std::string vanished_hidden_column() const {
+        for (const std::string& name : record_.hidden_columns)
+            if (!has_name(plan_.table.columns, name)) return name;
+        return {};
     }
 
     /// Returns an empty string if the column is gone.
@@ -126,64 +157,6 @@ private:
         }
         plan_.selection =
             record_.is_restricted() && plan_.columns != record_.columns ? list : record_.selection;
-    }
-
-    [[nodiscard]] std::string find_swapped_column(const row_evidence& rows) const {
-        if (const std::string former = rows.find_former_tenant_column(); !former.empty())
-            return "the streams match the column '" + former + "' instead of '" +
-                   plan_.tenant_column +
-                   "', so rows may go to the wrong tenants; withdraw their grants, and confirm the "
-                   "change with --columns and --drop-history";
-        if (!hides_columns()) return {};
-        if (facts_.has_published_rows && rows.has_only_unpublished_rows())
-            return "the primary key of " + plan_.table.name + " matches no row of the stream" +
-                   remedy();
-        for (const std::string& column : plan_.columns)
-            if (const std::string holder = rows.find_holder_of(column, record_.hidden_columns);
-                !holder.empty())
-                return about(column) + " may have hidden values, because '" + holder +
-                       "' now has those of the stream" + remedy();
-        return find_successor_of_vanished(rows);
-    }
-
-    [[nodiscard]] std::string find_successor_of_vanished(const row_evidence& rows) const {
-        const std::string vanished = first_vanished(record_.hidden_columns);
-        const bool is_legacy = record_.key.empty(); // Its hidden columns are unknown.
-        if (vanished.empty() && !is_legacy) return {};
-        std::vector<std::string> used = plan_.columns;
-        if (plan_.is_template()) used.push_back(plan_.tenant_column);
-        const std::string column = std::ranges::max(used, {}, [&rows](const std::string& name) {
-            return rows.count_changed(name);
-        });
-        if (rows.count_changed(column) == 0) return {};
-        return about(column) + " has changed in " + std::to_string(rows.count_changed(column)) +
-               " of " + std::to_string(rows.count_compared()) +
-               " sampled rows, and may now have the values of " +
-               (is_legacy ? "a hidden column"
-                          : "the hidden column '" + vanished + "', which has vanished") +
-               remedy();
-    }
-
-    [[nodiscard]] std::string find_swapped_condition(const row_evidence& rows) const {
-        for (const auto& condition : plan_.conditions) {
-            const std::string& column = condition.first;
-            if (const std::string former = rows.find_former_condition_column(column);
-                !former.empty())
-                return about(former) + " matches the published rows instead of '" + column + "'" +
-                       remedy();
-            if (rows.has_lost_values(column))
-                return std::to_string(rows.count_unpublished()) + " sampled rows of " +
-                       plan_.table.name +
-                       " were not published but meet the conditions now, as if a column had lost "
-                       "its values" +
-                       remedy();
-        }
-        const std::string vanished = first_vanished(record_.all_columns());
-        if (vanished.empty() || !rows.has_changed_membership()) return {};
-        return "other rows of " + plan_.table.name +
-               " meet the conditions now, so a condition's column may have the values of the "
-               "vanished column '" +
-               vanished + "'" + remedy();
     }
 
     [[nodiscard]] std::string about(const std::string& column) const {
@@ -214,7 +187,7 @@ capture_decision decide_capture(const capture_facts& facts) {
         return capture_decision{
             capture_verdict::needs_operator,
             columns.plan(),
-            false,
+            std::nullopt,
             std::move(reason),
             suspects_columns};
     };
@@ -224,22 +197,18 @@ capture_decision decide_capture(const capture_facts& facts) {
             return refusal(std::move(reason), false);
     if (auto reason = columns.find_lost_column(); !reason.empty())
         return refusal(std::move(reason), true);
+    if (auto reason = columns.find_invalid_condition(); !reason.empty())
+        return refusal(std::move(reason), false);
     if (!facts.is_operator && !columns.is_traced() && facts.is_table_empty &&
         facts.has_published_rows)
         return refusal(table + " is empty, so a migration may not have filled it yet", false);
 
-    if (columns.needs_rows()) {
-        if (!facts.sample) return {capture_verdict::repair, columns.plan(), true};
-        const row_evidence rows(*facts.sample, columns.plan());
-        if (auto reason = columns.find_evidence(rows); !reason.empty())
+    if (const auto depth = columns.needed_comparison()) {
+        if (!facts.rows) return {capture_verdict::repair, columns.plan(), depth};
+        if (auto reason = columns.find_unrelated_table(*facts.rows); !reason.empty())
+            return refusal(std::move(reason), false);
+        if (auto reason = columns.find_replaced_column(*facts.rows); !reason.empty())
             return refusal(std::move(reason), true);
-        if (facts.plan.moves && !facts.is_operator && !rows.continues_streams())
-            return refusal(
-                "another table has taken the name " + table +
-                    ", but has other rows; run the command for the table that the stream should "
-                    "follow",
-                false
-            );
     }
     if (auto reason = columns.find_untraced_change(); !reason.empty())
         return refusal(std::move(reason), true);

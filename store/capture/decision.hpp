@@ -3,7 +3,6 @@
 // (docs/reference/capture.md). The command and the gateways both ask this function, with the facts
 // that the engine has reported. Pure; any thread.
 
-#include "store/capture/evidence.hpp"
 #include "store/capture/plan.hpp"
 
 #include <optional>
@@ -19,7 +18,8 @@ struct capture_facts {
     target_stream target;
     bool is_table_empty = false;
     bool has_published_rows = false;
-    std::optional<std::vector<sampled_row>> sample;
+    std::string invalid_condition; // A remembered one that its column's type no longer allows.
+    std::optional<row_comparison> rows;
 };
 
 enum class capture_verdict {
@@ -32,11 +32,10 @@ struct capture_decision {
     capture_verdict verdict = capture_verdict::live;
     /// The facts' plan, completed with the columns and conditions that may be published.
     capture_plan plan;
-    /// The verdict is provisional. Sample the plan's rows, and ask again.
-    bool needs_sample = false;
+    /// If set, the verdict is provisional. Compare the plan's rows, and ask again.
+    std::optional<comparison_depth> needed_comparison;
     std::string reason; // Why an operator must act, and how.
-    /// The reason concerns the columns. Later writes can erase its evidence, so it must be
-    /// recorded.
+    /// A column may have been replaced. Later writes can conceal that, so it must be recorded.
     bool suspects_columns = false;
 };
 

@@ -29,6 +29,7 @@ bool continues_table(
 
 /// No catalog identifies a column after a rebuild, so the names and the rows must decide.
 bool continues_column(capture_database& db, const capture_record& earlier, capture_plan plan) {
+    const auto compare = [&] { return db.compare_rows(plan, comparison_depth::tenants); };
     const std::string& former = earlier.key.back();
     if (plan.tenant_column == former) {
         const bool is_traced =
@@ -36,18 +37,15 @@ bool continues_column(capture_database& db, const capture_record& earlier, captu
         const auto present = earlier.present_names.find(former);
         if (is_traced && (present == earlier.present_names.end() || present->second == former))
             return true;
-        if ((is_traced || earlier.identity == column_identity::changed) &&
-            db.count_routes(plan).have_most_moved())
-            return false;
-        return row_evidence(db.sample_rows(plan), plan).find_former_tenant_column().empty();
+        return !compare().have_most_moved();
     }
     // A renamed column has a new name, and leaves every row in its stream.
     if (has_name(earlier.all_columns(), plan.tenant_column)) return false;
-    const route_counts routes = db.count_routes(plan);
-    if (routes.moved > 0 || (routes.same == 0 && routes.deleted > 0)) return false;
+    const row_comparison rows = compare();
+    if (rows.moved > 0 || (rows.stayed == 0 && rows.published > 0)) return false;
     if (!has_name(plan.table.columns, former)) return true;
     plan.tenant_column = former;
-    return db.count_routes(plan).moved > 0; // Another column has taken the former name.
+    return compare().moved > 0; // Another column has taken the former name.
 }
 
 /// Runs the operation that `call` returns for each stream, and then closes the engine.
@@ -108,7 +106,7 @@ std::string find_foreign_history(capture_database& db, const capture_plan& plan)
                    " has filled them from another table or column";
     }
     // An export has the streams, but no record of their capture.
-    if (is_continued || !db.count_routes(plan).have_most_moved()) return {};
+    if (is_continued || !db.compare_rows(plan, comparison_depth::tenants).have_most_moved()) return {};
     return "most of their rows do not match the column '" + plan.tenant_column + "'";
 }
 

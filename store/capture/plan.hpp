@@ -45,6 +45,7 @@ struct capture_record {
     column_identity identity = column_identity::unknown;
     // By remembered name; empty for a dropped column. A column without an entry has kept its name.
     std::map<std::string, std::string> present_names;
+    std::vector<std::string> added_columns; // Those that the catalog shows to be newer.
     capture_conditions conditions;
     bool has_disabled_triggers = false;
 
@@ -91,6 +92,20 @@ struct capture_plan {
     /// The address columns and those of the conditions, each once.
     [[nodiscard]] std::vector<std::string> routing_columns() const;
 };
+
+/// The result of comparing all rows of a plan's table with the current rows of its streams.
+struct row_comparison {
+    std::int64_t published = 0; // The rows of the streams.
+    std::int64_t selected = 0;  // The rows of the table that the plan would publish.
+    std::int64_t stayed = 0;    // Published rows that have the same tenant in the table.
+    std::int64_t moved = 0;     // Published rows that have another tenant there, or none.
+    std::int64_t unchanged = 0; // Selected rows that their stream has with the same values.
+
+    [[nodiscard]] bool have_most_moved() const noexcept { return moved > stayed; }
+};
+
+/// Comparing only the tenants is faster, and leaves row_comparison::unchanged at zero.
+enum class comparison_depth { tenants, values };
 
 /// Throws errc::precondition with a reason for the operator.
 [[noreturn]] void refuse_capture(const std::string& reason);

@@ -122,9 +122,12 @@ capture_decision examine(capture_database& db, capture_facts facts) {
         facts.is_table_empty = db.is_empty(plan.table);
         facts.has_published_rows = facts.target.exists && !db.newest_row(plan.streams()).empty();
     }
+    for (const auto& condition : record.conditions)
+        if (!is_valid_condition(db, plan.table, condition))
+            facts.invalid_condition = condition_text(condition);
     capture_decision decision = decide_capture(facts);
-    if (!decision.needs_sample) return decision;
-    facts.sample = db.sample_rows(decision.plan);
+    if (!decision.needed_comparison) return decision;
+    facts.rows = db.compare_rows(decision.plan, *decision.needed_comparison);
     return decide_capture(facts);
 }
 

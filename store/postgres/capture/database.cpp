@@ -1,5 +1,6 @@
 #include "store/postgres/capture/database.hpp"
 
+#include "store/common/embedded_sql.hpp"
 #include "store/postgres/capture/load.hpp"
 #include "store/postgres/capture/script.hpp"
 #include "store/postgres/capture/state.hpp"
@@ -45,21 +46,27 @@ FROM pg_proc
 WHERE oid IN (SELECT tgfoid FROM pg_trigger WHERE tgrelid = $1 AND starts_with(tgname, 'streamld_capture_')))";
 
 // to_json() hides that the view has fewer columns in earlier generations. The numbers of the
-// columns identify them until the table is replaced, or a dump is restored.
+// columns identify them until the table is replaced, or a dump is restored. A column counts as added
+// if its number is higher than those that the record accounts for. After earlier drops, this can
+// include a hidden column, which is harmless because no added column is published.
 constexpr const char* list_capture_records = R"(
 SELECT stream, table_name::text, coalesce(j ->> 'given_name', j ->> 'remembered_name', table_name::text), selection,
     coalesce(j ->> 'address_columns', j ->> 'key_columns'), j ->> 'columns', j ->> 'hidden_columns', (j ->> 'is_active' IS DISTINCT FROM 'false')::int::text,
     CASE WHEN is_known OR j ->> 'has_same_columns' = 'true' THEN 'traced' WHEN j ->> 'has_same_columns' = 'false' THEN 'changed' END,
-    j #>> '{present,enabled}' = '-1', j ->> 'conditions', n.former::text, n.present::text
+    j #>> '{present,enabled}' = '-1', j ->> 'conditions', n.former::text, n.present::text,
+    (SELECT json_agg(attname)::text
+     FROM pg_attribute
+     WHERE attrelid = (j #>> '{present,table}')::oid AND attnum > n.highest
+         AND attnum > CASE WHEN is_known THEN json_array_length(j -> 'columns') + json_array_length(j -> 'hidden_columns') END)
 FROM streamld.capture_state AS s
 CROSS JOIN to_json(s) AS j
 CROSS JOIN LATERAL (
     SELECT j #>> '{fingerprint,origin}' = j #>> '{present,origin}' AND j #>> '{fingerprint,table}' = j #>> '{present,table}') AS k (is_known)
 CROSS JOIN LATERAL (
-    SELECT json_agg(c.key), json_agg(coalesce(a.attname, ''))
+    SELECT json_agg(c.key), json_agg(coalesce(a.attname, '')), max(c.value::int)
     FROM json_each_text(CASE WHEN is_known THEN j #> '{fingerprint,numbers}' END) AS c
     LEFT JOIN pg_attribute AS a ON a.attrelid = (j #>> '{present,table}')::oid AND a.attnum = c.value::int AND NOT a.attisdropped
-) AS n (former, present)
+) AS n (former, present, highest)
 ORDER BY stream)";
 
 constexpr const char* find_newest_row = R"(
@@ -158,6 +165,7 @@ public:
                 text = db_.ask(sql, {value}).first_text();
             });
         } catch (const error& fault) {
+            db_.run_script("ROLLBACK"); // This throws if the cause was an outage.
             refuse_capture(
                 "cannot compare the column '" + column + "', which has the type " + type + ": " +
                 fault.detail()
@@ -174,6 +182,7 @@ public:
             capture_record& record = found.emplace_back(capture_record::from_row(rows.texts(row)));
             record.has_disabled_triggers = rows.boolean(row, 9);
             record.conditions = conditions_from_json(rows.text(row, 10));
+            record.added_columns = parse_column_names(rows.text(row, 13));
             const auto former = parse_column_names(rows.text(row, 11));
             const auto present = parse_column_names(rows.text(row, 12));
             for (std::size_t at = 0; at < former.size(); ++at)
@@ -198,32 +207,25 @@ public:
             .first_text();
     }
 
-    std::vector<sampled_row> sample_rows(const capture_plan& plan) override {
+    row_comparison compare_rows(const capture_plan& plan, comparison_depth depth) override {
         require_ownership(plan.table.name);
-        const result sample = ask_shared_function(
-            "SELECT * FROM streamld.capture_sample(" + capture_arguments_sql(plan) +
-                ", ARRAY(SELECT json_array_elements_text($1)))",
-            {column_names_json(plan.table.columns)}
-        );
-        std::vector<sampled_row> rows;
-        rows.reserve(static_cast<std::size_t>(sample.rows()));
-        for (int row = 0; row < sample.rows(); ++row)
-            rows.push_back(
-                {sample.text(row, 0),
-                 sample.boolean(row, 1),
-                 sample.text(row, 2),
-                 sample.text(row, 3),
-                 sample.text(row, 4)}
+        const bool is_current = generation() == capture_generation::current;
+        if (is_current) drain_capture(session_, plan.stream);
+        result counts;
+        // Missing functions are created just for this query, because --print installs nothing.
+        session_.transact([&] {
+            db_.run_script("SAVEPOINT unprepared");
+            if (!is_current) db_.run_script(shared_capture_sql());
+            if (db_.ask("SELECT to_regproc('streamld.capture_compare')").is_null(0, 0))
+                db_.run_script(std::string(embedded_sql("postgres/capture/compare.sql")));
+            counts = db_.ask(
+                "SELECT * FROM streamld.capture_compare(" + capture_arguments_sql(plan) + ", $1)",
+                {depth == comparison_depth::values ? "true" : "false"}
             );
-        return rows;
-    }
-
-    route_counts count_routes(const capture_plan& plan) override {
-        require_ownership(plan.table.name);
-        const result counts = ask_shared_function(
-            "SELECT * FROM streamld.capture_count_routes(" + capture_arguments_sql(plan) + ")"
-        );
-        return {counts.integer(0, 0), counts.integer(0, 1), counts.integer(0, 2)};
+            db_.run_script("ROLLBACK TO unprepared");
+        });
+        const auto count = [&counts](int column) { return counts.integer(0, column); };
+        return {count(0), count(1), count(2), count(3), count(4)};
     }
 
     std::string install_sql(const capture_plan& plan) override {
@@ -312,19 +314,6 @@ private:
 
     bool has_store() {
         return !db_.ask("SELECT to_regclass('streamld.stream_head')").is_null(0, 0);
-    }
-
-    /// A command that only reads creates the shared functions just for this query.
-    result
-    ask_shared_function(const std::string& sql, const std::vector<std::string>& parameters = {}) {
-        result rows;
-        session_.transact([&] {
-            db_.run_script("SAVEPOINT unprepared");
-            if (generation() != capture_generation::current) db_.run_script(shared_capture_sql());
-            rows = db_.ask(sql, parameters);
-            db_.run_script("ROLLBACK TO unprepared");
-        });
-        return rows;
     }
 
     capture_session session_;

@@ -156,7 +156,7 @@ BEGIN
             AND EXISTS (SELECT 1 FROM streamld.stream_identity WHERE starts_with(name, prefix))
     LOOP
         IF streamld.capture_named_table(earlier.table_name) <> p_table OR (p_spec.key)[cardinality(p_spec.key)] = ANY (earlier.names)
-            OR (streamld.capture_count_routes(p_table, p_spec)).moved > 0
+            OR (streamld.capture_compare(p_table, p_spec, false)).moved > 0
         THEN
             RAISE EXCEPTION 'streamld: another table or column has filled these streams; choose another prefix, or withdraw its grants and run streamld capture with --drop-history';
         END IF;

@@ -58,7 +58,7 @@ std::string shared_capture_sql() {
           "relay",
           "trigger",
           "load",
-          "evidence",
+          "compare",
           "install"})
         sql.append(embedded_sql("postgres/capture/" + file + ".sql")).append("\n");
     return sql;

@@ -100,20 +100,11 @@ public:
         return db_.integer_of(capture_script(db_, plan).fill(sql));
     }
 
-    std::vector<sampled_row> sample_rows(const capture_plan& plan) override {
-        require_readable(plan);
-        std::vector<sampled_row> rows;
-        for (statement row(db_, capture_script(db_, plan).fill("{sample}")); row.step();) {
-            const auto text = [&row](int column) { return std::string(row.bytes(column)); };
-            rows.push_back({text(0), row.integer(1) != 0, text(2), text(3), text(4)});
-        }
-        return rows;
-    }
-
-    route_counts count_routes(const capture_plan& plan) override {
-        statement row(db_, capture_script(db_, plan).fill("{routes}"));
+    row_comparison compare_rows(const capture_plan& plan, comparison_depth depth) override {
+        if (depth == comparison_depth::values) require_readable(plan);
+        statement row(db_, capture_script(db_, plan, depth).fill("{comparison}"));
         row.step();
-        return {row.integer(0), row.integer(1), row.integer(2)};
+        return {row.integer(0), row.integer(1), row.integer(2), row.integer(3), row.integer(4)};
     }
 
     std::string install_sql(const capture_plan& plan) override {

@@ -104,19 +104,8 @@ WHERE r.stream BETWEEN {range} AND r.stream NOT IN (SELECT stream FROM streamld_
     AND EXISTS (SELECT 1 FROM streamld_stream WHERE name BETWEEN {range})
     AND (r.table_name <> {table_name} AND r.table_name IN (SELECT name FROM sqlite_master)
         OR {tenant_name} IN (SELECT value FROM json_each(r.columns) UNION SELECT value FROM json_each(r.hidden_columns))
-        OR (SELECT moved FROM ({routes})) > 0);
+        OR (SELECT moved FROM ({comparison})) > 0);
 DROP TABLE streamld_capture_guard;
-
---- name: routes
---- Returns the members of route_counts.
-    SELECT total(planned = published) AS same, total(planned <> published) AS moved, total(planned IS NULL)
-    FROM (
-        SELECT max(published) AS published, max(planned) AS planned
-        FROM (
-            SELECT key, stream AS published, NULL AS planned FROM streamld_latest WHERE stream BETWEEN {range} AND NOT deleted
-            UNION ALL SELECT CAST({key} AS TEXT), NULL, coalesce({tenant_stream}, '') FROM {table} AS t)
-        GROUP BY key)
-    WHERE published IS NOT NULL
 
 --- name: removal
 --- Only a legacy capture has the table {name}_conflict.

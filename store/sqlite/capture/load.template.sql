@@ -61,14 +61,31 @@ VALUES (
     (SELECT {noted_key} FROM streamld_difference AS c WHERE c._rowid_ = ?1),
     (SELECT {payload} FROM streamld_difference AS c CROSS JOIN {table} AS t WHERE c._rowid_ = ?1 AND {is_noted}))
 
---- name: sample
---- Returns the members of sampled_row.
-WITH sample (key, belongs, stored) AS MATERIALIZED (
-    SELECT * FROM (SELECT CAST({key} AS TEXT), 1, {stored} FROM {table} AS t WHERE {row_stream} IS NOT NULL ORDER BY random() LIMIT 1000)
-    UNION ALL
-    SELECT * FROM (SELECT CAST({key} AS TEXT), 0, {stored} FROM {table} AS t WHERE {row_stream} IS NULL ORDER BY random() LIMIT 1000)),
-published AS MATERIALIZED (
-    SELECT key, stream, payload FROM streamld_latest WHERE stream BETWEEN {range} AND NOT deleted AND key IN (SELECT key FROM sample))
-SELECT key, belongs, stored, stream, payload
-FROM sample
-LEFT JOIN published USING (key)
+--- name: comparison
+--- Returns the members of row_comparison. A closed stream keeps the rows that have left it, so a key can be in two streams.
+    SELECT total(is_published), total(is_selected), total(stays) AS stayed, total(NOT stays) AS moved, total(is_unchanged)
+    FROM (
+        SELECT count(old_stream) > 0 AS is_published, max(is_selected) AS is_selected, max(is_unchanged) AS is_unchanged,
+            max(new_stream) IN (min(old_stream), max(old_stream)) AS stays
+        FROM (
+            SELECT key, stream AS old_stream, NULL AS new_stream, 0 AS is_selected, 0 AS is_unchanged
+            FROM streamld_latest
+            WHERE stream BETWEEN {range} AND NOT deleted
+            UNION ALL
+            SELECT CAST({key} AS TEXT), NULL, coalesce({tenant_stream}, ''), {row_stream} IS NOT NULL, {is_unchanged}
+            FROM {table} AS t)
+        GROUP BY key)
+
+--- name: is_unchanged
+--- Whether the stream has the values of the row `t`. The published row can have further members.
+(SELECT iif(old_row = new_row, 1, iif(json_valid(old_row) AND json_valid(new_row),
+    NOT EXISTS (SELECT {member} FROM json_each(new_row) EXCEPT SELECT {member} FROM json_each(old_row)), 0))
+FROM (
+    SELECT (SELECT CAST(e.payload AS TEXT) {newest}) AS old_row,
+        replace(replace(replace({payload}, char(9), '\t'), char(10), '\n'), char(13), '\r') AS new_row
+    FROM (SELECT {row_stream} AS stream, {key} AS key) AS k
+    LIMIT 1 OFFSET 0))
+
+--- name: member
+--- A change of a column's type can turn 1 into "1" or 1.0.
+key, iif(CAST(value AS NUMERIC) = value, CAST(value AS NUMERIC), value)

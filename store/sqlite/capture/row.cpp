@@ -32,26 +32,17 @@ std::string for_column(std::string_view sql, const std::string& row, const std::
 
 /// Returns a row of a VALUES list for each column, with its label and its value.
 std::vector<std::string>
-labeled_values(const std::vector<std::string>& columns, std::string_view value) {
+labeled_values(const std::vector<std::string>& columns) {
     std::vector<std::string> rows;
     for (const std::string& column : columns) {
         const auto name = replace_character(replace_character(column, '\\', "\\\\"), '"', "\\\"");
         // The list would otherwise apply the affinity and the collation of its first column to all.
         rows.push_back(
-            "(" + sql_literal('"' + name + "\":") + ", " + for_column(value, "t", column) +
+            "(" + sql_literal('"' + name + "\":") + ", " + for_column("+$", "t", column) +
             (rows.empty() ? " COLLATE BINARY)" : ")")
         );
     }
     return rows;
-}
-
-std::string json_object_sql(const std::string& values) {
-    // Encoding a very large value could exceed SQLite's limits and fail the application's write, so
-    // it is replaced by one that is merely too large for an event.
-    return "(\n        SELECT '{' || group_concat(column1 || iif(length(column2) > 16777216, "
-           "hex(zeroblob(8388608)), coalesce(" +
-           replace_character(json_value_template, '$', "column2") +
-           ", 'null'))) || '}'\n        FROM (VALUES " + values + "))";
 }
 
 /// The SQL literals that equal the value of a condition. A column can hold numbers and texts.
@@ -140,7 +131,7 @@ std::string row_stream_sql(const std::string& row, const capture_plan& plan) {
 }
 
 std::string row_values_sql(const capture_plan& plan) {
-    std::vector<std::string> rows = labeled_values(plan.columns, "+$");
+    std::vector<std::string> rows = labeled_values(plan.columns);
     // These add nothing to the payload, but give a column the safeguards of a published one.
     for (const std::string& column : plan.routing_columns())
         if (!has_name(plan.columns, column) &&
@@ -150,13 +141,12 @@ std::string row_values_sql(const capture_plan& plan) {
 }
 
 std::string row_payload_sql(const capture_plan& plan) {
-    return json_object_sql(row_values_sql(plan));
-}
-
-std::string row_excerpt_sql(const std::vector<std::string>& columns) {
-    return json_object_sql(
-        sql_list(labeled_values(columns, "iif(length($) > 1000, substr($, 1, 1000), $)"), ", ")
-    );
+    // Encoding a very large value could exceed SQLite's limits and fail the application's write, so
+    // it is replaced by one that is merely too large for an event.
+    return "(\n        SELECT '{' || group_concat(column1 || iif(length(column2) > 16777216, "
+           "hex(zeroblob(8388608)), coalesce(" +
+           replace_character(json_value_template, '$', "column2") +
+           ", 'null'))) || '}'\n        FROM (VALUES " + row_values_sql(plan) + "))";
 }
 
 std::map<std::string, std::string>

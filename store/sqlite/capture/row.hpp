@@ -39,9 +39,6 @@ sql_list(const std::vector<std::string>& parts, std::string_view separator);
 /// The part of row_payload_sql() that names the columns.
 [[nodiscard]] std::string row_values_sql(const capture_plan& plan);
 
-/// These columns of the row `t` as JSON, with only the beginning of a long value.
-[[nodiscard]] std::string row_excerpt_sql(const std::vector<std::string>& columns);
-
 /// Returns the present name of each column in `values`, a result of row_values_sql(). RENAME COLUMN
 /// has rewritten its copy in the trigger.
 [[nodiscard]] std::map<std::string, std::string>

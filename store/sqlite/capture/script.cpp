@@ -131,25 +131,13 @@ void add_tenant_handling(bool is_rowid, script_values& values) {
     if (is_rowid) values["publish_first"] = fill_template("{first}", values);
 }
 
-/// The inputs of a generated column can need a function that only the application has.
-std::vector<std::string> readable_columns(connection& db, const capture_plan& plan) {
-    constexpr const char* is_generated =
-        "SELECT 1 FROM pragma_table_xinfo(?1) WHERE name = ?2 AND hidden > 1";
-    std::vector<std::string> columns = plan.table.columns;
-    std::erase_if(columns, [&](const std::string& name) {
-        return !has_name(plan.columns, name) && !has_name(plan.routing_columns(), name) &&
-               db.integer(is_generated, plan.table.name, name);
-    });
-    return columns;
-}
-
 std::string flag_sql(bool value) {
     return value ? "1" : "0";
 }
 
 } // namespace
 
-capture_script::capture_script(connection& db, const capture_plan& plan) {
+capture_script::capture_script(connection& db, const capture_plan& plan, comparison_depth depth) {
     const source_table& table = plan.table;
     const bool is_rowid =
         !db.integer("SELECT 1 FROM pragma_index_list(?1) WHERE origin = 'pk'", table.name);
@@ -185,7 +173,6 @@ capture_script::capture_script(connection& db, const capture_plan& plan) {
         {"sets_conditions", flag_sql(plan.sets_conditions)},
         {"moves", flag_sql(plan.moves)},
         {"given_name", sql_literal(plan.given_name)},
-        {"stored", row_excerpt_sql(readable_columns(db, plan))},
         {"tenant_stream", row_tenant_stream_sql("t", plan)},
         {"key_names", sql_literal(column_names_json(plan.address_columns()))},
         {"columns", sql_literal(column_names_json(plan.columns))},
@@ -203,6 +190,7 @@ capture_script::capture_script(connection& db, const capture_plan& plan) {
         {"is_noted", same_address_sql(db, plan, "c")},
         {"of_published", update_columns_sql(db, table, row_values_sql(plan), "t")},
     };
+    if (depth == comparison_depth::tenants) values_["is_unchanged"] = "0";
     if (plan.is_refresh) values_["clearing"] = "";
     values_["publish_updated"] = fill("{new}");
     if (plan.is_template()) add_tenant_handling(is_rowid, values_);

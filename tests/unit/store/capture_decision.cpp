@@ -54,32 +54,12 @@ capture_change without_name(const char* column) {
     return [column](capture_facts& facts) { std::erase(facts.plan.table.columns, column); };
 }
 
-/// Before the rebuild, the rows 1 and 3 were published as "a" and "c", and 2 was private. Each text
-/// has the members of a row after it, apart from the key.
-capture_change rebuilt_as(const std::vector<std::string>& rows) {
+capture_change rebuilt_with(capture::row_comparison rows) {
     return [rows](capture_facts& facts) {
         facts.record.identity = column_identity::unknown;
         facts.status.problems.push_back({.code = "triggers-missing"});
-        facts.sample.emplace();
-        for (const std::string& members : rows) {
-            const std::string key = std::to_string(facts.sample->size() + 1);
-            const std::string start = R"({"id":)" + key + ',';
-            capture::sampled_row row{
-                key, members.find(R"("private":0)") != std::string::npos, start + members + '}'};
-            if (key == "1" || key == "3") {
-                row.stream = key == "1" ? "t.x" : "t.y%2Ez";
-                row.published = start + (key == "1" ? R"("name":"a"})" : R"("name":"c"})");
-            }
-            facts.sample->push_back(row);
-        }
+        facts.rows = rows;
     };
-}
-
-std::string row_of(
-    const std::string& name, const std::string& tenant, int is_private, const std::string& secret
-) {
-    return R"("name":")" + name + R"(","tenant":")" + tenant + R"(","private":)" +
-           std::to_string(is_private) + R"(,"secret":)" + secret;
 }
 
 struct decision_case {
@@ -101,9 +81,17 @@ void traced(capture_facts& facts) {
     facts.record.identity = column_identity::traced;
 }
 
-void republished_last(capture_facts& facts) {
-    facts.sample->push_back(facts.sample->front());
-    facts.sample->back().key = "9";
+void not_compared(capture_facts& facts) {
+    facts.rows.reset();
+}
+
+void name_added_again(capture_facts& facts) {
+    facts.plan.table.columns.emplace_back("name");
+    facts.record.added_columns = {"name"};
+}
+
+void all_columns(capture_facts& facts) {
+    facts.record.selection = "*";
 }
 
 void lossy(capture_facts& facts) {
@@ -140,6 +128,10 @@ std::vector<decision_case> traced_cases() {
         {"the same, with --columns",
          {with_column("name", "nick"), with_column("secret", "name"), chosen},
          "repair id"},
+        {"a column that is added again", {with_column("name", ""), name_added_again}, "repair id"},
+        {"an invalid condition",
+         {[](capture_facts& facts) { facts.invalid_condition = "private=false"; }},
+         "no longer valid"},
         {"a dropped key", {with_column("id", "")}, "primary key"},
         {"a dropped tenant", {with_column("tenant", "")}, "names the streams"},
         {"a dropped condition", {with_column("private", "")}, "--where private=false"},
@@ -153,19 +145,19 @@ std::vector<decision_case> traced_cases() {
 }
 
 std::vector<decision_case> rebuild_cases() {
-    const std::string first = row_of("a", "x", 0, R"("s1")");
-    const std::string second = row_of("b", "x", 1, R"("s2")");
-    const std::string third = row_of("c", "y.z", 0, R"("s3")");
-    const capture_change unchanged = rebuilt_as({first, second, third});
-    const capture_change written =
-        rebuilt_as({row_of("A", "x", 0, "1"), second, row_of("C", "y.z", 0, "3"), first});
-    const capture_change swapped =
-        rebuilt_as({row_of("s1", "x", 0, R"("a")"), second, row_of("s3", "y.z", 0, R"("c")")});
+    // The numbers are those of the published, selected, stayed, moved and unchanged rows.
+    const capture_change unchanged = rebuilt_with({10, 10, 10, 0, 10});
+    const capture_change half_written = rebuilt_with({10, 10, 10, 0, 5});
+    const capture_change written = rebuilt_with({10, 10, 10, 0, 4});
+    const capture_change one_moved = rebuilt_with({10, 10, 9, 1, 9});
+    const capture_change grown = rebuilt_with({10, 99, 10, 0, 10});
+    const capture_change shrunk = rebuilt_with({10, 1, 1, 0, 1});
+    const capture_change rekeyed = rebuilt_with({10, 10, 0, 0, 0});
+    const capture_change vanished = without_name("secret");
     return {
         {"a rebuild", {unchanged}, "repair id name"},
-        {"a rebuild before the sample",
-         {unchanged, [](capture_facts& facts) { facts.sample.reset(); }},
-         "sample"},
+        {"a rebuild before the comparison", {unchanged, not_compared}, "compare tenants"},
+        {"the same with a vanished column", {unchanged, not_compared, vanished}, "compare values"},
         {"a rebuild that has no rows yet",
          {unchanged, [](capture_facts& facts) { facts.is_table_empty = true; }},
          "is empty"},
@@ -173,42 +165,22 @@ std::vector<decision_case> rebuild_cases() {
          {unchanged, with_problem("columns-changed")},
          "renamed or replaced"},
         {"a rebuild without a published column", {unchanged, without_name("name")}, "repair id"},
-        {"a rebuild without a hidden column",
-         {unchanged, without_name("secret")},
-         "repair id name"},
-        {"writes to all rows after a rebuild", {written}, "repair id name"},
-        {"changed values and a vanished column", {written, without_name("secret")}, "has vanished"},
-        {"swapped values", {swapped}, "'secret' now has those of the stream"},
-        {"swapped values, for the command",
-         {swapped, by_operator},
-         "'secret' now has those of the stream"},
-        {"a swapped tenant",
-         {rebuilt_as({row_of("a", "q", 0, R"("x")"), second, row_of("c", "q", 0, R"("y.z")")})},
-         "instead of 'tenant'"},
-        {"a swapped condition",
-         {rebuilt_as(
-             {row_of("a", "x", 1, "0"), row_of("b", "x", 0, "1"), row_of("c", "y.z", 0, "0")}
-         )},
-         "instead of 'private'"},
-        {"a condition that was reset",
-         {rebuilt_as({first, row_of("b", "x", 0, "null"), third})},
-         "lost its values"},
-        {"the same, and a new private row",
-         {rebuilt_as({first, row_of("b", "x", 0, "null"), third, second})},
-         "lost its values"},
-        {"a new row and a vanished column",
-         {rebuilt_as({first, second, third, first}), without_name("secret")},
-         "repair id name"},
-        {"a hidden row and a vanished column",
-         {rebuilt_as({first, second, row_of("c", "y.z", 1, "0")}), without_name("secret")},
-         "meet the conditions now"},
+        {"a rebuild without the tenant", {unchanged, without_name("tenant")}, "names the streams"},
+        {"a rebuild without a condition's column", {unchanged, without_name("private")}, "'private'"},
+        {"writes to most rows", {written}, "repair id name"},
+        {"a row with another tenant", {one_moved}, "1 of 10 published rows"},
+        {"the same, for the command", {one_moved, by_operator}, "change their tenant"},
+        {"the same, with all columns", {one_moved, by_operator, all_columns}, "change their tenant"},
+        {"the same, with --columns", {one_moved, chosen}, "repair id"},
+        {"a vanished column and some writes", {half_written, vanished}, "repair id name"},
+        {"a vanished column and many inserts", {grown, vanished}, "repair id name"},
+        {"a vanished column and many deletes", {shrunk, vanished}, "repair id name"},
+        {"a vanished column and other values", {written, vanished}, "6 of 10 rows"},
+        {"a vanished column and other keys", {rekeyed, vanished}, "has vanished"},
         {"a conversion that copies a hidden column",
-         {written, traced, with_problem("changes-missed"), without_name("secret")},
+         {written, traced, with_problem("changes-missed"), vanished},
          "has vanished"},
-        {"one of several private rows that has become public",
-         {rebuilt_as({first, row_of("b", "x", 0, "null"), third, second, second}),
-          republished_last},
-         "repair id name"},
+        {"a much larger table under the name", {grown, moved}, "has other rows"},
         {"a replacement table", {unchanged, moved}, "repair id name"},
         {"an unrelated table under the name", {written, moved}, "has other rows"},
         {"the same, for the command", {written, moved, by_operator}, "repair id name"},
@@ -216,7 +188,8 @@ std::vector<decision_case> rebuild_cases() {
 }
 
 std::string describe_decision(const capture::capture_decision& decision) {
-    if (decision.needs_sample) return "sample";
+    if (decision.needed_comparison == capture::comparison_depth::tenants) return "compare tenants";
+    if (decision.needed_comparison) return "compare values";
     if (decision.verdict == capture::capture_verdict::needs_operator) return decision.reason;
     std::string text = decision.verdict == capture::capture_verdict::live ? "live" : "repair";
     for (const std::string& column : decision.plan.columns)
