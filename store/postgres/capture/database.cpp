@@ -229,9 +229,7 @@ public:
     }
 
     std::string install_sql(const capture_plan& plan) override {
-        return shared_capture_sql() + check_capture_script_sql(plan) +
-               attach_capture_sql(plan, true) + "SELECT streamld.capture_load(" +
-               capture_arguments_sql(plan) + ");\n";
+        return install_capture_sql(plan);
     }
 
     std::string remove_sql(const capture_plan& plan) override { return remove_capture_sql(plan); }

@@ -139,8 +139,8 @@ BEGIN
 END
 $$;
 
--- For the script of a template, because the command has checked the history only in its own database.
-CREATE OR REPLACE FUNCTION streamld.capture_check_history(p_table regclass, p_spec streamld.capture_spec)
+-- For the script of a template, because the command has checked the tenants only in its own database.
+CREATE OR REPLACE FUNCTION streamld.capture_check_tenants(p_table regclass, p_spec streamld.capture_spec, p_sets_columns boolean)
 RETURNS void
 LANGUAGE plpgsql
 AS $$
@@ -148,6 +148,12 @@ DECLARE
     prefix constant text := split_part(p_spec.stream, '{', 1);
     earlier record;
 BEGIN
+    IF (SELECT has_same_columns IS NOT TRUE FROM streamld.capture_state WHERE stream = p_spec.stream) THEN
+        PERFORM streamld.capture_relay_all(p_spec.stream);
+        IF (SELECT moved > CASE WHEN p_sets_columns THEN stayed ELSE 0 END FROM streamld.capture_compare(p_table, p_spec, false)) THEN
+            RAISE EXCEPTION 'streamld: published rows would change their tenant; check the table, and run streamld capture';
+        END IF;
+    END IF;
     FOR earlier IN
         SELECT table_name, columns || hidden_columns AS names
         FROM streamld.capture_record

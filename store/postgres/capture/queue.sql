@@ -1,7 +1,7 @@
 -- The captures, and the queue of their changes. These objects are not part of the storage format: `streamld capture`
--- creates them.
+-- creates them. The SQL files of this directory run as parts of one PL/pgSQL block.
 
-SELECT pg_advisory_xact_lock(1400130628, -1);
+PERFORM pg_advisory_xact_lock(1400130628, -1);
 
 DO $$
 BEGIN

@@ -45,9 +45,15 @@ std::string retention_rule_sql(const capture_plan& plan) {
            "true;\n";
 }
 
-} // namespace
+/// A single statement is atomic in any client, with or without a transaction.
+std::string single_statement(const std::string& body) {
+    std::string quote = "$streamld$";
+    while (body.find(quote) != std::string::npos)
+        quote.insert(1, "_");
+    return "DO " + quote + "\nBEGIN\n" + body + "END\n" + quote + ";\n";
+}
 
-std::string shared_capture_sql() {
+std::string shared_statements() {
     std::string sql;
     for (const std::string file :
          {"queue",
@@ -64,23 +70,20 @@ std::string shared_capture_sql() {
     return sql;
 }
 
-std::string capture_arguments_sql(const capture_plan& plan) {
-    return text_literal(plan.table.name) + ",\n    " + spec_sql(plan);
-}
-
-std::string check_capture_script_sql(const capture_plan& plan) {
-    std::string sql = "SELECT streamld.capture_check_scope(\n    " + spec_sql(plan) + ",\n    " +
+/// The command has made these checks only in its own database.
+std::string check_statements(const capture_plan& plan) {
+    std::string sql = "PERFORM streamld.capture_check_scope(\n    " + spec_sql(plan) + ",\n    " +
                       text_literal(plan.selection) + ", " +
                       text_literal(conditions_json(plan.former_conditions)) + ", " +
                       boolean_literal(plan.sets_columns) + ", " +
                       boolean_literal(plan.sets_conditions) + ");\n";
     if (plan.is_template())
-        sql += "SELECT streamld.capture_check_history(" + capture_arguments_sql(plan) + ");\n";
+        sql += "PERFORM streamld.capture_check_tenants(" + capture_arguments_sql(plan) + ", " + boolean_literal(plan.sets_columns) + ");\n";
     return sql;
 }
 
-std::string attach_capture_sql(const capture_plan& plan, bool sets_rule) {
-    std::string sql = "SELECT streamld.capture_attach(" + capture_arguments_sql(plan) + ",\n    '" +
+std::string attach_statements(const capture_plan& plan, bool sets_rule) {
+    std::string sql = "PERFORM streamld.capture_attach(" + capture_arguments_sql(plan) + ",\n    '" +
                       plan.name + "', " + text_literal(plan.selection) + ", " +
                       text_literal(plan.given_name) + ", " + boolean_literal(plan.moves) + ", " +
                       boolean_literal(!plan.is_refresh) + ");\n";
@@ -90,15 +93,32 @@ std::string attach_capture_sql(const capture_plan& plan, bool sets_rule) {
     return sets_rule ? sql + retention_rule_sql(plan) : sql;
 }
 
+} // namespace
+
+std::string shared_capture_sql() {
+    return single_statement(shared_statements());
+}
+
+std::string capture_arguments_sql(const capture_plan& plan) {
+    return text_literal(plan.table.name) + ",\n    " + spec_sql(plan);
+}
+
+std::string attach_capture_sql(const capture_plan& plan, bool sets_rule) {
+    return single_statement(attach_statements(plan, sets_rule));
+}
+
+std::string install_capture_sql(const capture_plan& plan) {
+    return single_statement(
+        shared_statements() + check_statements(plan) + attach_statements(plan, true) +
+        "PERFORM streamld.capture_load(" + capture_arguments_sql(plan) + ");\n"
+    );
+}
+
 std::string remove_capture_sql(const capture_plan& plan) {
-    const std::string call =
-        "PERFORM streamld.capture_remove(" + text_literal(plan.stream) + ", '" + plan.name + "');";
-    std::string quote = "$$";
-    while (call.find(quote) != std::string::npos)
-        quote.insert(1, "q");
-    return "DO " + quote +
-           "\nBEGIN\n    IF to_regclass('streamld.capture') IS NOT NULL THEN\n        " + call +
-           "\n    END IF;\nEND\n" + quote + ";\n";
+    return single_statement(
+        "IF to_regclass('streamld.capture') IS NOT NULL THEN\n    PERFORM streamld.capture_remove(" +
+        text_literal(plan.stream) + ", '" + plan.name + "');\nEND IF;\n"
+    );
 }
 
 } // namespace streamld::store::postgres

@@ -14,9 +14,8 @@ namespace streamld::store::postgres {
 /// The arguments `p_table` and `p_spec`.
 [[nodiscard]] std::string capture_arguments_sql(const capture_plan& plan);
 
-/// The checks with which a printed script begins. The command has made them only in its own
-/// database.
-[[nodiscard]] std::string check_capture_script_sql(const capture_plan& plan);
+/// The script of --print, which also loads the rows.
+[[nodiscard]] std::string install_capture_sql(const capture_plan& plan);
 
 /// Replaces the triggers and the capture's record.
 [[nodiscard]] std::string attach_capture_sql(const capture_plan& plan, bool sets_rule);

@@ -226,4 +226,4 @@ ON CONFLICT (stream) DO UPDATE
 SET table_name = excluded.table_name, selection = excluded.selection, key_columns = NULL, columns = NULL, fingerprint = NULL;
 
 -- The repair of one capture can restore the access of others, whose streams still lack the skipped changes.
-SELECT streamld.capture_inspect();
+PERFORM streamld.capture_inspect();

@@ -108,9 +108,7 @@ public:
     }
 
     std::string install_sql(const capture_plan& plan) override {
-        const capture_script script(db_, plan);
-        return capture_shared_script() + (plan.is_template() ? script.fill("{history}\n\n") : "") +
-               script.fill("{scope}\n\n{install}\n\n{rule}\n\n{load}\n");
+        return capture_install_script(db_, plan);
     }
 
     std::string remove_sql(const capture_plan& plan) override {
@@ -156,7 +154,7 @@ public:
         // possible if the table needs a function or collation that only the application has.
         const bool can_check = can_compile_writes(plan.table);
         if (!can_run(capture_script(db_, plan).fill(
-                options_.is_gateway ? "{install}" : "{install}{rule}"
+                options_.is_gateway ? "{guard}{install}" : "{guard}{install}{rule}"
             )) ||
             (can_check && !can_compile_writes(plan.table)))
             throw error(
@@ -174,7 +172,7 @@ public:
     void load(const capture_plan& plan) override { load_capture(db_, plan, options_); }
 
     void remove(const capture_plan& plan) override {
-        db_.execute(("BEGIN IMMEDIATE;" + remove_sql(plan) + "COMMIT").c_str());
+        db_.execute(remove_sql(plan).c_str());
     }
 
 private:

@@ -2,25 +2,18 @@
 --- capture_script fills the sections of this file, and omits the lines that begin with three dashes.
 
 --- name: install
-CREATE TEMP TABLE streamld_capture_guard (
-    source CONSTRAINT "streamld: the stream already captures another table"
-        CHECK ({moves} OR source = {table_name} COLLATE NOCASE),
-    other CONSTRAINT "streamld: the capture overlaps another one" CHECK (other IS NULL),
-    taken CONSTRAINT "streamld: the prefix already has streams" CHECK (taken IS NULL)
-);
-INSERT INTO streamld_capture_guard
+INSERT INTO streamld_capture_guard (other_table, overlap, used_prefix)
 VALUES (
-    (SELECT tbl_name FROM sqlite_master WHERE name = '{name}_insert'),
-    (SELECT stream
+    (SELECT NOT {moves} AND tbl_name <> {table_name} COLLATE NOCASE FROM sqlite_master WHERE name = '{name}_insert'),
+    (SELECT 1
      FROM streamld_capture
      WHERE stream <> {stream}
          AND (stream BETWEEN {range} OR definition IS NULL AND instr({low}, substr(stream, 1, instr(stream, char(123)) - 1)) = 1)),
-    (SELECT name
+    (SELECT 1
      FROM streamld_stream
      WHERE {is_template} AND name BETWEEN {range}
          AND NOT EXISTS (SELECT 1 FROM streamld_capture WHERE stream = {stream} AND definition IS NULL)
          AND NOT EXISTS (SELECT 1 FROM streamld_retention WHERE prefix = {low} AND keep_latest)));
-DROP TABLE streamld_capture_guard;
 
 DELETE FROM streamld_capture_stale WHERE stream NOT IN (SELECT stream FROM streamld_capture);
 
@@ -68,44 +61,6 @@ UPDATE streamld_rule SET keep_latest = 1 WHERE {is_template} AND name BETWEEN {r
 INSERT INTO streamld_rule (is_prefix, name, age, guard_consumers, keep_latest)
 VALUES ({is_template}, {low}, 86400, 0, 1)
 ON CONFLICT (is_prefix, name) DO UPDATE SET keep_latest = 1;
-
---- name: scope
---- Fails if a script would publish more than the store remembers. It may remove only the conditions from the time when
---- it was printed.
-CREATE TEMP TABLE streamld_capture_guard (
-    selection CONSTRAINT "streamld: the stream has other columns now, so print this script again with --columns"
-        CHECK ({sets_columns} OR selection = '*' OR selection IS NULL OR selection = {selection} AND NOT has_other_columns),
-    lost CONSTRAINT "streamld: the stream has other conditions now, so print this script again with --where"
-        CHECK (lost IS NULL AND ({sets_conditions} OR NOT {has_conditions} OR NOT has_other_columns)),
-    has_other_columns
-);
-INSERT INTO streamld_capture_guard
-VALUES (
-    (SELECT selection FROM streamld_capture_record WHERE stream = {stream}),
-    (SELECT key
-     FROM (
-         SELECT key, value FROM streamld_capture_condition, json_each(conditions) WHERE stream BETWEEN {range}
-         EXCEPT SELECT key, value FROM json_each({conditions})
-         EXCEPT SELECT key, value FROM json_each({former_conditions}))),
-    EXISTS (SELECT 1 FROM streamld_capture_problems WHERE stream = {stream} AND problem = 'columns-changed'));
-DROP TABLE streamld_capture_guard;
-
---- name: history
---- The command has checked the history only in its own database.
-CREATE TEMP TABLE streamld_capture_guard (
-    earlier CONSTRAINT "streamld: another table or column has filled these streams; choose another prefix, or withdraw its grants and run streamld capture with --drop-history"
-        CHECK (earlier IS NULL)
-);
-INSERT INTO streamld_capture_guard
-SELECT r.stream
-FROM streamld_capture_record AS r
-WHERE r.stream BETWEEN {range} AND r.stream NOT IN (SELECT stream FROM streamld_capture)
-    AND {stream} NOT IN (SELECT stream FROM streamld_capture_record)
-    AND EXISTS (SELECT 1 FROM streamld_stream WHERE name BETWEEN {range})
-    AND (r.table_name <> {table_name} AND r.table_name IN (SELECT name FROM sqlite_master)
-        OR {tenant_name} IN (SELECT value FROM json_each(r.columns) UNION SELECT value FROM json_each(r.hidden_columns))
-        OR (SELECT moved FROM ({comparison})) > 0);
-DROP TABLE streamld_capture_guard;
 
 --- name: removal
 --- Only a legacy capture has the table {name}_conflict.

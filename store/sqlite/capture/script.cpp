@@ -18,7 +18,7 @@ std::map<std::string, std::string, std::less<>> read_template_sections() {
     constexpr std::string_view heading = "--- name: ";
     std::map<std::string, std::string, std::less<>> sections;
     std::string name;
-    for (const std::string file : {"triggers", "install", "load"}) {
+    for (const std::string file : {"triggers", "install", "load", "script"}) {
         std::istringstream lines(
             std::string(embedded_sql("sqlite/capture/" + file + ".template.sql"))
         );
@@ -135,6 +135,14 @@ std::string flag_sql(bool value) {
     return value ? "1" : "0";
 }
 
+/// Makes the statements atomic. They must contain this number of checks; see script.template.sql.
+std::string atomic_script(const std::string& statements, int checks) {
+    return fill_template(
+        "{begin}\n\n{statements}\n\n{end}\n",
+        {{"statements", statements}, {"check_count", std::to_string(checks + 1)}}
+    );
+}
+
 } // namespace
 
 capture_script::capture_script(connection& db, const capture_plan& plan, comparison_depth depth) {
@@ -210,10 +218,19 @@ std::string capture_shared_script() {
     return sql;
 }
 
+std::string capture_install_script(connection& db, const capture_plan& plan) {
+    const capture_script script(db, plan);
+    return atomic_script(
+        capture_shared_script() + (plan.is_template() ? script.fill("{check_tenants}\n\n") : "") +
+            script.fill("{check_scope}\n\n{install}\n\n{rule}\n\n{load}"),
+        plan.is_template() ? 3 : 2
+    );
+}
+
 std::string capture_remove_script(const capture_plan& plan) {
     const script_values values{{"name", plan.name}, {"stream", sql_literal(plan.stream)}};
-    return std::string(embedded_sql("sqlite/capture/tables.sql")) +
-           fill_template("\n{removal}\n{clearing}\n", values);
+    const std::string tables(embedded_sql("sqlite/capture/tables.sql"));
+    return atomic_script(tables + fill_template("\n{removal}\n{clearing}", values), 0);
 }
 
 } // namespace streamld::store::sqlite

@@ -13,6 +13,7 @@ namespace streamld::store::sqlite {
 
 /// The objects that all captures share.
 [[nodiscard]] std::string capture_shared_script();
+[[nodiscard]] std::string capture_install_script(connection& db, const capture_plan& plan);
 [[nodiscard]] std::string capture_remove_script(const capture_plan& plan);
 
 class capture_script {

@@ -1,13 +1,6 @@
 -- What the store remembers of each capture. These tables are not part of the storage format: `streamld capture` creates
 -- them.
 
-DROP TABLE IF EXISTS temp.streamld_capture_guard;
-CREATE TEMP TABLE streamld_capture_guard (
-    format INTEGER CONSTRAINT "streamld: this script requires a store in format 2" CHECK (format IS 2)
-);
-INSERT INTO streamld_capture_guard VALUES ((SELECT value FROM streamld_meta WHERE key = 'schema_version'));
-DROP TABLE streamld_capture_guard;
-
 --   name         the prefix of the names of the capture's triggers
 --   selection    the value of --columns, with a suffix if the capture has conditions
 --   definition   NULL if `stream` is a template, and otherwise empty except for a legacy capture

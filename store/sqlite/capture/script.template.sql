@@ -1,0 +1,59 @@
+--- The printed scripts, and the checks that can refuse them.
+--- capture_script fills the sections of this file, and omits the lines that begin with three dashes.
+
+--- name: guard
+--- Each check inserts one row, and fails if one of its values is true.
+DROP TABLE IF EXISTS temp.streamld_capture_guard;
+CREATE TEMP TABLE streamld_capture_guard (
+    other_format CONSTRAINT "streamld: this script requires a store in format 2" CHECK (NOT other_format),
+    other_table CONSTRAINT "streamld: the stream already captures another table" CHECK (NOT other_table),
+    overlap CONSTRAINT "streamld: the capture overlaps another one" CHECK (NOT overlap),
+    used_prefix CONSTRAINT "streamld: the prefix already has streams" CHECK (NOT used_prefix),
+    other_columns CONSTRAINT "streamld: the stream has other columns now, so print this script again with --columns" CHECK (NOT other_columns),
+    other_conditions CONSTRAINT "streamld: the stream has other conditions now, so print this script again with --where" CHECK (NOT other_conditions),
+    other_history CONSTRAINT "streamld: another table or column has filled these streams; choose another prefix, or withdraw its grants and run streamld capture with --drop-history" CHECK (NOT other_history),
+    other_tenants CONSTRAINT "streamld: published rows would change their tenant; check the table, and run streamld capture" CHECK (NOT other_tenants),
+    failed CONSTRAINT "streamld: the script has failed, and the transaction was rolled back" CHECK (NOT failed)
+);
+
+--- name: begin
+--- The update takes the write lock. After a read, SQLite would not wait for it.
+SAVEPOINT streamld_capture;
+{guard}
+UPDATE streamld_meta SET value = 2 WHERE key = 'schema_version' AND CAST(value AS INTEGER) = 2;
+INSERT INTO streamld_capture_guard (other_format) VALUES (changes() = 0);
+
+--- name: end
+-- Undoes the script if the client has continued after a failed check.
+INSERT OR ROLLBACK INTO streamld_capture_guard (failed) SELECT count(*) < {check_count} FROM streamld_capture_guard;
+DROP TABLE IF EXISTS temp.streamld_capture_guard;
+RELEASE streamld_capture;
+
+--- name: check_scope
+--- Fails if a script would publish more than the store remembers. It may remove only the conditions from the time when
+--- it was printed. The last value fails if the table or a column is missing.
+INSERT INTO streamld_capture_guard (other_columns, other_conditions, failed)
+SELECT
+    NOT {sets_columns}
+        AND (SELECT selection <> '*' AND (selection <> {selection} OR is_changed) FROM streamld_capture_record WHERE stream = {stream}),
+    NOT {sets_conditions} AND {has_conditions} AND is_changed OR EXISTS (
+        SELECT key, value FROM streamld_capture_condition, json_each(conditions) WHERE stream BETWEEN {range}
+        EXCEPT SELECT key, value FROM json_each({conditions})
+        EXCEPT SELECT key, value FROM json_each({former_conditions})),
+    (SELECT {key} || {payload} FROM {table} AS t LIMIT 0)
+FROM (SELECT count(*) AS is_changed FROM streamld_capture_problems WHERE stream = {stream} AND problem = 'columns-changed');
+
+--- name: check_tenants
+--- The command has checked the tenants only in its own database.
+INSERT INTO streamld_capture_guard (other_history, other_tenants)
+SELECT
+    NOT is_remembered AND EXISTS (SELECT 1 FROM streamld_stream WHERE name BETWEEN {range}) AND EXISTS (
+        SELECT 1
+        FROM streamld_capture_record AS r
+        WHERE r.stream BETWEEN {range} AND r.stream NOT IN (SELECT stream FROM streamld_capture)
+            AND (r.table_name <> {table_name} AND r.table_name IN (SELECT name FROM sqlite_master)
+                OR {tenant_name} IN (SELECT value FROM json_each(r.columns) UNION SELECT value FROM json_each(r.hidden_columns))
+                OR moved > 0)),
+    is_remembered AND moved > iif({sets_columns}, stayed, 0)
+FROM (SELECT count(*) AS is_remembered FROM streamld_capture_record WHERE stream = {stream}), (
+{comparison});
