@@ -78,6 +78,10 @@ public:
     /// Publishes the differences between table and stream in batches, and ends the stale state.
     virtual void load(const capture_plan& plan) = 0;
     virtual std::int64_t count_rows(const capture_plan& plan) = 0;
+    /// Identifies the trims and deletions whose rows no engine has removed yet.
+    virtual std::vector<std::int64_t> pending_sweeps() = 0;
+    /// Erases the copies of removed events that a new backup would include.
+    virtual void erase_remnants(const stream_range& streams) = 0;
 
 protected:
     /// The caller must hold a lock that keeps the capture from changing. An empty version passes.

@@ -5,6 +5,7 @@
 #include <boost/asio/use_future.hpp>
 
 #include <algorithm>
+#include <thread>
 
 namespace streamld::store {
 
@@ -48,9 +49,11 @@ bool continues_column(capture_database& db, const capture_record& earlier, captu
     return compare().moved > 0; // Another column has taken the former name.
 }
 
-/// Runs the operation that `call` returns for each stream, and then closes the engine.
+/// Runs the operation that `call` returns for each stream, then `finish`, and closes the engine.
 template <class Call>
-void for_each_stream(engine& log, const stream_range& streams, Call call) {
+void for_each_stream(
+    engine& log, const stream_range& streams, Call call, const std::function<void()>& finish = [] {}
+) {
     constexpr std::size_t concurrent_calls = 64; // They can share a commit.
     boost::asio::io_context loop;
     const auto start = [&loop](auto operation) {
@@ -74,11 +77,41 @@ void for_each_stream(engine& log, const stream_range& streams, Call call) {
                 wait(std::move(result));
             after = page.back().stream;
         }
+        finish();
     } catch (...) {
         wait(start(log.close()));
         throw;
     }
     wait(start(log.close()));
+}
+
+/// One trim purges a limited number of tombstones.
+boost::asio::awaitable<void>
+keep_current_rows(engine& log, stream_info stream, deadline_t deadline) {
+    const trim_request request{
+        .stream = stream.stream,
+        .through = stream.bounds.head,
+        .keep_latest = true,
+        .tombstone_age = 0};
+    for (offset_t purged = -1; purged != stream.bounds.purged_through;) {
+        purged = stream.bounds.purged_through;
+        const trim_outcome outcome = co_await log.trim(request, deadline);
+        stream = outcome.info;
+    }
+}
+
+/// A trim only hides events. An open engine removes their rows in the background.
+void wait_for_sweeps(capture_database& db, const job_watch& watch) {
+    const auto deadline = std::chrono::steady_clock::now() + std::chrono::hours(1);
+    for (auto awaited = db.pending_sweeps(); !awaited.empty();) {
+        if (std::chrono::steady_clock::now() > deadline)
+            throw error(errc::busy, "the deleted events are still in the database; try again");
+        report(watch, {});
+        std::this_thread::sleep_for(std::chrono::milliseconds(50));
+        auto pending = db.pending_sweeps();
+        std::ranges::sort(pending);
+        std::erase_if(awaited, [&](auto id) { return !std::ranges::binary_search(pending, id); });
+    }
 }
 
 } // namespace
@@ -106,7 +139,8 @@ std::string find_foreign_history(capture_database& db, const capture_plan& plan)
                    " has filled them from another table or column";
     }
     // An export has the streams, but no record of their capture.
-    if (is_continued || !db.compare_rows(plan, comparison_depth::tenants).have_most_moved()) return {};
+    if (is_continued || !db.compare_rows(plan, comparison_depth::tenants).have_most_moved())
+        return {};
     return "most of their rows do not match the column '" + plan.tenant_column + "'";
 }
 
@@ -116,14 +150,19 @@ void delete_streams(std::unique_ptr<engine> log, const stream_range& streams) {
     });
 }
 
-std::vector<std::string> compact_streams(std::unique_ptr<engine> log, const stream_range& streams) {
+std::vector<std::string> erase_history(
+    capture_database& db,
+    std::unique_ptr<engine> log,
+    const stream_range& streams,
+    const job_watch& watch
+) {
     std::vector<std::string> closed;
-    for_each_stream(*log, streams, [&](const stream_info& each, deadline_t deadline) {
+    const auto compact = [&](const stream_info& each, deadline_t deadline) {
         if (each.bounds.is_closed) closed.push_back(each.stream);
-        return log->trim(
-            {.stream = each.stream, .through = each.bounds.head, .keep_latest = true}, deadline
-        );
-    });
+        return keep_current_rows(*log, each, deadline);
+    };
+    for_each_stream(*log, streams, compact, [&] { wait_for_sweeps(db, watch); });
+    db.erase_remnants(streams);
     return closed;
 }
 

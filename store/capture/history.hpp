@@ -12,7 +12,12 @@ namespace streamld::store {
 
 void delete_streams(std::unique_ptr<engine> log, const stream_range& streams);
 
-/// Leaves only the newest event of each key. Returns the names of the closed streams.
-std::vector<std::string> compact_streams(std::unique_ptr<engine> log, const stream_range& streams);
+/// Leaves only the current rows in the database. Returns the names of the closed streams.
+std::vector<std::string> erase_history(
+    capture_database& db,
+    std::unique_ptr<engine> log,
+    const stream_range& streams,
+    const job_watch& watch
+);
 
 } // namespace streamld::store

@@ -88,9 +88,14 @@ capture_report describe_plan(capture_database& db, const capture_plan& plan) {
 }
 
 void drop_history(
-    capture_database& db, const std::string& url, capture_plan plan, capture_report& report
+    capture_database& db,
+    const std::string& url,
+    capture_plan plan,
+    const job_watch& watch,
+    capture_report& report
 ) {
-    for (const std::string& stream : compact_streams(open_engine(url, {}, nullptr), plan.streams()))
+    for (const std::string& stream :
+         erase_history(db, open_engine(url, {}, nullptr), plan.streams(), watch))
         report.warnings.push_back(
             "the stream '" + stream +
             "' is closed, so its rows keep their earlier columns; delete it"
@@ -150,7 +155,7 @@ plan_and_install(capture_database& db, const std::string& url, const capture_req
     }
     db.install(plan);
     db.load(plan);
-    if (request.drops_history) drop_history(db, url, plan, report);
+    if (request.drops_history) drop_history(db, url, plan, request.watch, report);
     report_result(db, plan, before, report);
     return report;
 }

@@ -165,7 +165,7 @@ public:
     }
 
     awaitable<trim_outcome> trim(trim_request request, deadline_t deadline) override {
-        return run_write<&write_transaction::trim>(deadline, std::move(request));
+        return run_write<&write_transaction::trim_and_request_sweep>(deadline, std::move(request));
     }
 
     awaitable<save_outcome> save_offset(

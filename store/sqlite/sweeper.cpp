@@ -30,6 +30,21 @@ constexpr const char* tombstones_in_range = R"(
 
 } // namespace
 
+void request_sweep(connection& db, std::int64_t stream_id) {
+    db.run("INSERT OR IGNORE INTO streamld_meta VALUES ('sweep.' || ?1, ?1)", stream_id);
+}
+
+std::vector<std::int64_t> requested_sweeps(connection& db) {
+    constexpr const char* sql = R"(
+        SELECT value FROM streamld_meta WHERE key > 'sweep.' AND key < 'sweep/'
+        UNION ALL
+        SELECT id FROM streamld_spare_id WHERE is_swept = 0)";
+    std::vector<std::int64_t> ids;
+    for (const auto row = db.query(sql); row->step();)
+        ids.push_back(row->integer(0));
+    return ids;
+}
+
 stream_bounds bounds_after_trim(
     connection& db, const stream_row& stream, const trim_request& request, std::int64_t now
 ) {
@@ -52,8 +67,6 @@ stream_bounds bounds_after_trim(
 
 void sweeper::find_work() {
     static const std::string unfinished = R"(
-        SELECT id FROM streamld_spare_id WHERE is_swept = 0
-        UNION ALL
         SELECT id
         FROM streamld_stream AS s
         WHERE (kept_after IS NOT NULL
@@ -65,6 +78,8 @@ void sweeper::find_work() {
     const auto row = since ? db_.query(changed.c_str(), since) : db_.query(all.c_str());
     while (row->step())
         streams_.insert(row->integer(0));
+    for (const std::int64_t id : requested_sweeps(db_))
+        streams_.insert(id);
 }
 
 void sweeper::sweep(sweep_piece piece, std::int64_t now) {
@@ -74,7 +89,9 @@ void sweeper::sweep(sweep_piece piece, std::int64_t now) {
     for (; turns > 0 && left_.rows > 0 && left_.bytes > 0 && keys_left_ > 0; --turns) {
         const auto next = streams_.upper_bound(last_id_);
         last_id_ = next == streams_.end() ? *streams_.begin() : *next;
-        if (sweep_stream(last_id_, now)) finished_.push_back(last_id_);
+        if (!sweep_stream(last_id_, now)) continue;
+        finished_.push_back(last_id_);
+        db_.run("DELETE FROM streamld_meta WHERE key = 'sweep.' || ?1", last_id_);
     }
     if (const auto rows = (piece.rows - left_.rows) * journal_rows_per_event; rows > 0) {
         if (!journal_position_)

@@ -47,6 +47,12 @@ private:
     std::int64_t unsaved_journal_rows_ = 0;
 };
 
+/// Lists the stream until it is swept, so that another process finishes if this one ends first.
+void request_sweep(connection& db, std::int64_t stream_id);
+
+/// Returns the ids of those streams, and of the deleted streams that still have rows.
+[[nodiscard]] std::vector<std::int64_t> requested_sweeps(connection& db);
+
 /// Returns a stream's bounds after a trim. None of the trimmed events may be staged.
 [[nodiscard]] stream_bounds bounds_after_trim(
     connection& db, const stream_row& stream, const trim_request& request, std::int64_t now

@@ -4,6 +4,7 @@
 #include "store/sqlite/event_table.hpp"
 #include "store/sqlite/schema.hpp"
 #include "store/sqlite/stream_table.hpp"
+#include "store/sqlite/sweeper.hpp"
 #include "store/sqlite/watch_pause.hpp"
 
 #include <algorithm>
@@ -44,7 +45,7 @@ watcher::watcher(
     open();
     board_.raise_reported(newest_change(*db_));
     board_.restores().remember(find_newest_publish(*db_));
-    check_captures();
+    check_periodically();
 }
 
 watcher::~watcher() {
@@ -80,7 +81,7 @@ void watcher::serve() {
             } else {
                 look_for_a_while();
             }
-            check_captures();
+            check_periodically();
             trouble_.clear();
         } catch (const error& fault) {
             db_.reset();
@@ -124,14 +125,15 @@ void watcher::look_for_a_while() {
             is_seen = false;
         }
         if (look() && !std::exchange(is_seen, true)) from = clock::now();
-        check_captures(); // Continuous writes keep this loop running.
+        check_periodically(); // Continuous writes keep this loop running.
     }
 }
 
-void watcher::check_captures() {
-    if (clock::now() < next_capture_check_) return;
-    next_capture_check_ = clock::now() + poll_interval_;
+void watcher::check_periodically() {
+    if (clock::now() < next_periodic_check_) return;
+    next_periodic_check_ = clock::now() + poll_interval_;
     try {
+        if (call_writer_ && !requested_sweeps(*db_).empty()) call_writer_();
         std::string stamp = read_capture_stamp(*db_);
         if (stamp != capture_stamp_) captures_ = read_capture_status(*db_);
         capture_stamp_ = std::move(stamp);

@@ -38,7 +38,7 @@ public:
 
     /// Begins to watch; whatever changed since the construction is reported. `call_writer`: called
     /// when the store seems to have been put back, which the writer can tell for certain, and when
-    /// a deletion has left it rows to delete.
+    /// a trim or a deletion has left it rows to delete.
     void start(std::function<void()> call_writer);
 
     /// False: commits of others are noticed by the poll alone.
@@ -60,7 +60,7 @@ private:
     void open();
     bool look();
     void look_for_a_while();
-    void check_captures();
+    void check_periodically();
     void wait_for_writers_rest() noexcept;
     void wait_for_own_report() const;
     void report(std::vector<change> changes);
@@ -77,7 +77,7 @@ private:
     trouble_report trouble_;
     capture_list captures_;
     std::string capture_stamp_;
-    deadline_t next_capture_check_{};
+    deadline_t next_periodic_check_{};
     std::function<void()> call_writer_;
     std::atomic<bool> is_closed_{false};
     std::atomic<bool> is_poked_{false};

@@ -205,6 +205,13 @@ trim_outcome write_transaction::trim(const trim_request& request) {
     return outcome;
 }
 
+trim_outcome write_transaction::trim_and_request_sweep(const trim_request& request) {
+    trim_outcome outcome = trim(request);
+    const std::int64_t id = existing(request.stream).row.id;
+    if (!request.dry_run && plan_.streams.contains(id)) request_sweep(*db_, id);
+    return outcome;
+}
+
 stream_info write_transaction::delete_stream(const delete_request& request) {
     const stream_row& stream = flushed(request.stream).row;
     const offset_t head = stream.info.bounds.head;

@@ -53,6 +53,8 @@ public:
     /// Returns nothing unless the stream exists and has this epoch.
     std::optional<std::int64_t> find_id(const std::string& stream, const std::string& epoch);
     trim_outcome trim(const trim_request& request);
+    /// For a caller that may end before the sweep does; see request_sweep().
+    trim_outcome trim_and_request_sweep(const trim_request& request);
     stream_info delete_stream(const delete_request& request);
 
     void lease_stream(const lease_request& request);

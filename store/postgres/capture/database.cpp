@@ -46,9 +46,9 @@ FROM pg_proc
 WHERE oid IN (SELECT tgfoid FROM pg_trigger WHERE tgrelid = $1 AND starts_with(tgname, 'streamld_capture_')))";
 
 // to_json() hides that the view has fewer columns in earlier generations. The numbers of the
-// columns identify them until the table is replaced, or a dump is restored. A column counts as added
-// if its number is higher than those that the record accounts for. After earlier drops, this can
-// include a hidden column, which is harmless because no added column is published.
+// columns identify them until the table is replaced, or a dump is restored. A column counts as
+// added if its number is higher than those that the record accounts for. After earlier drops, this
+// can include a hidden column, which is harmless because no added column is published.
 constexpr const char* list_capture_records = R"(
 SELECT stream, table_name::text, coalesce(j ->> 'given_name', j ->> 'remembered_name', table_name::text), selection,
     coalesce(j ->> 'address_columns', j ->> 'key_columns'), j ->> 'columns', j ->> 'hidden_columns', (j ->> 'is_active' IS DISTINCT FROM 'false')::int::text,
@@ -228,9 +228,7 @@ public:
         return {count(0), count(1), count(2), count(3), count(4)};
     }
 
-    std::string install_sql(const capture_plan& plan) override {
-        return install_capture_sql(plan);
-    }
+    std::string install_sql(const capture_plan& plan) override { return install_capture_sql(plan); }
 
     std::string remove_sql(const capture_plan& plan) override { return remove_capture_sql(plan); }
 
@@ -295,6 +293,21 @@ public:
         const std::string sql = "SELECT count(*) FROM (SELECT " + capture_arguments_sql(plan) +
                                 ") AS a (name, spec), streamld.capture_published(spec)";
         return session_.ask_in_transaction(sql).integer(0, 0);
+    }
+
+    std::vector<std::int64_t> pending_sweeps() override {
+        const result tasks = db_.ask("SELECT serial FROM streamld.leftover WHERE NOT is_waiting");
+        std::vector<std::int64_t> serials(static_cast<std::size_t>(tasks.rows()));
+        for (int row = 0; std::int64_t & serial : serials)
+            serial = tasks.integer(row++, 0);
+        return serials;
+    }
+
+    void erase_remnants(const stream_range& streams) override {
+        constexpr const char* sql = R"(
+            DELETE FROM streamld.key_checkpoint
+            WHERE true = ANY (tombstones) AND stream_id IN (SELECT id FROM streamld.stream_identity WHERE name >= $1 AND name < $2))";
+        session_.ask_in_transaction(sql, {streams.low, streams.high()});
     }
 
 private:

@@ -78,13 +78,14 @@ std::string check_statements(const capture_plan& plan) {
                       boolean_literal(plan.sets_columns) + ", " +
                       boolean_literal(plan.sets_conditions) + ");\n";
     if (plan.is_template())
-        sql += "PERFORM streamld.capture_check_tenants(" + capture_arguments_sql(plan) + ", " + boolean_literal(plan.sets_columns) + ");\n";
+        sql += "PERFORM streamld.capture_check_tenants(" + capture_arguments_sql(plan) + ", " +
+               boolean_literal(plan.sets_columns) + ");\n";
     return sql;
 }
 
 std::string attach_statements(const capture_plan& plan, bool sets_rule) {
-    std::string sql = "PERFORM streamld.capture_attach(" + capture_arguments_sql(plan) + ",\n    '" +
-                      plan.name + "', " + text_literal(plan.selection) + ", " +
+    std::string sql = "PERFORM streamld.capture_attach(" + capture_arguments_sql(plan) +
+                      ",\n    '" + plan.name + "', " + text_literal(plan.selection) + ", " +
                       text_literal(plan.given_name) + ", " + boolean_literal(plan.moves) + ", " +
                       boolean_literal(!plan.is_refresh) + ");\n";
     if (!plan.is_refresh)
@@ -116,7 +117,8 @@ std::string install_capture_sql(const capture_plan& plan) {
 
 std::string remove_capture_sql(const capture_plan& plan) {
     return single_statement(
-        "IF to_regclass('streamld.capture') IS NOT NULL THEN\n    PERFORM streamld.capture_remove(" +
+        "IF to_regclass('streamld.capture') IS NOT NULL THEN\n    PERFORM "
+        "streamld.capture_remove(" +
         text_literal(plan.stream) + ", '" + plan.name + "');\nEND IF;\n"
     );
 }

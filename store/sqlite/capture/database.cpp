@@ -1,11 +1,13 @@
 #include "store/sqlite/capture/database.hpp"
 
+#include "store/sqlite/admin/free_pages.hpp"
 #include "store/sqlite/capture/load.hpp"
 #include "store/sqlite/capture/row.hpp"
 #include "store/sqlite/capture/script.hpp"
 #include "store/sqlite/capture/state.hpp"
 #include "store/sqlite/file/database_file.hpp"
 #include "store/sqlite/schema.hpp"
+#include "store/sqlite/sweeper.hpp"
 
 #include <sqlite3.h>
 
@@ -28,7 +30,9 @@ public:
           db_(path, {std::chrono::milliseconds(options.is_gateway ? 1000 : 10'000)}, false) {
         if (supported_format(db_, path) == 1)
             throw error(errc::foreign, path + " has an older format; run streamld migrate");
-        db_.execute("PRAGMA synchronous = FULL; PRAGMA cache_size = -16000");
+        db_.execute(
+            "PRAGMA synchronous = FULL; PRAGMA cache_size = -16000; PRAGMA secure_delete = FAST"
+        );
         // A gateway has its own checkpointer, and may have no writable temporary directory.
         if (options.is_gateway)
             db_.execute("PRAGMA wal_autocheckpoint = 0; PRAGMA temp_store = MEMORY");
@@ -171,9 +175,11 @@ public:
 
     void load(const capture_plan& plan) override { load_capture(db_, plan, options_); }
 
-    void remove(const capture_plan& plan) override {
-        db_.execute(remove_sql(plan).c_str());
-    }
+    void remove(const capture_plan& plan) override { db_.execute(remove_sql(plan).c_str()); }
+
+    std::vector<std::int64_t> pending_sweeps() override { return requested_sweeps(db_); }
+
+    void erase_remnants(const stream_range&) override { erase_free_pages(db_, options_.watch); }
 
 private:
     std::vector<std::string> names(const char* sql, const std::string& table) {

@@ -31,8 +31,7 @@ std::string for_column(std::string_view sql, const std::string& row, const std::
 }
 
 /// Returns a row of a VALUES list for each column, with its label and its value.
-std::vector<std::string>
-labeled_values(const std::vector<std::string>& columns) {
+std::vector<std::string> labeled_values(const std::vector<std::string>& columns) {
     std::vector<std::string> rows;
     for (const std::string& column : columns) {
         const auto name = replace_character(replace_character(column, '\\', "\\\\"), '"', "\\\"");

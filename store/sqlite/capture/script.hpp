@@ -18,7 +18,9 @@ namespace streamld::store::sqlite {
 
 class capture_script {
 public:
-    capture_script(connection& db, const capture_plan& plan, comparison_depth depth = comparison_depth::tenants);
+    capture_script(
+        connection& db, const capture_plan& plan, comparison_depth depth = comparison_depth::tenants
+    );
 
     /// Replaces each {placeholder} with a section of the *.template.sql files, or with a piece of
     /// this capture's SQL; see the constructor.

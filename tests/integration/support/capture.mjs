@@ -1,10 +1,11 @@
 // Captured tables, changed with the engine's own shell and read through a gateway.
 
 import assert from "node:assert/strict";
+import { join } from "node:path";
 import { runToEnd } from "./gateway.mjs";
 import { readAll, streamInfo } from "./http.mjs";
-import { psqlOk, withSql } from "./postgres.mjs";
-import { sqliteOk } from "./process.mjs";
+import { binaries, psqlOk, withSql } from "./postgres.mjs";
+import { run, sqliteOk } from "./process.mjs";
 import { until } from "./wait.mjs";
 
 /** The table that a subscriber builds from these events, as an object by key. */
@@ -53,6 +54,14 @@ export function captureTools(gateway) {
     return byId(JSON.parse(json || "[]"));
   }
 
+  /** The whole database as SQL, without the lines that differ after a rollback or in each dump. */
+  async function dump() {
+    if (!isPostgres) return sqliteOk(gateway.path, ".dump");
+    const { code, stdout, stderr } = await run(join(binaries(), "pg_dump"), [gateway.store]);
+    assert.equal(code, 0, stderr);
+    return stdout.replace(/^(\\(un)?restrict|SELECT pg_catalog.setval).*/gm, "");
+  }
+
   const liveTable = async (stream) => tableFrom(await events(stream));
   const assertEqualTables = async (table, message) => assert.deepEqual(await liveTable(table), await sqlTable(table), message);
   const logged = (pattern) => until(() => pattern.test(gateway.stderr), `the log message ${pattern}`);
@@ -72,5 +81,5 @@ export function captureTools(gateway) {
     assert.equal((await streamInfo(gateway, stream)).stale, true);
   }
 
-  return { problems, repaired, declined, sql, attempt, capture, drained, events, sqlTable, liveTable, assertEqualTables, logged };
+  return { problems, repaired, declined, sql, attempt, capture, drained, dump, events, sqlTable, liveTable, assertEqualTables, logged };
 }
