@@ -31,12 +31,17 @@ describe("without --columns, the command", () => {
   for (const [table, change, migration, reason] of [
     ["taken", "a hidden column takes a published name", rename("shown", "other") + rename("hidden", "shown"), /has taken the published name 'shown'/],
     ["swapped", "two names are swapped", swap, /has taken the published name 'shown'/],
-    ["copied", "a rebuild swaps the values", rebuild("$", columns, "SELECT id, hidden, shown FROM $"), /'shown'.*'hidden' now has those/],
     [
       "narrowed",
       "a rebuild loses a hidden name",
       rebuild("$", "id integer PRIMARY KEY, shown text", "SELECT id, hidden FROM $"),
-      /'shown'.* in 1 of 1 .*'hidden', which has vanished/,
+      /2 of 2 rows .*'hidden', which has vanished/,
+    ],
+    [
+      "keyed",
+      "a hidden column takes the name of the key",
+      rebuild("$", "id integer PRIMARY KEY, shown text", "SELECT length(hidden), shown FROM $"),
+      /'hidden', which has vanished/,
     ],
     ["rekeyed", "a hidden column becomes the key", rebuild("$", "id integer, shown text, hidden text PRIMARY KEY"), /primary key.*has changed/],
   ]) {
@@ -57,12 +62,27 @@ describe("without --columns, the command", () => {
     assert.match((await capture("latter", "--stream", "db.former")).stdout, /Subscribers see: id, shown\n/);
   });
 
-  test("refuses after a rebuild swaps two columns that are mostly empty", async () => {
-    await captured("sparse");
-    await sql("INSERT INTO sparse (id) VALUES (3), (4), (5)");
-    await capture("sparse");
-    await sql(rebuild("sparse", columns, "SELECT id, hidden, shown FROM sparse"));
-    await assert.rejects(capture("sparse"), /'shown'.*'hidden' now has those/);
+  test("accepts a rebuild that drops a hidden and a published column, and changes types", async () => {
+    await sql(`CREATE TABLE typed (${columns}, n integer, r integer, lost text); INSERT INTO typed VALUES (1, 'a\n"é\\', 'secret', 1, 2, '')`);
+    await capture("typed", "--columns", "id,shown,n,r,lost");
+    await sql(rebuild("typed", "id integer PRIMARY KEY, shown text, n text, r real", "SELECT id, shown, n, r FROM typed"));
+    await sql("INSERT INTO typed (id) VALUES (2), (3), (4)");
+    assert.match((await capture("typed")).stdout, /\(4 rows\).*Subscribers see: id, shown, n, r\n/s);
+  });
+
+  test("refuses a rebuild that moves one row among thousands to another tenant, but not a move before it", async () => {
+    const rows = "WITH RECURSIVE s (n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM s WHERE n < 3000) SELECT n, 'a', '' FROM s";
+    await sql(`CREATE TABLE owned (${columns}); INSERT INTO owned ${rows}`);
+    await capture("owned", "--stream", "owned.{shown}");
+    await sql(`UPDATE owned SET shown = 'b' WHERE id = 1; ${rebuild("owned", columns)}`);
+    await capture("owned");
+
+    await sql(`${rebuild("owned", columns)} UPDATE owned SET shown = 'b' WHERE id = 2`);
+    await assert.rejects(capture("owned"), /1 of 3000 published rows would change their tenant/);
+    await capture("owned", "--columns", "*");
+
+    await sql(`${rebuild("owned", columns)} UPDATE owned SET shown = 'secret'`);
+    await assert.rejects(capture("owned", "--columns", "*"), /choose another prefix/);
   });
 
   test("keeps the columns of a table that was renamed before the removal", async () => {

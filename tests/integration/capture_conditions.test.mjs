@@ -149,19 +149,40 @@ describe("conditions", () => {
 });
 
 describe("conditions and a gateway", { concurrency: true }, () => {
-  test("a rebuild keeps them, and one that resets their column is not repaired", async (t) => {
+  test("a rebuild keeps them, and needs an operator only if their column is missing", async (t) => {
     const { sql, captured, history, repaired, declined, assertNoSecret } = toolsOf(await startGateway(t));
-    await captured("rebuilt");
-    await captured("cleared");
+    for (const table of ["rebuilt", "unfiltered", "missing"]) await captured(table);
     await sql(
       transaction(`${rebuild("rebuilt", columns)} INSERT INTO rebuilt VALUES (5, 'a', 'five', false, NULL), (6, 'a', 'secret', true, NULL);
-        ${rebuild("cleared", columns, "SELECT id, tenant, title, false, deleted_at FROM cleared")} SELECT 1`),
+        DELETE FROM unfiltered WHERE id IN (2, 3); ${rebuild("unfiltered", columns)} INSERT INTO unfiltered VALUES (2, 'a', 'two', false, NULL);
+        ${rebuild("missing", columns.replace("private", "internal"))} SELECT 1`),
     );
     await repaired("rebuilt");
     assert.equal(await history("rebuilt"), "1 4 5");
-    await declined("cleared", "lost its values");
+    await repaired("unfiltered");
+    assert.equal(await history("unfiltered"), "1 4 2");
+    await declined("missing", "'private'");
     await assertNoSecret();
   });
+
+  if (usesPostgres)
+    test("a condition that its column's type no longer allows leaves the rows in a stale stream", async (t) => {
+      const { sql, capture, captured, history, repaired, declined } = toolsOf(await startGateway(t));
+      await sql(`CREATE TYPE state AS ENUM ('draft', 'public'); CREATE TABLE posts (id integer PRIMARY KEY, state state);
+        INSERT INTO posts VALUES (1, 'public'), (2, 'draft')`);
+      await capture("posts", "--where", "state=public");
+      await captured("dated");
+      await captured("counted");
+      await sql(`ALTER TYPE state RENAME VALUE 'public' TO 'visible'; ALTER TABLE dated ALTER private TYPE date USING NULL;
+        ALTER TABLE counted ALTER private TYPE integer USING private::integer`);
+
+      await declined("posts", "state=public is no longer valid");
+      await declined("dated", "private=false is no longer valid");
+      await repaired("counted");
+      await assert.rejects(capture("posts", "--columns", "*"), /no longer valid/);
+      assert.deepEqual(await Promise.all(["posts", "dated", "counted"].map(history)), ["1", "1 4", "1 4"]);
+      assert.match((await capture("posts", "--where", "state=visible")).stdout, /\(1 row\)/);
+    });
 
   test("a script of an earlier release fails, and the capture keeps working", async (t) => {
     const { sql, capture, history, assertNoSecret } = toolsOf(await startGateway(t));

@@ -67,10 +67,10 @@ describe("a gateway", { concurrency: true }, () => {
     await assertEqualTables("unseen");
   });
 
-  test("publishes nothing from a table whose columns seem to be swapped", async () => {
-    await migrate("swapped", "id,n", rebuild("swapped", "id integer PRIMARY KEY, hidden integer, n text"));
-    await declined("swapped", "now has those of the stream");
-    await sql("INSERT INTO swapped VALUES (4, 4, 'secret')");
+  test("publishes nothing from a table in which a hidden column has replaced a published one", async () => {
+    await migrate("swapped", "id,n", rebuild("swapped", "id integer PRIMARY KEY, n text", "SELECT id, hidden FROM swapped"));
+    await declined("swapped", "'hidden', which has vanished");
+    await sql("INSERT INTO swapped VALUES (4, 'secret')");
     assert.equal((await events("swapped")).length, 3);
     assert.equal(await problems("swapped"), "columns-changed\ntriggers-missing");
   });
@@ -89,6 +89,9 @@ describe("a gateway", { concurrency: true }, () => {
       usesPostgres ? "ALTER TABLE $ DROP n" : rebuild("$", "id integer PRIMARY KEY, hidden text", "SELECT id, hidden FROM $"),
       { id: 9 },
     ],
+    ...(usesPostgres
+      ? [["readded", "a published column is added again", "ALTER TABLE $ DROP n, DROP hidden, ADD n text DEFAULT 'secret'", { id: 9 }]]
+      : []),
     ["relabeled", "a published column and the key are renamed", "ALTER TABLE $ RENAME n TO m; ALTER TABLE $ RENAME id TO k", { k: 9, m: null }],
     [
       "replaced",

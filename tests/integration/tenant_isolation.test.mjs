@@ -16,12 +16,16 @@ const tenants = Object.keys(streams);
 const kept = `id integer PRIMARY KEY, tenant text, code integer ${usesPostgres ? "" : "UNIQUE"}, version integer, private boolean`;
 const names = "id, tenant, code, version, private";
 const hidden = "secret text DEFAULT 'secret'";
+const valuesOf = (row) => `(${row.id}, ${row.tenant === null ? "NULL" : `'${row.tenant}'`}, ${row.code}, ${row.version}, ${row.private})`;
 
 /** Generates statements, and records the rows that result from them. */
 class Model {
   rows = new Map();
   /** Has "TENANT ID" and "TENANT ID VERSION" for each row that has ever met the condition. */
   owned = new Set();
+  /** Statements leave the rows with lower keys alone. */
+  firstBusyId = 0;
+  movesRows = true;
   #random = generator();
   #version = 0;
 
@@ -29,11 +33,10 @@ class Model {
 
   /** Stores a new version of a row, and returns its values as SQL. */
   #store(row) {
-    const { id, tenant, code } = row;
     const stored = { ...row, version: ++this.#version, private: this.#random.chance(0.25) };
-    this.rows.set(id, stored);
+    this.rows.set(row.id, stored);
     this.#own(stored);
-    return `(${id}, ${tenant === null ? "NULL" : `'${tenant}'`}, ${code}, ${stored.version}, ${stored.private})`;
+    return valuesOf(stored);
   }
 
   #own(row) {
@@ -48,13 +51,14 @@ class Model {
   }
 
   statement() {
-    const all = [...this.rows.values()];
+    const all = [...this.rows.values()].filter(({ id }) => id >= this.firstBusyId);
     if (all.length === 0 || this.#random.chance(0.3)) return this.insert();
-    if (this.#random.chance(0.04)) {
+    if (this.firstBusyId === 0 && this.#random.chance(0.04)) {
       this.rows.clear();
       return usesPostgres ? "TRUNCATE t" : "DELETE FROM t";
     }
-    const [row, tenant, id] = [this.pick(all), this.pick([...tenants, "", null]), this.#version + 1];
+    const [row, id] = [this.pick(all), this.#version + 1];
+    const tenant = this.movesRows ? this.pick([...tenants, "", null]) : row.tenant;
     const update = (change) => `SET (${names}) = ${this.#store({ ...row, ...change })} WHERE t.id = ${row.id}`;
     const replace = (change) =>
       usesPostgres
@@ -67,14 +71,14 @@ class Model {
         each.tenant = target;
         this.#own(each);
       }
-      return `UPDATE t SET tenant = '${target}' WHERE id % 3 = ${row.id % 3}`;
+      return `UPDATE t SET tenant = '${target}' WHERE id % 3 = ${row.id % 3} AND id >= ${this.firstBusyId}`;
     };
     this.rows.delete(row.id);
     return this.pick([
       () => `DELETE FROM t WHERE id = ${row.id}`,
       () => `UPDATE t ${update(this.pick([{}, { tenant }, { id }, { id, tenant }]))}`,
       () => replace(this.pick([{ tenant }, { id, tenant }, { code: id, tenant }])),
-      moveAll,
+      ...(this.movesRows ? [moveAll] : []),
     ])();
   }
 }
@@ -113,24 +117,12 @@ test(`each tenant's reader ends with exactly its rows or is told, and never rece
     }
   }
 
-  let seenRefusals = 1;
+  const needsOperator = async () => /columns-changed.*(triggers-missing|table-replaced)/s.test(await problems("t.{tenant}"));
+  const isHealthy = async () => ["", "table-altered"].includes(await problems("t.{tenant}"));
 
-  /** A random change can resemble a swap of columns. Readers are then told, and the operator confirms the options. */
-  async function settle(mayNeedOperator) {
-    const refusals = () => gateway.stderr.split("is not repaired automatically").length;
-    const [before, isHealthy] = [mayNeedOperator ? seenRefusals : Infinity, async () => ["", "table-altered"].includes(await problems("t.{tenant}"))];
-    await until(async () => refusals() > before || (await isHealthy()), "the repair");
-    if (!(await isHealthy())) {
-      await until(() => readers.every(({ subscription }) => subscription.stale), "the stale state of all readers");
-      readers.forEach(assertOnlyOwnValues);
-      await capture("t", ...options());
-    }
-    seenRefusals = refusals();
-  }
-
-  async function check(step, mayNeedOperator) {
+  async function check(step) {
     assert.deepEqual(versions(await sqlTable("t")), versions([...model.rows.values()]), "the model");
-    await settle(mayNeedOperator);
+    await until(isHealthy, `the repair after ${step}`);
     for (const reader of readers) {
       const { tenant, events } = reader;
       const { head = 0 } = (await call(gateway, "GET", at(streams[tenant], "?sync=true"))).json;
@@ -144,18 +136,63 @@ test(`each tenant's reader ends with exactly its rows or is told, and never rece
     await Promise.all([commit(statements()), gateway.kill9()]);
     await commit(statements());
     await gateway.start("--listen", `127.0.0.1:${gateway.port}`);
-    seenRefusals = 1;
+  }
+
+  /** Adds rows, of which only the last ten are busy during the next migration. Returns a published row that is not. */
+  async function addRows({ movesRows = false } = {}) {
+    await commit(Array.from({ length: 70 }, () => model.insert()).join(";"));
+    await check("more rows");
+    const added = [...model.rows.values()].slice(-70);
+    Object.assign(model, { firstBusyId: added[60].id, movesRows });
+    return added.find((row) => !row.private);
+  }
+
+  /** Writes until the gateway has decided. The writes are generated first, so that a seed gives the same ones. */
+  async function migrate(migration, expected) {
+    const writes = Array.from({ length: 60 }, () => model.statement());
+    await commit(`${migration}; ${writes.splice(0, 10).join(";")}`);
+    await until(async () => {
+      await commit(writes.shift() ?? `UPDATE t SET code = code WHERE id >= ${model.firstBusyId}`);
+      return (await isHealthy()) || (await needsOperator());
+    }, "the gateway's decision");
+    await commit(writes.join(";"));
+    assert.equal((await needsOperator()) ? "refused" : "repaired", expected, migration);
+    if (expected === "repaired") return;
+    await until(() => readers.every(({ subscription }) => subscription.stale), "the stale state of all readers");
+    // The operator puts the right values into the table, and confirms the options.
+    await commit(`DROP TABLE t; CREATE TABLE t (${columns()}); INSERT INTO t (${names}) VALUES ${[...model.rows.values()].map(valuesOf)}`);
+    await capture("t", ...options());
   }
 
   const steps = {
     kill,
     alter: () => commit("ALTER TABLE t RENAME TO u; ALTER TABLE u ADD added text; ALTER TABLE u DROP added; ALTER TABLE u RENAME TO t"),
     vacuum: () => sql(usesPostgres ? "VACUUM FULL t" : "VACUUM"),
-    swap: () =>
-      commit(`CREATE TABLE n (${columns()}); INSERT INTO n ${copy()}; ALTER TABLE t RENAME TO former; ALTER TABLE n RENAME TO t; ${model.insert()}`),
-    async drop() {
+    async swap() {
+      await addRows();
+      await migrate(`CREATE TABLE n (${columns()}); INSERT INTO n ${copy()}; ALTER TABLE t RENAME TO former; ALTER TABLE n RENAME TO t`, "repaired");
+    },
+    async addColumn() {
+      await addRows();
+      const rows = copy().replace(" FROM", ", 'secret' FROM");
+      optional.push("recent");
+      await migrate(rebuild("t", columns(), rows), "repaired");
+    },
+    async dropColumns() {
+      await addRows();
+      const inPlace = `ALTER TABLE t ${optional.map((name) => `DROP ${name}`)}`;
       optional = [];
-      await commit(usesPostgres ? "ALTER TABLE t DROP extra, DROP spare" : `${rebuild("t", columns(), copy())} SELECT 1`);
+      await migrate(usesPostgres && model.pick([true, false]) ? inPlace : rebuild("t", columns(), copy()), "repaired");
+    },
+    async replaceTenant() {
+      const { id } = await addRows({ movesRows: true });
+      const team = `CASE WHEN ${model.pick([`id <> ${id}`, "false"])} THEN tenant WHEN tenant = 'a' THEN 'A' ELSE 'a' END`;
+      await migrate(rebuild("t", columns(), copy().replace("tenant", team)), "refused");
+    },
+    async replacePublished() {
+      await addRows();
+      const replaced = columns().replace("version integer", "version text").replace(`, ${hidden}`, "");
+      await migrate(rebuild("t", replaced, copy().replace(", secret", "").replace("version", "secret")), "refused");
     },
     async deleteStream() {
       const reader = model.pick(readers);
@@ -166,8 +203,12 @@ test(`each tenant's reader ends with exactly its rows or is told, and never rece
       reader.subscribe();
     },
     // A gateway repairs the changes that are made without triggers.
-    rebuild: () => commit(`${rebuild("t", columns(), copy())} ${statements()}`).then(kill),
+    async rebuild() {
+      await addRows();
+      await commit(`${rebuild("t", columns(), copy())} ${statements()}`).then(kill);
+    },
     async recapture() {
+      await addRows({ movesRows: true });
       // This gives the table row triggers on Postgres.
       await commit(`${rebuild("t", columns(), copy())} ${usesPostgres ? "ALTER TABLE t FORCE ROW LEVEL SECURITY;" : ""} ${statements()}`);
       await Promise.all([capture("t", ...options()), commit(statements())]);
@@ -178,8 +219,9 @@ test(`each tenant's reader ends with exactly its rows or is told, and never rece
     const step = model.pick([...left]);
     left.delete(step);
     await steps[step]();
-    await check(step, ["rebuild", "swap", "drop"].includes(step));
+    await check(step);
+    Object.assign(model, { firstBusyId: 0, movesRows: true });
     await commit(`${statements()}; ${statements()}`);
-    await check(`the writes that follow ${step}`, false);
+    await check(`the writes that follow ${step}`);
   }
 });
