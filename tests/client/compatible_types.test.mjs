@@ -7,7 +7,7 @@ import { fileURLToPath } from "node:url";
 import ts from "typescript";
 
 const path = (relative) => fileURLToPath(new URL(relative, import.meta.url));
-const commits = ["98071e8", "eeaf5099"];
+const commits = ["98071e8", "eeaf5099", "22965a4e"];
 const now = path("../../web/client/dist/");
 const entries = ["index", "store", "collection", "react"];
 const options = { strict: true, noEmit: true, skipLibCheck: true, types: [], target: ts.ScriptTarget.ES2022, module: ts.ModuleKind.NodeNext };

@@ -8,8 +8,10 @@ import { captureTools, rebuild } from "./support/capture.mjs";
 import { bearer, jwt, operatorFile } from "./support/credentials.mjs";
 import { startGateway } from "./support/gateway.mjs";
 import { at, call, publish, readAll, streamInfo } from "./support/http.mjs";
+import { ready, startMirror } from "./support/mirrors.mjs";
 import { freshDatabase, psqlOk, usesPostgres } from "./support/postgres.mjs";
 import { sqliteOk } from "./support/process.mjs";
+import { asUser, loginArgs, statusOf } from "./support/revocations.mjs";
 import { command, exportOf, table } from "./support/transfer.mjs";
 import { until } from "./support/wait.mjs";
 
@@ -67,7 +69,30 @@ async function assertRows(gateway, expected) {
   await until(matches, "the rows").catch((error) => assert.fail(`${error.message}: ${JSON.stringify(actual)}`));
 }
 
-for (const commit of ["98071e8", "eeaf5099"]) {
+/** Runs the scenario in a new store and in the commit's own store. Both have the tables that its printed scripts need. */
+function testScripts(commit, scenario) {
+  for (const isNew of [true, false]) {
+    test(`its printed scripts run beside a current capture in ${isNew ? "a new" : "its own"} store`, async (t) => {
+      const gateway = await startGateway(t, isNew ? {} : { store: await oldStore(t, commit) });
+      const { sql, capture } = captureTools(gateway);
+      const runScript = (name, printedBy = commit) =>
+        sql(`BEGIN ${usesPostgres ? "" : "IMMEDIATE"};\n${readFixture(printedBy, `scripts/${engine}-${name}.sql`)}\nCOMMIT`);
+      if (isNew) await sql(readFixture(commit, "tables.sql"));
+
+      await scenario({ gateway, sql, capture, runScript });
+      await gateway.stop();
+    });
+  }
+}
+
+// `stream` is an open stream in the commit's store.
+const releases = [
+  { commit: "98071e8", stream: "shop.orders" },
+  { commit: "eeaf5099", stream: "shop.orders" },
+  { commit: "22965a4e", stream: "room" },
+];
+
+for (const { commit, stream } of releases) {
   describe(`commit ${commit}`, () => {
     test("its documented functions and views are unchanged, in a new store and in an updated one", async (t) => {
       const old = await oldStore(t, commit);
@@ -100,9 +125,9 @@ for (const commit of ["98071e8", "eeaf5099"]) {
       assert.equal(await exportOf(store), recorded);
 
       const gateway = await startGateway(t, { store });
-      const { head } = await streamInfo(gateway, "shop.orders");
-      assert.equal((await readAll(gateway, "shop.orders")).at(-1).sequence, head);
-      assert.equal(await publish(gateway, "shop.orders", { n: "next" }), head + 1);
+      const { head } = await streamInfo(gateway, stream);
+      assert.equal((await readAll(gateway, stream)).at(-1).sequence, head);
+      assert.equal(await publish(gateway, stream, { n: "next" }), head + 1);
       await gateway.stop();
       assert.match(await command(["verify", store]), /is intact/);
     });
@@ -176,28 +201,21 @@ describe("features of commit eeaf5099", () => {
     await gateway.stop();
   });
 
-  for (const isNew of [true, false]) {
-    test(`its printed scripts run beside a current capture in ${isNew ? "a new" : "its own"} store`, async (t) => {
-      const gateway = await startGateway(t, isNew ? {} : { store: await oldStore(t, commit) });
-      const { sql, capture } = captureTools(gateway);
-      const runScript = (name) => sql(`BEGIN ${usesPostgres ? "" : "IMMEDIATE"};\n${readFixture(commit, `scripts/${engine}-${name}.sql`)}\nCOMMIT`);
-      if (isNew) await sql(readFixture(commit, "tables.sql"));
-      await sql("DELETE FROM ticket WHERE id > 2; CREATE TABLE recent (id INTEGER PRIMARY KEY, tenant TEXT)");
-      await capture("recent", "--stream", "recent.{tenant}");
+  testScripts(commit, async ({ gateway, sql, capture, runScript }) => {
+    await sql("DELETE FROM ticket WHERE id > 2; CREATE TABLE recent (id INTEGER PRIMARY KEY, tenant TEXT)");
+    await capture("recent", "--stream", "recent.{tenant}");
 
-      await runScript("tickets");
-      await runScript("articles");
-      await sql("UPDATE ticket SET tenant = 'north' WHERE id = 2; DELETE FROM article WHERE slug = 'tea'; INSERT INTO recent VALUES (1, 'a')");
-      await assertRows(gateway, { "ticket.north": ["1:one", "2:two"], articles: ["café:Café"], "recent.a": ["1:a"] });
+    await runScript("tickets");
+    await runScript("articles");
+    await sql("UPDATE ticket SET tenant = 'north' WHERE id = 2; DELETE FROM article WHERE slug = 'tea'; INSERT INTO recent VALUES (1, 'a')");
+    await assertRows(gateway, { "ticket.north": ["1:one", "2:two"], articles: ["café:Café"], "recent.a": ["1:a"] });
 
-      // The script must also remove the triggers that the current command installs.
-      await capture("ticket");
-      await runScript("tickets-remove");
-      await sql("DELETE FROM ticket; ALTER TABLE ticket DROP COLUMN title; INSERT INTO recent VALUES (2, 'a')");
-      await assertRows(gateway, { "recent.a": ["1:a", "2:a"], "ticket.north": ["1:one", "2:two"] });
-      await gateway.stop();
-    });
-  }
+    // The script must also remove the triggers that the current command installs.
+    await capture("ticket");
+    await runScript("tickets-remove");
+    await sql("DELETE FROM ticket; ALTER TABLE ticket DROP COLUMN title; INSERT INTO recent VALUES (2, 'a')");
+    await assertRows(gateway, { "recent.a": ["1:a", "2:a"], "ticket.north": ["1:one", "2:two"] });
+  });
 
   test("its revocations and SSE messages keep their meaning", async (t) => {
     const secret = "0123456789abcdef".repeat(2);
@@ -213,5 +231,122 @@ describe("features of commit eeaf5099", () => {
     const fields = (text) => [...text.matchAll(/^(event|data): ?(.*)$/gm)].map((match) => match.slice(1));
     assert.deepEqual(fields((await read("pardoned", 1)).text), fields(readFixture(commit, "reply.sse")));
     await gateway.stop();
+  });
+});
+
+describe("features of commit 22965a4e", () => {
+  const commit = "22965a4e";
+  const publicRows = ["1:one", "3:three"];
+  // Every row with this title fails a condition. An export also has the events that were later replaced.
+  const assertNothingLeaked = async ({ store }) => assert.doesNotMatch(await exportOf(store), /withheld/);
+
+  test("its captures keep their conditions when a gateway repairs them and the application writes", async (t) => {
+    const gateway = await startGateway(t, { store: await oldStore(t, commit) });
+    const { sql } = captureTools(gateway);
+    await assertRows(gateway, {
+      unloaded: publicRows,
+      "cap.direct": publicRows,
+      "cap.replaced": [...publicRows, "4:four"],
+      "erased.a": ["1:one"],
+      "issue.north": ["1:one"],
+      "issue.east": ["6:six"],
+      "issue.a%2Eb": ["4:four"],
+    });
+
+    await sql(`UPDATE issue SET title = 'two', is_private = false WHERE id = 2;
+      UPDATE issue SET title = 'withheld', deleted_at = 'July' WHERE id = 1;
+      UPDATE offer SET secret = 's4' WHERE slug = 'rye';
+      UPDATE offer SET title = 'Oat', price = 1.500 WHERE slug = 'oat';
+      INSERT INTO narrowed VALUES (4, 'a', 'withheld', false), (5, 'b', 'five', false);
+      INSERT INTO widened VALUES (4, 'a', 'withheld', true), (5, 'a', 'five', false)`);
+
+    await assertRows(gateway, {
+      "issue.north": ["2:two"],
+      offers: ["oat:Oat", "tea:Tea"],
+      "cap.narrowed": ["3:three", "5:five"],
+      "cap.widened": [...publicRows, "5:five"],
+    });
+    await assertNothingLeaked(gateway);
+    await gateway.stop();
+  });
+
+  test("the command keeps its conditions, even those of a removed capture", async (t) => {
+    const gateway = await startGateway(t, { store: await oldStore(t, commit), args: ["--capture-repair", "off"] });
+    const { sql, capture } = captureTools(gateway);
+    await sql("INSERT INTO removed VALUES (4, 'a', 'four', false)");
+
+    await capture("removed");
+    await capture("issue");
+    await capture("offer", "--columns", "slug,title,price");
+
+    await assertRows(gateway, { "cap.removed": [...publicRows, "4:four"], "issue.north": ["1:one"], offers: ["tea:Tea:1.5"] });
+    await assertNothingLeaked(gateway);
+    await gateway.stop();
+  });
+
+  test("its capture stays stale if another column has taken the name in a condition", async (t) => {
+    const gateway = await startGateway(t, { store: await oldStore(t, commit) });
+    const { sql, capture, declined } = captureTools(gateway);
+
+    await sql("INSERT INTO renamed (id, title, was_private, is_private) VALUES (4, 'withheld', true, false)");
+
+    await declined("cap.renamed", "");
+    await assert.rejects(capture("renamed"), /--where/);
+    await assertNothingLeaked(gateway);
+    await gateway.stop();
+  });
+
+  testScripts(commit, async ({ gateway, sql, capture, runScript }) => {
+    await sql("CREATE TABLE recent (id INTEGER PRIMARY KEY, tenant TEXT, title TEXT)");
+    await capture("recent", "--stream", "recent.{tenant}", "--columns", "id", "--where", "title=null");
+
+    await runScript("issues");
+    await runScript("offers");
+    // An older script replaces shared objects with versions that predate conditions.
+    await sql(readFixture("eeaf5099", "tables.sql"));
+    await runScript("articles", "eeaf5099");
+    await assertRows(gateway, { "issue.north": ["1:one"], offers: ["tea:Tea"], articles: ["café:Café", "tea:Tea"] });
+    await sql(`INSERT INTO issue (id, project, title, is_private, deleted_at)
+      VALUES (10, 'west', 'ten', false, NULL), (11, 'west', 'deleted', false, 'May'), (12, 'west', 'withheld', true, NULL);
+      UPDATE offer SET title = 'withheld', status = NULL WHERE slug = 'tea';
+      INSERT INTO recent VALUES (1, 'a', NULL), (2, 'a', 'withheld')`);
+    await assertRows(gateway, { "issue.west": ["10:ten"], offers: [], "recent.a": ["1"] });
+
+    // This script removes the condition on deleted_at, but must not remove one that was added after it was printed.
+    await sql("DELETE FROM issue WHERE id < 10");
+    await runScript("issues-wider");
+    await assertRows(gateway, { "issue.west": ["10:ten", "11:deleted"] });
+    await capture("issue", "--where", "is_private=false", "--where", "title=ten");
+    await assert.rejects(runScript("issues-wider"), /conditions/);
+    await sql("UPDATE issue SET title = 'withheld' WHERE id = 11");
+    await assertRows(gateway, { "issue.west": ["10:ten"] });
+
+    // The script must also remove the triggers that the current command installs.
+    await runScript("issues-remove");
+    await sql("DELETE FROM issue; ALTER TABLE issue DROP is_private; ALTER TABLE issue DROP title; INSERT INTO recent VALUES (3, 'a', NULL)");
+    await assertRows(gateway, { "recent.a": ["1", "3"], "issue.west": ["10:ten"] });
+    await assertNothingLeaked(gateway);
+  });
+
+  test("a gateway takes over retention from its killed gateway, and applies an overdue rule", async (t) => {
+    const gateway = await startGateway(t, { store: await oldStore(t, commit) });
+
+    await until(async () => (await streamInfo(gateway, "due.rule")).closed, "the closed stream");
+
+    assert.equal((await streamInfo(gateway, "due.rule")).count, 3);
+    await gateway.stop();
+  });
+
+  test("its mirror uses the copied revocations while the upstream is down", async (t) => {
+    const upstream = await startGateway(t);
+    await upstream.stop();
+    const args = ["--mirror-stream", "far.rates", "--revocations", "far.rates", ...loginArgs(t)];
+
+    const mirror = await startMirror(t, upstream, args, { store: await oldStore(t, commit) });
+
+    await ready(mirror);
+    assert.equal(await statusOf(mirror, asUser("blocked")), 401);
+    assert.equal(await statusOf(mirror, asUser("other")), 200);
+    await mirror.stop();
   });
 });
