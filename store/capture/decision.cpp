@@ -46,7 +46,9 @@ public:
         // Another comparison cannot clear a suspicion, but it gives the operator the details.
         if (identity_ == column_identity::changed && !facts_.is_operator) return std::nullopt;
         if (changes_table() || may_have_hidden_values()) return comparison_depth::values;
-        if (plan_.is_template() && !plan_.sets_columns && !is_traced())
+        const bool is_tenant_traced =
+            is_traced() && present_name(plan_.tenant_column) == plan_.tenant_column;
+        if (plan_.is_template() && !plan_.sets_columns && !is_tenant_traced)
             return comparison_depth::tenants;
         return std::nullopt;
     }

@@ -187,6 +187,16 @@ describe("the repair of a template", { concurrency: true }, () => {
     assert.equal(await history("swapped.a"), "1");
   });
 
+  if (!usesPostgres)
+    test("stops the triggers that such a rebuild has restored", async () => {
+      await captured("restored");
+      const triggers = await sql("SELECT sql || ';' FROM sqlite_master WHERE type = 'trigger' AND tbl_name = 'restored'");
+      await sql(transaction(`${rebuild("restored", columns, "SELECT id, 'a', note FROM restored")} ${triggers}`));
+      await logged(/'restored.{tenant}' is not repaired automatically/);
+      await sql("UPDATE restored SET note = 'changed' WHERE id = 2");
+      assert.equal(await history("restored.a"), "1");
+    });
+
   test("restores a tenant's trimmed rows once no rule would trim them again", async () => {
     await captured("trimmed");
     assert.equal((await call(gateway, "DELETE", at("trimmed.b", "/events?through=1&keep-latest=true"))).status, 200);

@@ -132,6 +132,7 @@ public:
         db_.execute("BEGIN IMMEDIATE");
         require_version(capture.stream, capture.version);
         record_stream_problem(db_, capture.stream, code);
+        if (code == "columns-changed") drop_restored_triggers(capture.stream);
         db_.execute("COMMIT");
     }
 
@@ -182,11 +183,24 @@ public:
     void erase_remnants(const stream_range&) override { erase_free_pages(db_, options_.watch); }
 
 private:
-    std::vector<std::string> names(const char* sql, const std::string& table) {
+    std::vector<std::string> names(const char* sql, const std::string& parameter) {
         std::vector<std::string> found;
-        for (const auto row = db_.query(sql, table); row->step();)
+        for (const auto row = db_.query(sql, parameter); row->step();)
             found.emplace_back(row->bytes(0));
         return found;
+    }
+
+    /// Triggers that a rebuild has restored would keep publishing a replaced column.
+    void drop_restored_triggers(const std::string& stream) {
+        constexpr const char* sql = R"(
+            SELECT g.name
+            FROM streamld_capture AS c
+            JOIN streamld_capture_source AS s USING (stream)
+            JOIN sqlite_schema AS g ON g.type = 'trigger' AND instr(g.name, c.name) = 1
+            WHERE stream = ?1 AND s.is_recreated)";
+        if (generation() != capture_generation::current) return;
+        for (const std::string& name : names(sql, stream))
+            db_.execute(("DROP TRIGGER " + sql_identifier(name)).c_str());
     }
 
     bool can_run(const std::string& sql) {
