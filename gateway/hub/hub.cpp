@@ -15,6 +15,9 @@ namespace streamld {
 
 namespace {
 
+// An event stays cached for one to two intervals. docs/operations/retention.md states the limit.
+constexpr std::chrono::seconds cache_expiry_interval{4};
+
 bool is_stale_in(const store::capture_list& captures, std::string_view stream) noexcept {
     const store::capture_status* const capture = captures.find(stream);
     return capture != nullptr && capture->is_stale();
@@ -78,8 +81,19 @@ void hub::refresh_captures() {
     if (feeds_ != nullptr) feeds_->notify_all();
 }
 
-/// A gateway is not notified of another process's trim. `streamld capture --drop-history` therefore
-/// installs the capture again, and the removed events must then leave the caches too.
+void hub::expire_caches(std::chrono::steady_clock::time_point now) noexcept {
+    if (now < next_expiry_) return;
+    next_expiry_ = now + cache_expiry_interval;
+    by_age_.remove_if([this](stream_tail* tail) {
+        tail_bytes_ -= tail->expire();
+        return !tail->has_blocks();
+    });
+    probes_.tail_holds(tail_bytes_);
+    if (feeds_ != nullptr) feeds_->expire_cache();
+}
+
+/// `streamld capture --drop-history` installs the capture again. The removed events are private, so
+/// they leave the caches without waiting for expire_caches().
 void hub::evict_reinstalled_captures(const store::capture_list& previous) noexcept {
     const auto is_reinstalled = [&previous](const store::capture_status& capture) {
         const store::capture_status* const before = previous.find(capture.stream);

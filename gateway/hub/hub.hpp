@@ -42,6 +42,8 @@ public:
     virtual void notify_all() noexcept = 0;
     /// Drops the oldest cached events until at most this many bytes remain.
     virtual void shrink_cache(std::size_t bytes_max) noexcept = 0;
+    /// Drops the events that were already cached at the previous call.
+    virtual void expire_cache() noexcept = 0;
     virtual boost::asio::awaitable<void> close() = 0;
 };
 
@@ -170,6 +172,10 @@ public:
     /// A trim by this process: horizons known here move on.
     void take_horizon(const std::string& stream, offset_t horizon);
 
+    /// Drops the events that tails and feeds have cached for a few seconds, because no notification
+    /// reports the trims of other processes. The shard calls this several times per second.
+    void expire_caches(std::chrono::steady_clock::time_point now) noexcept;
+
     /// Waits; close() cuts it short.
     boost::asio::awaitable<void> pause(std::chrono::milliseconds time);
 
@@ -241,6 +247,7 @@ private:
     name_map<tail_map> tails_;       // Each as long as it has leases.
     std::list<stream_tail*> by_age_; // Tails that hold frames, the one that grew longest ago first.
     std::size_t tail_bytes_ = 0;
+    std::chrono::steady_clock::time_point next_expiry_;
     std::list<boost::asio::steady_timer*> pauses_;
     std::shared_ptr<const store::capture_list> captures_;
     std::uint32_t captures_version_ = 0;

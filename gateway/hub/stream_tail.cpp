@@ -73,6 +73,14 @@ std::size_t stream_tail::drop_oldest() {
     return freed;
 }
 
+std::size_t stream_tail::expire() {
+    std::size_t freed = 0;
+    while (has_blocks() && blocks_.front()->last() <= expires_through_)
+        freed += drop_oldest();
+    expires_through_ = last_;
+    return freed;
+}
+
 void stream_tail::restart(offset_t head) {
     blocks_.clear();
     memory_ = 0;

@@ -64,6 +64,9 @@ public:
     /// Forgets the oldest block (there must be one); returns its bytes.
     std::size_t drop_oldest();
 
+    /// Drops the blocks up to where the tail ended at the previous call, and returns their bytes.
+    std::size_t expire();
+
     [[nodiscard]] tail_view view() const noexcept {
         tail_view seen;
         seen.is_placed = is_placed_;
@@ -133,6 +136,7 @@ private:
     std::size_t memory_ = 0;
     offset_t last_ = 0;
     offset_t last_frame_ = 0;
+    offset_t expires_through_ = 0;
     bool wakes_on_any_event_ = false;
     bool is_placed_ = false;
     bool is_abandoned_ = false;

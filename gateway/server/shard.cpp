@@ -25,7 +25,12 @@ shard::shard(
       acceptor_jobs_(services_.turn, log::failed_jobs_of("app")),
       plain_context_{
           services_.turn, services_.watchdog, services_.counters, sender_, connection_limits_},
-      port_context_(plain_context_), crowd_clock_(loop_, crowd_period),
+      port_context_(plain_context_),
+      cache_expiry_(
+          services_.watchdog,
+          [this](watchdog::clock::time_point now) { services_.hub.expire_caches(now); }
+      ),
+      crowd_clock_(loop_, crowd_period),
       crowd_watch_(services_.watchdog, [this](watchdog::clock::time_point) {
           if (!services_.shared.limits.gate.is_crowded()) {
               room_maker_.reset();

@@ -72,6 +72,7 @@ private:
     nursery acceptor_jobs_;
     net::connection_context plain_context_; // Of Unix sockets, which a proxy or a tool asks.
     net::connection_context port_context_;
+    watchdog::member cache_expiry_;
     watchdog crowd_clock_;
     std::optional<watchdog::member> room_maker_; // While there are too many connections.
     watchdog::member crowd_watch_;

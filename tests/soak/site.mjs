@@ -32,7 +32,7 @@ export async function startSite(owner, engine, plan) {
   // Two shards on every machine, since the size of the caches goes with them. The usual heartbeats would be half of all that is read.
   const args = [
     "--shards=2",
-    "--cache-size=2MiB", // Fills during the warm-up; see README.md.
+    "--cache-size=2MiB", // See README.md.
     "--heartbeat=50s",
     "--durable-streams=/ds",
     `--retention=group*?count=${eventsKept}`,

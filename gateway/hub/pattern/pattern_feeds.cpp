@@ -233,8 +233,13 @@ void pattern_feeds::publish_block(pattern_feed& feed) {
 void pattern_feeds::keep(pattern_feed& feed, feed_block_ptr block) {
     kept_.push_back({feed.weak_from_this(), block->memory()});
     kept_bytes_ += kept_.back().bytes;
+    recent_bytes_ += kept_.back().bytes;
     feed.blocks.push_back(std::move(block));
     shrink_cache(hub_.limits().feed_bytes_max());
+}
+
+void pattern_feeds::expire_cache() noexcept {
+    shrink_cache(std::exchange(recent_bytes_, 0));
 }
 
 void pattern_feeds::shrink_cache(std::size_t bytes_max) noexcept {

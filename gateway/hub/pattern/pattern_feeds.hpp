@@ -97,6 +97,7 @@ public:
 
     void notify_all() noexcept override;
     void shrink_cache(std::size_t bytes_max) noexcept override;
+    void expire_cache() noexcept override;
     boost::asio::awaitable<void> close() override;
 
 private:
@@ -136,6 +137,7 @@ private:
     std::vector<std::weak_ptr<pattern_feed>> new_feeds_; // They have no `begin`.
     std::deque<kept_block> kept_;                        // Of all feeds, the oldest first.
     std::size_t kept_bytes_ = 0;
+    std::size_t recent_bytes_ = 0; // Cached since the last call of expire_cache().
     std::list<wakeup*> watches_;
     journal_position position_;
     std::map<std::uint64_t, std::shared_ptr<head_reading>> awaited_rounds_; // By number.
