@@ -1,6 +1,7 @@
 #include "api/exchange/answers.hpp"
 
 #include "api/exchange/conditions.hpp"
+#include "api/exchange/revocation_wait.hpp"
 #include "api/http/problem.hpp"
 #include "base/json_string.hpp"
 #include "base/percent_encoding.hpp"
@@ -138,6 +139,7 @@ boost::asio::awaitable<void> read_body(exchange& request, std::size_t bytes_max)
     switch (state) {
     case net::body_state::ready:
         reauthorize(request); // It may have taken minutes.
+        if (must_wait_for_revocations(request)) co_await wait_for_revocations(request);
         co_return;
     case net::body_state::too_large:
         throw problem(

@@ -1,6 +1,8 @@
 #pragma once
-// Holds back the request of a revocable user while the gateway's revocations may be outdated
-// (docs/reference/revocation.md). On the session's coroutine.
+// The check that holds back a user's reads and writes while the gateway's revocations may be
+// outdated (docs/reference/revocation.md). Every transport calls it after it has received input
+// from the client, and before it responds with the result of a read. Running subscriptions pause
+// on the same condition; see live_read. On the session's coroutine.
 
 #include "api/exchange/exchange.hpp"
 
@@ -8,13 +10,20 @@
 
 namespace streamld::api {
 
+/// Callers test this first, so that they normally allocate no coroutine frame.
+[[nodiscard]] inline bool must_wait_for_revocations(const access& rights) noexcept {
+    return rights.allowed() && rights.allowed()->is_suspended();
+}
+
 /// Monitoring must work during an outage, and reveals no events.
 [[nodiscard]] inline bool must_wait_for_revocations(const exchange& request) noexcept {
-    const auth::grant* const allowed = request.rights.allowed().get();
-    return allowed != nullptr && allowed->is_suspended() && request.needed != auth::right::monitor;
+    return must_wait_for_revocations(request.rights) && request.needed != auth::right::monitor;
 }
 
 /// Throws problem if the user is revoked, or if the revocations cannot be read in time.
+boost::asio::awaitable<void> wait_for_revocations(shard_services& shard, const access& rights);
+
+/// The same, followed by reauthorize().
 boost::asio::awaitable<void> wait_for_revocations(exchange& request);
 
 } // namespace streamld::api

@@ -1,5 +1,6 @@
 #include "api/publish/stream_batches.hpp"
 
+#include "api/exchange/revocation_wait.hpp"
 #include "api/publish/time_slice.hpp"
 #include "base/job_log.hpp"
 #include "base/nursery.hpp"
@@ -26,6 +27,12 @@ public:
             if (slice.is_over()) co_await slice.yield();
             while (!has_room())
                 co_await finished_.wait();
+            try {
+                if (!outage_ && must_wait_for_revocations(request_))
+                    co_await wait_for_revocations(request_);
+            } catch (const problem& denial) {
+                outage_ = std::make_shared<problem>(denial);
+            }
             batch.failure = outage_ ? outage_ : check_rights(batch.stream);
             if (batch.failure) continue;
             ++pending_;

@@ -2,6 +2,7 @@
 
 #include "api/exchange/answers.hpp"
 #include "api/exchange/client.hpp"
+#include "api/exchange/revocation_wait.hpp"
 #include "api/http/problem.hpp"
 #include "api/publish/validate_and_publish.hpp"
 #include "store/common/fingerprint.hpp"
@@ -152,6 +153,7 @@ boost::asio::awaitable<bool> streaming_writer::store_batch(store::append_request
     const auto deadline = request_.deadline();
     for (;;) {
         reauthorize(request_);
+        if (must_wait_for_revocations(request_)) co_await wait_for_revocations(request_);
         try {
             auto attempt = batch;
             auto publishing = request_.shard.publisher.publish(std::move(attempt));

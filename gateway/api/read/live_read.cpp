@@ -1,5 +1,6 @@
 #include "api/read/live_read.hpp"
 
+#include "api/exchange/revocation_wait.hpp"
 #include "api/http/problem.hpp"
 #include "api/read/filtered_reads.hpp"
 #include "api/read/mistaken_comparison.hpp"
@@ -123,6 +124,8 @@ boost::asio::awaitable<opened_read> open_read(
         opened.pattern = co_await open_pattern(shard, rights, opened.request, format);
     else
         opened.stream = co_await open_stream(shard, opened.request, format);
+    // Even without events, the result reveals the stream's head or a gap.
+    if (must_wait_for_revocations(rights)) co_await wait_for_revocations(shard, rights);
     co_return opened;
 }
 

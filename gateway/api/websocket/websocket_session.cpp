@@ -3,6 +3,7 @@
 #include "api/exchange/answers.hpp"
 #include "api/exchange/client.hpp"
 #include "api/exchange/key_wait.hpp"
+#include "api/exchange/revocation_wait.hpp"
 #include "api/http/problem.hpp"
 #include "api/publish/publication.hpp"
 #include "api/publish/validate_and_publish.hpp"
@@ -169,6 +170,9 @@ boost::asio::awaitable<void> websocket_session::dispatch(const websocket_message
         co_return;
     }
     if (message.is_ping()) throw problem(kind::invalid_request, no_ping_needed);
+    // A client can always replace its token or end a subscription.
+    if (must_wait_for_revocations(rights_) && type != "Authenticate" && type != "Unsubscribe")
+        co_await wait_for_revocations(shard_, rights_);
     if (type == "SubscriptionRequest") {
         subscribe_request asked = message.to_subscribe_request(*names_);
         asked.received_at = connection_->received_at();
@@ -316,6 +320,7 @@ boost::asio::awaitable<void> websocket_session::begin_publish(const websocket_me
            (is_leased && !tie_to_connection(request))) {
         publish_done_ = std::make_unique<wakeup>(shard_.turn);
         co_await publish_done_->wait();
+        if (must_wait_for_revocations(rights_)) co_await wait_for_revocations(shard_, rights_);
     }
     ++publishes_under_way_;
     jobs_.spawn("websocket publish", publish(std::move(request), std::move(ref_json)));

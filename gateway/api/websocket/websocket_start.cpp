@@ -17,11 +17,12 @@ boost::asio::awaitable<websocket_start> open_subscriptions(
             start.subscriptions.emplace_back(std::move(opened));
         } catch (const problem& rejection) {
             start.subscriptions.emplace_back(rejection);
+            start.has_store_failed = rejection.which() == kind::store_unavailable;
         } catch (const store::error& failure) {
             start.subscriptions.emplace_back(problem(failure));
             start.has_store_failed = true;
-            break;
         }
+        if (start.has_store_failed) break;
     }
     co_return start;
 }

@@ -16,7 +16,7 @@ export const asCookie = (token) => ({ cookie: `session=${token}`, origin });
 
 export const loginArgs = (t) => [
   ...["--tokens", operatorFile(tokenLines({ operator: everything }), t)],
-  ...["--jwt-keys", operatorFile(secret, t), "--jwt-grant", '{"subscribe":["app.*"],"publish":["app.*"]}'],
+  ...["--jwt-keys", operatorFile(secret, t), "--jwt-grant", '{"subscribe":["app.*"],"publish":["app.*"],"consumers":["*"]}'],
   ...["--user-header", "X-User", "--trusted-proxy", "127.0.0.1", "--token-cookie", "session", "--allow-origin", origin],
 ];
 
