@@ -10,6 +10,9 @@ namespace streamld::store {
 /// The stream attribute that holds retention_state::occupied_at.
 inline constexpr const char* occupied_attribute = "retention.occupied-at";
 
+/// The table of metadata has this prefix and a stream's name as a key if the stream is protected.
+inline constexpr const char* protected_stream_prefix = "protected_stream:";
+
 /// An age limit stops at the first young event. Times can be out of order after a change of the
 /// clock, so inspect() reads every old event, but at most `age_scan_max` of them in one call.
 struct ruled_stream {
@@ -31,6 +34,7 @@ struct retention_state {
     offset_t tombstone = offset_max;       // The oldest tombstone that has not been purged.
     std::int64_t tombstone_at = 0;
     std::int64_t occupied_at = 0; // When a connection was last known to hold a key.
+    bool is_protected = false;    // See retention_store::protect().
 };
 
 struct size_request {
@@ -85,6 +89,10 @@ public:
     /// Waiting for the locks of more than one stream can cause a deadlock.
     virtual boost::asio::awaitable<std::vector<retention_result>>
     apply(std::vector<retention_action> actions, lock_policy locks, deadline_t deadline) = 0;
+
+    /// Records for all gateways that rules may only compact this stream. The stream need not exist,
+    /// and the record outlives its deletion. Writes nothing if the record exists.
+    virtual boost::asio::awaitable<void> protect(std::string stream, deadline_t deadline) = 0;
 
     /// Acquires or renews a lease. Returns false if another owner holds it.
     virtual boost::asio::awaitable<bool>

@@ -9,7 +9,6 @@
 #include "hub/fanout.hpp"
 #include "net/inherited_sockets.hpp"
 #include "net/sender.hpp"
-#include "retention/rule.hpp"
 #include "store/open_store.hpp"
 
 #include <algorithm>
@@ -196,14 +195,6 @@ void check_logins(const given_values& given, config_result& result) {
         result.faults.emplace_back("--user-header requires --trusted-proxy");
 }
 
-void apply_revocations(const source_result& given, config& to) {
-    to.credentials.is_revocations_variable_empty = given.empty_variables.contains("revocations");
-    // A plain trim would lift revocations.
-    for (store::retention_rule& rule : to.retention.rules)
-        if (rule.scope == store::retention_scope{to.credentials.revocations})
-            rule.keep_latest |= retention::trims_events(rule);
-}
-
 config_result interpret(const source_result& given) {
     config_result result;
     result.value = default_config();
@@ -215,7 +206,8 @@ config_result interpret(const source_result& given) {
         for (const std::string& warning : file.warnings)
             result.warnings.push_back(file.path + ": " + warning);
     take_audience_from_url(given.values, result.value);
-    apply_revocations(given, result.value);
+    result.value.credentials.is_revocations_variable_empty =
+        given.empty_variables.contains("revocations");
     check_logins(given.values, result);
     take_inherited_sockets(result);
     apply_read_only(given.values, result.value);

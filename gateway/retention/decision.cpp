@@ -34,12 +34,13 @@ decide(const store::retention_rule& rule, const findings& found, std::int64_t no
     const auto& stream = found.info;
     const auto& bounds = stream.bounds;
     const auto handled = rule.guard_consumers ? found.handled_through : store::offset_max;
-    const auto expiry = expiry_of(rule, stream, found);
+    const auto expiry = found.is_protected ? never : expiry_of(rule, stream, found);
     const bool is_expired = now >= expiry;
     decision wanted;
     wanted.deletes = is_expired && handled >= bounds.head;
     if (wanted.deletes) return wanted;
 
+    wanted.keeps_latest = rule.keep_latest || found.is_protected;
     auto through = bounds.horizon;
     if (rule.count) through = std::max(through, bounds.head - *rule.count);
     if (rule.age) through = std::max(through, found.old_through);
@@ -53,7 +54,7 @@ decide(const store::retention_rule& rule, const findings& found, std::int64_t no
     wanted.next_at = is_expired ? never : expiry;
     if (rule.age && std::max(through, found.old_through) < bounds.head)
         wanted.next_at = std::min(wanted.next_at, found.next_event_at + *rule.age * second_ms + 1);
-    if (rule.close_after && !bounds.is_closed) {
+    if (rule.close_after && !bounds.is_closed && !found.is_protected) {
         const auto close_at = silent_since(stream) + *rule.close_after * second_ms;
         wanted.closes = now >= close_at;
         if (!wanted.closes) wanted.next_at = std::min(wanted.next_at, close_at);

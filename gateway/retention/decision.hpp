@@ -19,6 +19,7 @@ struct decision {
     bool deletes = false;
     bool closes = false;
     std::optional<store::offset_t> trim_through;
+    bool keeps_latest = false;        // A trim keeps the newest event of each key.
     bool purges_tombstones = false;   // A trim is due even if the horizon does not move.
     bool waits_for_consumers = false; // More would go, were it not for them.
     std::int64_t next_at = never;     // When time alone makes more go.

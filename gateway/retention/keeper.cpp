@@ -40,7 +40,7 @@ store::retention_action action_for(
     trim.through = wanted.trim_through.value_or(stream.bounds.horizon);
     // Consumers cannot read kept events, so they do not hold back a purge.
     trim.guard_consumers = rule.guard_consumers && wanted.trim_through;
-    trim.keep_latest = rule.keep_latest;
+    trim.keep_latest = wanted.keeps_latest;
     trim.tombstone_age = rule.tombstone_age.value_or(store::default_tombstone_age);
     return action;
 }
@@ -52,16 +52,17 @@ keeper::keeper(
     store::engine& engine,
     fanout& readers,
     rule_registry& registry,
-    const lease_registry& leases
+    const lease_registry& leases,
+    std::string protected_stream
 )
     : periodic_task(
           loop,
           {"retention", "cannot apply the retention rules, will retry", round_time},
           [this] { return run_round(); }
       ),
+      store_(store::retention_store_of(engine)), protected_stream_(std::move(protected_stream)),
       registry_(registry), leases_(leases), lookout_(engine, registry, leases, due_),
-      survey_(store::retention_store_of(engine)), leadership_(store::retention_store_of(engine)),
-      writer_(loop, store::retention_store_of(engine), readers, registry, retries_) {}
+      survey_(store_), leadership_(store_), writer_(loop, store_, readers, registry, retries_) {}
 
 void keeper::start() {
     periodic_task::start();
@@ -88,6 +89,8 @@ std::string keeper::metrics(const metrics_filter& is_visible) const {
 
 boost::asio::awaitable<void> keeper::run_round() {
     try {
+        // This precedes every decision. It is repeated because a restore can remove the record.
+        if (!protected_stream_.empty()) co_await store_.protect(protected_stream_, call_deadline());
         if (registry_.configured()->is_applied) {
             co_await find_due_streams();
             co_await process_due_streams();

@@ -22,12 +22,14 @@ namespace streamld::retention {
 
 class keeper final : public periodic_task {
 public:
+    /// `protected_stream` is that of --revocations, or empty; see retention_store::protect().
     keeper(
         boost::asio::io_context& loop,
         store::engine& engine,
         fanout& readers,
         rule_registry& registry,
-        const lease_registry& leases
+        const lease_registry& leases,
+        std::string protected_stream
     );
 
     void start() override;
@@ -45,6 +47,8 @@ private:
     std::optional<store::retention_action> plan(surveyed_stream& stream);
     void report();
 
+    store::retention_store& store_;
+    const std::string protected_stream_;
     rule_registry& registry_;
     const lease_registry& leases_;
     agenda due_;

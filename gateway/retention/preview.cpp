@@ -98,7 +98,7 @@ boost::asio::awaitable<std::optional<stream_preview>> preview_stream(
     result.deleted_events = horizon - stream.bounds.horizon;
     result.kept_events = stream.bounds.head - horizon;
     result.held_events = unguarded_horizon - horizon;
-    result.keeps_latest = rule.keep_latest && !wanted.deletes;
+    result.keeps_latest = wanted.keeps_latest;
     result.removes_kept =
         wanted.removes() && !result.keeps_latest && stream.bounds.floor() < stream.bounds.horizon;
     result.closes = wanted.closes;

@@ -93,7 +93,9 @@ void gateway::add_background_services(boost::asio::io_context& loop, const confi
     list.add<retention::expirer>(
         writer_until_exit, loop, engine, leases, rules_, settings.retention.abandon_timeout
     );
-    list.add<retention::keeper>(writer, loop, engine, fanout_, rules_, leases);
+    list.add<retention::keeper>(
+        writer, loop, engine, fanout_, rules_, leases, settings.credentials.revocations
+    );
     list.add<threaded_service<capture_repairer>>(writer_until_exit, settings, fanout_.captures());
     list.add<memory_watch>(until_exit, loop, services_.limits.gate);
     keys_ = &list.add<key_refresher>(until_exit, loop, who_);

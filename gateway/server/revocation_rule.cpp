@@ -22,7 +22,7 @@ std::optional<auth::revocation_problem> find_rule_problem(
     if (effective.expire_after || effective.expire_at || effective.close_after)
         return auth::revocation_problem{
             "revocations-misconfigured",
-            "the retention rule of the revocations will delete or close their stream",
+            "the retention rule of the revocations cannot delete or close their stream",
             "remove expire-after, expire-at and close-after from the rule"};
     if (configured && effective != *configured)
         return auth::revocation_problem{
@@ -52,12 +52,8 @@ boost::asio::awaitable<void> revocation_rule::ensure(store::deadline_t deadline)
         co_await engine_.remove_rule(default_.scope, deadline);
         stored.reset();
     }
-    store::retention_rule effective = stored.value_or(configured.value_or(default_));
-    if (stored ? !stored->keep_latest : !configured) {
-        effective.keep_latest = true;
-        co_await engine_.set_rule(effective, deadline);
-    }
-    problem_ = find_rule_problem(effective, configured);
+    if (!stored && !configured) co_await engine_.set_rule(default_, deadline);
+    problem_ = find_rule_problem(stored.value_or(configured.value_or(default_)), configured);
     checked_settings_ = settings;
 }
 

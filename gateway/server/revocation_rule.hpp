@@ -1,6 +1,7 @@
 #pragma once
-// Keeps retention from lifting revocations: the stream of --revocations needs a rule of its own
-// that keeps the newest event of each key (docs/reference/revocation.md). Main thread.
+// Gives the stream of --revocations a default retention rule, and reports a rule that cannot have
+// its intended effect (docs/reference/revocation.md). The entries are safe under any rule, because
+// retention::keeper protects their stream. Main thread.
 
 #include "auth/revocation_list.hpp"
 #include "retention/rule_registry.hpp"
@@ -14,8 +15,7 @@ public:
         store::engine& engine, const retention::rule_registry& rules, std::string stream
     );
 
-    /// Stores or corrects the rule if necessary, and keeps the limits that an operator has chosen.
-    /// Throws store::error.
+    /// Stores the default rule unless the stream has a rule of its own. Throws store::error.
     boost::asio::awaitable<void> ensure(store::deadline_t deadline);
 
     [[nodiscard]] bool is_checked() const noexcept { return checked_settings_ != nullptr; }

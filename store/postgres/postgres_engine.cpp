@@ -203,6 +203,10 @@ public:
         return lane_.write<std::vector<retention_result>>(std::move(work), deadline);
     }
 
+    awaitable<void> protect(std::string stream, deadline_t deadline) override {
+        return run_update(protect_stream_query(stream), deadline);
+    }
+
     awaitable<bool> claim_leadership(leader_claim claim, deadline_t deadline) override {
         auto work = [this, claim = std::move(claim), deadline](connection& db) {
             return claim_and_poll(db, claim, deadline);

@@ -21,6 +21,7 @@ SELECT u.place - 1, CASE WHEN u.cutoff IS NOT NULL THEN coalesce(next.sequence -
      WHERE u.keeps_snapshot AND stream_id = s.id AND is_snapshot AND sequence > s.horizon),
     tombstone.sequence, tombstone.moment,
     (SELECT value FROM streamld.attribute WHERE u.expires AND stream_id = s.id AND name = $9),
+    (SELECT true FROM streamld.meta WHERE key = $10 || u.name),
     r.is_prefix, r.name, r.count, r.age, r.bytes, r.expire_after, r.expire_at, r.guard_consumers,
     r.keep_latest, r.keep_from_snapshot, r.tombstone_age, r.close_after,
     )" STREAMLD_BOUNDS R"(, s.created_at, s.last_event_at
@@ -89,7 +90,7 @@ query inspect_query(const std::vector<ruled_stream>& streams, std::int64_t now) 
             rule.expire_after.has_value()
         );
     query select = rows.to_query(inspect_statement);
-    select.text(occupied_attribute);
+    select.text(occupied_attribute).text(protected_stream_prefix);
     return select;
 }
 
@@ -108,6 +109,7 @@ void fill_retention_state(retention_state& state, const result& rows, int row) {
     }
     const auto occupied = rows.bytes(row, column++);
     std::from_chars(occupied.data(), occupied.data() + occupied.size(), state.occupied_at);
+    state.is_protected = !rows.is_null(row, column++);
     if (!rows.is_null(row, column)) state.own_rule = rule_in(rows, row, column);
     fill_info(state.info, rows, row, column + rule_columns);
 }

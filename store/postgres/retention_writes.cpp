@@ -89,6 +89,12 @@ WHERE ctid = ANY (ARRAY(SELECT head_row FROM silent)))";
 
 constexpr const char* close = " SELECT place - 1, streamld.end_stream(name) FROM silent";
 
+constexpr const char* protect = R"(
+INSERT INTO streamld.meta (key, value)
+SELECT $1, '1'
+FROM streamld.require_schema()
+ON CONFLICT (key) DO NOTHING)";
+
 // A lease is a row, because a pooler does not preserve session locks. Its value is the owner and
 // the expiry time. A time in the distant future means that the server's clock was set back. A
 // failed claim normally writes nothing, and two simultaneous claims cannot both succeed.
@@ -226,6 +232,12 @@ awaitable<applied_batch> apply_retention(
     pipeline.statements.emplace_back(queries::commit);
     const auto results = co_await db.exchange(std::move(pipeline.statements), deadline);
     co_return collect_results(pipeline, results, actions);
+}
+
+query protect_stream_query(const std::string& stream) {
+    query insert(retention_sql::protect);
+    insert.text(protected_stream_prefix + stream);
+    return insert;
 }
 
 awaitable<bool> claim_retention_lease(connection& db, leader_claim claim, deadline_t deadline) {

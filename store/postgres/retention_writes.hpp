@@ -19,6 +19,8 @@ boost::asio::awaitable<applied_batch> apply_retention(
     connection& db, std::vector<retention_action> actions, lock_policy locks, deadline_t deadline
 );
 
+[[nodiscard]] query protect_stream_query(const std::string& stream);
+
 boost::asio::awaitable<bool>
 claim_retention_lease(connection& db, leader_claim claim, deadline_t deadline);
 

@@ -68,6 +68,7 @@ retention_state inspect_stream(connection& db, const ruled_stream& wanted, std::
     const retention_rule& rule = wanted.rule;
     retention_state state{stream->info, find_rule(db, wanted.name)};
     if (rule.age) find_old_events(db, *stream, wanted, now - *rule.age * 1000, state);
+    state.is_protected = !find_meta(db, protected_stream_prefix + wanted.name).empty();
     if (rule.keep_latest) find_oldest_tombstone(db, *stream, state);
     if (rule.guard_consumers)
         for (const consumer_offset& consumer : list_consumers(db, stream->id))

@@ -242,6 +242,12 @@ public:
         return writer_.run(std::move(work), deadline, count, write_bytes);
     }
 
+    awaitable<void> protect(std::string stream, deadline_t deadline) override {
+        const std::string key = protected_stream_prefix + stream;
+        const auto value = co_await run_read<&find_meta>(deadline, key);
+        if (value.empty()) co_await run_update<&save_meta>(deadline, key, "1");
+    }
+
     /// Every gateway leads. Renewing a lease would take the write lock of an idle file, which can
     /// make the application's own transactions fail.
     awaitable<bool> claim_leadership(leader_claim /*claim*/, deadline_t /*deadline*/) override {

@@ -62,19 +62,18 @@ test("a setting that rejects nobody is listed, and the gateway starts", async (t
   await lists(await startGateway(t, { args: ["--revocations", "revocations"] }), /"warning".*rejects nobody/);
 });
 
-test("a configured rule replaces the default, and no rule silently lifts the entries", async (t) => {
+test("a configured rule replaces the default, and a rule without its intended effect is listed", async (t) => {
   const gateway = await startRevokingGateway(t);
   const has = (check) => until(async () => check(await ruleOf(gateway, "revocations")), `the rule ${check}`);
   await has(({ age }) => age === 86_400);
   await gateway.stop();
 
   await gateway.start("--retention", "revocations?count=5");
-  await has(({ age, count, keepLatest }) => !age && count === 5 && keepLatest);
+  await has(({ age, count }) => !age && count === 5);
   await lists(gateway, none);
 
   await setRule(gateway, "revocations", { count: 9 });
-  await has(({ count, keepLatest }) => count === 9 && keepLatest);
   await lists(gateway, /overrides the --retention/);
   await setRule(gateway, "revocations", { expireAfter: 3600 });
-  await lists(gateway, /will delete or close their stream/);
+  await lists(gateway, /cannot delete or close their stream/);
 });

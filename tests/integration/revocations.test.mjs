@@ -10,7 +10,7 @@ import { assertProblem, at, call, publish, subscriptionCount } from "./support/h
 import { metric } from "./support/metrics.mjs";
 import { logs, ready, startAgain } from "./support/mirrors.mjs";
 import { psqlOk, usesPostgres } from "./support/postgres.mjs";
-import { bySql, deleteStream, ruleOf, setRule } from "./support/retention.mjs";
+import { bySql, deleteStream, ruleOf } from "./support/retention.mjs";
 import {
   accepts,
   asCookie,
@@ -194,18 +194,6 @@ test("a captured table blocks its users, also after compaction and a restart", a
 
   assert.deepEqual(await Promise.all([1, 7, 600].map((id) => statusOf(gateway, asUser(id)))), [401, 200, 401]);
   assert.equal(await metric(gateway, "streamld_revocations_entries"), 599);
-});
-
-test("an existing retention rule keeps its limits", async (t) => {
-  const gateway = await startGateway(t);
-  await setRule(gateway, "revocations", { count: 5000 });
-  await gateway.stop();
-
-  await gateway.start("--revocations", "revocations");
-
-  await hasRule(gateway);
-  const { count, age } = await ruleOf(gateway, "revocations");
-  assert.deepEqual([count, age], [5000, undefined]);
 });
 
 test("a mirror accepts only static tokens until it has copied the entries", async (t) => {

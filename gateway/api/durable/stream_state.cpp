@@ -3,6 +3,7 @@
 #include "api/read/replica_wait.hpp"
 #include "base/moment.hpp"
 #include "store/attributed.hpp"
+#include "store/retention_store.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -19,6 +20,15 @@ bool is_expired(const store::described_stream& found) {
            *found.rule->expire_at <= present_moment();
 }
 
+boost::asio::awaitable<bool> is_protected_stream(exchange& request) {
+    std::vector<store::ruled_stream> streams(1);
+    streams.front().name = request.names[0];
+    auto& retention = store::retention_store_of(request.shared.engine);
+    const auto states =
+        co_await retention.inspect(std::move(streams), present_moment(), request.deadline());
+    co_return states.front().is_protected;
+}
+
 boost::asio::awaitable<store::described_stream>
 describe_unexpired(exchange& request, std::vector<std::string> attributes) {
     auto& engine = request.shared.engine;
@@ -27,6 +37,8 @@ describe_unexpired(exchange& request, std::vector<std::string> attributes) {
         if (!is_expired(found)) co_return found;
         // Only the primary knows whether the stream was renewed, and its deletion will arrive.
         if (is_replica(request.shard)) co_return found;
+        const bool is_protected = co_await is_protected_stream(request);
+        if (is_protected) co_return found;
         store::delete_request removal;
         removal.stream = request.names[0];
         removal.expected_epoch = found.info.bounds.epoch;
