@@ -35,7 +35,17 @@ struct retention_state {
     std::int64_t tombstone_at = 0;
     std::int64_t occupied_at = 0; // When a connection was last known to hold a key.
     bool is_protected = false;    // See retention_store::protect().
+    // A capture would restore the stream after a deletion. Set only if may_have_expired().
+    bool is_needed_by_capture = false;
 };
+
+/// Lets inspect() skip the search for captured rows in the streams that are still in use.
+[[nodiscard]] inline bool
+may_have_expired(const retention_rule& rule, const stream_info& stream, std::int64_t now) noexcept {
+    const std::int64_t idle_seconds = now / 1000 - stream.last_event_at.value_or(0);
+    return (rule.expire_after && idle_seconds >= *rule.expire_after) ||
+           (rule.expire_at && now >= *rule.expire_at);
+}
 
 struct size_request {
     std::string stream;

@@ -10,6 +10,7 @@ namespace {
 constexpr std::int64_t second_ms = 1000;
 // Allows for a late round of the gateway that records the occupancy.
 constexpr std::int64_t occupancy_margin_ms = 2 * second_ms;
+constexpr std::int64_t capture_recheck_max_ms = 3600 * second_ms;
 
 /// The store tells the second alone, so its end counts: nothing may go early.
 std::int64_t silent_since(const store::stream_info& stream) noexcept {
@@ -34,7 +35,10 @@ decide(const store::retention_rule& rule, const findings& found, std::int64_t no
     const auto& stream = found.info;
     const auto& bounds = stream.bounds;
     const auto handled = rule.guard_consumers ? found.handled_through : store::offset_max;
-    const auto expiry = found.is_protected ? never : expiry_of(rule, stream, found);
+    auto expiry = found.is_protected ? never : expiry_of(rule, stream, found);
+    // Nothing reports the removal of a capture, so the check is repeated at growing intervals.
+    if (found.is_needed_by_capture && now >= expiry)
+        expiry = now + std::clamp(now - expiry, second_ms, capture_recheck_max_ms);
     const bool is_expired = now >= expiry;
     decision wanted;
     wanted.deletes = is_expired && handled >= bounds.head;

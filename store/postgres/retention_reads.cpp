@@ -49,6 +49,26 @@ LEFT JOIN LATERAL (
     LIMIT 1
 ) AS next ON true)";
 
+// The table exists only in a database that has had a capture.
+constexpr const char* can_read_captures =
+    "SELECT has_table_privilege(to_regclass('streamld.capture'), 'SELECT')";
+
+// A capture always needs its single stream, but that of a tenant only while it has rows.
+constexpr const char* captured_streams_statement = R"(
+SELECT u.place
+FROM unnest($1, $2) AS u (name, place)
+CROSS JOIN LATERAL (SELECT * FROM )" STREAMLD_STREAMS R"( AS t WHERE name = u.name LIMIT 1) AS s
+JOIN streamld.capture AS c ON CASE
+    WHEN c.stream_id <> 0 THEN c.stream = s.name
+    WHEN starts_with(s.name, split_part(c.stream, '{', 1)) THEN (
+        SELECT true
+        FROM streamld.event
+        WHERE stream_id = s.id AND sequence > s.floor AND length(key) > 0 AND content_type IS NULL
+            AND NOT streamld.is_superseded(s.id, key, sequence, s.head)
+        ORDER BY sequence DESC
+        LIMIT 1)
+END)";
+
 // The numbers are the lengths of the punctuation in the two wrappers of store/attributed.hpp.
 constexpr const char* size_lists_statement = R"(
 SELECT u.place - 1, e.size
@@ -114,6 +134,28 @@ void fill_retention_state(retention_state& state, const result& rows, int row) {
     fill_info(state.info, rows, row, column + rule_columns);
 }
 
+awaitable<void> find_captured_streams(
+    connection& db,
+    const std::vector<ruled_stream>& streams,
+    std::int64_t now,
+    std::vector<retention_state>& states,
+    deadline_t deadline
+) {
+    column_arrays expired{type_oid::text, type_oid::int8};
+    for (std::size_t i = 0; i < states.size(); ++i)
+        if (states[i].info.bounds.exists && may_have_expired(streams[i].rule, states[i].info, now))
+            expired.add_row(states[i].info.stream, static_cast<std::int64_t>(i));
+    std::vector<query> select;
+    expired.append_query(select, captured_streams_statement);
+    if (select.empty()) co_return;
+    query probe(can_read_captures);
+    const result can_read = co_await ask(db, std::move(probe), deadline);
+    if (!can_read.boolean(0, 0)) co_return;
+    const result rows = co_await ask_with_index_scans(db, std::move(select.front()), deadline);
+    for (int row = 0; row < rows.rows(); ++row)
+        states.at(static_cast<std::size_t>(rows.integer(row, 0))).is_needed_by_capture = true;
+}
+
 } // namespace
 
 awaitable<std::vector<retention_state>> inspect_streams(
@@ -126,6 +168,7 @@ awaitable<std::vector<retention_state>> inspect_streams(
         states.emplace_back().info.stream = std::move(stream.name);
     for (int row = 0; row < rows.rows(); ++row)
         fill_retention_state(states.at(static_cast<std::size_t>(rows.integer(row, 0))), rows, row);
+    co_await find_captured_streams(db, streams, now, states, deadline);
     co_return states;
 }
 

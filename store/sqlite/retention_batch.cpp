@@ -1,5 +1,6 @@
 #include "store/sqlite/retention_batch.hpp"
 
+#include "store/sqlite/capture/state.hpp"
 #include "store/sqlite/event_table.hpp"
 #include "store/sqlite/rule_tables.hpp"
 #include "store/sqlite/staging.hpp"
@@ -62,6 +63,21 @@ void find_oldest_tombstone(connection& db, const stream_row& stream, retention_s
     state.tombstone_at = time_of_event(db, stream, state.tombstone);
 }
 
+/// A capture always needs its single stream, but that of a tenant only while it has rows.
+bool is_needed_by_capture(connection& db, const stream_row& stream) {
+    constexpr const char* find_row = R"(
+        SELECT 1
+        FROM streamld_event AS e
+        WHERE id > ?1 AND id <= ?2 AND key IS NOT NULL AND content_type IS NULL
+            AND NOT EXISTS (SELECT 1 FROM streamld_event AS n WHERE n.id >> 40 = ?1 >> 40 AND n.key = e.key AND n.id > e.id)
+        ORDER BY id DESC)";
+    const stream_bounds& bounds = stream.info.bounds;
+    const auto capture = find_owning_capture(db, stream.info.stream);
+    return capture &&
+           (capture == stream.info.stream ||
+            db.integer(find_row, stream.event_id(bounds.floor()), stream.event_id(bounds.head)));
+}
+
 retention_state inspect_stream(connection& db, const ruled_stream& wanted, std::int64_t now) {
     const auto stream = find_stream(db, wanted.name);
     if (!stream) return {.info = {.stream = wanted.name}};
@@ -79,6 +95,8 @@ retention_state inspect_stream(connection& db, const ruled_stream& wanted, std::
     if (rule.expire_after)
         if (const auto text = find_attribute(db, stream->id, occupied_attribute))
             std::from_chars(text->data(), text->data() + text->size(), state.occupied_at);
+    state.is_needed_by_capture =
+        may_have_expired(rule, state.info, now) && is_needed_by_capture(db, *stream);
     return state;
 }
 

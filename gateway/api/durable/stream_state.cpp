@@ -20,13 +20,14 @@ bool is_expired(const store::described_stream& found) {
            *found.rule->expire_at <= present_moment();
 }
 
-boost::asio::awaitable<bool> is_protected_stream(exchange& request) {
+boost::asio::awaitable<bool> is_exempt_from_expiry(exchange& request, std::int64_t expire_at) {
     std::vector<store::ruled_stream> streams(1);
     streams.front().name = request.names[0];
+    streams.front().rule.expire_at = expire_at;
     auto& retention = store::retention_store_of(request.shared.engine);
     const auto states =
         co_await retention.inspect(std::move(streams), present_moment(), request.deadline());
-    co_return states.front().is_protected;
+    co_return states.front().is_protected || states.front().is_needed_by_capture;
 }
 
 boost::asio::awaitable<store::described_stream>
@@ -37,8 +38,8 @@ describe_unexpired(exchange& request, std::vector<std::string> attributes) {
         if (!is_expired(found)) co_return found;
         // Only the primary knows whether the stream was renewed, and its deletion will arrive.
         if (is_replica(request.shard)) co_return found;
-        const bool is_protected = co_await is_protected_stream(request);
-        if (is_protected) co_return found;
+        const bool is_exempt = co_await is_exempt_from_expiry(request, *found.rule->expire_at);
+        if (is_exempt) co_return found;
         store::delete_request removal;
         removal.stream = request.names[0];
         removal.expected_epoch = found.info.bounds.epoch;
