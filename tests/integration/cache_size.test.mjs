@@ -7,6 +7,7 @@ import { startGateway } from "./support/gateway.mjs";
 import { at, publish } from "./support/http.mjs";
 import { metric } from "./support/metrics.mjs";
 import { openSse } from "./support/sse.mjs";
+import { until } from "./support/wait.mjs";
 
 const MiB = 2 ** 20;
 
@@ -17,13 +18,18 @@ test("the cache stays within --cache-size, and an event that exceeds it is still
   const readers = await Promise.all(paths.map((path) => openSse(gateway, path)));
   for (const reader of readers) t.after(() => reader.close());
 
-  for (const bytes of [2 * MiB, ...Array(20).fill(100_000)]) {
+  async function cachedAfter(bytes) {
     const sequence = await publish(gateway, "large", { text: "x".repeat(bytes) });
     for (const reader of readers) {
       const { event } = (await reader.message()).frame;
       assert.deepEqual([event.sequence, event.payload.text.length], [sequence, bytes]);
     }
+    const cached = await metric(gateway, "streamld_tail_bytes");
+    assert.ok(cached <= MiB || bytes > MiB, `${cached} bytes are cached`);
+    return cached;
   }
-  const cached = await metric(gateway, "streamld_tail_bytes");
-  assert.ok(cached > MiB / 2 && cached <= MiB, `${cached} bytes are cached`);
+
+  for (const bytes of [2 * MiB, ...Array(20).fill(100_000)]) await cachedAfter(bytes);
+  // On a slow machine, some of those events have already expired.
+  await until(async () => (await cachedAfter(300_000)) > MiB / 2, "a cache that is half full");
 });

@@ -5,14 +5,12 @@ import { describe, test } from "node:test";
 import { captureTools } from "./support/capture.mjs";
 import { sharedGateway } from "./support/gateway.mjs";
 import { at, call, publish } from "./support/http.mjs";
-import { setRule } from "./support/retention.mjs";
-import { until } from "./support/wait.mjs";
+import { afterRound, expired, setRule } from "./support/retention.mjs";
 
 describe("a captured stream", { concurrency: true }, () => {
   const gateway = sharedGateway({ args: ["--capture-repair", "off"] });
   const { sql, capture, problems } = captureTools(gateway);
   const exists = async (stream) => (await call(gateway, "GET", at(stream))).status === 200;
-  const expired = (stream) => until(async () => !(await exists(stream)), `the expiry of ${stream}`);
 
   for (const [table, limit] of [
     ["idle", () => ({ expireAfter: 1 })],
@@ -24,14 +22,14 @@ describe("a captured stream", { concurrency: true }, () => {
       await sql(`DELETE FROM ${table} WHERE id IN (2, 4)`);
 
       await setRule(gateway, `${table}.*`, { count: 0, keepLatest: true, ...limit() });
-      await expired(`${table}.c`);
+      await expired(gateway, `${table}.c`);
       await sql(`DELETE FROM ${table} WHERE tenant = 'b'`);
-      await expired(`${table}.b`);
+      await expired(gateway, `${table}.b`);
 
       assert.ok(await exists(`${table}.a`));
       assert.equal(await problems(`${table}.{tenant}`), "");
       await capture(table, "--remove");
-      await expired(`${table}.a`);
+      await expired(gateway, `${table}.a`);
     });
 
   test("of a whole table does not expire, even if it is empty", async () => {
@@ -40,7 +38,8 @@ describe("a captured stream", { concurrency: true }, () => {
     await publish(gateway, "whole.other", 1, { query: "?key=1" });
 
     for (const stream of ["whole", "whole.other"]) await setRule(gateway, stream, { keepLatest: true, expireAfter: 1 });
-    await expired("whole.other");
+    await expired(gateway, "whole.other");
+    await afterRound(gateway);
 
     assert.ok(await exists("whole"));
     assert.equal(await problems("whole"), "");

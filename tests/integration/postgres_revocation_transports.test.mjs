@@ -50,8 +50,7 @@ const lateBody =
     };
   };
 
-async function receivesEvents(user, path, headers) {
-  const reader = await openSse(user, path, { headers });
+async function receivesEvents(reader) {
   let hasEnded = false;
   reader.ended.then(() => (hasEnded = true));
   await until(() => hasEnded || reader.text.includes("private"), "an event or the end of the response");
@@ -59,11 +58,11 @@ async function receivesEvents(user, path, headers) {
   return reader.text.includes("private");
 }
 
-const sse = (path) => (user) => () => receivesEvents(user, path, user.headers);
+const sse = (path) => (user) => () => openSse(user, path, { headers: user.headers }).then(receivesEvents);
 
 async function sseWithTicket(user) {
   const { ticket } = (await call(user, "POST", "/tickets")).json;
-  return () => receivesEvents(user, `${events}?after=0&ticket=${ticket}`);
+  return () => openSse(user, `${events}?after=0&ticket=${ticket}`).then(receivesEvents);
 }
 
 let uploads = 0;
@@ -120,22 +119,55 @@ const httpWays = {
   "Durable Streams append with a late body": lateBody("POST", `/ds/${stream}`, "1"),
 };
 
+const overBothVersions = (table) =>
+  [1, 2].flatMap((version) => Object.entries(table).map(([name, way]) => [`HTTP/${version} ${name}`, (user) => way(overHttp(version, user))]));
+
 const ways = [
-  ...[1, 2].flatMap((version) => Object.entries(httpWays).map(([name, way]) => [`HTTP/${version} ${name}`, (user) => way(overHttp(version, user))])),
+  ...overBothVersions(httpWays),
   ["WebSocket handshake", handshake],
   ["WebSocket subscription", message("SubscriptionRequest", { stream })],
   ["WebSocket subscription to a pattern", message("SubscriptionRequest", { match: "app.*" })],
   ["WebSocket publish", message("Publish", { stream, payload: 1 })],
   ["WebSocket offset", message("SaveOffset", { stream, consumer: "c", offset: 1 })],
 ];
-const names = ways.map(([name]) => name);
+
+const openedSse = (path) => async (user) => {
+  const reader = await openSse(user, path, { headers: user.headers });
+  return () => receivesEvents(reader);
+};
+
+const openedSocket = (query) => async (user) => {
+  const socket = await WsClient.open(user, query, { headers: user.headers });
+  return () =>
+    socket
+      .take((answer) => JSON.stringify(answer).includes("private"), "an event")
+      .then(Boolean, () => false)
+      .finally(() => socket.terminate());
+};
+
+// These reads begin before the outage, and wait for the second event of `app.live`.
+const liveWays = [
+  ...overBothVersions({
+    "open SSE": openedSse(at("app.live", "/events?after=1")),
+    "open SSE of a pattern": openedSse("/events?match=app.live*&after=0"),
+    "open Durable Streams SSE": openedSse("/ds/app.live?offset=-1&live=sse"),
+    "open long-poll": (user) => {
+      const answer = call(user, "GET", at("app.live", "/events?after=1&wait=50"), { fresh: true });
+      return async () => (await answer).text.includes("private");
+    },
+  }),
+  ["open WebSocket", openedSocket("?stream=app.live&after=1")],
+  ["open WebSocket with a pattern", openedSocket("?match=app.live*&after=0")],
+];
+
+const namesOf = (table) => table.map(([name]) => name);
 
 /** Returns a function that makes all attempts, and that returns the names of the ways that succeeded. */
-async function prepare(gateway, user) {
-  const attempts = await Promise.all(ways.map(([, way]) => way(withHeaders(gateway, asUser(user)))));
+async function prepare(gateway, user, table) {
+  const attempts = await Promise.all(table.map(([, way]) => way(withHeaders(gateway, asUser(user)))));
   return async () => {
     const results = await Promise.all(attempts.map((attempt) => attempt()));
-    return names.filter((_, i) => results[i]);
+    return namesOf(table).filter((_, i) => results[i]);
   };
 }
 
@@ -147,11 +179,12 @@ describe("no read or write succeeds for a user who is revoked during an outage",
     test(isLong ? "that outlasts the attempts" : "that ends as the attempts begin", async (t) => {
       const writer = await startGateway(t);
       await publish(writer, stream, ["private"]);
+      await publish(writer, "app.live", ["public"]);
       const link = await CutProxy.open(t, { port: Number(new URL(writer.store).port) });
       const gateway = await startRevokingGateway(t, { store: withParts(writer.store, { port: link.port }), args: ["--durable-streams", "/ds"] });
       await accepts(gateway, asUser("revoked"));
-      const attemptAll = await prepare(gateway, "revoked");
-      const before = await contentsOf(writer);
+      const attemptAll = await prepare(gateway, "revoked", ways);
+      const receiveAll = await prepare(gateway, "revoked", liveWays);
 
       // Postgres still receives the gateway's statements, so it would store a write that skips the check.
       link.hold();
@@ -159,11 +192,14 @@ describe("no read or write succeeds for a user who is revoked during an outage",
       // An entry has one second to take effect, so this needs real time.
       const later = Date.now() + 3000;
       await until(() => Date.now() > later, "the end of the lease");
+      await publish(writer, "app.live", ["private"]);
+      const before = await contentsOf(writer);
       const successes = attemptAll();
       if (isLong) await successes;
       link.cut();
 
       assert.deepEqual(await successes, []);
+      assert.deepEqual(await receiveAll(), []);
       await rejects(gateway, asUser("revoked"));
       assert.deepEqual(await contentsOf(writer), before);
 
@@ -171,8 +207,8 @@ describe("no read or write succeeds for a user who is revoked during an outage",
       await gateway.stop();
       await gateway.start();
       await accepts(gateway, asUser("other"));
-      const attemptAsOther = await prepare(gateway, "other");
-      assert.deepEqual(await attemptAsOther(), names);
+      const attemptAsOther = await prepare(gateway, "other", [...ways, ...liveWays]);
+      assert.deepEqual(await attemptAsOther(), namesOf([...ways, ...liveWays]));
       await gateway.stop();
     });
 });

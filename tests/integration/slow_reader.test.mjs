@@ -59,15 +59,14 @@ async function bytesInKernel(gateway, reader) {
 
 describe("readers that stop reading", () => {
   test("they cost bounded memory, leave others alone and get every event in order", async (t) => {
-    const gateway = await startGateway(t);
+    // The caches are small, so that their growth is not counted as a cost of the stall.
+    const gateway = await startGateway(t, { args: ["--cache-size=2MiB"] });
     const warmUp = scaled(20_000, 2_000);
     const witness = await open.WebSocket(gateway, "poured", 0);
     const stalled = [];
     for (let i = 0; i < 5; i += 1) {
       for (const transport of Object.keys(open)) stalled.push(await open[transport](gateway, "poured", 0));
     }
-    // A shard caches a stream only while it has a reader of it. All readers take part in the warm-up, so that every
-    // shard's cache is full before the measurement, and its growth is not counted as a cost of the stall.
     const readWarmUp = Promise.all([witness, ...stalled].map((reader) => takeFrames(reader, 1, warmUp)));
     await pour(gateway, "poured", 1, warmUp);
     await within(readWarmUp, "the warm-up", workloadSeconds);
