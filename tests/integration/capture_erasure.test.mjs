@@ -6,6 +6,7 @@ import { test } from "node:test";
 import { captureTools } from "./support/capture.mjs";
 import { runToEnd, startGateway } from "./support/gateway.mjs";
 import { at, call } from "./support/http.mjs";
+import { level, startMirror } from "./support/mirrors.mjs";
 import { usesPostgres } from "./support/postgres.mjs";
 import { until } from "./support/wait.mjs";
 
@@ -40,6 +41,22 @@ for (const isServing of [true, false])
       [["public", { id: "public" }]],
     );
   });
+
+test("a mirror removes its copies of the history", async (t) => {
+  const upstream = await startGateway(t);
+  const { sql, capture } = captureTools(upstream);
+  await sql("CREATE TABLE users (id text PRIMARY KEY, card text); INSERT INTO users VALUES ('public', 'withheld'), ('withheld', '')");
+  await capture("users");
+  const mirror = await startMirror(t, upstream);
+  const hasSecret = async () => secret.test(await captureTools(mirror).dump());
+  await level(mirror, upstream);
+  assert.ok(await hasSecret());
+
+  await capture("users", "--columns", "id", "--where", "id=public", "--drop-history");
+
+  await until(async () => !(await hasSecret()), "the mirror's sweep");
+  assert.equal((await call(mirror, "GET", at("users", "/events?from=latest"))).json.events.length, 1);
+});
 
 test("an idle gateway removes the rows that a command has trimmed", async (t) => {
   const gateway = await startGateway(t);

@@ -11,6 +11,7 @@
 #include "store/sqlite/journal_table.hpp"
 #include "store/sqlite/rule_tables.hpp"
 #include "store/sqlite/staging.hpp"
+#include "store/sqlite/sweeper.hpp"
 
 namespace streamld::store::sqlite {
 
@@ -150,6 +151,9 @@ private:
         head_writer(*db_).save(*row);
         if (row->info.bounds.is_abandoned) mark_abandoned(*db_, *row);
         if (row->info.bounds.horizon > 0) save_horizon(*db_, *row);
+        const bool hides_events = row->info.bounds.horizon > before.bounds.horizon ||
+                                  row->info.bounds.purged_through > before.bounds.purged_through;
+        if (hides_events && before.bounds.head > 0) request_sweep(*db_, row->id);
         constexpr const char* set_epoch =
             "UPDATE streamld_stream SET epoch = ?2, created_at = ?3 WHERE id = ?1";
         if (wanted.bounds.epoch != before.bounds.epoch)
