@@ -94,7 +94,11 @@ public:
         if (rows.moved > 0)
             return about(plan_.tenant_column) + " may have been replaced, because " +
                    std::to_string(rows.moved) + " of " + std::to_string(rows.published) +
-                   " published rows would change their tenant" + remedy();
+                   " published rows would change their tenant" +
+                   (rows.have_most_moved() ? "; undo the change, or end this capture with --remove "
+                                             "and start one with another prefix" +
+                                                 former_options()
+                                           : remedy());
         // Inserts alone or deletes alone then do not count, but a row with a replaced key does.
         const std::int64_t compared = std::min(rows.selected, rows.published);
         if (!may_have_hidden_values() || 2 * rows.unchanged >= compared) return {};
@@ -165,13 +169,16 @@ private:
         return "the column '" + column + "' of " + plan_.table.name;
     }
 
-    [[nodiscard]] std::string remedy() const {
+    [[nodiscard]] std::string former_options() const {
         std::string options = "--columns " + shell_argument(record_.selection);
         for (const auto& condition : record_.conditions)
             options += " --where " + shell_argument(condition_text(condition));
+        return " (the options were " + options + ")";
+    }
+
+    [[nodiscard]] std::string remedy() const {
         return std::string("; check the table, and choose what is published with --columns") +
-               (record_.conditions.empty() ? "" : " and --where") + " (the options were " +
-               options + ")";
+               (record_.conditions.empty() ? "" : " and --where") + former_options();
     }
 
     const capture_facts& facts_;

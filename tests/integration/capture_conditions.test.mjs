@@ -6,7 +6,7 @@ import { describe, test } from "node:test";
 import { captureTools, rebuild } from "./support/capture.mjs";
 import { sharedGateway, startGateway } from "./support/gateway.mjs";
 import { at, call, readAll } from "./support/http.mjs";
-import { usesPostgres } from "./support/postgres.mjs";
+import { psql, usesPostgres } from "./support/postgres.mjs";
 import { exportOf } from "./support/transfer.mjs";
 
 const columns = "id integer PRIMARY KEY, tenant text, title text, private boolean, deleted_at text";
@@ -67,6 +67,13 @@ describe("conditions", () => {
       await capture("dynamic", "--where", "title=one");
       await sql("ALTER TABLE dynamic RENAME title TO name; INSERT INTO dynamic (id, name) VALUES (5, 'one'), (6, 'secret')");
       assert.equal(await history("dynamic"), "1 5");
+    });
+
+  if (usesPostgres)
+    test("a write after their column is dropped publishes nothing, and gets no warning", async () => {
+      await captured("dropped");
+      const { stderr } = await psql(gateway.store, "ALTER TABLE dropped DROP private; UPDATE dropped SET title = 'secret'");
+      assert.deepEqual([stderr, await history("dropped")], ["", "1 4"]);
     });
 
   test("a row that another trigger hides within the statement ends as a tombstone", async () => {

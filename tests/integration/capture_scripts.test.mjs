@@ -5,7 +5,7 @@ import { after, before, describe, test } from "node:test";
 import { captureTools, rebuild } from "./support/capture.mjs";
 import { Gateway } from "./support/gateway.mjs";
 import { usesPostgres } from "./support/postgres.mjs";
-import { run } from "./support/process.mjs";
+import { run, SqliteSession } from "./support/process.mjs";
 
 const columns = "id integer PRIMARY KEY, tenant text, title text, private boolean";
 const meta = usesPostgres ? "streamld.meta" : "streamld_meta";
@@ -22,6 +22,23 @@ describe("a printed script", () => {
     (script) => `BEGIN;\n${script}COMMIT;\n`,
     (script) => (usesPostgres ? `\\set ON_ERROR_ROLLBACK on\nBEGIN;\n${script}COMMIT;\n` : `.bail on\n${script}`),
   ];
+
+  if (!usesPostgres)
+    test("changes nothing if it cannot get the write lock at first", async (t) => {
+      await sql(`CREATE TABLE locked (${columns})`);
+      const { stdout: script } = await capture("locked", "--print");
+      const expected = await dump();
+      const [holder, client] = [new SqliteSession(gateway.path), new SqliteSession(gateway.path)];
+      t.after(() => Promise.all([holder.close(), client.close()]));
+      const afterLock = script.indexOf("INSERT INTO");
+
+      await holder.run("BEGIN IMMEDIATE;");
+      await Promise.allSettled([client.run(`.timeout 0\n${script.slice(0, afterLock)}`)]);
+      await holder.run("COMMIT;");
+      await Promise.allSettled([client.run(script.slice(afterLock))]);
+
+      assert.ok((await dump()) === expected, "the database is unchanged");
+    });
 
   const refusals = [
     ["a later condition", (table) => capture(table, "--where", "private=false"), /again with --where/],

@@ -183,7 +183,7 @@ describe("the repair of a template", { concurrency: true }, () => {
   test("declines if a rebuild has given the tenant's name to another column", async () => {
     await captured("swapped");
     await sql(transaction(rebuild("swapped", columns, "SELECT id, 'a', tenant FROM swapped")));
-    await logged(/'swapped.{tenant}' is not repaired automatically: .*2 of 3 published rows would change their tenant/);
+    await logged(/'swapped.{tenant}' is not repaired automatically: .*2 of 3 published rows would change their tenant.*another prefix/);
     assert.equal(await history("swapped.a"), "1");
   });
 

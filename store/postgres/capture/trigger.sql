@@ -298,7 +298,7 @@ BEGIN
             AND 'streamld.capture_serial'::regproc = %5$s AND %6$s;
         IF is_current IS NOT TRUE THEN
             spec := streamld.capture_usable_spec(spec, %2$L, %3$L, TG_RELID);
-            IF spec.key IS NULL THEN
+            IF spec IS NULL THEN
                 RETURN NULL;
             END IF;
             is_current := spec::text = %1$L

@@ -17,11 +17,15 @@ CREATE TEMP TABLE streamld_capture_guard (
 );
 
 --- name: begin
---- The update takes the write lock. After a read, SQLite would not wait for it.
+--- The update takes the write lock. After a read, SQLite would not wait for it. Without the lock, no row is inserted.
+-- The client needs a busy timeout, as in: sqlite3 -bail -cmd '.timeout 5000' FILE
 SAVEPOINT streamld_capture;
 {guard}
-UPDATE streamld_meta SET value = 2 WHERE key = 'schema_version' AND CAST(value AS INTEGER) = 2;
-INSERT INTO streamld_capture_guard (other_format) VALUES (changes() = 0);
+UPDATE streamld_meta SET value = value WHERE key = 'schema_version';
+INSERT INTO streamld_capture_guard (other_format)
+SELECT is_other
+FROM (SELECT (SELECT CAST(value AS INTEGER) FROM streamld_meta WHERE key = 'schema_version') IS NOT 2 AS is_other)
+WHERE is_other OR changes();
 
 --- name: end
 -- Undoes the script if the client has continued after a failed check.
