@@ -156,7 +156,13 @@ boost::asio::awaitable<std::optional<std::string>> find_unprotected_table(
                 is_more_specific(applied->rule.scope, change.scope))
                 continue;
             const bool is_keyed = co_await has_keyed_events(engine, stream, deadline);
-            if (is_keyed) co_return stream.stream;
+            if (!is_keyed) continue;
+            std::vector<store::ruled_stream> wanted(1);
+            wanted.front().name = stream.stream;
+            const auto states = co_await store::retention_store_of(engine).inspect(
+                std::move(wanted), present_moment(), deadline
+            );
+            if (!states.front().is_protected) co_return stream.stream;
         }
     } catch (const store::error&) {
         // The request must not fail because of a warning.

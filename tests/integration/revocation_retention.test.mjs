@@ -50,7 +50,7 @@ describe("the revocations survive", { concurrency: true }, () => {
     });
     await assertCompacts(gateway);
     for (const rule of [{ count: 0 }, { age: 1 }, { bytes: 1 }]) {
-      await setRule(gateway, stream, rule);
+      assert.doesNotMatch(JSON.stringify(await setRule(gateway, stream, rule)), /warning/);
       await assertCompacts(gateway);
     }
 
