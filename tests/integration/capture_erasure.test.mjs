@@ -6,7 +6,7 @@ import { test } from "node:test";
 import { captureTools } from "./support/capture.mjs";
 import { runToEnd, startGateway } from "./support/gateway.mjs";
 import { at, call } from "./support/http.mjs";
-import { level, startMirror } from "./support/mirrors.mjs";
+import { startMirror } from "./support/mirrors.mjs";
 import { usesPostgres } from "./support/postgres.mjs";
 import { until } from "./support/wait.mjs";
 
@@ -49,8 +49,7 @@ test("a mirror removes its copies of the history", async (t) => {
   await capture("users");
   const mirror = await startMirror(t, upstream);
   const hasSecret = async () => secret.test(await captureTools(mirror).dump());
-  await level(mirror, upstream);
-  assert.ok(await hasSecret());
+  await until(hasSecret, "the copy");
 
   await capture("users", "--columns", "id", "--where", "id=public", "--drop-history");
 

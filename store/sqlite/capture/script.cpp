@@ -138,7 +138,7 @@ std::string flag_sql(bool value) {
 /// Makes the statements atomic. They must contain this number of checks; see script.template.sql.
 std::string atomic_script(const std::string& statements, int checks) {
     return fill_template(
-        "{begin}\n\n{statements}\n\n{end}\n",
+        "{begin}\n{statements}\n{end}\n",
         {{"statements", statements}, {"check_count", std::to_string(checks + 1)}}
     );
 }

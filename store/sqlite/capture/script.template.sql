@@ -23,8 +23,7 @@ SAVEPOINT streamld_capture;
 {guard}
 UPDATE streamld_meta SET value = value WHERE key = 'schema_version';
 INSERT INTO streamld_capture_guard (other_format)
-SELECT is_other
-FROM (SELECT (SELECT CAST(value AS INTEGER) FROM streamld_meta WHERE key = 'schema_version') IS NOT 2 AS is_other)
+SELECT is_other FROM (SELECT (SELECT CAST(value AS INTEGER) FROM streamld_meta WHERE key = 'schema_version') IS NOT 2 AS is_other)
 WHERE is_other OR changes();
 
 --- name: end
