@@ -18,8 +18,8 @@ const renames = (...pairs) => ({
 });
 const drop = (column) => ({ Django: [`RemoveField(TABLE, "${column}")`], Alembic: [batch(`drop_column("${column}")`)] });
 
-// The column `total` is published, and `card` is hidden. Without `ends`, the outcome depends on whether the framework
-// rebuilds the table. So does the name of a renamed column, which `totalNames` lists; null stands for none.
+// The column `total` is published, and `card` is hidden. The name of a renamed column depends on whether the framework
+// rebuilds the table. `totalNames` lists the possible names; null stands for none.
 const migrations = {
   add_column: {
     ends: "live",
@@ -43,11 +43,11 @@ const migrations = {
     Django: ['AlterModelTable(TABLE, "renamed")'],
     Alembic: ['op.rename_table(TABLE, "renamed")'],
   },
-  rename_hidden: renames(["card", "account"]),
-  drop_hidden: drop("card"),
+  rename_hidden: { ends: "live", ...renames(["card", "account"]) },
+  drop_hidden: { ends: "live", ...drop("card") },
   rename_published: { ends: "live", totalNames: ["amount", null], ...renames(["total", "amount"]) },
   drop_published: { ends: "live", totalNames: [null], ...drop("total") },
-  swap_names: { ends: "stale", ...renames(["total", "amount"], ["card", "total"], ["amount", "card"]) },
+  swap_names: { ends: "stale", totalNames: [null], ...renames(["total", "amount"], ["card", "total"], ["amount", "card"]) },
 };
 const tables = Object.keys(migrations);
 
@@ -92,6 +92,9 @@ async function migrateTables(t, framework, gateway, page) {
   for (const table of tables) await capture(table, "--columns", "id,status,total");
   const seen = await watchTables(page);
   await until(() => tables.every((table) => seen.texts[table] === rowsText("new")), "the initial rows");
+  // A capture cannot detect a rebuild that swaps two names, so the guide says to hide both columns first.
+  const swapsByRebuild = framework === alembic && gateway.engine === "sqlite";
+  if (swapsByRebuild) await capture("swap_names", "--columns", "id,status");
 
   for (const [index, table] of tables.entries()) {
     const operations = migrations[table][framework.name].map((operation) => operation.replace("TABLE", `"${table}"`));
@@ -105,7 +108,7 @@ async function migrateTables(t, framework, gateway, page) {
     Object.entries(migrations).map(async ([table, { ends }]) => {
       const result = await until(() => outcome(gateway, table, seen.texts[table]), `the outcome of ${table}`, ends === "live" ? 15 : 60);
       t.diagnostic(`${table}: ${result} after ${Date.now() - migratedAt} ms`);
-      if (ends) assert.equal(result, ends, `${table} ends ${result}:\n${gateway.stderr}`);
+      assert.equal(result, swapsByRebuild ? "live" : ends, `${table} ends ${result}:\n${gateway.stderr}`);
     }),
   );
   assert.deepEqual(seen.requests, [], "the page uses only its WebSocket");
