@@ -1,6 +1,6 @@
 #include "hub/pattern/pattern_subscription.hpp"
 
-#include "base/covered_names.hpp"
+#include "hub/pattern/stale_streams.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -158,20 +158,8 @@ read_signal pattern_subscription::signal_at_cursor(signal_kind kind) const {
     return {.kind = kind, .pattern = name(), .position = position_text(position_)};
 }
 
-/// A template counts if the reader could read any of its streams, whether or not that one exists.
 bool pattern_subscription::reads_stale_stream() const {
-    const auto& pattern = feed_->key.pattern;
-    const auto is_read = [&](const name_range& names) {
-        return names.is_prefix ||
-               (pattern.has(names.text) && (!granted_ || granted_->has(names.text)));
-    };
-    return std::ranges::any_of(hub_.captures(), [&](const store::capture_status& capture) {
-        if (!capture.is_stale()) return false;
-        if (!capture.streams.is_prefix) return is_read({capture.stream});
-        const auto [shorter, longer] = std::minmax(pattern.prefix, capture.streams.low);
-        return longer.starts_with(shorter) &&
-               std::ranges::any_of(covered_names(patterns_of(granted_), longer, ""), is_read);
-    });
+    return has_stale_stream(hub_, feed_->key.pattern, granted_);
 }
 
 /// This also waits for the follower, because entries of other streams would not wake the reader.
