@@ -1,6 +1,6 @@
 #pragma once
-// The one judge of cursors. Pure; every subscription and the consumers ask it, so they cannot
-// differ.
+// The bounds of a stream, and whether a reader that needs every event can continue within them.
+// These are values and a pure function, for any thread.
 
 #include "store/event.hpp"
 

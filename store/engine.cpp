@@ -157,4 +157,13 @@ boost::asio::awaitable<bool> engine::sync_capture(std::string, deadline_t) {
     co_return true;
 }
 
+boost::asio::awaitable<bool> engine::lacks_captured_rows(std::string, deadline_t) {
+    co_return true;
+}
+
+boost::asio::awaitable<std::vector<offset_t>>
+engine::deleted_heads(std::vector<std::string> names, deadline_t) {
+    co_return std::vector<offset_t>(names.size());
+}
+
 } // namespace streamld::store

@@ -554,6 +554,16 @@ public:
     /// Returns false if the deadline comes first. An engine without a queue returns true at once.
     virtual boost::asio::awaitable<bool> sync_capture(std::string stream, deadline_t deadline);
 
+    /// Whether a trim has removed rows of a capture that no repair has published again. The
+    /// capture must exist.
+    virtual boost::asio::awaitable<bool>
+    lacks_captured_rows(std::string capture, deadline_t deadline);
+
+    /// For each name, in order, the head at its last deletion, or 0. A stream that is created again
+    /// starts with that horizon, although it has lost no event.
+    virtual boost::asio::awaitable<std::vector<offset_t>>
+    deleted_heads(std::vector<std::string> names, deadline_t deadline);
+
     [[nodiscard]] virtual engine_figures figures() const noexcept = 0;
 
     /// Random text that the store keeps for all who open it; empty where it could not be kept.

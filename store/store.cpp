@@ -2,6 +2,7 @@
 
 #include "store/common/nothrow.hpp"
 #include "store/common/owned_events.hpp"
+#include "store/common/read_verdict.hpp"
 #include "store/common/validation.hpp"
 
 #include <boost/asio/post.hpp>
@@ -185,13 +186,13 @@ awaitable<std::vector<stream_event>> subscription::next(std::chrono::millisecond
         read_request request = next_request();
         const auto deadline = store_->impl_->deadline();
         const event_page page = co_await store_->raw().read(std::move(request), deadline);
-        // Compaction harms a table only if it purges a tombstone that came after the subscription
-        // began.
-        stream_bounds bounds = page.bounds;
-        const offset_t purged = bounds.purged_through > latest_through_ ? bounds.purged_through : 0;
-        if (reads_table_) bounds.horizon = std::max(bounds.floor(), purged);
-        // Whoever never read anything yet may wait for a stream that does not exist.
-        const verdict judged = judge(cursor_, epoch_, bounds);
+        const reader_state reader{
+            .kind = reads_table_ ? reader_kind::table : reader_kind::log,
+            .position = cursor_,
+            .latest_through = latest_through_,
+            .epoch = epoch_,
+            .deleted_head = epoch_.empty() ? cursor_ : 0};
+        const verdict judged = judge_read(reader, page.bounds).gap;
         if (judged != verdict::resolvable)
             throw error(errc::invalid_cursor, std::string(reason_of(judged)), page.bounds.head);
         epoch_ = page.bounds.epoch;
@@ -319,6 +320,10 @@ awaitable<subscription> stream::subscribe_latest() {
     made.latest_through_ = found.bounds.head;
     made.reads_table_ = true;
     made.move_behind(0);
+    if (found.bounds.floor() == 0) co_return made;
+    std::vector<std::string> names(1, name_);
+    const auto heads = co_await store_->raw().deleted_heads(std::move(names), deadline);
+    made.may_lack_rows_ = found.bounds.floor() != heads.front();
     co_return made;
 }
 

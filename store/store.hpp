@@ -39,6 +39,9 @@ public:
     /// False while next() has more of the newest events that subscribe_latest() found.
     [[nodiscard]] bool has_all_keys() const noexcept { return latest_.empty(); }
 
+    /// True if trim_to() or a retention rule may have deleted rows before subscribe_latest().
+    [[nodiscard]] bool may_lack_rows() const noexcept { return may_lack_rows_; }
+
 private:
     friend class stream;
     subscription(event_store& owner, std::string stream, offset_t after, std::string epoch);
@@ -53,6 +56,7 @@ private:
     std::vector<offset_t> latest_; // Those that are still to come, the next one last.
     offset_t latest_through_ = 0;
     bool reads_table_ = false; // It came from subscribe_latest(), so it also reads kept events.
+    bool may_lack_rows_ = false;
 };
 
 class stream {

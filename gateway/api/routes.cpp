@@ -42,6 +42,7 @@ constexpr std::string_view trim_names[] = {"through", "dry-run", "guard", "keep-
 const auto read_names = with_read_options(
     {"limit",
      "wait",
+     "strict",
      "format",
      "safe",
      "id",
@@ -63,7 +64,7 @@ const auto follow_names = [] {
     all.insert(all.begin(), {"stream", "match", "prefix"});
     return all;
 }();
-const auto replication_names = with_read_options({"stream", "match", "heartbeat"});
+const auto replication_names = with_read_options({"stream", "match", "heartbeat", "ref"});
 constexpr std::string_view activity_names[] = {"from", "until", "steps"};
 constexpr std::string_view timed_names[] = {"events", "silence"};
 

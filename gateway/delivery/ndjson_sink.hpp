@@ -21,4 +21,13 @@ private:
     std::uint64_t left_;
 };
 
+class pattern_ndjson_sink final : public writer_sink {
+public:
+    using writer_sink::writer_sink;
+
+    void late_gap(const read_signal& gap) override {
+        out_.push_copy(signal_json(gap, false) + '\n');
+    }
+};
+
 } // namespace streamld

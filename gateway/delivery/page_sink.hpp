@@ -75,6 +75,13 @@ public:
         if (signal.kind == signal_kind::gap) gap_ = signal;
     }
 
+    /// The next page has the signal, so this page must not be the last one.
+    void late_gap(const read_signal& /*gap*/) override { has_late_gap_ = true; }
+
+    [[nodiscard]] bool has_late_gap() const noexcept { return has_late_gap_; }
+
+    [[nodiscard]] bool has_trimmed_stream() const noexcept { return has_trimmed_stream_; }
+
     /// As JSON lists.
     [[nodiscard]] std::string events() const { return '[' + events_.json + ']'; }
 
@@ -95,6 +102,8 @@ private:
     std::set<std::string> streams_;
     bool is_one_list_;
     bool is_full_ = false;
+    bool has_late_gap_ = false;
+    bool has_trimmed_stream_ = false;
     std::optional<read_signal> gap_;
 };
 

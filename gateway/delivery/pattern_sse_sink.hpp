@@ -15,16 +15,19 @@ public:
         return options_.has_staleness_event;
     }
 
-    void signal(const read_signal& signal) override {
+    void signal(const read_signal& signal) override { send(signal, {}); }
+
+    void send(const read_signal& signal, const read_notice& notice) {
         // SSE has no CaughtUp message, and marks a position instead.
         read_signal sent = signal;
         if (signal.kind == signal_kind::caught_up) sent.kind = signal_kind::position;
         std::string json;
         json_object data = begin_signal(json, sent, options_.format.is_jsonld());
         if (signal.kind == signal_kind::caught_up) data.boolean("caughtUp", true);
+        notice.add_fields(data);
         data.close();
         const std::string id = sent.position.empty() ? "" : "id: " + sent.position + '\n';
-        push_sse_signal(out_, options_, sent.kind, id, json);
+        push_sse_signal(out_, options_, sent.kind, id, json, !notice.empty());
     }
 
 private:

@@ -31,12 +31,14 @@ void push_sse_signal(
     const sse_options& options,
     signal_kind kind,
     const std::string& id_line,
-    std::string_view json
+    std::string_view json,
+    bool has_notice
 ) {
     const bool is_final = kind == signal_kind::gap || kind == signal_kind::ended;
     const bool is_event = kind == signal_kind::position ? options.position == position_form::event
                                                         : !is_final || options.sends_gap_event();
-    if (is_event) return out.push_copy(sse_signal(kind, id_line, json));
+    if (is_event || (has_notice && options.has_staleness_event))
+        return out.push_copy(sse_signal(kind, id_line, json));
     // No event follows a gap, and parsers discard an unfinished block.
     const bool ends_block = options.position != position_form::line || kind == signal_kind::gap;
     if (!id_line.empty()) out.push_copy(ends_block ? id_line + '\n' : id_line);
@@ -91,13 +93,11 @@ std::unique_ptr<sink> sse_response::add(const std::string& stream, const opening
          latest_through,
          start.bounds.head}
     );
-    is_snapshot_trimmed_ |= start.is_snapshot_trimmed;
     return std::make_unique<stream_part>(shared_from_this(), places_.size() - 1);
 }
 
-void sse_response::begin() {
-    push_position(options_.has_gap_event);
-    is_snapshot_trimmed_ = false;
+void sse_response::begin(const read_notice& notice) {
+    push_position(options_.has_gap_event, notice);
 }
 
 void sse_response::append_id(std::string& out, bool has_epochs) const {
@@ -123,7 +123,7 @@ std::string sse_response::by_stream(offset_t place::*number) const {
     return out;
 }
 
-void sse_response::push_position(bool has_heads) {
+void sse_response::push_position(bool has_heads, const read_notice& notice) {
     has_moved_ = false;
     std::string json;
     json_object data = begin_signal(json, {signal_kind::position}, options_.format.is_jsonld());
@@ -136,11 +136,11 @@ void sse_response::push_position(bool has_heads) {
         if (one.cursor < one.latest_through) data.number("latestThrough", one.latest_through);
         if (has_heads) data.number("head", one.head);
     }
-    if (is_snapshot_trimmed_) data.boolean("snapshotTrimmed", true);
+    notice.add_fields(data);
     data.close();
     std::string id;
     append_id(id, options_.has_epoch_id);
-    push_sse_signal(out_, options_, signal_kind::position, id, json);
+    push_sse_signal(out_, options_, signal_kind::position, id, json, !notice.empty());
 }
 
 void sse_response::frames(std::size_t index, const frame_slice& slice) {

@@ -46,7 +46,7 @@ public:
     std::unique_ptr<sink> add(const std::string& stream, const opening& start);
 
     /// Queues the first position. Call it after the last add(), and before any sink is used.
-    void begin();
+    void begin(const read_notice& notice);
 
     /// Call this only after the last add().
     void signal(const read_signal& signal);
@@ -68,22 +68,23 @@ private:
     void frames(std::size_t index, const frame_slice& slice);
     void append_id(std::string& out, bool has_epochs) const;
     [[nodiscard]] std::string by_stream(offset_t place::*number) const;
-    void push_position(bool has_heads = false);
+    void push_position(bool has_heads = false, const read_notice& notice = {});
 
     net::stream_writer& out_;
     sse_options options_;
-    bool has_moved_ = false;           // A cursor has moved since the last id was written.
-    bool is_snapshot_trimmed_ = false; // In any stream. Only the first position reports it.
+    bool has_moved_ = false; // A cursor has moved since the last id was written.
     std::vector<place> places_;
 };
 
-/// Queues a signal as a named event, or only its id if the client does not want that event.
+/// Queues a signal as a named event, or only its id if the client does not want that event. A
+/// client that asks for signals always gets a position that has a read_notice.
 void push_sse_signal(
     net::stream_writer& out,
     const sse_options& options,
     signal_kind kind,
     const std::string& id_line,
-    std::string_view json
+    std::string_view json,
+    bool has_notice = false
 );
 
 [[nodiscard]] net::response event_stream_head();

@@ -1,7 +1,7 @@
 #pragma once
-// A reader's position in one stream, and whether the store can continue from it. A value.
+// A reader's position in one stream. A value.
 
-#include "store/cursor_verdict.hpp"
+#include "store/common/read_verdict.hpp"
 #include "store/event.hpp"
 
 #include <optional>
@@ -26,13 +26,9 @@ public:
         : position_(position), through_(through),
           latest_through_(keeps_table ? latest_through.value_or(0) : latest_through) {}
 
-    /// Can a log with these bounds serve it? An empty epoch: any.
-    [[nodiscard]] store::verdict
-    judge(const std::string& epoch, const store::stream_bounds& bounds) const noexcept;
-
-    /// Whether a table reader has a gap in a compacted stream. Pages and ranges report this gap,
-    /// although they skip other trimmed events, because their readers cannot detect it.
-    [[nodiscard]] bool has_compaction_gap(const store::stream_bounds& bounds) const noexcept;
+    /// The argument for store::judge_read(). It refers to `epoch`.
+    [[nodiscard]] store::reader_state
+    state(std::string_view epoch, bool allows_lost_rows) const noexcept;
 
     /// A read omits the rows that compaction has replaced, so a table is not complete before the
     /// horizon of that read. This makes a table reader continue at least to the horizon.

@@ -4,8 +4,10 @@
 
 #include "base/nursery.hpp"
 #include "hub/hub_limits.hpp"
+#include "hub/loss_lookup.hpp"
 #include "hub/name_map.hpp"
 #include "hub/next_step.hpp"
+#include "hub/read_notice.hpp"
 #include "hub/row_numbers.hpp"
 #include "hub/shared_reads.hpp"
 #include "hub/signal.hpp"
@@ -77,11 +79,13 @@ struct open_request {
     tail_format format;
     // Set for a table reader; see cursor. offset_max stands for from=latest.
     std::optional<offset_t> latest_through;
-    // A range or a page always asks the store, does not wait for a mirror, and skips the events
-    // that were trimmed before it starts. It ends at `through` or at the head.
+    // A range or a page always asks the store, and does not wait for a mirror. It ends at `through`
+    // or at the head.
     read_kind kind = read_kind::live;
     offset_t through = store::offset_max;
     read_size page_size = {};
+    bool is_strict = false;        // A range or page gets a gap instead of skipping trimmed events.
+    bool allows_lost_rows = false; // The reader resumes a table that it knows to be partial.
 };
 
 /// Where a subscription begins, or the gap that keeps it from there.
@@ -91,8 +95,10 @@ struct opening {
     tail_lease tail;
     offset_t after = 0;
     std::optional<offset_t> latest_through; // Set for a table reader; see cursor.
-    bool is_snapshot_trimmed = false;       // from=snapshot found no snapshot, and one was trimmed.
-    bool is_stale = false; // The caller reports this, and the subscription reports changes.
+    // The caller reports this. The subscription reports later losses, and changes of staleness.
+    read_notice notice;
+    // If this is lower than `after`, the start option also selects the removed events in between.
+    offset_t wanted_after = store::offset_max;
     store::stream_bounds bounds;
     std::optional<read_signal> gap;       // To be told; it is counted already.
     offset_t through = store::offset_max; // The end of a range.
@@ -141,6 +147,8 @@ public:
     void set_feeds(feed_cache& feeds) noexcept { feeds_ = &feeds; }
 
     [[nodiscard]] shared_reads& reads() noexcept { return reads_; }
+
+    [[nodiscard]] const loss_lookup& losses() const noexcept { return losses_; }
 
     [[nodiscard]] row_numbers& rows() noexcept { return rows_; }
 
@@ -210,6 +218,7 @@ private:
     boost::asio::awaitable<void> locate(opening& found, const open_request& request);
     boost::asio::awaitable<void> read_first_page(opening& found, const open_request& request);
     void judge(opening& found, const open_request& request);
+    boost::asio::awaitable<void> add_earlier_losses(opening& found, const open_request& request);
     [[nodiscard]] static page_request
     next_page(const stream_tail& tail, const cursor& reader, std::string key, offset_t round_end);
     void detach(stream_tail& tail) noexcept;
@@ -253,6 +262,7 @@ private:
     std::uint32_t captures_version_ = 0;
     bool is_draining_ = false;
     bool is_closing_ = false;
+    loss_lookup losses_{log_, limits_, captures_};
 };
 
 } // namespace streamld

@@ -38,4 +38,8 @@ struct hub_limits {
     [[nodiscard]] std::size_t feed_bytes_max() const noexcept { return tail_bytes_max / 2; }
 };
 
+[[nodiscard]] inline std::chrono::steady_clock::time_point read_deadline(const hub_limits& limits) {
+    return std::chrono::steady_clock::now() + limits.read_timeout;
+}
+
 } // namespace streamld

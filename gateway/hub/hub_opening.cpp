@@ -30,18 +30,23 @@ cursor cursor_at(const opening& found) {
     return {found.after, found.through, found.latest_through, found.tail->format().keeps_table()};
 }
 
-/// A range has a gap only if its reader could not notice the loss from the response.
-store::verdict judge_range(const opening& found, const open_request& request) {
-    using store::verdict;
-    if (!found.bounds.exists) return verdict::resolvable; // The caller reports a missing stream.
-    if (!request.epoch.empty() && request.epoch != found.bounds.epoch) return verdict::foreign;
-    const cursor reader = cursor_at(found);
-    // A batch of CloudEvents has no `oldestAvailable`.
-    const bool hides_trim = request.kind == read_kind::page && request.format.is_cloud_event() &&
-                            !reader.is_among_latest() && found.after > 0 &&
-                            reader.judge({}, found.bounds) == verdict::trimmed;
-    return hides_trim || reader.has_compaction_gap(found.bounds) ? verdict::trimmed
-                                                                 : verdict::resolvable;
+/// Starts at the oldest available event after `wanted_after`.
+void start_at_oldest(opening& found, offset_t wanted_after) noexcept {
+    found.wanted_after = wanted_after;
+    found.after = std::max(found.bounds.horizon, wanted_after);
+}
+
+store::reader_state reader_at_start(const opening& found, const open_request& request) {
+    const cursor start = cursor_at(found);
+    store::reader_state reader = start.state(request.epoch, request.allows_lost_rows);
+    if (!has_fixed_end(request.kind)) return reader;
+    // A batch of CloudEvents has no `oldestAvailable`, so its clients rely on the gap.
+    const bool is_cloud_page = request.kind == read_kind::page && request.format.is_cloud_event() &&
+                               !start.is_among_latest() && found.after > 0;
+    // A page does not wait for a mirror, where a valid cursor can be ahead.
+    const bool is_ahead = std::max(found.after, reader.latest_through) > found.bounds.head;
+    reader.may_skip = !(request.is_strict || is_cloud_page) || is_ahead;
+    return reader;
 }
 
 } // namespace
@@ -72,7 +77,23 @@ boost::asio::awaitable<opening> hub::open(open_request request) {
     if (known > found.bounds.head && !is_range)
         found.bounds = co_await wait_for_copy(request.stream, found.bounds, known, request.epoch);
     judge(found, request);
+    if (!found.gap && found.bounds.exists && found.bounds.horizon > 0)
+        co_await add_earlier_losses(found, request);
     co_return found;
+}
+
+boost::asio::awaitable<void> hub::add_earlier_losses(opening& found, const open_request& request) {
+    if (request.latest_through == store::offset_max && found.bounds.floor() > 0) {
+        const shared_reads::slot slot = co_await reads_.take_slot();
+        std::vector<store::stream_info> table(1, {request.stream, found.bounds});
+        const auto partial = co_await losses_.partial_tables(std::move(table), request.key);
+        found.notice.add_if(!partial.empty(), omission::rows_lost);
+    } else if (found.wanted_after < found.after) {
+        const shared_reads::slot slot = co_await reads_.take_slot();
+        const store::omissions lost =
+            co_await losses_.lost_events(request.stream, found.bounds, found.wanted_after);
+        found.notice.add(lost);
+    }
 }
 
 /// A range ends at the head of the snapshot in which its start was found. Its last event is then
@@ -88,16 +109,19 @@ boost::asio::awaitable<void> hub::locate(opening& found, const open_request& req
     } else if (kind == start_kind::after || kind == start_kind::live || kind == start_kind::oldest) {
         found.bounds = co_await reads_.bounds(request.stream);
         if (kind == start_kind::live) found.after = found.bounds.head;
-        if (kind == start_kind::oldest) found.after = found.bounds.horizon;
+        if (kind == start_kind::oldest) start_at_oldest(found, 0);
     } else if (kind == start_kind::last && request.key.empty()) {
         found.bounds = co_await reads_.bounds(request.stream);
-        found.after = std::max(found.bounds.horizon, found.bounds.head - request.start.value);
+        start_at_oldest(found, std::max<offset_t>(found.bounds.head - request.start.value, 0));
     } else {
-        store::position place = co_await reads_.locate(request.stream, request.start, request.key);
+        const shared_reads::slot slot = co_await reads_.take_slot();
+        store::position place = co_await log_.locate(
+            request.stream, request.start, request.key, read_deadline(limits_)
+        );
+        const bool is_cut = co_await losses_.reaches_horizon(place, request.start, request.key);
         found.bounds = std::move(place.info.bounds);
         found.after = place.after;
-        found.is_snapshot_trimmed = kind == start_kind::snapshot && !place.is_before_snapshot &&
-                                    found.bounds.has_trimmed_snapshot;
+        if (is_cut) found.wanted_after = 0;
     }
     if (!has_fixed_end(request.kind)) co_return;
     found.through = std::min(request.through, found.bounds.head);
@@ -124,9 +148,7 @@ boost::asio::awaitable<void> hub::read_first_page(opening& found, const open_req
         if (!is_new_table || found.bounds.horizon <= found.through) break;
     }
     found.through = std::min(found.through, found.bounds.head);
-    if (starts_at_horizon) found.after = found.bounds.horizon;
-    if (request.start.kind == start_kind::snapshot && found.after < found.bounds.horizon)
-        found.is_snapshot_trimmed = found.bounds.has_trimmed_snapshot;
+    if (starts_at_horizon) start_at_oldest(found, 0);
 }
 
 boost::asio::awaitable<store::stream_bounds> hub::wait_for_copy(
@@ -175,12 +197,21 @@ hub::continued_epoch(std::string stream, std::string epoch, offset_t position) {
 /// Its bounds were just read.
 void hub::judge(opening& found, const open_request& request) {
     learn(*found.tail, found.bounds);
-    const store::verdict verdict = has_fixed_end(request.kind)
-                                       ? judge_range(found, request)
-                                       : cursor_at(found).judge(request.epoch, found.bounds);
-    if (verdict == store::verdict::resolvable) return;
-    found.gap = stream_gap(found.tail->stream(), verdict, found.bounds);
-    probes_.gap_told(reason_of(verdict));
+    // The caller reports that the stream of a range does not exist.
+    if (has_fixed_end(request.kind) && !found.bounds.exists) return;
+    const auto verdict = store::judge_read(reader_at_start(found, request), found.bounds);
+    found.notice.add(verdict.omitted);
+    found.notice.add_if(
+        request.allows_lost_rows && cursor_at(found).is_among_latest(), omission::rows_lost
+    );
+    found.notice.add_if(
+        request.start.kind == store::start_kind::snapshot && found.bounds.has_trimmed_snapshot &&
+            std::min(found.wanted_after, found.after) < found.bounds.horizon,
+        omission::snapshot_trimmed
+    );
+    if (!verdict.has_gap()) return;
+    found.gap = stream_gap(found.tail->stream(), verdict.gap, found.bounds);
+    probes_.gap_told(reason_of(verdict.gap));
 }
 
 boost::asio::awaitable<store::stream_bounds> hub::look(std::string stream) {

@@ -15,15 +15,6 @@ shared_reads::shared_reads(
     : engine_(log), turn_(owner), limits_(limits), queue_(log, owner, counters, limits),
       latest_(log, queue_, limits), jobs_(owner, log::failed_jobs_of("hub")) {}
 
-boost::asio::awaitable<store::position>
-shared_reads::locate(std::string stream, store::start_point start, std::string key) {
-    const slot mine = co_await take_slot();
-    store::position place = co_await engine_.locate(
-        std::move(stream), std::move(start), std::move(key), queue_.deadline()
-    );
-    co_return place;
-}
-
 boost::asio::awaitable<table_start>
 shared_reads::start_of_table(std::string stream, std::string key) {
     if (key.empty()) {

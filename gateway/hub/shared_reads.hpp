@@ -63,10 +63,6 @@ public:
     shared_reads(const shared_reads&) = delete;
     shared_reads& operator=(const shared_reads&) = delete;
 
-    /// The position that a start point names. Never shared.
-    boost::asio::awaitable<store::position>
-    locate(std::string stream, store::start_point start, std::string key);
-
     /// See locate_table(). Without a key, the read is shared.
     boost::asio::awaitable<table_start> start_of_table(std::string stream, std::string key);
 

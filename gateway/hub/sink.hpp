@@ -64,6 +64,10 @@ public:
 
     /// Compaction has overtaken a table reader, whose table is complete only at `horizon`.
     virtual void overtaken(offset_t /*horizon*/) {}
+
+    /// A stream was trimmed or deleted during a pattern's range, which may therefore lack some of
+    /// its events. The journal has this gap only after the end of the range.
+    virtual void late_gap(const read_signal& /*gap*/) {}
 };
 
 } // namespace streamld

@@ -6,9 +6,11 @@
 namespace streamld {
 
 stream_subscription::stream_subscription(hub& owner, opening start, sink& output, transport by)
-    : subscription(owner, output, start.kind, by, start.is_stale), tail_(std::move(start.tail)),
+    : subscription(owner, output, start.kind, by, start.notice.has(omission::stale)),
+      tail_(std::move(start.tail)),
       cursor_(start.after, start.through, start.latest_through, tail_->format().keeps_table()),
-      key_(std::move(start.key)), epoch_(std::move(start.bounds.epoch)), start_(start.after) {
+      key_(std::move(start.key)), epoch_(std::move(start.bounds.epoch)), start_(start.after),
+      reported_(start.notice) {
     cursor_.expect_rows_through(start.bounds.head);
     if (tail_->timer)
         round_ = std::make_unique<conflation_round>(std::min(start.bounds.head, through()));
@@ -84,7 +86,7 @@ boost::asio::awaitable<std::optional<read_signal>> stream_subscription::send_sto
     const offset_t round_end = round_ ? round_->end() : 0;
     const page_ptr page = co_await hub_.catch_up(tail, cursor_, key_, round_end);
 
-    const std::optional<store::verdict> gap = find_gap(page->bounds);
+    const store::verdict gap = store::judge_read(reader(), page->bounds).gap;
     if (gap == store::verdict::foreign) {
         // A shared page may have been read before this reader's epoch began.
         const store::stream_bounds current = co_await hub_.look(name());
@@ -94,7 +96,7 @@ boost::asio::awaitable<std::optional<read_signal>> stream_subscription::send_sto
         if (std::exchange(epoch_, continued) != continued) co_return std::nullopt;
     }
     if (!may_send()) co_return std::nullopt;
-    if (gap) co_return stream_gap(name(), *gap, page->bounds);
+    if (gap != store::verdict::resolvable) co_return stream_gap(name(), gap, page->bounds);
 
     if (new_tail) {
         tail_->subscribers.remove(wakeup_);
@@ -108,17 +110,13 @@ boost::asio::awaitable<std::optional<read_signal>> stream_subscription::send_sto
     co_return std::nullopt;
 }
 
-std::optional<store::verdict> stream_subscription::find_gap(const store::stream_bounds& bounds
-) const {
-    // The table was empty because its stream was deleted, and a restore has brought its rows back.
-    const bool is_undeleted = epoch_.empty() && bounds.exists && bounds.floor() < start_;
-    if (is_undeleted && cursor_.reads_table()) return store::verdict::foreign;
-    const store::verdict verdict = cursor_.judge(epoch_, bounds);
-    if (verdict == store::verdict::resolvable) return std::nullopt;
-    if (verdict == store::verdict::foreign || cursor_.has_compaction_gap(bounds)) return verdict;
-    // A range starts at the oldest event that is left, and skips nothing after that.
-    const bool may_skip = has_fixed_end(kind_) && position() == start_;
-    return may_skip ? std::nullopt : std::optional(verdict);
+store::reader_state stream_subscription::reader() const noexcept {
+    store::reader_state state = cursor_.state(epoch_, reported_.has(omission::rows_lost));
+    // A range that has reported its first events as missing starts at the oldest one that is left.
+    state.may_skip = has_fixed_end(kind_) && position() == start_ &&
+                     (reported_.has(omission::trimmed) || reported_.has(omission::compacted));
+    if (epoch_.empty()) state.deleted_head = start_;
+    return state;
 }
 
 void stream_subscription::send_page(const frame_page& page) {

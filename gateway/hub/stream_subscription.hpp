@@ -50,7 +50,7 @@ private:
 
     [[nodiscard]] next_item find_next() const noexcept;
     [[nodiscard]] bool is_page_complete() const noexcept;
-    [[nodiscard]] std::optional<store::verdict> find_gap(const store::stream_bounds& bounds) const;
+    [[nodiscard]] store::reader_state reader() const noexcept;
     void send_page(const frame_page& page);
     void send_frames(const block_ptr& block, std::size_t from);
     void skip_to(offset_t target);
@@ -60,6 +60,7 @@ private:
     std::string key_;   // If it is not empty, only the events with this key match.
     std::string epoch_; // Empty until the stream exists.
     offset_t start_;
+    store::omissions reported_;      // At the start of the read.
     std::size_t events_scanned_ = 0; // In the store, whether or not they matched.
 };
 

@@ -3,6 +3,7 @@
 #include "base/log.hpp"
 #include "metrics/metric_writer.hpp"
 #include "mirror/status.hpp"
+#include "store/common/read_verdict.hpp"
 
 #include <boost/asio/post.hpp>
 
@@ -195,8 +196,12 @@ void revocation_follower::read_entry(const store::event_view& event) {
 /// one that starts later.
 bool revocation_follower::has_gap(const store::stream_bounds& now) const {
     if (position_ == 0) return false;
-    return now.epoch != bounds_.epoch || now.head < position_ || now.floor() != bounds_.floor() ||
-           now.purged_through > std::max(position_, bounds_.purged_through);
+    const store::reader_state reader{
+        .kind = store::reader_kind::table,
+        .position = position_,
+        .latest_through = bounds_.purged_through,
+        .epoch = bounds_.epoch};
+    return now.floor() != bounds_.floor() || store::judge_read(reader, now).has_gap();
 }
 
 void revocation_follower::restart() {

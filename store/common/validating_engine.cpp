@@ -117,6 +117,17 @@ public:
         return inner_->read_many(std::move(requests), bytes_max, deadline);
     }
 
+    awaitable<bool> lacks_captured_rows(std::string capture, deadline_t deadline) override {
+        return inner_->lacks_captured_rows(std::move(capture), deadline);
+    }
+
+    awaitable<std::vector<offset_t>>
+    deleted_heads(std::vector<std::string> names, deadline_t deadline) override {
+        for (const std::string& name : names)
+            require_stream_name(name);
+        return inner_->deleted_heads(std::move(names), deadline);
+    }
+
     awaitable<latest_offsets> find_latest(latest_request request, deadline_t deadline) override {
         require_stream_name(request.stream);
         require_offset(request.after);

@@ -161,6 +161,15 @@ public:
         return lane_.run_read<&read_named_streams>(deadline, std::move(names));
     }
 
+    awaitable<bool> lacks_captured_rows(std::string capture, deadline_t deadline) override {
+        return lane_.run_read<&find_trimmed_capture>(deadline, std::move(capture));
+    }
+
+    awaitable<std::vector<offset_t>>
+    deleted_heads(std::vector<std::string> names, deadline_t deadline) override {
+        return lane_.run_read<&read_deleted_heads>(deadline, std::move(names));
+    }
+
     awaitable<created> create(std::string stream, deadline_t deadline) override {
         return lane_.run_write<&create_stream>(deadline, std::move(stream));
     }

@@ -205,6 +205,33 @@ read_named_streams(connection& db, std::vector<std::string> names, deadline_t de
     co_return streams_in(rows, {});
 }
 
+awaitable<bool> find_trimmed_capture(connection& db, std::string capture, deadline_t deadline) {
+    query what(R"(
+SELECT 1
+FROM streamld.capture_status
+WHERE stream = $1 AND problem IN ('rows-trimmed', 'loading'))");
+    what.text(capture);
+    const result rows = co_await ask(db, std::move(what), deadline);
+    co_return rows.rows() > 0;
+}
+
+awaitable<std::vector<offset_t>>
+read_deleted_heads(connection& db, std::vector<std::string> names, deadline_t deadline) {
+    array_builder wanted(type_oid::text);
+    for (const std::string& name : names)
+        wanted.add(name);
+    query what(R"(
+SELECT coalesce((SELECT head FROM streamld.deleted_stream WHERE name = wanted.name), 0)
+FROM unnest($1::text[]) WITH ORDINALITY AS wanted (name, place)
+ORDER BY place)");
+    what.array(std::move(wanted));
+    const result rows = co_await ask(db, std::move(what), deadline);
+    std::vector<offset_t> heads;
+    for (int row = 0; row < rows.rows(); ++row)
+        heads.push_back(rows.integer(row, 0));
+    co_return heads;
+}
+
 awaitable<offset_t>
 read_saved_offset(connection& db, std::string stream, std::string consumer, deadline_t deadline) {
     query what(queries::find_consumer);

@@ -32,6 +32,12 @@ boost::asio::awaitable<std::vector<stream_info>> list_streams(
 boost::asio::awaitable<std::vector<stream_info>>
 read_named_streams(connection& db, std::vector<std::string> names, deadline_t deadline);
 
+boost::asio::awaitable<bool>
+find_trimmed_capture(connection& db, std::string capture, deadline_t deadline);
+
+boost::asio::awaitable<std::vector<offset_t>>
+read_deleted_heads(connection& db, std::vector<std::string> names, deadline_t deadline);
+
 boost::asio::awaitable<offset_t>
 read_saved_offset(connection& db, std::string stream, std::string consumer, deadline_t deadline);
 /// From the answer to queries::find_consumer.

@@ -1,6 +1,7 @@
 #include "store/sqlite/reader.hpp"
 
 #include "store/common/refusals.hpp"
+#include "store/sqlite/capture/state.hpp"
 #include "store/sqlite/event_table.hpp"
 #include "store/sqlite/latest_finder.hpp"
 #include "store/sqlite/rule_tables.hpp"
@@ -156,6 +157,20 @@ std::vector<stream_info> reader::named_streams(std::vector<std::string> names) {
     for (const std::string& name : names)
         if (auto one = info(name)) found.push_back(std::move(*one));
     return found;
+}
+
+bool reader::lacks_captured_rows(const std::string& capture) {
+    const capture_list captures = read_capture_status(*db_);
+    const auto found = std::ranges::find(captures, capture, &capture_status::stream);
+    return found == captures.end() || found->has_problem("rows-trimmed") ||
+           found->has_problem("loading");
+}
+
+std::vector<offset_t> reader::deleted_heads(const std::vector<std::string>& names) {
+    std::vector<offset_t> heads;
+    for (const std::string& name : names)
+        heads.push_back(find_deletion(*db_, name).info.bounds.head);
+    return heads;
 }
 
 offset_t reader::saved_offset(const std::string& stream, const std::string& consumer) {

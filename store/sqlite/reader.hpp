@@ -33,6 +33,8 @@ public:
     std::vector<stream_info>
     streams(const std::string& prefix, const std::string& after, std::size_t limit);
     std::vector<stream_info> named_streams(std::vector<std::string> names);
+    bool lacks_captured_rows(const std::string& capture);
+    std::vector<offset_t> deleted_heads(const std::vector<std::string>& names);
     offset_t saved_offset(const std::string& stream, const std::string& consumer);
     std::vector<consumer_offset> consumers(const std::string& stream);
     std::vector<consumer_progress> consumers_by_lag(std::size_t limit);

@@ -105,6 +105,15 @@ public:
         return run_read<&reader::read_many>(deadline, std::move(requests), bytes_max);
     }
 
+    awaitable<bool> lacks_captured_rows(std::string capture, deadline_t deadline) override {
+        return run_read<&reader::lacks_captured_rows>(deadline, std::move(capture));
+    }
+
+    awaitable<std::vector<offset_t>>
+    deleted_heads(std::vector<std::string> names, deadline_t deadline) override {
+        return run_read<&reader::deleted_heads>(deadline, std::move(names));
+    }
+
     awaitable<latest_offsets> find_latest(latest_request request, deadline_t deadline) override {
         return run_read<&reader::find_latest>(deadline, std::move(request));
     }

@@ -57,13 +57,30 @@ export const terms = {
       "`snapshot` starts at the newest snapshot, or at the oldest event if there is none. `latest` sends the newest event of each key, and then all later events.",
   },
   latestThrough: value("LatestThrough"),
+  allowLostRows: {
+    type: "boolean",
+    description:
+      "With `latestThrough`: the reader knows that the table has lost rows, and needs no gap if it loses more.",
+  },
+  incomplete: {
+    type: "array",
+    items: { type: "string" },
+    description:
+      "Why the read may omit something: `trimmed`, `compacted`, `rows-lost`, `snapshot-trimmed`, `search-stopped` or `stale`. Absent if the read is complete.",
+  },
+  search: {
+    type: "string",
+    description:
+      "An opaque value that accompanies `search-stopped`. Repeat the request with it to continue the search for `last`.",
+  },
   snapshotTrimmed: {
     const: true,
     description: "Present if `from=snapshot` found no snapshot because it was trimmed.",
   },
   stale: {
     type: "boolean",
-    description: "True if the captured stream may differ from its table.",
+    description:
+      "True if the stream may differ from its captured table, or from a mirror's upstream.",
   },
   access: {
     type: "string",

@@ -4,6 +4,7 @@
 #include "api/durable/event_text.hpp"
 #include "api/durable/reading.hpp"
 #include "api/read/event_stream_session.hpp"
+#include "api/read/gap_answer.hpp"
 #include "base/ascii.hpp"
 #include "delivery/writer_sink.hpp"
 #include "hub/stream_subscription.hpp"
@@ -67,6 +68,7 @@ void begin_event_stream(exchange& request, const read_start& start, opened_read 
     head.set("Cache-Control", "no-store, no-cache, no-transform");
     head.set("X-Accel-Buffering", "no");
     if (start.state.type.is_binary()) head.set("Stream-SSE-Data-Encoding", "base64");
+    add_notice(request, head, start.notice);
     auto& session = event_stream_session::start(request, std::move(head), {.sends_retry = false});
     if (const auto duration = start.stay_max()) session.end_after(*duration);
     session.subscribe(std::move(opened), std::make_unique<event_sink>(session.out(), start));

@@ -20,6 +20,7 @@ struct read_start {
     store::offset_t after = 0;
     std::string cursor;            // For the answers to live reads.
     std::string partial_character; // SSE: the bytes before `after` that begin the next character.
+    read_notice notice;
 
     /// A live read ends after this time, so that the reader's return renews the stream's TTL.
     [[nodiscard]] std::optional<std::chrono::milliseconds> stay_max() const;

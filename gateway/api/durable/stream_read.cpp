@@ -6,6 +6,7 @@
 #include "api/durable/wire.hpp"
 #include "api/exchange/answers.hpp"
 #include "api/exchange/conditions.hpp"
+#include "api/read/gap_answer.hpp"
 #include "api/read/replica_wait.hpp"
 #include "base/utc_time.hpp"
 #include "base/utf8.hpp"
@@ -144,10 +145,11 @@ std::string tag_of(const read_start& start, const read_part& part) {
     auto tag =
         '"' + std::to_string(start.after) + '-' + offset_text(part.through, part.bounds.epoch);
     if (part.through >= part.bounds.head) tag += part.bounds.is_closed ? "-closed" : "-head";
+    if (!start.notice.empty()) tag += '-' + start.notice.join("-");
     return tag + '"';
 }
 
-net::response part_answer(const exchange& request, const read_start& start, read_part part) {
+net::response part_answer(exchange& request, const read_start& start, read_part part) {
     const bool is_live = !start.cursor.empty();
     net::response answer(is_live && part.through == start.after ? 204 : 200);
     if (answer.status == 204 || value_or(request.query.find("offset"), "") == "now") {
@@ -162,6 +164,7 @@ net::response part_answer(const exchange& request, const read_start& start, read
     tell_place(answer, part.bounds, part.through);
     if (part.through >= part.bounds.head) answer.set("Stream-Up-To-Date", "true");
     if (is_live) answer.set("Stream-Cursor", start.cursor);
+    add_notice(request, answer, start.notice);
     if (answer.status == 200) answer.body = std::move(part.body);
     answer.is_exact = true;
     return answer;
@@ -180,6 +183,8 @@ answer_t read_stream(exchange& request) {
     if (mode != read_mode::at_once) refuse_while_draining(request, "subscriptions");
     read_start start;
     const auto offset = value_or(request.query.find("offset"), "-1");
+    hub& shard_hub = request.shard.hub;
+    start.notice.add_if(shard_hub.is_stale(request.names[0]), omission::stale);
     start.state = co_await look_up_for(request, offset);
     const auto& bounds = start.state.bounds;
     if (!bounds.exists) throw no_such_stream();
@@ -189,19 +194,23 @@ answer_t read_stream(exchange& request) {
         start.cursor = next_cursor(value_or(request.query.find("cursor"), ""));
     if (start.state.renewed_rule() && !is_replica(request.shard)) co_await renew_ttl(request);
 
-    if (mode == read_mode::event_stream) {
-        if (start.state.type.essence.starts_with("text/") && start.after > bounds.horizon)
-            start.partial_character = co_await read_partial_character(request, start.after);
-        opened_read opened = co_await open_live(request, start, read_kind::live);
-        begin_event_stream(request, start, std::move(opened));
-        co_return std::nullopt;
-    }
-    read_part part;
+    read_part part{bounds};
     if (mode == read_mode::long_poll && start.after == bounds.head && !bounds.is_closed)
         part = co_await wait_for_part(request, start);
-    else
+    else if (mode != read_mode::event_stream)
         part = co_await read_stored(request, start, offset == "-1");
-    co_return part_answer(request, start, std::move(part));
+    if (offset == "-1") {
+        const auto lost = co_await shard_hub.losses().lost_events(request.names[0], part.bounds);
+        start.notice.add(lost);
+    }
+    start.notice.add_if(shard_hub.is_stale(request.names[0]), omission::stale);
+    if (mode != read_mode::event_stream) co_return part_answer(request, start, std::move(part));
+
+    if (start.state.type.essence.starts_with("text/") && start.after > bounds.horizon)
+        start.partial_character = co_await read_partial_character(request, start.after);
+    opened_read opened = co_await open_live(request, start, read_kind::live);
+    begin_event_stream(request, start, std::move(opened));
+    co_return std::nullopt;
 }
 
 } // namespace streamld::api::durable

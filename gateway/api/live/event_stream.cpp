@@ -54,13 +54,18 @@ void follow_pattern(event_stream_session& session, opened_read read, const sse_o
     const pattern_opening& start = read.pattern;
     auto output = std::make_unique<pattern_sse_sink>(session.out(), options);
     // At the head, the subscription itself reports the position at once.
-    if (start.from.place < start.head)
-        output->signal(
-            {.kind = signal_kind::position,
-             .pattern = read.request.name(),
-             .position = position_text(start.from)}
-        );
+    if (start.from.place < start.head || !start.notice.empty())
+        output->send(read.signal_at_start(signal_kind::position), start.notice);
+    if (start.notice.has(omission::stale) && options.has_staleness_event)
+        output->signal(read.signal_at_start(signal_kind::stale));
     session.subscribe(std::move(read), std::move(output));
+}
+
+read_notice combined_notice(std::span<const opened_read> reads) {
+    read_notice all = reads.size() == 1 ? reads.front().notice() : read_notice();
+    for (const opened_read& read : reads)
+        all.add(read.notice());
+    return all;
 }
 
 void follow_named(
@@ -72,9 +77,9 @@ void follow_named(
         outputs.push_back(response->add(read.request.stream, read.stream));
     // This precedes the first position, which can tell the client that it has caught up.
     for (const opened_read& read : reads)
-        if (read.stream.is_stale && options.has_staleness_event)
-            response->signal({signal_kind::stale, read.request.stream});
-    response->begin();
+        if (read.notice().has(omission::stale) && options.has_staleness_event)
+            response->signal(read.signal_at_start(signal_kind::stale));
+    response->begin(combined_notice(reads));
     for (std::size_t i = 0; i < reads.size(); ++i)
         session.subscribe(std::move(reads[i]), std::move(outputs[i]));
     // This comes last, so that a client that has its response is already listed and counted.
@@ -112,12 +117,14 @@ answer_t answer_event_stream(exchange& request, std::vector<std::string> streams
     if (is_over) {
         net::response no_content{204};
         no_content.set("Cache-Control", "no-store");
+        add_notice(request, no_content, combined_notice(reads));
         co_return no_content;
     }
     if (streams.empty())
         if (const auto access = request.rights.fingerprint_for(reads.front().request.name());
             !access.empty())
             set_exposed(request, head, "StreamLD-Access", access);
+    add_notice(request, head, combined_notice(reads));
     if (request.is_head) co_return head;
 
     request.rights.take_seat();

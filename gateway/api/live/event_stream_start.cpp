@@ -195,6 +195,10 @@ read_event_stream_start(const exchange& request, const std::vector<std::string>&
             kind::invalid_parameter,
             "`epoch` applies only to a single stream; with several streams, use safe=true"
         );
+    if (streams.size() > 1 && request.query.find("search") != nullptr)
+        throw problem(
+            kind::invalid_parameter, "`search` applies only to a single stream or a pattern"
+        );
     // A raw reader has no ID before its first event, so a reconnect at the head would skip events.
     const auto when_absent =
         start.options.format.is_raw() ? store::start_kind::after : store::start_kind::live;

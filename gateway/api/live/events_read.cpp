@@ -118,8 +118,11 @@ answer_t read_by_pattern(exchange& request) {
 } // namespace
 
 subscribe_request requested_read(const exchange& request, store::start_kind when_absent) {
-    if (request.names.empty()) return read_pattern_subscription(request.query, when_absent);
-    return read_subscribe_request(request.names[0], request.query, when_absent);
+    auto wanted = request.names.empty()
+                      ? read_pattern_subscription(request.query, when_absent)
+                      : read_subscribe_request(request.names[0], request.query, when_absent);
+    wanted.is_strict = request.query.flag("strict");
+    return wanted;
 }
 
 answer_t read_events(exchange& request) {

@@ -46,6 +46,7 @@ answer_t answer_ndjson(exchange& request) {
     head.set("Content-Type", "application/x-ndjson");
     head.set("Cache-Control", "no-cache");
     head.set("Vary", read_varies_by);
+    add_notice(request, head, opened.notice());
     std::unique_ptr<gzip_writer> gzip;
     if (gzip_preference_of(request) != gzip_preference::none) {
         head.set("Content-Encoding", "gzip");
@@ -57,7 +58,7 @@ answer_t answer_ndjson(exchange& request) {
         const journal_position& from = opened.pattern.from;
         const journal_position next{from.epoch, opened.pattern.head, 0, from.origins};
         head.set("Link", next_pattern_link(request.query, next, format));
-        lines = std::make_unique<writer_sink>(out);
+        lines = std::make_unique<pattern_ndjson_sink>(out);
     } else {
         lines = std::make_unique<ndjson_sink>(out, limit);
     }

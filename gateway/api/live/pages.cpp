@@ -47,8 +47,7 @@ page_facts facts_at_start(const opened_read& opened, wire_format format, std::si
         .after = opened.stream.after,
         .limit = limit,
         .latest_through = opened.stream.latest_through,
-        .is_snapshot_trimmed = opened.stream.is_snapshot_trimmed,
-        .is_stale = opened.stream.is_stale,
+        .notice = opened.notice(),
         .format = format,
     };
 }
@@ -57,7 +56,8 @@ void count_events(page_facts& facts, const page_sink& page, const stream_subscri
     facts.last = page.last();
     facts.count = page.count();
     facts.scanned = page.wants_more() ? source.scanned() : source.position();
-    facts.is_stale = page.staleness_change().value_or(facts.is_stale);
+    if (page.staleness_change()) facts.notice.remove(omission::stale);
+    facts.notice.add_if(page.staleness_change() == true, omission::stale);
 }
 
 /// `before` asks for the last events up to that number.
@@ -115,6 +115,7 @@ answer_t poll_stream(exchange& request, opened_read opened, page_options options
 
 answer_t poll_pattern(exchange& request, opened_read opened, page_options options) {
     const journal_place start = opened.pattern.from.place;
+    read_notice notice = opened.notice();
     pattern_page_sink page(options.limit, page_bytes_max, options.format.is_cloud_event());
     bounded_read read(request, transport::longpoll, std::move(opened), page);
     const auto& source = read.source<pattern_subscription>();
@@ -126,7 +127,8 @@ answer_t poll_pattern(exchange& request, opened_read opened, page_options option
     co_await read.poll(has_timed_out);
 
     if (const auto& gap = page.told_gap()) co_return gap_response(*gap, options.format.is_jsonld());
-    co_return pattern_page_response(request, source, page, options.format);
+    notice.add_if(source.reads_stale_stream(), omission::stale);
+    co_return pattern_page_response(request, source, page, notice, options.format);
 }
 
 } // namespace
@@ -143,6 +145,8 @@ answer_t answer_page(exchange& request, wire_format format) {
         page_facts facts = facts_at_start(opened, format, wanted.page_size.events_max);
         page_sink page(facts.limit, page_bytes_max);
         const offset_t end = co_await fill_page(request, std::move(opened), page, facts);
+        // The client of a backward page does not read on, so no later request would report the gap.
+        if (wanted.through && page.told_gap()) continue;
         // A backward page that is too large must lose its oldest events, not its newest.
         if (wanted.through && facts.count > 0 && !page.is_full() && facts.scanned < end) {
             const offset_t fitting = end - static_cast<offset_t>(facts.count);

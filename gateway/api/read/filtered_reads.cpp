@@ -12,20 +12,24 @@ constexpr offset_t scan_step_events = 1024;
 
 } // namespace
 
-boost::asio::awaitable<store::position> locate_last_matches(
+boost::asio::awaitable<last_matches> locate_last_matches(
     store::engine& engine,
-    store::read_request request,
+    const hub& shard_hub,
+    const std::string& stream,
     const view_options& view,
-    store::deadline_t deadline
+    search_cursor search
 ) {
+    const auto deadline = read_deadline(shard_hub.limits());
     const store::start_point live;
-    request.key = view.only_key();
-    store::position start = co_await engine.locate(request.stream, live, request.key, deadline);
-    const offset_t end = std::min(request.through, start.info.bounds.head);
-    std::size_t count = std::exchange(request.events_max, scan_step_events);
+    store::read_request request{
+        .stream = stream, .events_max = scan_step_events, .key = view.only_key()};
+    const store::position current = co_await engine.locate(stream, live, request.key, deadline);
+    const store::stream_bounds& bounds = current.info.bounds;
+    const offset_t end = std::min(search.through, bounds.head);
+    auto count = static_cast<std::size_t>(search.count);
     const auto distance = static_cast<offset_t>(view.is_filtered() ? scanned_events_max : count);
-    const offset_t lowest = std::min(end, std::max(start.info.bounds.horizon, end - distance));
-    start.after = view.is_filtered() ? end : lowest;
+    const offset_t lowest = std::min(end, std::max(bounds.horizon, end - distance));
+    last_matches start{view.is_filtered() ? end : lowest, bounds.head};
     while (count > 0 && start.after > lowest) {
         request.through = start.after;
         request.after = start.after = std::max(lowest, start.after - scan_step_events);
@@ -39,6 +43,14 @@ boost::asio::awaitable<store::position> locate_last_matches(
         }
         if (matches.size() >= count) start.after = matches[matches.size() - count] - 1;
         count -= std::min(count, matches.size());
+    }
+    if (count == 0) co_return start;
+    if (lowest <= bounds.horizon) {
+        const offset_t wanted = view.is_filtered() ? 0 : std::max<offset_t>(end - distance, 0);
+        const auto lost = co_await shard_hub.losses().lost_events(stream, bounds, wanted, end);
+        start.notice.add(lost);
+    } else if (view.is_filtered()) {
+        start.notice.stop_search({static_cast<offset_t>(count), lowest});
     }
     co_return start;
 }

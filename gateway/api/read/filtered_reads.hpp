@@ -8,13 +8,19 @@
 
 namespace streamld::api {
 
-/// Returns the cursor before the last `request.events_max` matching events up to `request.through`,
-/// or the cursor at which the search has stopped.
-boost::asio::awaitable<store::position> locate_last_matches(
+struct last_matches {
+    offset_t after = 0; // Precedes the matching events, or is where the search has stopped.
+    offset_t head = 0;
+    read_notice notice = {};
+};
+
+/// Searches for the last `search.count` matching events up to `search.through`.
+boost::asio::awaitable<last_matches> locate_last_matches(
     store::engine& engine,
-    store::read_request request,
+    const hub& shard_hub,
+    const std::string& stream,
     const view_options& view,
-    store::deadline_t deadline
+    search_cursor search
 );
 
 /// False only if the view certainly sends nothing after `request.after`, up to `request.through`.

@@ -1,5 +1,7 @@
 #include "api/read/gap_answer.hpp"
 
+#include "api/exchange/answers.hpp"
+
 namespace streamld::api {
 
 net::response gap_response(const read_signal& gap, bool is_jsonld) {
@@ -9,6 +11,11 @@ net::response gap_response(const read_signal& gap, bool is_jsonld) {
     response.set("Cache-Control", "no-store");
     response.body = signal_json(gap, is_jsonld);
     return response;
+}
+
+void add_notice(exchange& request, net::response& answer, const read_notice& notice) {
+    if (!notice.empty()) set_exposed(request, answer, "StreamLD-Incomplete", notice.join(", "));
+    if (notice.search) set_exposed(request, answer, "StreamLD-Search", notice.search->text());
 }
 
 } // namespace streamld::api

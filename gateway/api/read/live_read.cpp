@@ -8,6 +8,7 @@
 #include "auth/policy.hpp"
 #include "hub/pattern/pattern_subscription.hpp"
 #include "hub/pattern/saved_positions.hpp"
+#include "hub/pattern/stale_streams.hpp"
 #include "hub/stream_subscription.hpp"
 
 namespace streamld::api {
@@ -19,6 +20,7 @@ open_stream(shard_services& shard, const subscribe_request& request, wire_format
     const bool is_range = has_fixed_end(request.kind);
     // This precedes all reads, so that a page without the repair's events is still marked as stale.
     const bool is_stale = shard.hub.is_stale(request.stream);
+    read_notice notice;
     open_request wanted{
         .stream = request.stream,
         .start = request.start,
@@ -27,24 +29,27 @@ open_stream(shard_services& shard, const subscribe_request& request, wire_format
         .format = {format, request.view},
         .latest_through = request.latest_through,
         .kind = request.kind,
-        .page_size = request.page_size};
+        .page_size = request.page_size,
+        .is_strict = request.is_strict,
+        .allows_lost_rows = request.allows_lost_rows};
     offset_t through = request.through.value_or(store::offset_max);
     // The store can only count back from the head, and only all events or those of one key.
     const bool needs_search = request.through || !request.view.is_simple();
     if (request.start.kind == store::start_kind::last && needs_search) {
-        const store::read_request last{
-            .stream = request.stream,
-            .through = through,
-            .events_max = static_cast<std::size_t>(request.start.value)};
+        const search_cursor last =
+            request.search.value_or(search_cursor{request.start.value, through});
         const auto matches = co_await locate_last_matches(
-            shard.shared.engine, last, request.view, read_deadline(shard.hub.limits())
+            shard.shared.engine, shard.hub, request.stream, request.view, last
         );
         wanted.start = {store::start_kind::after, matches.after};
-        through = std::min(through, matches.info.bounds.head);
+        through = std::min(through, matches.head);
+        notice = matches.notice;
     }
     if (is_range) wanted.through = through;
     opening found = co_await shard.hub.open(std::move(wanted));
-    found.is_stale = is_stale;
+    notice.add(found.notice);
+    notice.add_if(is_stale, omission::stale);
+    found.notice = notice;
     if (is_range && !found.bounds.exists)
         throw problem(
             kind::unknown_stream,
@@ -70,6 +75,7 @@ boost::asio::awaitable<pattern_opening> open_pattern(
 ) {
     pattern_start start{request.pattern->after, request.start, request.is_from_latest()};
     start.granted = granted_streams(rights.allowed(), request);
+    start.search = request.search;
     const std::string& consumer = request.start.consumer;
     if (!consumer.empty()) {
         // With less than the whole pattern, the consumer would skip the events of other streams.
@@ -84,7 +90,10 @@ boost::asio::awaitable<pattern_opening> open_pattern(
         start.after = parse_position(saved).value_or(journal_position());
     }
     const feed_key feed{request.pattern->names, format, request.view};
-    co_return co_await shard.feeds.open(feed, std::move(start));
+    const bool is_stale = has_stale_stream(shard.hub, feed.pattern, start.granted);
+    pattern_opening found = co_await shard.feeds.open(feed, std::move(start));
+    found.notice.add_if(is_stale, omission::stale);
+    co_return found;
 }
 
 std::unique_ptr<subscription>
@@ -106,6 +115,11 @@ make_subscription(hub& shard_hub, const live_client& client, opened_read& opened
 std::optional<read_signal> opened_read::gap() const {
     if (pattern.verdict == store::verdict::resolvable) return stream.gap;
     return pattern_gap(request.name(), pattern.verdict);
+}
+
+read_signal opened_read::signal_at_start(signal_kind kind) const {
+    if (!request.pattern) return {kind, request.stream, stream.after};
+    return {.kind = kind, .pattern = request.name(), .position = position_text(pattern.from)};
 }
 
 boost::asio::awaitable<opened_read> open_read(

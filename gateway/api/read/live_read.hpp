@@ -15,6 +15,11 @@ struct opened_read {
     pattern_opening pattern; // Unused for a stream.
 
     [[nodiscard]] std::optional<read_signal> gap() const;
+    [[nodiscard]] read_signal signal_at_start(signal_kind kind) const;
+
+    [[nodiscard]] const read_notice& notice() const noexcept {
+        return request.pattern ? pattern.notice : stream.notice;
+    }
 };
 
 /// The read will miss no event that is published after this call. Throws store::error, or problem

@@ -49,7 +49,9 @@ read_newest_in_pattern(shard_services& shard, const access& rights, const name_p
         return names.has(stream) && rights.may(auth::right::subscribe, stream);
     };
     const view_options unfiltered;
-    wanted.from.place = co_await locate_last(engine, limits, wanted, unfiltered, 1);
+    const search_cursor one_event{1};
+    const located_start start = co_await locate_last(engine, limits, wanted, unfiltered, one_event);
+    wanted.from.place = start.place;
     journal_slice slice = co_await read_slice(engine, limits, wanted);
     if (slice.pieces.empty()) co_return store::event_page{};
     co_return std::move(slice.pieces.front().page);

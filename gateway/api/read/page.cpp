@@ -3,6 +3,7 @@
 #include "api/exchange/answers.hpp"
 #include "api/exchange/conditions.hpp"
 #include "api/http/problem.hpp"
+#include "api/read/gap_answer.hpp"
 #include "base/json_string.hpp"
 #include "base/percent_encoding.hpp"
 #include "encoding/cloud_event_rules.hpp"
@@ -36,8 +37,12 @@ void add_page_headers(net::response& answer, wire_format format) {
     answer.set("Cache-Control", "no-cache");
 }
 
-/// Adds the ETag, or returns 304 if If-None-Match has it. See page_tag() for `version`.
-net::response tag_page(const exchange& request, net::response page, const std::string& version) {
+/// Adds the notice and the ETag, or returns 304 if If-None-Match has that tag. See page_tag() for
+/// `version`.
+net::response finish_page(
+    exchange& request, net::response page, const read_notice& notice, const std::string& version
+) {
+    add_notice(request, page, notice);
     if (request.query.find("wait") != nullptr) return page;
     const std::string tag = page_tag(page, version);
     // The tag is weak because the compressed and the uncompressed page share it.
@@ -64,18 +69,20 @@ std::string view_parameters(const parameters& query) {
     );
 }
 
-/// The same read, one page on. It names the epoch, so that nobody pages on in another log.
+/// The link leads to a gap after a trim or a restore, because its client compares no fields.
 std::string next_link(const exchange& request, const page_facts& facts, store::offset_t next) {
     std::string link =
         "</streams/" + percent_encode(facts.stream) + "/events?after=" + std::to_string(next);
     if (facts.latest_through) link += "&latestThrough=" + std::to_string(*facts.latest_through);
+    if (next < facts.latest_through && facts.notice.has(omission::rows_lost))
+        link += "&allowLostRows=true";
     const bool has_limit =
         request.query.find("limit") != nullptr || request.query.find("last") != nullptr;
     if (has_limit) link += "&limit=" + std::to_string(facts.limit);
     link += view_parameters(request.query);
     link += lasting_wait(request.query, facts.format);
     if (!facts.bounds.epoch.empty()) link += "&epoch=" + facts.bounds.epoch;
-    return link + ">; rel=\"next\"";
+    return link + "&strict=true>; rel=\"next\"";
 }
 
 /// A list has no place for what a page says about itself, so headers do.
@@ -86,7 +93,7 @@ net::response cloud_batch_response(
     answer.body.append("[").append(items).append("]");
     set_exposed(request, answer, "StreamLD-Next", std::to_string(next));
     if (facts.bounds.exists) set_exposed(request, answer, "StreamLD-Epoch", facts.bounds.epoch);
-    if (facts.is_stale) set_exposed(request, answer, "StreamLD-Stale", "true");
+    if (facts.notice.has(omission::stale)) set_exposed(request, answer, "StreamLD-Stale", "true");
     const bool has_more = next < facts.bounds.head;
     if (facts.bounds.is_closed && !has_more)
         set_exposed(request, answer, "StreamLD-Closed", "true");
@@ -116,7 +123,9 @@ net::response page_response(exchange& request, const page_facts& facts, std::str
     const auto next = is_full ? facts.last : std::max(facts.after, facts.scanned);
     const std::string version = stream_tag(facts.bounds) + facts.bounds.epoch;
     if (facts.format.is_cloud_event())
-        return tag_page(request, cloud_batch_response(request, facts, items, next), version);
+        return finish_page(
+            request, cloud_batch_response(request, facts, items, next), facts.notice, version
+        );
     net::response answer;
     answer.body.reserve(items.size() + 512);
     json_object body(answer.body);
@@ -129,8 +138,8 @@ net::response page_response(exchange& request, const page_facts& facts, std::str
     body.number("after", facts.after).number("next", next).number("head", facts.bounds.head);
     if (facts.latest_through && next < std::max(*facts.latest_through, facts.bounds.horizon))
         body.number("latestThrough", *facts.latest_through);
-    if (facts.is_snapshot_trimmed) body.boolean("snapshotTrimmed", true);
-    if (facts.is_stale) body.boolean("stale", true);
+    facts.notice.add_fields(body);
+    if (facts.notice.has(omission::stale)) body.boolean("stale", true);
     if (const auto oldest = facts.bounds.oldest_available())
         body.number("oldestAvailable", *oldest);
     if (facts.bounds.is_closed && next >= facts.bounds.head) {
@@ -141,7 +150,7 @@ net::response page_response(exchange& request, const page_facts& facts, std::str
 
     if (next < facts.bounds.head) answer.set("Link", next_link(request, facts, next));
     add_page_headers(answer, facts.format);
-    return tag_page(request, std::move(answer), version);
+    return finish_page(request, std::move(answer), facts.notice, version);
 }
 
 std::string
@@ -157,8 +166,11 @@ net::response pattern_page_response(
     exchange& request,
     const pattern_subscription& reader,
     const pattern_page_sink& page,
+    read_notice notice,
     wire_format format
 ) {
+    notice.add_if(page.has_trimmed_stream(), omission::trimmed);
+    const bool is_caught_up = reader.is_caught_up() && !page.has_late_gap();
     net::response answer;
     const std::string next = position_text(reader.position());
     if (format.is_cloud_event()) {
@@ -169,12 +181,13 @@ net::response pattern_page_response(
         if (format.is_jsonld()) body.text("@context", jsonld_context_url());
         body.text("@type", "PatternPage").text("match", reader.name());
         body.raw("events", page.events()).raw("signals", page.signals());
-        body.text("next", next).boolean("caughtUp", reader.is_caught_up()).close();
+        notice.add_fields(body);
+        body.text("next", next).boolean("caughtUp", is_caught_up).close();
     }
-    if (!reader.is_caught_up() || !lasting_wait(request.query, format).empty())
+    if (!is_caught_up || !lasting_wait(request.query, format).empty())
         answer.set("Link", next_pattern_link(request.query, reader.position(), format));
     add_page_headers(answer, format);
-    return tag_page(request, std::move(answer), next);
+    return finish_page(request, std::move(answer), notice, next);
 }
 
 } // namespace streamld::api

@@ -32,8 +32,7 @@ struct page_facts {
     std::size_t limit = 100;
     store::offset_t scanned = 0;                   // max(after, head) if the page is not full.
     std::optional<store::offset_t> latest_through; // Set for a table reader; see cursor.
-    bool is_snapshot_trimmed = false;
-    bool is_stale = false;
+    read_notice notice;
     wire_format format;
 
     /// The page is of the moment when `head` was the newest event.
@@ -59,6 +58,7 @@ next_pattern_link(const parameters& query, const journal_position& next, wire_fo
     exchange& request,
     const pattern_subscription& reader,
     const pattern_page_sink& page,
+    read_notice notice,
     wire_format format
 );
 

@@ -3,6 +3,7 @@
 #include "api/http/problem.hpp"
 #include "base/ascii.hpp"
 #include "base/json_string.hpp"
+#include "base/split.hpp"
 #include "base/units.hpp"
 #include "hub/pattern/pattern_start.hpp"
 #include "store/common/json_text.hpp"
@@ -167,6 +168,25 @@ void parse_epoch(const std::string& text, subscribe_request& into) {
     into.epoch = text;
 }
 
+void parse_search(const std::string& text, subscribe_request& into) {
+    std::string_view rest = text;
+    const auto count = parse_offset(take_until(rest, '-'));
+    const auto through = parse_offset(rest);
+    if (into.start.kind != store::start_kind::last || !count || !through ||
+        *count > into.start.value)
+        throw problem(
+            kind::invalid_parameter,
+            "`search` must be the value that the gateway returned for the same `last` and filters"
+        );
+    into.search = {*count, *through};
+}
+
+void parse_allow_lost_rows(const std::string& text, subscribe_request& into) {
+    if (text != "true" && text != "false")
+        throw problem(kind::invalid_parameter, "`allowLostRows` must be `true` or `false`");
+    into.allows_lost_rows = text == "true" && !into.is_from_latest();
+}
+
 // The options are parsed in this order.
 constexpr read_option option_table[] = {
     {.name = "after",
@@ -192,6 +212,8 @@ constexpr read_option option_table[] = {
     {.name = "where", .parse = parse_where, .supports_patterns = true, .count_max = 16},
     {.name = "removals", .parse = parse_removals, .supports_patterns = true, .is_flag = true},
     {.name = "conflate", .parse = parse_conflate, .supports_patterns = true},
+    {.name = "search", .parse = parse_search, .supports_patterns = true},
+    {.name = "allowLostRows", .parse = parse_allow_lost_rows, .is_flag = true},
 };
 
 subscribe_request parse_read_options(const parameters& query, subscribe_request request) {

@@ -6,6 +6,7 @@
 #include "base/name_pattern.hpp"
 #include "hub/next_step.hpp"
 #include "hub/pattern/journal_position.hpp"
+#include "hub/read_notice.hpp"
 #include "hub/shared_reads.hpp"
 #include "hub/view.hpp"
 #include "store/engine.hpp"
@@ -33,9 +34,12 @@ struct subscribe_request {
     view_options view;
     std::chrono::steady_clock::time_point received_at = std::chrono::steady_clock::now();
     read_kind kind = read_kind::live;
-    // These apply only to read_kind::page.
+    // The next two apply only to read_kind::page.
     std::optional<store::offset_t> through; // The page ends here instead of at the head.
     read_size page_size;
+    std::optional<search_cursor> search; // Continues the search for `last`.
+    bool is_strict = false;              // See open_request for these two.
+    bool allows_lost_rows = false;
 
     [[nodiscard]] bool is_from_latest() const noexcept {
         return latest_through == store::offset_max;

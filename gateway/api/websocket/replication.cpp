@@ -111,6 +111,12 @@ answer_t answer_replication(exchange& request) {
     names.public_url = request.host_url();
     std::vector<subscribe_request> asked = read_queries(request, names);
     const bool tells_heartbeats = wants_heartbeats(request.query);
+    const std::string* const ref = request.query.find("ref");
+    if (ref != nullptr && !store::is_valid_key(*ref))
+        throw problem(
+            kind::invalid_parameter,
+            "`ref` must be 1 to 512 bytes of UTF-8 without control characters"
+        );
     shard_services& shard = request.shard;
     const std::string subprotocol = choose_subprotocol(request.request());
     auto connection = std::make_unique<net::websocket_connection>(shard.turn.loop());
@@ -151,6 +157,7 @@ answer_t answer_replication(exchange& request) {
     );
     session->set_client(client);
     if (tells_heartbeats) session->tell_heartbeats();
+    if (ref != nullptr) session->set_url_ref(*ref);
     session->begin(std::move(start));
     shard.sessions.spawn("websocket session", websocket_session::run(std::move(session)));
     co_return std::nullopt;

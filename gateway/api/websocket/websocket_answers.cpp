@@ -20,7 +20,7 @@ subscribed_answer(std::string_view stream, const opening& found, std::string_vie
     answer.number("after", found.after).number("head", found.bounds.head);
     const offset_t latest_through = found.latest_through.value_or(0);
     if (found.after < latest_through) answer.number("latestThrough", latest_through);
-    if (found.is_snapshot_trimmed) answer.boolean("snapshotTrimmed", true);
+    found.notice.add_fields(answer);
     answer.raw("ref", ref_json).close();
     return text;
 }
@@ -38,6 +38,7 @@ std::string unsubscribed_answer(std::string_view stream, std::string_view ref_js
 std::string pattern_subscribed_answer(
     std::string_view pattern,
     const journal_position& from,
+    const read_notice& notice,
     std::string_view access,
     std::string_view ref_json
 ) {
@@ -45,6 +46,7 @@ std::string pattern_subscribed_answer(
     json_object answer{text};
     answer.text("@type", "Subscribed").text("match", pattern);
     if (!access.empty()) answer.text("access", access);
+    notice.add_fields(answer);
     answer.text("position", position_text(from)).raw("ref", ref_json).close();
     return text;
 }

@@ -23,6 +23,7 @@ subscribed_answer(std::string_view stream, const opening& found, std::string_vie
 [[nodiscard]] std::string pattern_subscribed_answer(
     std::string_view pattern,
     const journal_position& from,
+    const read_notice& notice,
     std::string_view access,
     std::string_view ref_json
 );

@@ -116,9 +116,9 @@ boost::asio::awaitable<void> websocket_session::end(std::exception_ptr failure) 
 void websocket_session::begin(websocket_start start) {
     for (auto& result : start.subscriptions) {
         if (const auto* rejection = std::get_if<problem>(&result))
-            send(rejection->to_message({}));
+            send(rejection->to_message(url_ref_json_));
         else
-            follow(std::get<opened_read>(std::move(result)), {});
+            follow(std::get<opened_read>(std::move(result)), url_ref_json_);
     }
     if (start.has_store_failed) close_after_store_failure();
 }
@@ -266,12 +266,15 @@ void websocket_session::follow(opened_read opened, const std::string& ref_json) 
     const std::string& name = opened.request.name();
     if (!ref_json.empty() && opened.request.pattern)
         send(pattern_subscribed_answer(
-            name, opened.pattern.from, rights_.fingerprint_for(name), ref_json
+            name, opened.pattern.from, opened.notice(), rights_.fingerprint_for(name), ref_json
         ));
     else if (!ref_json.empty())
         send(subscribed_answer(name, opened.stream, ref_json));
-    opened.stream.is_stale = false; // The subscription then reports it as its first message.
+    else if (!opened.request.allows_lost_rows)
+        opened.stream.notice = {}; // This client is not told, so it needs a gap for a later loss.
     auto output = std::make_unique<websocket_sink>(*connection_, ref_json, is_jsonld_);
+    if (opened.notice().has(omission::stale))
+        output->signal(opened.signal_at_start(signal_kind::stale));
     subscriptions_.add(std::move(opened), std::move(output), ref_json);
 }
 

@@ -44,6 +44,9 @@ public:
     /// The client wants to see them as messages.
     void tell_heartbeats() noexcept { tells_heartbeats_ = true; }
 
+    /// Gives a `ref` to the subscriptions of the URL, so that they receive signals.
+    void set_url_ref(std::string_view ref) { append_json_string(url_ref_json_, ref); }
+
     /// Follows what was opened for the handshake, and tells what could not be.
     void begin(websocket_start start);
 
@@ -81,6 +84,7 @@ private:
     std::uint64_t client_ = 0;
     std::vector<subscribe_request> asked_;    // They wait for a token.
     std::unique_ptr<retention::lease> lease_; // Null until a publish has `untilDisconnect`.
+    std::string url_ref_json_;
     nursery jobs_;
     subscription_set subscriptions_;
     std::vector<reader_place> last_positions_; // For the log.

@@ -4,7 +4,6 @@
 #include "base/json_string.hpp"
 #include "base/websocket_frame.hpp"
 #include "encoding/cloud_events.hpp"
-#include "hub/signal.hpp"
 
 namespace streamld {
 
@@ -21,6 +20,24 @@ std::string feed_members(const feed_key& feed, std::string_view position) {
     return members.append(R"(,"position":")").append(position).append("\"");
 }
 
+bool is_before_start(
+    const journal_position& from, const store::journal_entry& entry, const store::event_view& event
+) {
+    return entry.position <= from.began && event.created_at_ms() < from.since;
+}
+
+bool has_trimmed_gap(const journal_position& from, const journal_slice::piece& piece) {
+    using enum store::reader_kind;
+    const auto table_kind = from.allows_lost_rows ? partial_table : table;
+    if (piece.judge(from.place.table_stream ? table_kind : log).gap != store::verdict::trimmed)
+        return false;
+    // The trimmed events are older than the first one that is left.
+    return piece.page.events.empty() ||
+           !is_before_start(from, piece.entry, piece.page.events.front());
+}
+
+} // namespace
+
 read_signal signal_of(item_kind kind, const journal_slice::piece& piece) {
     const store::journal_entry& entry = piece.entry;
     if (kind == item_kind::ended)
@@ -34,8 +51,6 @@ read_signal signal_of(item_kind kind, const journal_slice::piece& piece) {
     }
     return gap;
 }
-
-} // namespace
 
 void feed_block::add(
     const feed_key& feed,
@@ -52,7 +67,7 @@ void feed_block::add(
         filter.reset();
         return add_signal(feed, from, item_kind::deleted, piece);
     }
-    if (!is_table && piece.page.bounds.horizon > entry.after) {
+    if (has_trimmed_gap(from, piece)) {
         filter.reset();
         add_signal(feed, from, item_kind::trimmed, piece);
     }
@@ -61,7 +76,7 @@ void feed_block::add(
     journal_position at;
     for (std::size_t i = 0; i < piece.page.events.size(); ++i) {
         const store::event_view& stored = piece.page.events[i];
-        if (entry.position <= from.began && stored.created_at_ms() < from.since) continue;
+        if (is_before_start(from, entry, stored)) continue;
         const auto event = filter.apply(feed.view, events, i);
         if (!event) continue;
         if (!builder) {
@@ -96,8 +111,12 @@ void feed_block::add_event(
 void feed_block::add_signal(
     const feed_key& feed, journal_position at, item_kind kind, const journal_slice::piece& piece
 ) {
-    at.place = kind == item_kind::trimmed ? place_behind(piece.entry, piece.page.bounds.horizon)
-                                          : journal_place{piece.entry.position};
+    if (at.place.table_stream)
+        at.place = {piece.entry.position, piece.page.bounds.floor(), piece.entry.stream};
+    else if (kind == item_kind::trimmed)
+        at.place = place_behind(piece.entry, piece.page.bounds.horizon);
+    else
+        at.place = {piece.entry.position};
     const framing how = feed.format.how;
     const std::string position = position_text(at);
     const read_signal signal = signal_of(kind, piece);

@@ -6,6 +6,7 @@
 #include "encoding/frame.hpp"
 #include "hub/event_filter.hpp"
 #include "hub/pattern/journal_slice.hpp"
+#include "hub/signal.hpp"
 
 #include <cstdint>
 #include <memory>
@@ -32,6 +33,9 @@ struct feed_item {
     std::string stream;
     std::size_t end = 0; // Of its bytes, which begin where those of the one before end.
 };
+
+/// `kind` must not be `event`.
+[[nodiscard]] read_signal signal_of(item_kind kind, const journal_slice::piece& piece);
 
 class feed_block {
 public:

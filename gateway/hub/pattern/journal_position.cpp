@@ -46,6 +46,7 @@ std::string position_text(const journal_position& position) {
     if (position.began > position.place.entry || has_since)
         append_integer(text += '~', position.began);
     if (has_since) append_integer(text += '_', position.since);
+    if (position.allows_lost_rows && position.place.table_stream) text += "~0";
     if (const auto& stream = position.place.table_stream) append_base64url(text += "~~", *stream);
     return text;
 }
@@ -60,6 +61,7 @@ std::optional<journal_position> parse_position(std::string_view text) {
     if (!take_marked_number(text, '-', position.place.entry)) return std::nullopt;
     if (position.place.entry > 0 || text.find("~~") != std::string_view::npos)
         take_marked_number(text, '.', position.place.sequence);
+    position.allows_lost_rows = text.starts_with("~0~~");
     if (take_marked_number(text, '~', position.began))
         take_marked_number(text, '_', position.since);
     if (text.empty()) return position;

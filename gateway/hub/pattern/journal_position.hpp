@@ -44,6 +44,7 @@ struct journal_position {
     store::journal_origins origins = {};
     // Up to `began`, the reader skips events that are older than this, in milliseconds since 1970.
     std::int64_t since = 0;
+    bool allows_lost_rows = false; // While a table loads: its reader knows that it is partial.
 };
 
 /// Converts a position that one of the origins of `head` has issued to the journal of `head`.
@@ -51,6 +52,9 @@ void adopt_position(journal_position& position, const journal_position& head);
 
 /// `<epoch>-<entry>`, with `.<sequence>` inside an entry, and with `~<began>` while that lies
 /// ahead. `_<since>` can follow that. A place in a table ends with `~~<stream in base64url>`.
+/// There,
+/// `~0` stands for allows_lost_rows, because a gateway of an earlier release accepts and ignores
+/// it.
 [[nodiscard]] std::string position_text(const journal_position& position);
 
 /// That form, or `0` for the beginning.

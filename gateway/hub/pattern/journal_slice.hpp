@@ -4,6 +4,7 @@
 #include "hub/hub_limits.hpp"
 #include "hub/pattern/journal_position.hpp"
 #include "hub/view.hpp"
+#include "store/common/read_verdict.hpp"
 #include "store/engine.hpp"
 #include "store/errors.hpp"
 
@@ -23,6 +24,13 @@ struct journal_slice {
         store::journal_entry entry; // Its `after` is behind what the reader has of it.
         store::event_page page;     // Read later than the entry: events may be gone by then.
         bool is_table_load = false; // See filter_batch.
+
+        /// The verdict for a reader that needs the entry's events, or a table's rows after them.
+        [[nodiscard]] store::read_verdict
+        judge(store::reader_kind kind = store::reader_kind::log) const noexcept {
+            const auto latest_through = kind == store::reader_kind::log ? 0 : page.bounds.head;
+            return store::judge_read({kind, false, entry.after, latest_through}, page.bounds);
+        }
     };
 
     store::verdict verdict = store::verdict::resolvable; // Of the requested position.
@@ -71,10 +79,6 @@ boost::asio::awaitable<void> read_pieces(
     std::vector<store::read_request> reads,
     journal_slice& slice
 );
-
-[[nodiscard]] inline store::deadline_t read_deadline(const hub_limits& limits) {
-    return std::chrono::steady_clock::now() + limits.read_timeout;
-}
 
 /// Limits the total time of a search that consists of many reads.
 class search_timer {

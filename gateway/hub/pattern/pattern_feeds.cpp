@@ -2,6 +2,7 @@
 
 #include "base/job_log.hpp"
 #include "hub/pattern/conflated_slice.hpp"
+#include "hub/pattern/late_gaps.hpp"
 #include "hub/pattern/pattern_start.hpp"
 #include "hub/pattern/pattern_subscription.hpp"
 #include "hub/pattern/table_slice.hpp"
@@ -49,9 +50,9 @@ feed_page encode_slice(
         );
         block->add(feed, from, piece, filter, events);
     }
-    const bool reaches_head = !from.place.table_stream && !slice.is_outdated &&
-                              slice.scanned >= journal_place{slice.head};
-    return {slice.verdict, slice.scanned, reaches_head, block};
+    const std::int64_t head =
+        from.place.table_stream || slice.is_outdated ? store::offset_max : slice.head;
+    return {slice.verdict, slice.scanned, slice.scanned >= journal_place{head}, block, head};
 }
 
 } // namespace
@@ -118,16 +119,18 @@ boost::asio::awaitable<pattern_opening> pattern_feeds::open(feed_key key, patter
     const bool is_last = start.point.kind == store::start_kind::last;
     if (!start.after && start.is_table) {
         found.from.place.table_stream.emplace();
+        const slice_request wanted = request_for(key, found.from, start.granted);
+        found.from.allows_lost_rows = co_await has_partial_table(engine_, hub_, wanted);
     } else if (!start.after && (is_last || start.point.kind == store::start_kind::moment)) {
         const shared_reads::slot mine = co_await reads_.take_slot();
         const slice_request wanted = request_for(key, head, start.granted);
         const std::int64_t value = start.point.value;
-        auto search =
-            is_last ? locate_last(
-                          engine_, hub_.limits(), wanted, key.view, static_cast<std::size_t>(value)
-                      )
-                    : locate_since(engine_, hub_.limits(), wanted, value);
-        found.from.place = co_await std::move(search);
+        const search_cursor last = start.search.value_or(search_cursor{value});
+        auto search = is_last ? locate_last(engine_, hub_.limits(), wanted, key.view, last)
+                              : locate_since(engine_, hub_, wanted, value);
+        const located_start located = co_await std::move(search);
+        found.from.place = located.place;
+        found.notice = located.notice;
         found.from.began = head.place.entry;
         if (!is_last) found.from.since = value;
     }
@@ -135,6 +138,7 @@ boost::asio::awaitable<pattern_opening> pattern_feeds::open(feed_key key, patter
         found.from.epoch = head.epoch;
         found.from.began = head.place.entry;
     }
+    found.notice.add_if(found.from.allows_lost_rows, omission::rows_lost);
     adopt_position(found.from, head);
     found.verdict = judge_position(found.from, head.epoch, head.place.entry);
     if (found.verdict != store::verdict::resolvable)
@@ -297,9 +301,15 @@ boost::asio::awaitable<feed_page>
 pattern_feeds::load_table(feed_ptr feed, journal_position from, name_set_ptr granted) {
     slice_request wanted = request_for(feed->key, from, granted);
     wanted.view = &feed->key.view;
-    const journal_slice slice =
-        co_await read_table_slice(engine_, reads_, hub_.limits(), std::move(wanted));
+    const journal_slice slice = co_await read_table_slice(engine_, hub_, std::move(wanted));
     co_return encode_slice(feed->key, from, slice, hub_.limits());
+}
+
+boost::asio::awaitable<std::vector<read_signal>>
+pattern_feeds::late_gaps(feed_ptr feed, journal_position end, name_set_ptr granted) {
+    const shared_reads::slot slot = co_await reads_.take_slot();
+    slice_request wanted = request_for(feed->key, std::move(end), granted);
+    co_return co_await read_late_gaps(engine_, hub_.limits(), std::move(wanted));
 }
 
 void pattern_feeds::notify_all() noexcept {

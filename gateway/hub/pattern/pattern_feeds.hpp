@@ -31,6 +31,8 @@ struct feed_page {
     journal_place scanned;
     bool reaches_head = false; // Of the journal as it was read for this page.
     feed_block_ptr block;
+    // The journal reports all that the page lacks by this entry. offset_max if that is unknown.
+    std::int64_t gaps_through = store::offset_max;
 };
 
 /// Lives as long as somebody has a share of it; none is left when the hub has closed.
@@ -63,6 +65,7 @@ struct pattern_start {
     store::start_point point = {}; // `last` or `moment`. Any other kind starts at the head.
     bool is_table = false;
     name_set_ptr granted = {};
+    std::optional<search_cursor> search = {}; // Continues the search for `last`.
 };
 
 /// Where a subscription to a pattern begins.
@@ -71,6 +74,7 @@ struct pattern_opening {
     journal_position from;
     journal_place head;                                  // Who gets here has all that there was.
     store::verdict verdict = store::verdict::resolvable; // Else a gap, which is counted already.
+    read_notice notice;
 };
 
 class pattern_feeds final : public feed_cache {
@@ -82,6 +86,10 @@ public:
 
     /// The head includes all that was committed before the call. Throws store::error.
     boost::asio::awaitable<pattern_opening> open(feed_key key, pattern_start start);
+
+    /// See late_gaps.hpp.
+    boost::asio::awaitable<std::vector<read_signal>>
+    late_gaps(feed_ptr feed, journal_position end, name_set_ptr granted);
 
     /// Readers that ask for the same at the same time share it. Throws store::error.
     boost::asio::awaitable<feed_page>

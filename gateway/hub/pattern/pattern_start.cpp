@@ -11,11 +11,10 @@ namespace streamld {
 
 namespace {
 
-constexpr std::size_t searched_items_max = 100'000;
-
 struct last_events {
     std::deque<journal_place> places; // Each directly precedes its event.
     std::size_t searched_items = 0;
+    store::omissions lost; // Removed events that could be among the last ones.
 };
 
 /// Finds the last `count` matching events up to the entry `wanted.through`.
@@ -27,15 +26,21 @@ boost::asio::awaitable<last_events> find_last(
     std::size_t count
 ) {
     last_events found;
+    std::size_t matches_after_loss = 0;
     const journal_place end{wanted.through};
     while (wanted.from.place < end) {
         const journal_slice slice = co_await read_slice(log, limits, wanted);
         if (slice.verdict != store::verdict::resolvable) break;
         for (const journal_slice::piece& piece : slice.pieces) {
             found.searched_items += piece.page.events.size();
+            if (const auto lost = piece.judge().omitted; !lost.empty()) {
+                found.lost.add(lost);
+                matches_after_loss = 0;
+            }
             for (const store::event_view& event : piece.page.events) {
-                if (view.matches(event))
-                    found.places.push_back({piece.entry.position, event.offset - 1});
+                if (!view.matches(event)) continue;
+                if (++matches_after_loss == count) found.lost = {};
+                found.places.push_back({piece.entry.position, event.offset - 1});
                 if (found.places.size() > count) found.places.pop_front();
             }
         }
@@ -68,12 +73,23 @@ boost::asio::awaitable<std::int64_t> entry_before(
 struct moment_search {
     store::engine& log;
     const hub_limits& limits;
+    const loss_lookup& losses;
     std::int64_t moment = 0;
     search_timer timer{limits};
+    read_notice notice = {};
+
+    boost::asio::awaitable<void> add_losses(const store::position& first) {
+        const store::start_point start{store::start_kind::moment, moment};
+        const std::string any_key;
+        const bool is_cut = co_await losses.reaches_horizon(first, start, any_key);
+        if (!is_cut) co_return;
+        const auto lost = co_await losses.lost_events(first.info.stream, first.info.bounds);
+        notice.add(lost);
+    }
 
     /// Moves `wanted.from` back until it precedes these streams' events since the moment.
     boost::asio::awaitable<void>
-    rewind(slice_request& wanted, std::vector<store::stream_info> streams) const {
+    rewind(slice_request& wanted, std::vector<store::stream_info> streams) {
         const std::vector<std::int64_t> moments(1, moment);
         journal_position& start = wanted.from;
         for (store::stream_info& info : streams) {
@@ -83,6 +99,9 @@ struct moment_search {
             const auto found =
                 co_await log.find_moments(info.stream, moments, read_deadline(limits));
             if (!found.bounds.exists) continue;
+            info.bounds = found.bounds;
+            const store::position first{info, found.offsets.front() - 1};
+            if (notice.empty()) co_await add_losses(first);
             info.bounds.head = found.offsets.front();
             start.place.entry = co_await entry_before(log, limits, start, info, timer);
         }
@@ -92,19 +111,20 @@ struct moment_search {
 } // namespace
 
 // The journal can only be read forward, so the search steps back in ranges that fit one page.
-boost::asio::awaitable<journal_place> locate_last(
+boost::asio::awaitable<located_start> locate_last(
     store::engine& log,
     const hub_limits& limits,
     slice_request wanted,
     const view_options& view,
-    std::size_t count
+    search_cursor search
 ) {
     const search_timer timer(limits);
-    journal_place start = wanted.from.place;
-    wanted.through = start.entry;
+    auto count = static_cast<std::size_t>(search.count);
+    wanted.through = std::min(wanted.from.place.entry, search.through);
+    located_start start{{wanted.through}};
     std::size_t searched_items = 0;
     for (std::int64_t width = 1;
-         count > 0 && wanted.through > 0 && searched_items < searched_items_max;) {
+         count > 0 && wanted.through > 0 && searched_items < scanned_events_max;) {
         wanted.from.place.entry = std::max<std::int64_t>(wanted.through - width, 0);
         timer.check();
         journal_slice probe;
@@ -116,19 +136,22 @@ boost::asio::awaitable<journal_place> locate_last(
         }
         last_events found;
         if (!entries.empty()) found = co_await find_last(log, limits, wanted, view, count);
-        if (!found.places.empty()) start = found.places.front();
+        if (!found.places.empty()) start.place = found.places.front();
+        start.notice.add(found.lost);
         count -= found.places.size();
         searched_items += std::max(found.searched_items, entries.size());
         wanted.through = wanted.from.place.entry;
         if (entries.size() <= limits.page_events_max / 2) width *= 2;
     }
+    if (count > 0 && wanted.through > 0)
+        start.notice.stop_search({static_cast<store::offset_t>(count), wanted.through});
     co_return start;
 }
 
-boost::asio::awaitable<journal_place> locate_since(
-    store::engine& log, const hub_limits& limits, slice_request wanted, std::int64_t moment
-) {
-    const moment_search search{log, limits, moment};
+boost::asio::awaitable<located_start>
+locate_since(store::engine& log, const hub& owner, slice_request wanted, std::int64_t moment) {
+    const hub_limits& limits = owner.limits();
+    moment_search search{log, limits, owner.losses(), moment};
     std::vector<std::string> names;
     for (const name_range& range : covered_names(wanted.granted, wanted.prefix, "")) {
         if (!range.is_prefix) names.push_back(range.text);
@@ -146,7 +169,7 @@ boost::asio::awaitable<journal_place> locate_since(
         auto streams = co_await log.named_streams(std::move(names), read_deadline(limits));
         co_await search.rewind(wanted, std::move(streams));
     }
-    co_return wanted.from.place;
+    co_return located_start{wanted.from.place, search.notice};
 }
 
 } // namespace streamld

@@ -10,8 +10,9 @@ namespace streamld {
 pattern_subscription::pattern_subscription(
     hub& owner, pattern_opening start, sink& output, pattern_options options
 )
-    : subscription(owner, output, options.kind, options.by), feed_(std::move(start.feed)),
-      granted_(std::move(options.granted)), position_(std::move(start.from)), head_(start.head) {
+    : subscription(owner, output, options.kind, options.by, start.notice.has(omission::stale)),
+      feed_(std::move(start.feed)), granted_(std::move(options.granted)),
+      position_(std::move(start.from)), head_(start.head) {
     if (feed_->timer) round_ = std::make_unique<conflation_round>(head_.entry);
     join_feed();
 }
@@ -90,6 +91,7 @@ void pattern_subscription::send_cached() {
 }
 
 boost::asio::awaitable<std::optional<read_signal>> pattern_subscription::send_stored() {
+    if (may_have_late_gaps_ && position_.place >= head_) co_return co_await send_late_gaps();
     may_join_feed_ = false;
     pattern_feeds& feeds = *feed_->owner;
     const name_set_ptr granted = granted_;
@@ -105,10 +107,25 @@ boost::asio::awaitable<std::optional<read_signal>> pattern_subscription::send_st
     const feed_page page = co_await std::move(reading);
     if (!may_send() || granted != granted_) co_return std::nullopt;
     if (page.verdict != store::verdict::resolvable) co_return pattern_gap(name(), page.verdict);
+    may_have_late_gaps_ = has_fixed_end(kind_) && page.gaps_through > head_.entry;
     if (send_items(page.block, has_fixed_end(kind_) ? head_ : journal_place{store::offset_max})) {
         skip_to(page.scanned);
         may_join_feed_ = page.reaches_head && is_caught_up();
     }
+    co_return std::nullopt;
+}
+
+boost::asio::awaitable<std::optional<read_signal>> pattern_subscription::send_late_gaps() {
+    auto gaps = co_await feed_->owner->late_gaps(feed_, position_, granted_);
+    if (!may_send()) co_return std::nullopt;
+    for (read_signal& gap : gaps) {
+        gap.pattern = name();
+        if (gap.stream.empty()) co_return gap; // The store was restored.
+        gap.position = position_text(position_);
+        // The load of a table reports lost rows itself, and continues through compaction.
+        if (gap.is_deleted || !only_loads_table_) sink_.late_gap(gap);
+    }
+    may_have_late_gaps_ = false;
     co_return std::nullopt;
 }
 

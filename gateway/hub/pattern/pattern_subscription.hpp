@@ -30,10 +30,13 @@ public:
     [[nodiscard]] reader_place place() const override { return {name(), scanned().entry}; }
 
     [[nodiscard]] std::int64_t lag() const override;
+    [[nodiscard]] bool reads_stale_stream() const override;
 
     [[nodiscard]] journal_position position() const;
 
-    [[nodiscard]] bool is_caught_up() const noexcept { return position_.place >= head_; }
+    [[nodiscard]] bool is_caught_up() const noexcept {
+        return position_.place >= head_ && !may_have_late_gaps_;
+    }
 
     void set_grant(const std::vector<std::string>& patterns) override;
 
@@ -49,10 +52,10 @@ private:
     [[nodiscard]] conflation_timer& timer() const noexcept override { return *feed_->timer; }
 
     [[nodiscard]] read_signal signal_at_cursor(signal_kind kind) const override;
-    [[nodiscard]] bool reads_stale_stream() const override;
     boost::asio::awaitable<std::int64_t> read_head() override;
     [[nodiscard]] bool has_reached(std::int64_t head) const noexcept override;
 
+    boost::asio::awaitable<std::optional<read_signal>> send_late_gaps();
     void join_feed();
     void leave_feed();
     [[nodiscard]] bool has_passed_matches() const noexcept;
@@ -67,6 +70,9 @@ private:
     journal_place last_match_; // With a grant, the feed has no readable item after this place.
     journal_position position_;
     journal_place head_; // When the read opened. A range ends here.
+    const bool only_loads_table_ =
+        position_.place.table_stream && position_.place.entry == head_.entry;
+    bool may_have_late_gaps_ = false; // Only in a range; see late_gaps.hpp.
     // The journal omits removed events, and reports the loss in a later entry. The feed may have
     // cached that entry before the loss, so a reader joins the feed only at the store's head.
     bool may_join_feed_ = is_caught_up();

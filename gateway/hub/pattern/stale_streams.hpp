@@ -3,8 +3,8 @@
 // hub's thread.
 
 #include "base/name_pattern.hpp"
+#include "base/name_set.hpp"
 #include "hub/hub.hpp"
-#include "hub/pattern/grant_index.hpp"
 
 namespace streamld {
 

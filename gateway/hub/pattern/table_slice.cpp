@@ -129,11 +129,41 @@ private:
     std::size_t bytes_ = 0;
 };
 
+/// Moves each piece's `after` to its floor if the table has lost no row, so that it has no gap.
+boost::asio::awaitable<void>
+skip_harmless_floors(hub& owner, const std::string& key, journal_slice& slice) {
+    std::vector<store::stream_info> tables;
+    for (const journal_slice::piece& piece : slice.pieces)
+        if (piece.judge(store::reader_kind::table).has_gap())
+            tables.push_back({piece.entry.stream, piece.page.bounds});
+    if (tables.empty()) co_return;
+    const shared_reads::slot slot = co_await owner.reads().take_slot();
+    const auto partial = co_await owner.losses().partial_tables(std::move(tables), key);
+    for (journal_slice::piece& piece : slice.pieces)
+        if (piece.entry.after == 0 && !partial.contains(piece.entry.stream))
+            piece.entry.after = piece.page.bounds.floor();
+}
+
 } // namespace
 
-boost::asio::awaitable<journal_slice> read_table_slice(
-    store::engine& log, shared_reads& reads, const hub_limits& limits, slice_request wanted
-) {
+boost::asio::awaitable<bool>
+has_partial_table(store::engine& log, hub& owner, slice_request wanted) {
+    for (const search_timer total(owner.limits()); !total.has_expired();) {
+        const shared_reads::slot slot = co_await owner.reads().take_slot();
+        const search_timer step(owner.limits());
+        auto tables = co_await next_table_streams(log, owner.limits(), wanted, step);
+        if (tables.empty()) co_return false;
+        wanted.from.place.table_stream = tables.back().stream;
+        const auto partial = co_await owner.losses().partial_tables(std::move(tables), wanted.key);
+        if (!partial.empty()) break;
+    }
+    co_return true;
+}
+
+boost::asio::awaitable<journal_slice>
+read_table_slice(store::engine& log, hub& owner, slice_request wanted) {
+    shared_reads& reads = owner.reads();
+    const hub_limits& limits = owner.limits();
     const journal_place& from = wanted.from.place;
     const search_timer timer(limits);
     journal_slice slice{.scanned = from};
@@ -156,12 +186,16 @@ boost::asio::awaitable<journal_slice> read_table_slice(
         const bool is_complete = page.scanned >= std::max(through, page.bounds.horizon);
         slice.scanned = {from.entry, is_complete ? store::offset_max : page.scanned, info.stream};
         slice.pieces.push_back(
-            {{.position = from.entry, .stream = info.stream, .epoch = info.bounds.epoch},
+            {{.position = from.entry,
+              .stream = info.stream,
+              .epoch = info.bounds.epoch,
+              .after = info.stream == from.table_stream ? from.sequence : 0},
              std::move(page),
              through == info.bounds.head}
         );
         if (!is_complete || timer.has_expired()) break;
     }
+    if (!wanted.from.allows_lost_rows) co_await skip_harmless_floors(owner, wanted.key, slice);
     co_return slice;
 }
 

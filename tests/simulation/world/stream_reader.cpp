@@ -27,7 +27,7 @@ boost::asio::awaitable<ending> stream_reader::subscribe(shard& at, choices how) 
     // SSE reports the staleness at the start itself, and WebSocket leaves it to the subscription.
     const bool starts_stale = format.how == framing::sse && at.shard_hub.is_stale(stream_);
     opening found = co_await open(at, asked, format);
-    found.is_stale = starts_stale;
+    found.notice.add_if(starts_stale, omission::stale);
     if (found.gap) {
         signal(*found.gap);
         co_return ending::gap;

@@ -29,6 +29,8 @@ export interface SubscriptionRequest {
   readonly where?: string | readonly string[];
   readonly removals?: boolean;
   readonly conflate?: string;
+  readonly search?: string;
+  readonly allowLostRows?: boolean;
   readonly ref?: string | number;
 }
 
@@ -129,6 +131,8 @@ export interface StreamPosition {
   readonly cursors?: object;
   readonly head?: number;
   readonly latestThrough?: number;
+  readonly incomplete?: readonly string[];
+  readonly search?: string;
   readonly snapshotTrimmed?: boolean;
   readonly heads?: object;
   readonly caughtUp?: boolean;
@@ -158,6 +162,8 @@ export interface Subscribed {
   readonly after?: number;
   readonly head?: number;
   readonly latestThrough?: number;
+  readonly incomplete?: readonly string[];
+  readonly search?: string;
   readonly snapshotTrimmed?: boolean;
   readonly access?: string;
   readonly ref: string | number;
@@ -222,6 +228,8 @@ export interface EventPage {
   readonly next: number;
   readonly head: number;
   readonly latestThrough?: number;
+  readonly incomplete?: readonly string[];
+  readonly search?: string;
   readonly snapshotTrimmed?: boolean;
   readonly stale?: boolean;
   readonly oldestAvailable?: number;
@@ -234,6 +242,8 @@ export interface PatternPage {
   readonly match: string;
   readonly events: readonly EventEnvelope[];
   readonly signals: readonly object[];
+  readonly incomplete?: readonly string[];
+  readonly search?: string;
   readonly next: string;
   readonly caughtUp: boolean;
 }
