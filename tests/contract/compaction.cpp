@@ -204,4 +204,30 @@ BOOST_DATA_TEST_CASE(
     store.loop.await(library->close());
 }
 
+BOOST_DATA_TEST_CASE(
+    a_table_may_lack_rows_only_after_a_plain_trim_in_its_epoch, streamld::tests::engines(), engine
+) {
+    const auto storage = engine.make_storage();
+    store_fixture store(storage->url());
+    const auto library = streamld::store::event_store::open(storage->url());
+    auto stream = library->stream_named("a");
+    const auto may_lack_rows = [&] {
+        return store.loop.await(subscribe_latest(stream))->may_lack_rows();
+    };
+    publish_keys(store, "xyx");
+    compact(store, 3);
+    BOOST_TEST(!may_lack_rows());
+
+    store.loop.await(stream.trim_to(2));
+    BOOST_TEST(may_lack_rows());
+
+    store.loop.await(stream.remove());
+    publish_keys(store, "xy");
+    BOOST_TEST(!may_lack_rows());
+
+    store.loop.await(stream.trim_to(4));
+    BOOST_TEST(may_lack_rows());
+    store.loop.await(library->close());
+}
+
 BOOST_AUTO_TEST_SUITE_END()

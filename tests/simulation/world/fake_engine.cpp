@@ -110,4 +110,17 @@ fake_engine::read_journal(store::journal_request request, deadline_t deadline) {
     co_return page;
 }
 
+awaitable<std::vector<offset_t>>
+fake_engine::deleted_heads(std::vector<std::string> names, deadline_t deadline) {
+    std::vector<offset_t> heads;
+    const auto work = [&] {
+        for (const std::string& name : names) {
+            const std::int64_t entry = ledger_.log_of(name).deletion_entry;
+            heads.push_back(entry == 0 ? 0 : ledger_.now().journal.at(entry - 1).through);
+        }
+    };
+    co_await calls_.make(call_kind::read, deadline, work);
+    co_return heads;
+}
+
 } // namespace streamld::simulation

@@ -34,6 +34,8 @@ public:
     boost::asio::awaitable<std::vector<store::stream_info>> streams(
         std::string prefix, std::string after, std::size_t limit, store::deadline_t deadline
     ) override;
+    boost::asio::awaitable<std::vector<offset_t>>
+    deleted_heads(std::vector<std::string> names, store::deadline_t deadline) override;
 
 private:
     store::append_outcome commit(const store::append_request& request);

@@ -98,6 +98,16 @@ void pattern_account::check_is_complete() const {
     }
 }
 
+void pattern_account::check_range(const std::set<std::string>& late_gaps) const {
+    for (const auto& [stream, share] : shares_) {
+        offset_t last = share.log->bounds.head;
+        while (last > 0 && share.log->at(last).entry > position_.place.entry)
+            --last;
+        const bool is_told = late_gaps.contains(stream) || !lacks_any(share, last);
+        require(is_told, "dense: a range lacks events without a signal", owner_);
+    }
+}
+
 bool pattern_account::lacks_any(const stream_share& share, offset_t through) const {
     for (offset_t number = share.covered + 1; number <= through; ++number)
         if (key_.empty() || share.log->at(number).key == key_) return true;

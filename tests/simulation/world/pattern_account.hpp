@@ -6,6 +6,8 @@
 #include "hub/pattern/feed_block.hpp"
 #include "simulation/world/ledger.hpp"
 
+#include <set>
+
 namespace streamld::simulation {
 
 struct pattern_interest {
@@ -30,6 +32,8 @@ public:
 
     void check_gap_is_true() const;
     void check_is_complete() const;
+    /// A range has all events up to its position, except those of the streams in `late_gaps`.
+    void check_range(const std::set<std::string>& late_gaps) const;
 
 private:
     struct stream_share {

@@ -28,12 +28,15 @@ boost::asio::awaitable<ending> pattern_reader::subscribe(shard& at, choices how)
     attach(reading, at, wanted_.forbidden);
     const ending why = co_await reading.run();
     if (why == ending::finished) check_position(reading.position()); // A page's `next`.
+    if (why == ending::finished && options.kind == read_kind::range && room_ > 0)
+        account_->check_range(late_gaps_);
     co_return why;
 }
 
 pattern_options pattern_reader::begin(const pattern_opening& found, choices how) {
     trace_.note(sight::opened, name_, found.from.place.entry, position_text(found.from));
     if (!account_) account_.emplace(ledger_, name_, wanted_, found.from);
+    late_gaps_.clear();
     pattern_options options;
     // Both grants exclude exactly "a.y".
     const std::vector<std::string> grants[] = {{"a.x", "b.*"}, {"*.x", "a.x"}};

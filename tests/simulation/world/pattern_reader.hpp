@@ -24,7 +24,10 @@ private:
 
     void signal(const read_signal& signal) override;
 
+    void late_gap(const read_signal& gap) override { late_gaps_.insert(gap.stream); }
+
     pattern_interest wanted_;
+    std::set<std::string> late_gaps_;
     std::optional<pattern_account> account_; // Empty: it begins anew.
     std::size_t room_ = 0;                   // For items in this answer.
     bool is_answer_due_ = false;             // A range, or a page that has items.

@@ -6,11 +6,12 @@
 
 namespace streamld::simulation {
 
-void stream_account::start_at(stream_place start, bool is_range) {
+void stream_account::start_at(stream_place start, store::omissions told) {
     place_ = std::move(start);
     rows_.clear();
     deleted_through_ = 0;
-    may_skip_trimmed_ = is_range;
+    may_skip_trimmed_ = told.has(omission::trimmed) || told.has(omission::compacted);
+    allows_lost_rows_ = told.has(omission::rows_lost);
 }
 
 void stream_account::take_epoch(const std::string& epoch) {
@@ -44,7 +45,7 @@ void stream_account::take_position(offset_t scanned) {
 
 void stream_account::take_gap(const read_signal& signal) {
     require(is_true(signal), "truthful: a gap where there is none", owner_);
-    start_at({signal.bounds.horizon, signal.bounds.epoch}, false);
+    start_at({signal.bounds.horizon, signal.bounds.epoch}, {});
 }
 
 bool stream_account::is_true(const read_signal& signal) const {
@@ -104,7 +105,7 @@ bool stream_account::is_wanted(const stream_log& log, offset_t number) const {
 bool stream_account::may_skip(const stream_life& life, offset_t number) const {
     if (!place_.latest_through) return may_skip_trimmed_ && number <= life.bounds.horizon;
     if (life.log->is_readable(number, life.bounds)) return false;
-    return may_skip_trimmed_ || number <= *place_.latest_through ||
+    return (allows_lost_rows_ && number <= *place_.latest_through) ||
            life.log->at(number).is_compacted;
 }
 

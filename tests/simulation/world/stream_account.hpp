@@ -3,6 +3,7 @@
 // word by word. Invariant: it has each event that it wants from its start up to its place, once and
 // in order, all of one epoch; only a gap gives it a new start.
 
+#include "hub/read_notice.hpp"
 #include "hub/signal.hpp"
 #include "simulation/world/ledger.hpp"
 
@@ -25,8 +26,10 @@ public:
 
     [[nodiscard]] const stream_place& place() const noexcept { return place_; }
 
-    /// A range begins at the oldest event that is left when its first page is read.
-    void start_at(stream_place start, bool is_range);
+    /// `told` has the reasons that the read reported at its start.
+    void start_at(stream_place start, store::omissions told);
+
+    [[nodiscard]] bool allows_lost_rows() const noexcept { return allows_lost_rows_; }
 
     void resume() noexcept { may_skip_trimmed_ = false; }
 
@@ -56,6 +59,7 @@ private:
     // here.
     offset_t deleted_through_ = 0;
     bool may_skip_trimmed_ = false;
+    bool allows_lost_rows_ = false;
 };
 
 } // namespace streamld::simulation

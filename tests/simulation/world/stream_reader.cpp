@@ -24,7 +24,7 @@ boost::asio::awaitable<ending> stream_reader::subscribe(shard& at, choices how) 
     wire_format format;
     if (how.is_one_in(4)) format.how = framing::sse;
     if (asked == form::range && how.is_one_in(2)) asked = form::latest_range;
-    // SSE reports the staleness at the start itself, and WebSocket leaves it to the subscription.
+    // The transport reports the staleness at the start, or leaves it to the subscription.
     const bool starts_stale = format.how == framing::sse && at.shard_hub.is_stale(stream_);
     opening found = co_await open(at, asked, format);
     found.notice.add_if(starts_stale, omission::stale);
@@ -64,6 +64,7 @@ boost::asio::awaitable<opening> stream_reader::open(shard& at, form asked, wire_
         request.start = {start_kind::after, account_.place().after};
         request.epoch = account_.place().epoch;
         request.latest_through = account_.place().latest_through;
+        request.allows_lost_rows = account_.allows_lost_rows();
     }
     opening found = co_await at.shard_hub.open(request);
     if (has_fixed_end(request.kind) && !found.bounds.exists)
@@ -77,7 +78,7 @@ void stream_reader::begin(const opening& found, form asked) {
     if (asked == form::resumed || asked == form::long_poll)
         account_.resume();
     else
-        account_.start_at({found.after, {}, found.latest_through}, is_range);
+        account_.start_at({found.after, {}, found.latest_through}, found.notice);
     account_.take_epoch(found.bounds.epoch);
     connection_.is_endless = found.kind == read_kind::live;
     is_answer_due_ = is_range;
