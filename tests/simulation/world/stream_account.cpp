@@ -105,8 +105,10 @@ bool stream_account::is_wanted(const stream_log& log, offset_t number) const {
 bool stream_account::may_skip(const stream_life& life, offset_t number) const {
     if (!place_.latest_through) return may_skip_trimmed_ && number <= life.bounds.horizon;
     if (life.log->is_readable(number, life.bounds)) return false;
-    return (allows_lost_rows_ && number <= *place_.latest_through) ||
-           life.log->at(number).is_compacted;
+    const stored_event& event = life.log->at(number);
+    const bool is_purged = event.is_tombstone() && number <= life.bounds.purged_through;
+    return event.is_compacted ||
+           (number <= *place_.latest_through && (allows_lost_rows_ || is_purged));
 }
 
 bool stream_account::lacks_any(const stream_life& life, offset_t through) const {
