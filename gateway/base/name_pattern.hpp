@@ -5,6 +5,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace streamld {
 
@@ -16,6 +17,11 @@ any_covers(std::span<const std::string> patterns, std::string_view name) noexcep
 /// Is there a name that both `other` and one of the patterns cover?
 [[nodiscard]] bool
 any_overlaps(std::span<const std::string> patterns, std::string_view other) noexcept;
+
+/// Sorted patterns for the names that both lists cover. The result can cover further names only if
+/// a pattern has several stars.
+[[nodiscard]] std::vector<std::string>
+intersect_patterns(std::span<const std::string> first, std::span<const std::string> second);
 
 struct name_pattern {
     std::string text;
