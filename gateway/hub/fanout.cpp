@@ -164,6 +164,22 @@ void fanout::captures_inspected(const store::capture_list& captures) noexcept {
         boost::asio::post(shard->shard_turn().loop(), [shard] { shard->refresh_captures(); });
 }
 
+name_set_ptr fanout::stale_copies() {
+    const std::lock_guard lock{mutex_};
+    return stale_copies_;
+}
+
+void fanout::set_stale_copies(std::vector<std::string> patterns) {
+    const auto current = std::make_shared<const name_set>(std::move(patterns));
+    const std::lock_guard lock{mutex_};
+    if (current->patterns() == stale_copies_->patterns()) return;
+    const auto previous = std::exchange(stale_copies_, current);
+    for (hub* const shard : shards_)
+        boost::asio::post(shard->shard_turn().loop(), [shard, previous, current] {
+            shard->take_stale_copies(*previous, *current);
+        });
+}
+
 void fanout::warning(std::string_view what) noexcept {
     log::write(log::level::warning, "store", std::string{what});
 }

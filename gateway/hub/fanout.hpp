@@ -4,6 +4,7 @@
 // on. One per process; called from the store's threads (store_observer) and from the shards
 // (follow, forget).
 
+#include "base/name_set.hpp"
 #include "encoding/frame.hpp"
 #include "hub/capture_registry.hpp"
 #include "hub/commit_encoder.hpp"
@@ -65,6 +66,10 @@ public:
 
     [[nodiscard]] capture_registry& captures() noexcept { return captures_; }
 
+    /// The streams that a mirror reports as stale; never null. All shards see a change at once.
+    [[nodiscard]] name_set_ptr stale_copies();
+    void set_stale_copies(std::vector<std::string> patterns);
+
 private:
     struct followed_stream {
         boost::container::small_vector<followed_format, 1> formats;
@@ -79,6 +84,7 @@ private:
     capture_registry captures_;
     std::mutex mutex_; // Guards the members below. It is not held during encoding.
     name_map<followed_stream> followed_;
+    name_set_ptr stale_copies_ = std::make_shared<name_set>(std::vector<std::string>());
     journal_observer* journal_ = nullptr;
     std::vector<hub*> shards_;
     trouble_handler on_trouble_;

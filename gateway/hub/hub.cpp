@@ -63,7 +63,21 @@ void hub::join_fanout() {
 }
 
 bool hub::is_stale(std::string_view stream) const noexcept {
-    return is_stale_in(*captures_, stream);
+    return is_stale_in(*captures_, stream) ||
+           (limits_.mirrored.has(stream) && fanout_.stale_copies()->has(stream));
+}
+
+std::vector<std::string> hub::stale_copies(std::span<const std::string> among) const {
+    if (limits_.mirrored.patterns.empty()) return {};
+    return intersect_patterns(fanout_.stale_copies()->patterns(), among);
+}
+
+void hub::take_stale_copies(const name_set& previous, const name_set& current) {
+    ++captures_version_;
+    for (const auto& [stream, tails] : tails_)
+        for (const auto& [format, tail] : tails)
+            if (current.has(stream) != previous.has(stream)) tail->notify_all();
+    if (feeds_ != nullptr) feeds_->notify_all();
 }
 
 void hub::refresh_captures() {

@@ -2,6 +2,7 @@
 // One shard's view of the logs: its tails, kept level with the store, and where a subscription may
 // begin. Owned by the shard. Single thread.
 
+#include "base/name_set.hpp"
 #include "base/nursery.hpp"
 #include "hub/hub_limits.hpp"
 #include "hub/loss_lookup.hpp"
@@ -169,12 +170,15 @@ public:
     [[nodiscard]] std::uint32_t captures_version() const noexcept { return captures_version_; }
 
     [[nodiscard]] bool is_stale(std::string_view stream) const noexcept;
+    /// The names and patterns of a mirror's stale streams, limited to the patterns in `among`.
+    [[nodiscard]] std::vector<std::string> stale_copies(std::span<const std::string> among) const;
 
     /// What fanout posts here.
     void take_block(const block_ptr& block);
     void take_hint(const store::store_observer::grown_stream& grown);
     void look_at_all();
     void refresh_captures();
+    void take_stale_copies(const name_set& previous, const name_set& current);
     /// The store was put back to an earlier state: nothing known here holds any more.
     void restored();
     /// A trim by this process: horizons known here move on.

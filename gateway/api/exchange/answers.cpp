@@ -45,7 +45,10 @@ net::response json_answer(int status) {
 }
 
 void append_stream(
-    std::string& out, const store::stream_info& info, const store::capture_status* capture
+    std::string& out,
+    const store::stream_info& info,
+    const store::capture_status* capture,
+    bool is_stale
 ) {
     const auto& bounds = info.bounds;
     json_object object(out);
@@ -56,27 +59,28 @@ void append_stream(
     if (bounds.floor() < bounds.horizon) object.boolean("compacted", true);
     if (bounds.is_closed) object.boolean("closed", true);
     if (bounds.is_abandoned) object.text("reason", "abandoned");
-    if (capture != nullptr) {
-        object.raw("capture", capture_source_json(*capture));
-        if (capture->is_stale()) object.boolean("stale", true);
-    }
+    if (capture != nullptr) object.raw("capture", capture_source_json(*capture));
+    if (is_stale) object.boolean("stale", true);
     object.close();
 }
 
-std::string status_tag(const exchange& request, const store::stream_info& info) {
+std::string status_tag(const exchange& request, const store::stream_info& info, bool is_stale) {
     std::string tag = stream_tag(info.bounds);
     if (info.bounds.floor() < info.bounds.horizon) tag.insert(tag.size() - 1, "-compacted");
     if (const auto* capture = request.shard.hub.captures().find(info.stream)) {
         const auto hash = std::to_string(std::hash<std::string>()(capture_source_json(*capture)));
-        tag.insert(tag.size() - 1, (capture->is_stale() ? "-stale-" : "-captured-") + hash);
+        tag.insert(tag.size() - 1, (is_stale ? "-stale-" : "-captured-") + hash);
+    } else if (is_stale) {
+        tag.insert(tag.size() - 1, "-stale");
     }
     return tag;
 }
 
 net::response stream_answer(const exchange& request, int status, const store::stream_info& info) {
     auto answer = json_answer(status);
-    append_stream(answer.body, info, request.shard.hub.captures().find(info.stream));
-    answer.set("ETag", status_tag(request, info));
+    const bool is_stale = request.shard.hub.is_stale(info.stream);
+    append_stream(answer.body, info, request.shard.hub.captures().find(info.stream), is_stale);
+    answer.set("ETag", status_tag(request, info, is_stale));
     answer.set(
         "Link",
         "</streams/" + percent_encode(info.stream) +

@@ -24,11 +24,15 @@ inline constexpr std::string_view context_link =
 /// Appends the stream's status (docs/reference/http-admin.md). `capture` is null for an ordinary
 /// stream.
 void append_stream(
-    std::string& out, const store::stream_info& info, const store::capture_status* capture
+    std::string& out,
+    const store::stream_info& info,
+    const store::capture_status* capture,
+    bool is_stale
 );
 
 /// The ETag of that object. It extends stream_tag(), so If-Match accepts it.
-[[nodiscard]] std::string status_tag(const exchange& request, const store::stream_info& info);
+[[nodiscard]] std::string
+status_tag(const exchange& request, const store::stream_info& info, bool is_stale);
 
 /// That object as an answer, with the stream's ETag and the links of section 7.
 [[nodiscard]] net::response

@@ -41,10 +41,13 @@ answer_t list_streams(exchange& request) {
     const bool has_more = found.size() > limit;
     if (has_more) found.resize(limit);
 
+    const hub& shard_hub = request.shard.hub;
     std::string list = "[";
     for (const auto& info : found) {
         if (list.size() > 1) list += ',';
-        append_stream(list, info, request.shard.hub.captures().find(info.stream));
+        append_stream(
+            list, info, shard_hub.captures().find(info.stream), shard_hub.is_stale(info.stream)
+        );
     }
     list += ']';
     auto answer = json_answer(200);

@@ -8,6 +8,10 @@ namespace streamld {
 
 /// A template counts if the reader could read any of its streams, whether or not that one exists.
 bool has_stale_stream(const hub& owner, const name_pattern& pattern, const name_set_ptr& granted) {
+    const auto is_granted = [&granted](const std::string& names) {
+        return !granted || any_overlaps(granted->patterns(), names);
+    };
+    if (std::ranges::any_of(owner.stale_copies({&pattern.text, 1}), is_granted)) return true;
     const auto is_read = [&](const name_range& names) {
         return names.is_prefix ||
                (pattern.has(names.text) && (!granted || granted->has(names.text)));
