@@ -30,6 +30,7 @@ void backlog::doubt_refused() {
 }
 
 bool backlog::refuse(const std::string& stream, refusal why, copy_state state) {
+    have_refusals_changed_ |= !is_refused(stream);
     const refused_stream before = std::exchange(refused_[stream], {why, state});
     remove(stream);
     return before.why != why;
@@ -37,6 +38,7 @@ bool backlog::refuse(const std::string& stream, refusal why, copy_state state) {
 
 bool backlog::accept(const std::string& stream) {
     if (refused_.erase(stream) == 0) return false;
+    have_refusals_changed_ = true;
     show(stream);
     return true;
 }
@@ -57,18 +59,33 @@ bool backlog::is_doubted(const std::string& stream) const {
     return found != requests_.end() && found->second.is_doubted;
 }
 
+std::optional<std::vector<std::string>> backlog::take_changed_refusals() {
+    if (!std::exchange(have_refusals_changed_, false)) return std::nullopt;
+    std::vector<std::string> names;
+    names.reserve(refused_.size());
+    for (const auto& [stream, refused] : refused_)
+        names.push_back(stream);
+    return names;
+}
+
 cursor_map backlog::upstream_heads() const {
     cursor_map heads;
     for (const auto& [stream, wanted] : requests_)
-        heads.emplace(stream, wanted.upstream_head);
+        heads.emplace(stream, wanted.is_doubted ? store::offset_max : wanted.upstream_head);
     return heads;
 }
 
-bool backlog::has_reached(const std::string& stream, store::offset_t head) const {
-    const auto found = requests_.find(stream);
-    if (found == requests_.end()) return true;
-    const request& wanted = found->second;
-    return !wanted.is_doubted && wanted.upstream_head - wanted.lag >= head;
+void backlog::remove_reached(cursor_map& targets) const {
+    for (auto target = targets.begin(); target != targets.end();) {
+        const auto found = requests_.find(target->first);
+        bool is_reached = found == requests_.end();
+        if (!is_reached && !found->second.is_doubted) {
+            const request& wanted = found->second;
+            target->second = std::min(target->second, wanted.upstream_head);
+            is_reached = wanted.upstream_head - wanted.lag >= target->second;
+        }
+        target = is_reached ? targets.erase(target) : std::next(target);
+    }
 }
 
 void backlog::show(const std::string& stream) {

@@ -42,8 +42,14 @@ public:
         return refused_.contains(stream);
     }
 
+    /// All refused streams in byte order, or nothing if they are the same as at the last call.
+    [[nodiscard]] std::optional<std::vector<std::string>> take_changed_refusals();
+
+    /// Fixed targets for the requested streams, which even a stream that never stops growing
+    /// reaches. The head of a doubted stream is not known yet, so remove_reached() sets its target
+    /// later.
     [[nodiscard]] cursor_map upstream_heads() const;
-    [[nodiscard]] bool has_reached(const std::string& stream, store::offset_t head) const;
+    void remove_reached(cursor_map& targets) const;
 
 private:
     struct refused_stream {
@@ -56,6 +62,7 @@ private:
     status& shown_;
     std::map<std::string, request> requests_;
     std::map<std::string, refused_stream> refused_;
+    bool have_refusals_changed_ = false;
     std::string last_requested_;
     store::offset_t lag_ = 0; // The sum over all requests.
 };

@@ -32,7 +32,7 @@ copier::copier(
     const std::string& revocation_stream
 )
     : here_(here), shown_(shown), backlog_(shown), survey_(here, patterns, survey_period),
-      first_copy_(here, shown) {
+      first_copy_(here, patterns), stale_(here, backlog_, survey_, patterns) {
     asked_.patterns = std::move(patterns);
     asked_.known_progress = progress::current;
     asked_.wants_kept = true;
@@ -52,8 +52,25 @@ void copier::ask_for_less() noexcept {
     asked_.divisor = std::min(4 * asked_.divisor, divisor_max);
 }
 
+// Another gateway of the store may complete the first copy, or reach the upstream while this one
+// cannot.
+void copier::load() {
+    const bool reads_store = is_resuming_ || !first_copy_.uncopied().empty();
+    first_copy_.load();
+    if (reads_store) stale_.load();
+    publish_state();
+}
+
+// Readiness comes last, so that a ready mirror is not stale because of its first copy.
+void copier::publish_state() {
+    stale_.set_uncopied(first_copy_.uncopied());
+    stale_.publish();
+    shown_.has_copied = first_copy_.has_copied();
+}
+
 const question& copier::next_question() {
-    first_copy_.load(asked_.patterns);
+    load();
+    asked_.known_stale = stale_.reported_digest();
     if (revocations_) revocations_->load();
     if (survey_.start_if_due()) backlog_.doubt_refused();
     survey_.prepare(asked_);
@@ -76,6 +93,7 @@ void copier::add_cursors() {
 }
 
 void copier::take(answer given) {
+    stale_.take(given);
     if (given.is_position_lost) {
         shown_.may_lack_news = true;
         asked_.position.clear();
@@ -110,6 +128,7 @@ bool copier::store_streams(const std::vector<std::string>& names, answer& given)
     std::size_t events = 0;
     for (const planned_change& change : changes)
         if (change.next.piece) events += change.next.piece->events.size();
+    stale_.publish(); // Readers must not take the events of a stale stream for current ones.
     here_.apply(changes);
 
     for (const planned_change& change : changes)
@@ -132,7 +151,10 @@ void copier::note_progress(const answer& given) {
     asked_.known_progress = given.upstream;
     shown_.may_lack_news =
         survey_.is_pending() || given.has_more || given.upstream != progress::current;
-    first_copy_.update(survey_.is_complete() && !is_incomplete, backlog_);
+    stale_.release_if_caught_up();
+    stale_.publish(); // Other gateways must find this state when they find the first copy complete.
+    first_copy_.update(survey_.is_complete() && !is_incomplete && !stale_.is_holding(), backlog_);
+    publish_state();
 }
 
 /// Only then is the answer surely newer than the copy: other gateways of this store may copy, too.

@@ -6,6 +6,7 @@
 
 #include "mirror/first_copy.hpp"
 #include "mirror/revocation_copy.hpp"
+#include "mirror/stale_copies.hpp"
 #include "mirror/survey.hpp"
 
 namespace streamld::mirror {
@@ -20,6 +21,9 @@ public:
         const std::string& revocation_stream // Empty without --revocations.
     );
 
+    /// Reads from the store which streams are stale, if that may have changed. Throws store::error.
+    void load();
+
     // Both throw store::error; the next question then asks for the same again.
     [[nodiscard]] const question& next_question();
     void take(answer given);
@@ -28,12 +32,16 @@ public:
     /// upstream was answering a moment ago, so copies that were just compared are still trusted.
     void resume(bool was_cut);
 
+    /// Makes all streams stale until the mirror has caught up again.
+    void mark_all_stale() { stale_.hold_all(); }
+
     /// Requests smaller answers, because the last one did not arrive. They grow back by themselves.
     void ask_for_less() noexcept;
 
     [[nodiscard]] bool has_surveyed() const noexcept { return !survey_.is_first_pass(); }
 
 private:
+    void publish_state();
     void add_cursors();
     bool store_streams(const std::vector<std::string>& names, answer& given);
     [[nodiscard]] bool was_asked_for(const store::stream_info& copy) const;
@@ -50,6 +58,7 @@ private:
     backlog backlog_;
     survey survey_;
     first_copy first_copy_;
+    stale_copies stale_;
     std::optional<revocation_copy> revocations_;
     std::map<std::string, kept_load> loads_;
     question asked_;

@@ -37,4 +37,12 @@ std::string store_id(const std::string& secret) {
     return short_hex(sum);
 }
 
+std::string stale_digest(const std::vector<std::string>& patterns) {
+    if (patterns.empty()) return {};
+    store::sha256 sum;
+    for (const std::string& pattern : patterns)
+        sum.add(pattern + '\n');
+    return short_hex(sum);
+}
+
 } // namespace streamld::mirror

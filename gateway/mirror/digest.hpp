@@ -24,4 +24,7 @@ private:
 /// Identifies a store without revealing its secret. Empty if the store has no secret.
 [[nodiscard]] std::string store_id(const std::string& secret);
 
+/// Identifies the list in answer::stale. It is empty for an empty list.
+[[nodiscard]] std::string stale_digest(const std::vector<std::string>& patterns);
+
 } // namespace streamld::mirror

@@ -8,24 +8,35 @@ namespace streamld::mirror {
 namespace {
 
 constexpr const char* first_copy_note = "mirror_first_copy";
+constexpr const char* copied_patterns_note = "mirror_copied_patterns";
 constexpr const char* first_copy_started = "started";
 constexpr const char* first_copy_complete = "complete";
 
 } // namespace
 
-void first_copy::load(const std::vector<std::string>& patterns) {
-    if (shown_.has_copied) return;
+void first_copy::load() {
+    if (uncopied_.empty()) return;
     std::string state = here_.note(first_copy_note);
     if (state.empty()) {
         // Older releases wrote no note.
-        state = has_copies(patterns) ? first_copy_complete : first_copy_started;
+        state = has_copies() ? first_copy_complete : first_copy_started;
         here_.write_note(first_copy_note, state);
     }
-    shown_.has_copied = state == first_copy_complete;
+    if (state != first_copy_complete) return;
+    const auto copied = here_.list_note(copied_patterns_note);
+    auto uncopied = patterns_;
+    // Older releases did not record their patterns.
+    std::erase_if(uncopied, [&copied](const std::string& pattern) {
+        return copied.empty() || any_covers(copied, pattern);
+    });
+    if (uncopied.empty() && copied != patterns_)
+        here_.write_list_note(copied_patterns_note, patterns_);
+    uncopied_ = std::move(uncopied);
+    has_copied_ = true;
 }
 
-bool first_copy::has_copies(const std::vector<std::string>& patterns) {
-    for (const std::string& pattern : patterns) {
+bool first_copy::has_copies() {
+    for (const std::string& pattern : patterns_) {
         const name_range names{name_pattern::of(pattern).prefix, {}, {}};
         for (const store::stream_info& info : here_.streams(names, streams_max))
             if (here_.source_of(info.stream)) return true;
@@ -34,15 +45,14 @@ bool first_copy::has_copies(const std::vector<std::string>& patterns) {
 }
 
 void first_copy::update(bool is_surveyed, const backlog& open) {
-    if (shown_.has_copied || !is_surveyed) return targets_.reset();
-    // Fixed targets let the copy complete although busy streams never stop growing.
+    if (uncopied_.empty() || !is_surveyed) return targets_.reset();
     if (!targets_) targets_ = open.upstream_heads();
-    std::erase_if(*targets_, [&open](const auto& target) {
-        return open.has_reached(target.first, target.second);
-    });
+    open.remove_reached(*targets_);
     if (!targets_->empty()) return;
+    here_.write_list_note(copied_patterns_note, patterns_);
     here_.write_note(first_copy_note, first_copy_complete);
-    shown_.has_copied = true;
+    uncopied_.clear();
+    has_copied_ = true;
     log::write(log::level::info, "mirror", "the first copy is complete");
 }
 

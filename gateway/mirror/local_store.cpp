@@ -6,6 +6,8 @@
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/use_future.hpp>
 
+#include <sstream>
+
 namespace streamld::mirror {
 
 namespace {
@@ -54,6 +56,25 @@ std::vector<store::stream_info> local_store::streams(name_range range, std::size
 
 std::optional<std::string> local_store::source_of(const std::string& stream) {
     return carrier().attribute(stream, store::mirrored_attribute);
+}
+
+std::vector<std::string> local_store::list_note(const std::string& key) {
+    std::vector<std::string> lines;
+    std::istringstream text(note(key));
+    for (std::string line; std::getline(text, line);)
+        lines.push_back(line);
+    return lines;
+}
+
+void local_store::write_list_note(const std::string& key, const std::vector<std::string>& lines) {
+    std::string text;
+    for (const std::string& line : lines)
+        text.append(line) += '\n';
+    write_note(key, text);
+}
+
+void local_store::announce_stale(std::vector<std::string> patterns) const {
+    links_.readers.set_stale_copies(std::move(patterns));
 }
 
 // The hint of a deletion discards what the gateway has cached of the stream.

@@ -46,6 +46,13 @@ public:
         carrier().write_note(key, value);
     }
 
+    /// A note that holds names or patterns, one per line.
+    [[nodiscard]] std::vector<std::string> list_note(const std::string& key);
+    void write_list_note(const std::string& key, const std::vector<std::string>& lines);
+
+    /// Tells this gateway's readers which streams are stale.
+    void announce_stale(std::vector<std::string> patterns) const;
+
     /// Makes this gateway's readers of the stream check their positions against the store.
     void wake_readers(const store::stream_info& copy);
 

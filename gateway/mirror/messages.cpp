@@ -192,6 +192,7 @@ std::string encode(const question& asked) {
     if (asked.known_progress) out["progress"] = static_cast<unsigned>(*asked.known_progress);
     if (asked.divisor > 1) out["divisor"] = asked.divisor;
     if (asked.wants_kept) out["kept"] = true;
+    if (asked.known_stale) out["staleDigest"] = *asked.known_stale;
     out["waitMs"] = asked.wait.count();
     return json::serialize(out);
 }
@@ -216,6 +217,8 @@ std::optional<question> parse_question(std::string_view text) try {
     asked.compare = read_range(from, "compare");
     if (from.as_object().contains("progress"))
         asked.known_progress = read_progress(from, "progress");
+    if (from.as_object().contains("staleDigest"))
+        asked.known_stale = member<std::string>(from, "staleDigest");
     asked.divisor = std::clamp<std::size_t>(member<std::size_t>(from, "divisor"), 1, divisor_max);
     require(!asked.patterns.empty() && asked.patterns.size() <= patterns_max);
     require(std::ranges::all_of(asked.patterns, store::is_valid_key));
@@ -242,6 +245,8 @@ std::string encode(const answer& given) {
     if (!given.denied.empty()) head["denied"] = json::value_from(given.denied);
     if (!given.restricted.empty()) head["restricted"] = json::value_from(given.restricted);
     if (!given.unreadable.empty()) head["unreadable"] = json::value_from(given.unreadable);
+    if (!given.stale.empty()) head["stale"] = json::value_from(given.stale);
+    if (given.is_stale_unchanged) head["staleUnchanged"] = true;
     if (given.is_position_lost) head["positionLost"] = true;
     if (!given.listed_through.empty()) head["listedThrough"] = given.listed_through;
     json::array& hops = head["hops"].emplace_array();
@@ -280,6 +285,8 @@ std::optional<answer> parse_cut_answer(std::string_view text) try {
     given.denied = member<std::set<std::string>>(head, "denied");
     given.restricted = member<std::set<std::string>>(head, "restricted");
     given.unreadable = member<std::set<std::string>>(head, "unreadable");
+    given.stale = member<std::vector<std::string>>(head, "stale");
+    given.is_stale_unchanged = member<bool>(head, "staleUnchanged");
     given.position = member<std::string>(head, "position");
     given.is_position_lost = member<bool>(head, "positionLost");
     given.listed_through = member<std::string>(head, "listedThrough");

@@ -51,6 +51,8 @@ struct question {
     std::optional<progress> known_progress; // Any other one ends the wait.
     std::size_t divisor = 1;                // Divides the limits on the size of the answer.
     bool wants_kept = false; // Earlier mirrors do not set it, and treat compaction as a plain trim.
+    // The digest of the last answer::stale. Any other list ends the wait. Earlier mirrors omit it.
+    std::optional<std::string> known_stale;
 
     [[nodiscard]] std::size_t share_of(std::size_t limit) const noexcept {
         return std::max<std::size_t>(1, limit / divisor);
@@ -83,6 +85,8 @@ struct answer {
     std::set<std::string> restricted; // Patterns of which it may read only some names.
     std::set<std::string> unreadable; // Cursors that it may not read; they appear as missing.
     bool is_cut = false;              // The connection broke, and some events did not arrive.
+    std::vector<std::string> stale;   // The names and patterns of the upstream's stale streams.
+    bool is_stale_unchanged = false;  // `stale` is omitted, because the mirror knows it.
     hop_set hops;
     std::map<std::string, stream_news> streams;
 };

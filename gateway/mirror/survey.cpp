@@ -30,6 +30,7 @@ void survey::restart() {
 
 bool survey::start_if_due() {
     if (!steps_.empty() || (!is_requested_ && clock::now() < next_pass_)) return false;
+    ++started_pass_;
     is_requested_pass_ = std::exchange(is_requested_, false);
     const std::size_t compared_max = can_compare_ && !is_first_pass_ ? widest_comparison : 0;
     for (const std::string& pattern : patterns_)
@@ -117,6 +118,7 @@ void survey::finish_step() {
     if (!steps_.empty()) return;
     examined_in_last_pass_ = std::exchange(examined_, {});
     next_pass_ = clock::now() + period_;
+    finished_pass_ = started_pass_;
     is_requested_pass_ = false;
     is_first_pass_ = false;
     is_complete_ = true;

@@ -14,8 +14,11 @@ class survey {
 public:
     survey(local_store& here, std::vector<std::string> patterns, std::chrono::milliseconds period);
 
-    /// Requests a pass that starts as soon as the current one has ended.
-    void request() noexcept { is_requested_ = true; }
+    /// Requests a pass that starts as soon as the current one has ended. Returns its number.
+    std::uint64_t request() noexcept {
+        is_requested_ = true;
+        return started_pass_ + 1;
+    }
 
     /// Discards the current pass and requests a new one.
     void restart();
@@ -34,6 +37,11 @@ public:
 
     /// True if a pass has ended since the last restart.
     [[nodiscard]] bool is_complete() const noexcept { return is_complete_; }
+
+    /// True if this pass or a later one has ended since the last restart.
+    [[nodiscard]] bool has_finished(std::uint64_t pass) const noexcept {
+        return is_complete_ && finished_pass_ >= pass;
+    }
 
     [[nodiscard]] bool is_first_pass() const noexcept { return is_first_pass_; }
 
@@ -56,6 +64,8 @@ private:
     const std::chrono::milliseconds period_;
     std::deque<step> steps_; // The rest of the current pass.
     clock::time_point next_pass_;
+    std::uint64_t started_pass_ = 0;
+    std::uint64_t finished_pass_ = 0;
     std::string local_digest_; // Of the range that is being compared.
     std::size_t local_streams_ = 0;
     // Maps local digests to upstream digests for ranges whose differences a pass has examined. Some

@@ -2,9 +2,9 @@
 
 #include "base/log.hpp"
 #include "base/name_pattern.hpp"
+#include "mirror/upstream.hpp"
 
 #include <algorithm>
-#include <stdexcept>
 
 namespace streamld::mirror {
 
@@ -15,7 +15,7 @@ token_check::token_check(std::vector<std::string> patterns, bool has_token)
 void token_check::take(const answer& given) {
     const auto is_denied = [&given](const std::string& one) { return given.denied.contains(one); };
     if (std::ranges::all_of(patterns_, is_denied))
-        throw std::runtime_error(
+        throw rejection(
             "the token may not read any stream that --mirror-stream specifies; put a token with "
             "the `subscribe` permission for these streams in --mirror-token-file"
         );

@@ -85,6 +85,7 @@ answer ask_upstream(
             throw broken_link(silence_text(fault), std::move(body));
         throw std::runtime_error(silence_text(fault));
     }
+    if (got.status == 401 || got.status == 403) throw rejection(refusal_text(got));
     if (!got.is_success()) throw std::runtime_error(refusal_text(got));
     auto given = parse_answer(body);
     if (!given)

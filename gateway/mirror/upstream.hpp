@@ -7,6 +7,11 @@
 
 namespace streamld::mirror {
 
+/// The upstream responds, but the mirror can copy nothing until its token or its settings change.
+struct rejection : std::runtime_error {
+    using std::runtime_error::runtime_error;
+};
+
 /// A gateway's URL, or that of its WebSocket. Throws std::invalid_argument.
 [[nodiscard]] http_client::target upstream_at(std::string url);
 

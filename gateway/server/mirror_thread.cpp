@@ -40,7 +40,15 @@ mirror_thread::mirror_thread(const config& settings, mirror::store_links links)
                                    settings.credentials.revocations
                                ),
       token_check_(settings.hub.mirrored.patterns, !settings_.token_file.empty()),
-      upstream_(std::in_place, mirror::upstream_of(settings_)) {}
+      upstream_(std::in_place, mirror::upstream_of(settings_)) {
+    // This precedes the first reader, to whom a complete copy would otherwise appear stale.
+    try {
+        copier_.load();
+    } catch (const store::error&) { // run() tries again, and logs the error.
+        here_.disconnect();
+        copier_.resume(false);
+    }
+}
 
 void mirror_thread::run(const std::stop_token& stop) {
     while (!stop.stop_requested()) {
@@ -55,6 +63,9 @@ void mirror_thread::run(const std::stop_token& stop) {
             recover("this gateway's store: " + fault.detail(), false, stop);
         } catch (const mirror::broken_link& fault) {
             recover(fault.what(), !fault.received->empty(), stop);
+        } catch (const mirror::rejection& fault) {
+            recover(fault.what(), false, stop);
+            is_rejected_ = true;
         } catch (const std::exception& fault) {
             recover(fault.what(), false, stop);
         }
@@ -98,9 +109,10 @@ mirror::answer mirror_thread::ask(const mirror::question& asked, const std::stop
 
 void mirror_thread::take(mirror::answer given) {
     if (!status_.follow(given.hops))
-        throw std::runtime_error("this gateway mirrors itself, directly or through other mirrors; "
-                                 "set --mirror to the gateway where the streams are published");
+        throw mirror::rejection("this gateway mirrors itself, directly or through other mirrors; "
+                                "set --mirror to the gateway where the streams are published");
     token_check_.take(given);
+    is_rejected_ = false;
     copier_.take(std::move(given));
     status_.is_receiving = false;
     if (copier_.has_surveyed()) token_check_.warn();
@@ -130,6 +142,8 @@ void mirror_thread::recover(const std::string& cause, bool was_cut, const std::s
     upstream_.reset();
     is_link_unstable_ = was_cut;
     copier_.resume(was_cut);
+    // A single rejection is normal when a token expires and its file already has the next one.
+    if (is_rejected_) copier_.mark_all_stale();
     pause_after(++failures_, stop);
 }
 

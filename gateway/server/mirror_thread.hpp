@@ -35,6 +35,7 @@ private:
     std::optional<http_client::connection> upstream_;
     int failures_ = 0;              // In a row.
     bool is_link_unstable_ = false; // The last failure cut an answer.
+    bool is_rejected_ = false;      // The upstream has accepted no request since it rejected one.
     std::string told_cause_;
     bool must_log_connection_ = true;
     std::chrono::steady_clock::time_point told_at_;

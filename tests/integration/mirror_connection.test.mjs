@@ -74,7 +74,7 @@ test("it warns about a token that matches nothing, and keeps what the token no l
   await logs(edge, /no matching stream that the token may read.*pattern=\S*bills/);
   await shows(edge, "refused_streams", 2);
   assert.doesNotMatch(edge.stderr, /pattern=\S*orders/);
-  await level(edge, origin);
+  await level(edge, origin, "", { ignoresStaleness: true });
 });
 
 test("`streamld mirror wss://...` trusts the certificate that it is given", async (t) => {

@@ -25,7 +25,9 @@ test("an origin that reuses numbers in the same epoch is refused until it renews
   copyFileSync(`${origin.path}.backup`, origin.path);
   await startAgain(origin);
   await logs(edge, /upstream has fewer events.*streamld restore/);
-  assertProblem(await waiting, 503, "store-unavailable");
+  // The copy is stale at once, and the next survey ends its subscriptions.
+  const first = await waiting;
+  assertProblem(first.json.stale ? await call(edge, "GET", at("s", "/events?after=4&wait=50")) : first, 503, "store-unavailable");
   await fill(origin, "s", 3);
   await logs(edge, /upstream has a different event/);
   await edge.kill9();

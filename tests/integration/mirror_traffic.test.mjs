@@ -56,7 +56,7 @@ test("it copies everything over a link that cuts long answers, and an oversized 
 
   const edge = await startMirror(t, link);
 
-  await level(edge, origin, "s");
+  await level(edge, origin, "s", { ignoresStaleness: true });
   link.answerBytesMax = Number.POSITIVE_INFINITY;
   await level(edge, origin);
   assert.deepEqual(await exported(edge), await exported(origin));

@@ -7,6 +7,7 @@
 #include "api/read/replica_wait.hpp"
 #include "hub/pattern/journal_watch.hpp"
 #include "mirror/answering.hpp"
+#include "mirror/digest.hpp"
 #include "mirror/status.hpp"
 
 #include <list>
@@ -28,6 +29,18 @@ boost::asio::awaitable<void> await_copied(exchange& request, const mirror::quest
         const expected_stream expected{stream, after, "", false, requested_at};
         co_await await_stream(request.shard, expected);
     }
+}
+
+/// The stale streams that the mirror requests and may read.
+std::vector<std::string> find_stale(const exchange& request, const mirror::question& asked) {
+    if (!asked.known_stale) return {};
+    std::vector<std::string> stale = request.shard.hub.stale_copies(asked.patterns);
+    for (const store::capture_status& capture : request.shard.hub.captures())
+        if (capture.is_stale())
+            stale.push_back(capture.streams.low + (capture.streams.is_prefix ? "*" : ""));
+    if (const auto& token = request.rights.allowed(); token && !stale.empty())
+        stale = intersect_patterns(stale, token->patterns(&auth::permissions::subscribe));
+    return intersect_patterns(stale, asked.patterns);
 }
 
 boost::asio::awaitable<mirror::answer> wait_for_news(exchange& request, mirror::question asked) {
@@ -63,9 +76,13 @@ boost::asio::awaitable<mirror::answer> wait_for_news(exchange& request, mirror::
         const mirror::progress before = progress(); // The answer has at least that much.
         mirror::answer given = co_await mirror::find_answer(from, asked);
         given.upstream = before;
+        auto stale = find_stale(request, asked);
+        const bool has_other_stale = mirror::stale_digest(stale) != asked.known_stale.value_or("");
+        given.is_stale_unchanged = !has_other_stale && !stale.empty();
+        if (has_other_stale) given.stale = std::move(stale);
         if (const auto& token = request.rights.allowed())
             mirror::add_access(given, asked, token->patterns(&auth::permissions::subscribe));
-        const bool has_news = !given.streams.empty() || given.is_position_lost;
+        const bool has_news = !given.streams.empty() || given.is_position_lost || has_other_stale;
         if (has_news || asked.list || asked.compare || is_over()) co_return given;
         asked.position = given.position;
         if (!given.has_more) co_await news.wait();

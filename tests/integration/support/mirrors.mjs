@@ -36,9 +36,10 @@ export async function succeeds(...args) {
   assert.equal(code, 0, stdout + stderr);
 }
 
-/** Waits until both list the same streams, with the same epochs, numbers and times. */
-export async function level(mirror, upstream, prefix = "") {
-  const list = async (gateway) => (await call(gateway, "GET", `/streams?limit=1000&prefix=${prefix}`)).json.streams;
+/** Waits until both list the same streams, with the same epochs, numbers, times and staleness. */
+export async function level(mirror, upstream, prefix = "", { ignoresStaleness = false } = {}) {
+  const compared = (stream) => (ignoresStaleness ? { ...stream, stale: undefined } : stream);
+  const list = async (gateway) => (await call(gateway, "GET", `/streams?limit=1000&prefix=${prefix}`)).json.streams.map(compared);
   try {
     await until(async () => isDeepStrictEqual(await list(mirror), await list(upstream)), "the mirror is level");
   } catch {
