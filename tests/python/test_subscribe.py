@@ -35,6 +35,47 @@ class Subscribe(ClientCase):
         self.client.publish(self.stream, {"open": False}, key="a", close=True)
         self.assertEqual([event.deleted for event in events], [False, True])
 
+    def test_a_filtered_table_resumes_at_any_row(self):
+        for size, delivered in [(3, 1), (3, 3), (1100, 1), (1100, 1050)]:
+            stream = f"{self.stream}.{size}.{delivered}"
+            orders = [{"id": number, "open": True} for number in [2, 2, *range(size), size - 1]]
+            self.client.publish_each(stream, orders, key=lambda order: order["id"])
+            first = self.client.subscribe(stream, from_="latest", where="/open=true")
+            events = [next(first) for _ in range(delivered)]
+            self.client.publish(stream, {"open": False}, key=0, close=True)
+            events += self.client.subscribe(
+                stream, after=first.position, epoch=first.epoch, latest_through=first.latest_through, where="/open=true"
+            )
+            expected = [*((number, False) for number in range(size)), (0, True)]
+            self.assertEqual([(int(event.key), event.deleted) for event in events], expected)
+
+    def test_a_trim_during_a_load_is_a_gap_unless_rows_were_already_lost(self):
+        self.client.publish_each(self.stream, range(1100), key=str)
+        whole = self.client.subscribe(self.stream, from_="latest", follow=False)
+        self.gateway.command("trim", self.stream, "--keep", "1090", "--yes")
+        partial = self.client.subscribe(self.stream, from_="latest", follow=False)
+        self.gateway.command("trim", self.stream, "--keep", "1", "--yes")
+        saved = {"after": partial.position, "latest_through": partial.latest_through, "allow_lost_rows": True}
+        resumed = self.client.subscribe(self.stream, follow=False, **saved)
+        with self.fails_with("gap"):
+            list(whole)
+        self.assertEqual((payloads(partial), partial.incomplete), ([*range(10, 1010), 1099], ("rows-lost",)))
+        self.assertEqual((payloads(resumed), resumed.incomplete), ([1099], ("rows-lost",)))
+
+    def test_a_reason_is_logged_once_and_outlasts_its_page(self):
+        self.client.publish_each(self.stream, range(1100))
+        self.gateway.command("trim", self.stream, "--keep", "1090", "--yes")
+        self.assertEqual(self.client.subscribe(self.stream, last=5).incomplete, ())
+        with self.assertLogs("streamld") as logs:
+            events = self.client.subscribe(self.stream, since="-1h", follow=False)
+            self.assertEqual(len(list(events)), 1090)
+        self.assertEqual((events.incomplete, len(logs.output)), (("trimmed",), 1))
+
+    def test_a_long_search_is_finished(self):
+        self.client.publish_each(self.stream, [{"n": 1}, *[0] * 110_000])
+        events = self.client.subscribe(self.stream, last=2, where="/n=1", follow=False)
+        self.assertEqual((payloads(events), events.incomplete), ([{"n": 1}], ()))
+
     def test_the_start_survives_an_outage_longer_than_retry_for(self):
         self.client.publish(self.stream, "old")
         events = self.connect(self.gateway, retry_for=0).subscribe(self.stream)

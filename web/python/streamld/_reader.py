@@ -5,17 +5,27 @@ loop that ends early leaves nothing to clean up.
 """
 
 from collections import deque
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from datetime import datetime, timezone
 from typing import Literal
 
 from ._errors import AbandonedError
 from ._records import Event, Key
-from ._session import Operation, Session
-from ._wire import JsonObject, encode_key, events_path, read_event
+from ._session import Operation, Session, logger
+from ._wire import JsonObject, encode_key, events_path, read_event, read_reasons
 
 PAGE_EVENTS_MAX = 1000
 WAIT_SECONDS_MAX = 20  # Below the idle timeout of common proxies.
+
+
+def find_table_end(events: Iterable[Event], page_end: int) -> int:
+    """Returns `latestThrough` for a table that fits one page. That page omits it, and can contain later changes."""
+    keys = set()
+    for event in events:
+        if event.key is None or event.key in keys:
+            return event.sequence - 1
+        keys.add(event.key)
+    return page_end
 
 
 class Reader:
@@ -30,11 +40,16 @@ class Reader:
         self._follow = follow
         self._events: deque[Event] = deque()
         self._first_head = 0
+        self._table_end: int | None = start.get("latestThrough")
         self.stream = stream
         self.epoch = epoch
         self.position: int | None = None
-        self.snapshot_trimmed = False
+        self.incomplete: tuple[str, ...] = ("rows-lost",) if start.get("allowLostRows") else ()
         self.page: JsonObject = {}  # The newest page, without its events.
+
+    @property
+    def latest_through(self) -> int | None:
+        return None if self._table_end is None else max(self._table_end, self.position or 0)
 
     def open(self) -> Operation[None]:
         """Resolves the start option to a cursor without waiting, so that a later retry cannot move the start."""
@@ -52,9 +67,11 @@ class Reader:
             is_caught_up = self.page["next"] >= self._first_head and "latestThrough" not in self.page
             if self.page.get("closed") or (is_caught_up and not self._follow):
                 return None
-            cursor = {"after": self.position}
-            if self._start.get("from") == "latest":
-                cursor["latestThrough"] = self.page.get("latestThrough", self.position)
+            cursor = {
+                "after": self.position,
+                "latestThrough": self.latest_through,
+                "allowLostRows": "rows-lost" in self.incomplete,
+            }
             wait = max(1, int(min(self._session.timeout, WAIT_SECONDS_MAX)))
             yield from self._fetch(cursor, wait if self._follow else 0)
         self.position = self._events[0].sequence
@@ -73,15 +90,30 @@ class Reader:
 
     def _fetch(self, cursor: JsonObject, wait: int) -> Operation[None]:
         parameters = {**cursor, **self._filters, "epoch": self.epoch, "wait": wait, "limit": PAGE_EVENTS_MAX}
-        path = events_path(self.stream, parameters)
-        page = yield from self._session.retry(lambda: self._session.get(path, "events", wait), forever=wait > 0)
+        page = yield from self._get_page(parameters, wait)
+        while "search" in page:
+            page = yield from self._get_page({**parameters, "search": page["search"]}, wait)
         self._events = deque(map(read_event, page.pop("events")))
         self.epoch = page.get("epoch", self.epoch)
         self.position = page["after"]
         if not self.page:
             self._first_head = page["head"]
-            self.snapshot_trimmed = "snapshotTrimmed" in page
+        if cursor.get("from") == "latest":
+            self._table_end = page.get("latestThrough") or find_table_end(self._events, page["next"])
+        self._update_reasons(read_reasons(page))
         self.page = page
+
+    def _get_page(self, parameters: JsonObject, wait: int) -> Operation[JsonObject]:
+        path = events_path(self.stream, parameters)
+        return self._session.retry(lambda: self._session.get(path, "events", wait), forever=wait > 0)
+
+    def _update_reasons(self, reported: list[str]) -> None:
+        """A loss is reported only once but lasts, whereas each page says whether the stream is stale."""
+        added = [reason for reason in reported if reason not in self.incomplete]
+        if added:
+            logger.warning("streamld reports that the read of %r is incomplete: %s", self.stream, ", ".join(added))
+        kept = [reason for reason in self.incomplete if reason != "stale" or reason in reported]
+        self.incomplete = (*kept, *added)
 
 
 class ReaderState:
@@ -100,14 +132,24 @@ class ReaderState:
         return self._reader.epoch
 
     @property
+    def latest_through(self) -> int | None:
+        """The value with which to resume a table after `position`, or None if this is not a table."""
+        return self._reader.latest_through
+
+    @property
+    def incomplete(self) -> tuple[str, ...]:
+        """The reasons why the read may omit something, such as `trimmed`. It is empty if the read is complete."""
+        return self._reader.incomplete
+
+    @property
     def stale(self) -> bool:
-        """True while a captured stream may differ from its table."""
-        return bool(self._reader.page.get("stale"))
+        """True while the stream may differ from the table that it captures or the stream that it mirrors."""
+        return "stale" in self.incomplete
 
     @property
     def snapshot_trimmed(self) -> bool:
         """True if the subscription asked for a snapshot, but starts without one because it was trimmed."""
-        return self._reader.snapshot_trimmed
+        return "snapshot-trimmed" in self.incomplete
 
 
 def subscribe(
@@ -123,6 +165,9 @@ def subscribe(
     key_prefix: Key | None = None,
     where: str | Sequence[str] | None = None,
     follow: bool = True,
+    removals: bool = False,
+    latest_through: int | None = None,
+    allow_lost_rows: bool = False,
 ) -> Reader:
     """Iterates over a stream's events, and resumes after failures. By default, it delivers only new events."""
     keys, prefix = encode_key(key), encode_key(key_prefix)
@@ -130,6 +175,9 @@ def subscribe(
         raise ValueError("key must not be empty; pass None to receive all keys")
     if isinstance(since, datetime):
         since = since.astimezone(timezone.utc).isoformat(timespec="milliseconds")
-    start = {"after": after, "last": last, "since": since, "from": from_}
-    filters = {"key": keys, "key-prefix": prefix, "where": where, "removals": from_ == "latest" and bool(where)}
+    start: JsonObject = {"after": after, "last": last, "since": since, "from": from_}
+    if latest_through is not None:
+        start.update(latestThrough=latest_through, allowLostRows=allow_lost_rows)
+    removals = removals or from_ == "latest" or latest_through is not None
+    filters = {"key": keys, "key-prefix": prefix, "where": where, "removals": removals and bool(where)}
     return Reader(session, stream, start, filters, epoch, follow)

@@ -101,6 +101,12 @@ def read_event(fields: JsonObject) -> Event:
     )
 
 
+def read_reasons(page: JsonObject) -> list[str]:
+    """Returns why a page is incomplete. Gateways of earlier releases send only two flags."""
+    flags = {"snapshotTrimmed": "snapshot-trimmed", "stale": "stale"}
+    return page.get("incomplete") or [reason for flag, reason in flags.items() if page.get(flag)]
+
+
 def read_gap(fields: JsonObject) -> Gap:
     return Gap(
         stream=fields["stream"],
