@@ -133,9 +133,13 @@ struct connection::transfer {
     static std::size_t on_header(char* text, std::size_t, std::size_t size, void* self) {
         auto& one = *static_cast<transfer*>(self);
         one.add_header({text, size});
-        if (one.got.status != 101) return size;
-        one.got.is_whole = false; // The rest of the connection is another protocol.
-        return 0;
+        if (one.got.status == 101) {
+            one.got.is_whole = false; // The rest of the connection is another protocol.
+            return 0;
+        }
+        const bool is_last = trimmed({text, size}, "\r\n").empty();
+        if (!is_last || !one.got.is_success() || !one.what.accept_headers) return size;
+        return one.pass_on(one.what.accept_headers, one.got) ? size : 0;
     }
 
     /// Another number than `size` ends the request.
@@ -180,8 +184,14 @@ struct connection::transfer {
             if (got.body.size() > what.body_bytes_max) got.is_whole = false;
             return got.body.size() <= what.body_bytes_max;
         }
+        return pass_on(*take, bytes);
+    }
+
+    /// Returns false if the caller's function ends the request or throws.
+    template <class Function, class Part>
+    bool pass_on(const Function& receive, const Part& part) {
         try {
-            got.is_whole = (*take)(bytes);
+            got.is_whole = receive(part);
             return got.is_whole;
         } catch (...) {
             thrown = std::current_exception();

@@ -17,6 +17,8 @@
 
 namespace streamld::http_client {
 
+struct response;
+
 struct request {
     std::string method = "GET";
     std::string path;                 // Behind the target's URL: "/streams/orders?x=1", encoded.
@@ -35,6 +37,8 @@ struct request {
     // Makes the body endless. Each call sends a line feed, or aborts the request if it returns
     // false.
     std::function<bool()> wait_for_blank_line = {};
+    // Receives a successful response before its body, and ends the request if it returns false.
+    std::function<bool(const response&)> accept_headers = {};
 };
 
 /// When the certificate of the other end begins and ends.

@@ -1,15 +1,17 @@
 // streamld read: events of a stream up to its head. A connection that breaks is no end: it goes on
-// behind the last event that arrived whole, in the same log (epoch). The gateway starts a range at
-// the oldest available event without reporting a gap, so this command checks for gaps itself.
+// behind the last event that arrived whole, in the same log (epoch). The gateway says why a range
+// is incomplete, and this command finds the numbers of the events that are missing after its
+// cursor.
 
 #include "cli/client/event_request.hpp"
 #include "cli/client/event_text.hpp"
-#include "cli/client/kept_events.hpp"
 #include "cli/client/output.hpp"
+#include "cli/client/read_warnings.hpp"
 #include "cli/client/retry.hpp"
 #include "cli/client/tail.hpp"
 #include "cli/common/stop_signal.hpp"
 #include "cli/common/target_options.hpp"
+#include "http_client/json_body.hpp"
 
 #include <iostream>
 #include <utility>
@@ -25,6 +27,8 @@ constexpr std::string_view read_help =
     "\n"
     "Prints the stored events of a stream, oldest first, and exits. To wait for new events, use\n"
     "`streamld tail`. Events that compaction has kept are printed only with --latest.\n"
+    "If the output may be incomplete or out of date, a warning on standard error says why.\n"
+    "If a trim interrupts the output of one stream, the command exits with status 1.\n"
     "\n"
     "--after and --consumer set a starting point. If events after that point were deleted,\n"
     "the command reports them on standard error, prints the remaining events and exits with\n"
@@ -43,6 +47,9 @@ constexpr std::string_view read_help =
 
 constexpr int gap_status = 409;
 constexpr const char* stopped_message = "stopped before the end of the stream";
+constexpr const char* overtaken_message =
+    "the stream was trimmed while it was being read, so the output is incomplete; run the command "
+    "again";
 
 int count_starts(const invocation& call) {
     int starts = call.has("latest") ? 1 : 0;
@@ -70,12 +77,13 @@ public:
         epoch_ = stream.at("epoch").as_string();
         if (call_.has("latest")) latest_through_ = std::to_string(stream.at("head").as_int64());
         check_not_ahead(stream.at("head").as_int64());
-        warn_of_kept_events(gateway_, call_, stream);
+        warnings_.set_stale(stream.contains("stale")); // Earlier releases send no header.
         if (!call_.has("conflate") || (cursor_ && is_gap_at_cursor()))
             check_gap(trimmed_through(stream));
         while (!is_done_)
             read_on();
         out_.flush();
+        warn_if_abandoned(stream);
         return has_gap_ && !accepts_gap ? exit_failed : exit_done;
     }
 
@@ -92,14 +100,11 @@ private:
         try {
             if (std::exchange(is_retry_, true)) look_for_trim();
             const http_client::response answer = gateway_.stream(next_request(), take);
-            if (answer.status == gap_status)
-                throw std::runtime_error(
-                    "the stream was restored, or deleted and created again, while it was being read"
-                );
+            if (answer.status == gap_status) throw std::runtime_error(describe_gap(answer));
             if (answer.status == 0 && is_stop_wanted()) throw std::runtime_error(stopped_message);
             require_success(answer, gateway_.where());
             if (!has_printed_) look_for_trim(); // A trim may be the reason for the empty range.
-            is_done_ = true;
+            is_done_ = warnings_.search().empty();
         } catch (const std::exception& fault) {
             out_.flush(); // What arrived is printed, whatever comes next.
             if (!tries_.waits_after(fault)) throw;
@@ -107,6 +112,22 @@ private:
         if (!is_stop_wanted()) return;
         out_.flush();
         throw std::runtime_error(stopped_message);
+    }
+
+    static const char* describe_gap(const http_client::response& answer) {
+        auto gap = http_client::object_in(answer).value_or(boost::json::object{});
+        if (gap["reason"] == "trimmed") return overtaken_message;
+        return "the stream was restored, or deleted and created again, while it was being read";
+    }
+
+    /// A trim can pass the cursor between the command's own check and its request.
+    bool accept_headers(const http_client::response& head) {
+        const bool skips_events =
+            has_reason(head, "trimmed") || has_reason(head, "compacted") ||
+            (has_reason(head, "rows-lost") && warnings_.allow_lost_rows().empty());
+        if (skips_events && has_printed_) throw std::runtime_error(overtaken_message);
+        has_gap_ |= skips_events && cursor_.has_value();
+        return warnings_.accept(head);
     }
 
     /// A range that is asked for anew begins at the oldest event that is left.
@@ -125,6 +146,7 @@ private:
             false,
             {{"after", std::to_string(*cursor_)},
              {"latestThrough", latest_through_},
+             {"allowLostRows", warnings_.allow_lost_rows()},
              {"wait", "0"},
              {"limit", "1"}}
         );
@@ -141,6 +163,8 @@ private:
     /// start is skipped. A later one ends the command, so that the output never has a hole.
     void check_gap(std::int64_t deleted_through) {
         if (!cursor_ || deleted_through <= *cursor_) return;
+        if (call_.has("latest")) throw std::runtime_error(overtaken_message);
+        warnings_.explain_gap(call_.operands.front(), *cursor_);
         const std::string lost = lost_events_message(*cursor_, deleted_through);
         if (has_printed_)
             throw std::runtime_error(
@@ -152,17 +176,21 @@ private:
         has_gap_ = true;
     }
 
-    [[nodiscard]] http_client::request next_request() const {
+    [[nodiscard]] http_client::request next_request() {
         http_client::request next = request_events(
             call_,
             !cursor_,
             {{"after", cursor_ ? std::to_string(*cursor_) : ""},
              {"latestThrough", cursor_ ? latest_through_ : ""},
+             {"allowLostRows", cursor_ ? warnings_.allow_lost_rows() : ""},
+             {"removals", cursor_ && call_.has("latest") && call_.has("where") ? "true" : ""},
+             {"search", warnings_.search()},
              {"limit", left_ ? std::to_string(*left_) : ""},
              {"epoch", epoch_}}
         );
         next.headers = {"Accept: application/x-ndjson"};
         next.is_stopped = &is_stop_wanted;
+        next.accept_headers = [this](const auto& head) { return accept_headers(head); };
         return next;
     }
 
@@ -189,6 +217,7 @@ private:
     bool has_all_keys_;
     std::optional<std::int64_t> left_; // Of --limit.
     http_client::connection gateway_;
+    read_warnings warnings_{call_, gateway_.where()};
     output out_;
     retry tries_{read_patience};
     bool is_done_ = false;

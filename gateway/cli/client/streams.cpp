@@ -19,9 +19,9 @@ constexpr std::string_view streams_help =
     "\n"
     "Lists all streams, or the streams whose names start with PREFIX. OLDEST and HEAD are the\n"
     "sequence numbers of the oldest available event and the newest event. LAST EVENT is the\n"
-    "time of the newest event, followed by \"closed\" if the stream is closed, and by "
-    "\"compacted\"\n"
-    "if it also keeps the newest event of each key from before OLDEST.\n"
+    "time of the newest event, followed by \"closed\" if the stream is closed, by \"compacted\"\n"
+    "if it also keeps the newest event of each key from before OLDEST, and by \"stale\" if it\n"
+    "may differ from the table that it captures or the stream that it mirrors.\n"
     "\n"
     "examples:\n"
     "  streamld streams\n"
@@ -43,6 +43,7 @@ std::string last_event_text(const boost::json::object& stream) {
     if (stream.contains("closed")) text += text.empty() ? "closed" : ", closed";
     if (stream.contains("reason")) text += " (abandoned)";
     if (stream.contains("compacted")) text += ", compacted";
+    if (stream.contains("stale")) text += text.empty() ? "stale" : ", stale";
     return text;
 }
 

@@ -5,8 +5,8 @@
 
 #include "cli/client/event_request.hpp"
 #include "cli/client/event_text.hpp"
-#include "cli/client/kept_events.hpp"
 #include "cli/client/output.hpp"
+#include "cli/client/read_warnings.hpp"
 #include "cli/client/retry.hpp"
 #include "cli/common/stop_signal.hpp"
 #include "cli/common/target_options.hpp"
@@ -31,6 +31,7 @@ constexpr std::string_view tail_help =
     "Prints events as they are published, until you press Ctrl-C or the stream is closed. If\n"
     "the connection breaks, the command reconnects and resumes after the last printed event.\n"
     "If events were deleted before it could read them, it reports that on standard error.\n"
+    "It also warns if the output may be incomplete, and reports each change of staleness.\n"
     "\n"
     "examples:\n"
     "  streamld tail orders\n"
@@ -97,8 +98,6 @@ private:
             return left_ != 0 && !has_ended_;
         };
         try {
-            if (checks_kept_events_) warn_of_kept_events(gateway_, call_);
-            checks_kept_events_ = false;
             const http_client::response answer = gateway_.stream(next_request(), take_bytes);
             require_success(answer, gateway_.where());
             has_ended_ |= answer.status == 204; // The end was lost with the last connection.
@@ -120,16 +119,27 @@ private:
                              : " cannot start the subscription at the moment; see its log")};
     }
 
-    [[nodiscard]] http_client::request next_request() const {
+    [[nodiscard]] http_client::request next_request() {
         const bool is_first = place_.empty();
         // With from=latest, the gateway resumes through a compacted range.
         const char* const from = !is_first && call_.has("latest") ? "latest" : "";
-        http_client::request next =
-            request_events(call_, is_first, {{"id", "epoch"}, {"gap", "event"}, {"from", from}});
+        http_client::request next = request_events(
+            call_,
+            is_first,
+            {{"id", "epoch"},
+             {"gap", "event"},
+             {"from", from},
+             {"search", warnings_.search()},
+             {"allowLostRows", is_first ? "" : warnings_.allow_lost_rows()}}
+        );
         next.headers = {"Accept: text/event-stream"};
         if (!is_first) next.headers.push_back("Last-Event-ID: " + place_);
         next.silence_max = silence_max;
         next.is_stopped = &is_tail_over;
+        next.accept_headers = [this](const http_client::response& head) {
+            is_stale_ = has_reason(head, "stale");
+            return warnings_.accept(head);
+        };
         return next;
     }
 
@@ -140,6 +150,9 @@ private:
             gap_ = boost::json::parse(one.data).as_object();
             return;
         }
+        if (one.name == "staleness") is_stale_ = boost::json::parse(one.data).at("stale").as_bool();
+        // The staleness may have ended while the command was disconnected.
+        if (one.name == "staleness" || one.name == "position") warnings_.set_stale(is_stale_);
         if (one.name == "position" && !is_pattern_)
             seen_ = boost::json::parse(one.data).at("cursor").as_int64();
         if (one.name == "position" && ends_when_caught_up_)
@@ -161,14 +174,11 @@ private:
     }
 
     void report_abandoned(const std::string& signal) {
-        const boost::json::object end = boost::json::parse(signal).as_object();
-        if (!end.contains("reason")) return;
         out_.flush();
-        std::cerr << "streamld: " << end.at("stream")
-                  << " was abandoned by its publisher, so it may be incomplete\n";
+        warn_if_abandoned(boost::json::parse(signal).as_object());
     }
 
-    static void tell_pattern_gap(const std::string& signal) {
+    void tell_pattern_gap(const std::string& signal) {
         const boost::json::object gap = boost::json::parse(signal).as_object();
         if (!gap.contains("stream"))
             throw std::runtime_error(
@@ -176,6 +186,7 @@ private:
                 "run the command again with --after 0, or without --after"
             );
         const std::string_view stream = gap.at("stream").as_string();
+        if (gap.at("reason") == "trimmed") warnings_.explain_gap(stream, trimmed_through(gap) - 1);
         std::cerr << "streamld: " << stream
                   << (gap.contains("deleted")
                           ? " was deleted\n"
@@ -193,6 +204,7 @@ private:
             );
         // Another process has moved the consumer past the gap, so the request can be repeated.
         if (gap.at("reason") == "trimmed" && seen_ >= next) return;
+        if (gap.at("reason") == "trimmed") warnings_.explain_gap(stream_, seen_);
         std::cerr << "streamld: " << text_of_gap(gap, next) << "\n";
         place_ = std::to_string(next);
         if (const auto* const epoch = gap.if_contains("epoch"))
@@ -221,14 +233,13 @@ private:
     std::optional<std::int64_t> left_; // Of --limit.
     std::int64_t seen_;                // The cursor in the stream.
     http_client::connection gateway_;
+    read_warnings warnings_{call_, gateway_.where()};
     output out_;
     retry tries_{std::nullopt};
     std::string place_; // The id to go on behind; empty before the gateway has told one.
     std::optional<boost::json::object> gap_; // The GapSignal that ended the current response.
     bool has_ended_ = false;                 // The stream was closed, and there is no more of it.
-    // Without one of these options, the command prints no stored events.
-    bool checks_kept_events_ =
-        call_.has("after") || call_.has("last") || call_.has("since") || call_.has("consumer");
+    bool is_stale_ = false;                  // According to the current response.
     bool ends_when_caught_up_ = false;
     bool has_pattern_gap_ = false;
 };
