@@ -3,6 +3,7 @@
 #include "api/exchange/credential.hpp"
 #include "api/http/problem.hpp"
 #include "api/http/request_id.hpp"
+#include "api/read/gap_answer.hpp"
 #include "base/log.hpp"
 #include "delivery/sse_response.hpp"
 
@@ -60,10 +61,19 @@ net::response come_back_later(const problem& told) {
     return answer;
 }
 
+net::response stale_absence(exchange& request) {
+    constexpr auto detail = "the stream does not exist here, but its mirror or capture is stale, "
+                            "so it may exist at the source; retry later";
+    net::response answer = problem(kind::unknown_stream, detail).to_response();
+    read_notice notice;
+    notice.add_if(true, omission::stale);
+    add_notice(request, answer, notice);
+    return answer;
+}
+
 } // namespace
 
-[[gnu::noinline]] net::response
-answer_to(const exchange& request, const std::exception_ptr& fault) {
+[[gnu::noinline]] net::response answer_to(exchange& request, const std::exception_ptr& fault) {
     problem told = problem_of(request, fault);
     if (is_to_pass_on(request, told)) return told.with_status(425).to_response();
     const bool will_pass = told.status() == 503 || told.status() == 429;
@@ -71,6 +81,9 @@ answer_to(const exchange& request, const std::exception_ptr& fault) {
     if (request.is_event_stream() && will_pass &&
         find_in_query(request.raw_query(), "format") != "raw")
         return come_back_later(told);
+    if (told.which() == kind::unknown_stream && !request.names.empty() &&
+        request.shard.hub.is_stale(request.names[0]))
+        return stale_absence(request);
     return told.to_response();
 }
 

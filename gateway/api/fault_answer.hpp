@@ -10,7 +10,7 @@
 namespace streamld::api {
 
 /// Throws a cancellation on: the nursery ends this session.
-[[nodiscard]] net::response answer_to(const exchange& request, const std::exception_ptr& fault);
+[[nodiscard]] net::response answer_to(exchange& request, const std::exception_ptr& fault);
 
 /// Logs a rejected request, and adds the line's request id to the response.
 void log_rejection(const exchange& request, net::response& answer);

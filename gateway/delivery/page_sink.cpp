@@ -31,7 +31,7 @@ pattern_page_sink::items(const feed_block_ptr& block, std::size_t from, std::siz
         is_full_ |= is_gap && streams_.contains(item.stream);
         if (is_full_) return i;
         streams_.insert(item.stream);
-        has_trimmed_stream_ |= item.kind == item_kind::trimmed;
+        omitted_.add(item.omitted);
         list& into = is_one_list_ || item.kind == item_kind::event ? events_ : signals_;
         if (into.size++ > 0) into.json += ',';
         into.json += block->bytes(i, i + 1);

@@ -80,7 +80,7 @@ public:
 
     [[nodiscard]] bool has_late_gap() const noexcept { return has_late_gap_; }
 
-    [[nodiscard]] bool has_trimmed_stream() const noexcept { return has_trimmed_stream_; }
+    [[nodiscard]] store::omissions omitted() const noexcept { return omitted_; }
 
     /// As JSON lists.
     [[nodiscard]] std::string events() const { return '[' + events_.json + ']'; }
@@ -103,7 +103,7 @@ private:
     bool is_one_list_;
     bool is_full_ = false;
     bool has_late_gap_ = false;
-    bool has_trimmed_stream_ = false;
+    store::omissions omitted_; // The causes of the page's `trimmed` gaps.
     std::optional<read_signal> gap_;
 };
 

@@ -202,7 +202,9 @@ void hub::judge(opening& found, const open_request& request) {
     const auto verdict = store::judge_read(reader_at_start(found, request), found.bounds);
     found.notice.add(verdict.omitted);
     found.notice.add_if(
-        request.allows_lost_rows && cursor_at(found).is_among_latest(), omission::rows_lost
+        request.allows_lost_rows && request.start.kind == store::start_kind::after &&
+            cursor_at(found).is_among_latest(),
+        omission::rows_lost
     );
     found.notice.add_if(
         request.start.kind == store::start_kind::snapshot && found.bounds.has_trimmed_snapshot &&

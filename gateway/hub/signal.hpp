@@ -14,7 +14,7 @@ namespace streamld {
 enum class signal_kind : std::uint8_t {
     position,  // The cursor has moved past events that the client does not receive.
     caught_up, // The cursor has reached the head for the first time.
-    stale,     // A captured stream may differ from its table.
+    stale,     // The stream may differ from its captured table, or from its upstream.
     repaired,  // It is correct again, and the client has the events of the repair.
     gap,       // The store cannot continue from the cursor (StreamLD core, section 3.1).
     ended,     // The stream is closed, and the cursor is at its last event.

@@ -38,7 +38,7 @@ public:
     /// False once the response is complete, such as a full page.
     [[nodiscard]] virtual bool wants_more() const noexcept { return true; }
 
-    /// Whether the sink tells its client when a captured stream becomes stale, and when that ends.
+    /// Whether the sink tells its client when a stream becomes stale, and when that ends.
     [[nodiscard]] virtual bool reports_staleness() const noexcept { return false; }
 
     /// Takes events of a stream. Only the sinks of patterns need not implement this.

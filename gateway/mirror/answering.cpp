@@ -60,6 +60,7 @@ public:
         co_await add_events(named);
         co_await add_states();
         if (asked_.list) co_await add_list(*asked_.list);
+        co_await add_deleted_heads();
         if (asked_.compare) co_await add_digest(*asked_.compare);
         for (const auto& [stream, after] : asked_.cursors) {
             given_.streams.try_emplace(stream);
@@ -144,6 +145,16 @@ private:
                 now = co_await state_of_missing(stream);
             update_state(news, std::move(now));
         }
+    }
+
+    awaitable<void> add_deleted_heads() {
+        std::vector<std::string> names;
+        for (const auto& [stream, news] : given_.streams)
+            if (news.info.bounds.exists && news.info.bounds.floor() > 0) names.push_back(stream);
+        if (names.empty()) co_return;
+        const auto heads = co_await from_.log.deleted_heads(names, from_.deadline);
+        for (std::size_t i = 0; i < names.size(); ++i)
+            given_.streams.at(names[i]).deleted_head = heads[i];
     }
 
     /// With the head of its deletion. Postgres looks that up in a second step, and finds none if

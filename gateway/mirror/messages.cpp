@@ -127,6 +127,7 @@ json::object stream_json(const stream_news& news) {
     if (bounds.floor() < bounds.horizon) out["keptAfter"] = bounds.floor();
     if (bounds.purged_through > 0) out["purgedThrough"] = bounds.purged_through;
     if (bounds.horizon > 0) out["snapshotTrimmed"] = bounds.has_trimmed_snapshot;
+    if (news.deleted_head > 0) out["deletedHead"] = news.deleted_head;
     if (news.kept.after < news.kept.through) out["kept"] = kept_json(news.kept);
     if (news.events.empty()) return out;
     out["after"] = news.events.front().offset - 1;
@@ -164,6 +165,7 @@ store::stream_info read_info(const json::value& from) {
 
 stream_news read_stream(const json::value& from, payload_bytes& payloads) {
     stream_news news{read_info(from), {}};
+    news.deleted_head = member<store::offset_t>(from, "deletedHead");
     if (const json::value* const kept = from.as_object().if_contains("kept")) {
         news.kept = read_kept(*kept, payloads);
         require(news.info.bounds.exists && news.kept.through <= news.info.bounds.horizon);

@@ -70,6 +70,7 @@ struct stream_news {
     store::stream_info info;                   // Not older than the events. It need not exist.
     std::vector<store::transfer_event> events; // Without holes; they need not reach the head.
     kept_page kept = {};
+    store::offset_t deleted_head = 0; // Of a stream that was deleted and created again.
 };
 
 struct answer {

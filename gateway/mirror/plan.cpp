@@ -130,6 +130,10 @@ plan make_plan(const held_stream& held, stream_news news) {
         if (theirs.head > ours.head) next.deleted_head = theirs.head;
         return next;
     }
+    // Without the record of this deletion, the copy would report the earlier events as trimmed.
+    if (!ours.exists && !rewinds && ours.head < news.deleted_head &&
+        news.deleted_head <= theirs.floor())
+        next.deleted_head = ours.head = ours.horizon = news.deleted_head;
     // A copy that was deleted or has expired here returns with the next event.
     if (!ours.exists && theirs.head == ours.head && theirs.floor() < ours.head) return next;
     if (const auto through = std::min(theirs.floor(), ours.head); through > ours.floor())

@@ -3,8 +3,9 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { captureTools } from "./support/capture.mjs";
-import { sharedGateway } from "./support/gateway.mjs";
+import { sharedGateway, startGateway } from "./support/gateway.mjs";
 import { at, call, fill, publish, publishBatch, streamInfo } from "./support/http.mjs";
+import { ready, startMirror } from "./support/mirrors.mjs";
 import { deleteStream } from "./support/retention.mjs";
 import { withSse } from "./support/sse.mjs";
 import { compact, sequencesOf, writeKeys } from "./support/tables.mjs";
@@ -49,7 +50,7 @@ describe("incomplete reads", () => {
     await assertReasons("kept", { "": "trimmed, compacted", "after=1": "compacted" });
   });
 
-  test("a stream that was created again has lost nothing", async () => {
+  test("a stream that was created again has lost nothing, also at a new mirror", async (t) => {
     await writeKeys(gateway, "again", "abc");
     await deleteStream(gateway, "again");
     await writeKeys(gateway, "again", "d");
@@ -63,6 +64,19 @@ describe("incomplete reads", () => {
         "from=latest": undefined,
       });
     await assertReasons("again", { "after=1": "trimmed" });
+
+    const mirror = await startMirror(t, gateway);
+    await ready(mirror);
+    const { events, incomplete } = (await call(mirror, "GET", at("again", "/events?from=latest"))).json;
+    assert.deepEqual([sequencesOf(events), incomplete], [[4], undefined]);
+  });
+
+  test("a stream that a mirror has not copied yet is not merely unknown", async (t) => {
+    const upstream = await startGateway(t);
+    await upstream.stop();
+    const { status, headers } = await call(await startMirror(t, upstream), "GET", at("later", "/events"));
+
+    assert.deepEqual([status, headers["streamld-incomplete"]], [404, "stale"]);
   });
 
   test("a captured table has lost rows from a trim until its repair", async () => {

@@ -117,12 +117,13 @@ describe("from=latest", () => {
     });
   });
 
-  test("trimmed keys are gone, and a first part that is gone as a whole is a gap", async () => {
+  test("a trim past the cursor is a gap in the first phase, unless the reader allows lost rows", async () => {
     await sow("trimmed", small);
     await get("trimmed", "from=latest");
     await call(gateway, "DELETE", at("trimmed", "/events?through=4"));
     assert.deepEqual(numbers((await get("trimmed", "from=latest&wait=30")).json.events), [6]);
-    assert.deepEqual(numbers((await get("trimmed", "after=2&latestThrough=7&wait=30")).json.events), [6]);
+    assert.equal((await get("trimmed", "after=2&latestThrough=7&wait=30")).json.reason, "trimmed");
+    assert.deepEqual(numbers((await get("trimmed", "after=2&latestThrough=7&wait=30&allowLostRows=true")).json.events), [6]);
 
     await call(gateway, "DELETE", at("trimmed", "/events?through=7"));
 

@@ -62,7 +62,10 @@ describe("pages", () => {
     const trimmed = (await call(gateway, "GET", at("page-of-trimmed", "/events"))).json;
 
     assert.deepEqual({ ...none, epoch: "" }, { stream: "page-of-none", epoch: "", events: [], after: 0, next: 0, head: 0 });
-    assert.deepEqual({ ...trimmed, epoch: "" }, { stream: "page-of-trimmed", epoch: "", events: [], after: 3, next: 3, head: 3 });
+    assert.deepEqual(
+      { ...trimmed, epoch: "" },
+      { stream: "page-of-trimmed", incomplete: ["trimmed"], epoch: "", events: [], after: 3, next: 3, head: 3 },
+    );
   });
 
   test("the last event is the head's, whatever is published meanwhile", async () => {

@@ -53,11 +53,13 @@ void follow_raw(event_stream_session& session, opened_read read) {
 void follow_pattern(event_stream_session& session, opened_read read, const sse_options& options) {
     const pattern_opening& start = read.pattern;
     auto output = std::make_unique<pattern_sse_sink>(session.out(), options);
-    // At the head, the subscription itself reports the position at once.
-    if (start.from.place < start.head || !start.notice.empty())
-        output->send(read.signal_at_start(signal_kind::position), start.notice);
+    const read_signal first = read.signal_at_start(signal_kind::position);
+    const bool has_backlog = start.from.place < start.head;
+    if (has_backlog) output->send(first, start.notice);
     if (start.notice.has(omission::stale) && options.has_staleness_event)
         output->signal(read.signal_at_start(signal_kind::stale));
+    // At the head, the subscription itself reports the position at once, but not the notice.
+    if (!has_backlog && !start.notice.empty()) output->send(first, start.notice);
     session.subscribe(std::move(read), std::move(output));
 }
 

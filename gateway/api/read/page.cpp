@@ -169,7 +169,7 @@ net::response pattern_page_response(
     read_notice notice,
     wire_format format
 ) {
-    notice.add_if(page.has_trimmed_stream(), omission::trimmed);
+    notice.add(page.omitted());
     const bool is_caught_up = reader.is_caught_up() && !page.has_late_gap();
     net::response answer;
     const std::string next = position_text(reader.position());

@@ -184,7 +184,7 @@ void parse_search(const std::string& text, subscribe_request& into) {
 void parse_allow_lost_rows(const std::string& text, subscribe_request& into) {
     if (text != "true" && text != "false")
         throw problem(kind::invalid_parameter, "`allowLostRows` must be `true` or `false`");
-    into.allows_lost_rows = text == "true" && !into.is_from_latest();
+    into.allows_lost_rows = text == "true";
 }
 
 // The options are parsed in this order.

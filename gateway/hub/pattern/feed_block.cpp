@@ -26,14 +26,16 @@ bool is_before_start(
     return entry.position <= from.began && event.created_at_ms() < from.since;
 }
 
-bool has_trimmed_gap(const journal_position& from, const journal_slice::piece& piece) {
+/// The cause of the piece's `trimmed` gap. Empty if it has none.
+store::omissions losses_of(const journal_position& from, const journal_slice::piece& piece) {
     using enum store::reader_kind;
     const auto table_kind = from.allows_lost_rows ? partial_table : table;
-    if (piece.judge(from.place.table_stream ? table_kind : log).gap != store::verdict::trimmed)
-        return false;
+    const auto verdict = piece.judge(from.place.table_stream ? table_kind : log);
     // The trimmed events are older than the first one that is left.
-    return piece.page.events.empty() ||
-           !is_before_start(from, piece.entry, piece.page.events.front());
+    const auto& left = piece.page.events;
+    if (!verdict.has_gap() || (!left.empty() && is_before_start(from, piece.entry, left.front())))
+        return {};
+    return verdict.omitted;
 }
 
 } // namespace
@@ -67,9 +69,10 @@ void feed_block::add(
         filter.reset();
         return add_signal(feed, from, item_kind::deleted, piece);
     }
-    if (has_trimmed_gap(from, piece)) {
+    if (const auto lost = losses_of(from, piece); !lost.empty()) {
         filter.reset();
         add_signal(feed, from, item_kind::trimmed, piece);
+        items_.back().omitted = lost;
     }
     // These are set only for a matching event, because most feeds with a filter get none.
     std::optional<block_builder> builder;
@@ -105,7 +108,7 @@ void feed_block::add_event(
         const std::size_t last = last_message_at(std::string_view{bytes_}.substr(begin));
         bytes_.insert(begin + last, "id: " + position + '\n');
     }
-    items_.push_back({at.place, item_kind::event, stream, bytes_.size()});
+    items_.push_back({at.place, item_kind::event, {}, stream, bytes_.size()});
 }
 
 void feed_block::add_signal(
@@ -132,7 +135,7 @@ void feed_block::add_signal(
         bytes_ += json;
         if (how == framing::line) bytes_ += '\n';
     }
-    items_.push_back({at.place, kind, piece.entry.stream, bytes_.size()});
+    items_.push_back({at.place, kind, {}, piece.entry.stream, bytes_.size()});
 }
 
 void feed_block::finish() {
