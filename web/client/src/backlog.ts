@@ -1,8 +1,10 @@
 // Loads a long backlog as a compressed range, because a browser pays for each WebSocket message.
 //
-// The range supplies only events. However it ends, the readers then subscribe again from their cursor, as after a
-// reconnect. Gaps, errors, staleness and the end of the stream therefore always come from the socket.
+// The range supplies only events and the losses at its start. However it ends, the readers then subscribe again from
+// their cursor, as after a reconnect. Gaps, errors, staleness and the end of the stream therefore always come
+// from the socket.
 
+import { addLosses, hasLostRows, noticeOf } from "./incomplete.js";
 import type { Ranges } from "./ranges.js";
 import { isSparse, viewOf } from "./view.js";
 import type {
@@ -135,6 +137,8 @@ export class Backlog {
     const { after, head = Infinity } = answer;
     this.#answer = answer;
     this.#cursor = this.#sample.after = after;
+    // The request can reach beyond a compacted range, to trimmed events that the probe does not report.
+    if (answer.incomplete?.includes("compacted")) return;
     // If the newest events are the entire backlog, the probe is the requested subscription.
     if (!since && (after === 0 || (last && head - after < bulkEventsMin))) this.#isProbe = false;
   }
@@ -157,7 +161,7 @@ export class Backlog {
   }
 
   /**
-   * A range silently skips events that were trimmed before it started; a later trim aborts it. If the sequence numbers
+   * A range skips events that were trimmed before it started; a later trim aborts it. If the sequence numbers
    * cannot show such a hole, the range must begin by repeating the last event delivered.
    */
   #download(answer: Subscribed): Promise<void> {
@@ -166,27 +170,33 @@ export class Backlog {
     const { signal } = this.#cancelled;
     if (this.#isProbe && !request.since) this.#cursor = Math.max(head - (request.last ?? head), 0);
     let mustRepeat = !this.#isDense;
+    // The gateway must judge `last` itself, because a cursor could precede the stream's creation.
+    const last = this.#isProbe ? request.last : undefined;
     const query = {
-      after: this.#cursor - Number(mustRepeat),
+      ...(last ? { last } : { after: this.#cursor - Number(mustRepeat) }),
+      ...(hasLostRows(answer) && { allowLostRows: true }),
       epoch,
       latestThrough,
       ...viewOf(request),
     };
-    return this.#ranges.read(stream, query, signal, (event, size) => {
+    return this.#ranges.read(stream, query, signal, (event, size, headers) => {
       if (event.streamId !== stream) return false;
-      if (!mustRepeat) return this.#deliver(answer, event, size);
+      if (!mustRepeat) return this.#deliver(answer, event, size, headers);
       mustRepeat = false;
       return event.sequence === this.#cursor;
     });
   }
 
-  #deliver(answer: Subscribed, event: Envelope, size: number): boolean {
+  #deliver(answer: Subscribed, event: Envelope, size: number, headers: Headers): boolean {
     const { sequence } = event;
     if (!(sequence > this.#cursor)) return false;
     // `since` and `last` start at the first event that is still available.
     if (this.#isProbe && this.#request.after !== 0) this.#cursor = sequence - 1;
     if (this.#isDense && sequence !== this.#cursor + 1) return false;
-    if (this.#isProbe) this.#host.deliver({ ...answer, after: this.#cursor }, 0);
+    if (this.#isProbe) {
+      const incomplete = addLosses(answer.incomplete, noticeOf(headers));
+      this.#host.deliver({ ...answer, after: this.#cursor, incomplete }, 0);
+    }
     this.#isProbe = false;
     this.#cursor = sequence;
     this.#host.deliver({ "@type": "ReplicationFrame", cursor: sequence, event }, size);

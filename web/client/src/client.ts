@@ -28,11 +28,11 @@ import type {
   PublishManyOptions,
   PublishOptions,
   ReadOptions,
+  ReadResult,
   Retention,
   RetentionRule,
   RetentionTarget,
   StreamClosed,
-  StreamEvent,
   SubscribeOptions,
   Subscription,
 } from "./types.js";
@@ -80,7 +80,7 @@ class StreamldClient implements Required<Client>, Carrier {
     return this.#begin(reader, options.signal) as PatternSubscription<Payload>;
   }
 
-  read(stream: string, options: ReadOptions = {}): Promise<StreamEvent[]> {
+  read(stream: string, options: ReadOptions = {}): Promise<ReadResult> {
     return this.#ask((http) => readEvents(http, stream, options));
   }
 

@@ -1,6 +1,7 @@
 // A stream or pattern as a keyed table, in the form that React's useSyncExternalStore, Svelte and Vue take a store.
 
 import { callOut } from "./callout.js";
+import { withStale } from "./incomplete.js";
 import { Mirror } from "./mirror.js";
 import { lingering, noticeEvery } from "./pace.js";
 import { locateRow } from "./row_id.js";
@@ -9,6 +10,7 @@ import { pageClient } from "./store.js";
 import type {
   CollectionClient,
   EndReason,
+  Incomplete,
   Published,
   PublishOptions,
   SubscriptionState,
@@ -27,10 +29,12 @@ export interface CollectionView<Row = unknown> {
   readonly rows: ReadonlyMap<string, Row>;
   /** The keys that you changed and whose events have not arrived yet. */
   readonly pending: ReadonlySet<string>;
-  /** True once the initial rows have loaded. From then on, a key that is missing from `rows` does not exist. */
+  /** True once the initial rows have loaded. Unless `incomplete` is set, a key that `rows` lacks does not exist. */
   readonly isReady: boolean;
   readonly state: SubscriptionState;
-  /** True while the rows of a captured stream may differ from its table. A collection always sets this field. */
+  /** Why rows may be missing or out of date. */
+  readonly incomplete?: Incomplete;
+  /** True while the rows may differ from the stream's source. A collection always sets this field. */
   readonly stale?: boolean;
   /** The error that ended the subscription. */
   readonly error: Error | undefined;
@@ -107,6 +111,7 @@ class Collection<Row> implements StreamCollection<Row> {
   #mirror: Mirror<Row> | undefined;
   /** They outlast their mirror, so that a table which comes back does not flicker. */
   #stored: RowSnapshots<Row> | undefined;
+  #losses: Incomplete;
   /** The client that has read the rows. */
   #readBy: CollectionClient | undefined;
   #error: Error | undefined;
@@ -190,7 +195,7 @@ class Collection<Row> implements StreamCollection<Row> {
   /** A new default client can belong to another user. */
   #forgetPreviousUser(): void {
     if (!this.#readBy || this.#readBy === this.#client) return;
-    this.#readBy = this.#stored = undefined;
+    this.#readBy = this.#stored = this.#losses = undefined;
     this.#changes.clear();
     this.#view = this.#look();
   }
@@ -207,6 +212,7 @@ class Collection<Row> implements StreamCollection<Row> {
       this.#mirror = new Mirror<Row>(this.#readBy, this.#source, this.#options, {
         onChanges: (changes) => {
           const rows = this.#mirror?.rows;
+          this.#losses = this.#mirror?.losses;
           if (rows === this.#stored?.table) this.#stored?.record(changes);
           else this.#stored = rows && new RowSnapshots(rows);
           this.#tellSoon();
@@ -242,6 +248,9 @@ class Collection<Row> implements StreamCollection<Row> {
       stale = false,
       endReason,
     } = this.#mirror ?? {};
+    // Stale rows remain visible while a new subscription catches up.
+    const isStale = stale || (state !== "live" && previous?.stale === true);
+    const incomplete = withStale(this.#losses, isStale);
     return {
       get rows() {
         rows ??= buildRows();
@@ -253,8 +262,8 @@ class Collection<Row> implements StreamCollection<Row> {
       },
       isReady: this.#stored !== undefined,
       state,
-      // Stale rows remain visible while a new subscription catches up.
-      stale: stale || (state !== "live" && previous?.stale === true),
+      stale: isStale,
+      ...(incomplete && { incomplete }),
       error,
       hasEnded,
       ...(endReason && { endReason }),

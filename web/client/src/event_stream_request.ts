@@ -2,6 +2,7 @@
 
 import { type Place, writeId } from "./event_stream_parser.js";
 import { queryOf } from "./http.js";
+import { firstPart } from "./subscription_state.js";
 import { viewOf } from "./view.js";
 import { type SubscriptionRequest, topicOf } from "./wire.js";
 
@@ -11,6 +12,7 @@ export interface Followed {
   /** Where it stands, or is to begin if that is a number. A pattern has none. */
   place: Place | undefined;
   isAccepted?: boolean;
+  hasLostRows?: boolean;
   /** According to the current response. Undefined if the stream has never been stale. */
   stale?: boolean;
   /** Of the stream when this response began. Reaching it is being live; undefined once that was told. */
@@ -20,13 +22,19 @@ export interface Followed {
 /** Characters: proxies take 8 KB for the path of a request, and for a header. */
 const positionsMax = 4000;
 
+/** The parameters that resume a stream from its place. They apply to all streams of a response. */
+function resumeOptions({ asked, place, hasLostRows = asked.allowLostRows }: Followed): object {
+  const isLoading = place && firstPart(place.cursor, place.latestThrough);
+  return { ...viewOf(asked), ...(isLoading && hasLostRows && { allowLostRows: true }) };
+}
+
 /** Who can share a response: those that stand somewhere, with the same view, as many as fit. */
 export function shareOut(streams: Iterable<Followed>): Followed[][] {
   const groups: Followed[][] = [];
   const open = new Map<string, { readonly group: Followed[]; length: number }>();
   for (const followed of streams) {
     const { stream } = followed.asked;
-    const view = `${queryOf(viewOf(followed.asked))}`;
+    const view = `${queryOf(resumeOptions(followed))}`;
     const length = `${queryOf({ stream })}`.length + 40;
     const shared = followed.place && open.get(view);
     if (shared && shared.length + length <= positionsMax) {
@@ -54,7 +62,7 @@ export function requestOf(group: readonly Followed[], ticket: string | undefined
   const [first] = group;
   const { "@type": _, stream, ref, ...start } = first?.asked ?? ({} as SubscriptionRequest);
   if (start.match !== undefined) return `events?${queryOf({ gap: "event", ticket, ...start })}`;
-  const options = first?.place ? viewOf(start) : start;
+  const options = first?.place ? resumeOptions(first) : start;
   const query = queryOf({ gap: "event", id: "epoch", ticket, ...options });
   for (const { asked } of group) query.append("stream", topicOf(asked));
   return `events?${query}`;

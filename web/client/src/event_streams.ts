@@ -2,6 +2,7 @@ import { reasonOf } from "./errors.js";
 import { type Block, eventStreamParser, type Place, readId } from "./event_stream_parser.js";
 import { type Followed, placeOf, positionOf, requestOf, shareOut } from "./event_stream_request.js";
 import { type Http, readRefusal } from "./http.js";
+import { hasLostRows } from "./incomplete.js";
 import { viewOf } from "./view.js";
 import {
   type Frame,
@@ -9,6 +10,7 @@ import {
   type ServerMessage,
   type Staleness,
   type StreamEnded,
+  type Subscribed,
   type SubscriptionRequest,
   topicOf,
 } from "./wire.js";
@@ -21,8 +23,7 @@ export interface EventStreamsHost {
 }
 
 /** What the data of a position says besides its id. Heads come with the first one, and when compaction passes them. */
-interface PositionData {
-  readonly snapshotTrimmed?: true;
+interface PositionData extends Pick<Subscribed, "incomplete" | "search" | "snapshotTrimmed"> {
   readonly head?: number;
   /** Over several streams. */
   readonly heads?: Readonly<Record<string, number>>;
@@ -189,7 +190,8 @@ export class EventStreams {
     if (stale !== undefined) this.#host.onMessage({ "@type": "Staleness", stream, stale }, 0);
   }
 
-  #move(feed: Feed, id: string, { head, heads, snapshotTrimmed }: PositionData): void {
+  #move(feed: Feed, id: string, data: PositionData): void {
+    const { head, heads } = data;
     feed.retryAfter = undefined;
     for (const [stream, place] of readId(id, feed.names)) {
       const followed = feed.streams.get(stream);
@@ -201,15 +203,22 @@ export class EventStreams {
         followed.head = heads?.[stream] ?? head ?? followed.head ?? 0;
       if (followed.isAccepted)
         this.#host.onMessage({ "@type": "Position", stream, cursor: place.cursor }, 0);
-      else this.#accept(followed, place, snapshotTrimmed);
+      else this.#accept(followed, place, data);
       this.#tellIfLive(followed);
     }
   }
 
-  #accept(followed: Followed, { cursor: after, ...log }: Place, snapshotTrimmed?: true): void {
+  /** The reasons are those of all streams of the response, but streams that share one have the same losses. */
+  #accept(
+    followed: Followed,
+    { cursor: after, ...log }: Place,
+    { incomplete, search, snapshotTrimmed }: PositionData,
+  ): void {
     const { stream = "", ref } = followed.asked;
     followed.isAccepted = true;
-    this.#host.onMessage({ "@type": "Subscribed", stream, after, ref, snapshotTrimmed, ...log }, 0);
+    const notice = { incomplete, search, snapshotTrimmed };
+    followed.hasLostRows = hasLostRows(notice);
+    this.#host.onMessage({ "@type": "Subscribed", stream, after, ref, ...notice, ...log }, 0);
     if (followed.stale) this.#tellStale(followed);
     if (this.#feeds.size > 1) this.#gatherSoon();
   }

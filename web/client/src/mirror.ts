@@ -1,10 +1,12 @@
 // The newest payload of each key of a stream or pattern, kept current: what both kinds of collection are built on.
 
+import { addLosses } from "./incomplete.js";
 import { locateRow, rowId } from "./row_id.js";
 import type {
   CollectionClient,
   EndReason,
   Gap,
+  Incomplete,
   PatternSubscription,
   StreamEvent,
   Subscription,
@@ -44,6 +46,8 @@ const echoWaitMs = 250;
 export class Mirror<Row> {
   /** Always as the stream was at some number: while they are read anew, the old ones stay. */
   rows = new Map<string, Row>();
+  /** What the load of `rows` has reported. A subscription that resumes the table does not repeat it. */
+  losses: Incomplete;
   readonly #client: CollectionClient;
   readonly #source: TableSource;
   readonly #view: View;
@@ -185,6 +189,7 @@ export class Mirror<Row> {
     const [old, rows] = [this.rows, this.#draft];
     if (!rows) return;
     this.rows = rows;
+    this.losses = addLosses(undefined, this.#subscription);
     this.#draft = undefined;
     const keys = [...new Set([...old.keys(), ...rows.keys()])];
     this.#watcher.onChanges(

@@ -12,7 +12,7 @@ const charactersPerTask = 256 * 1024;
 const mediaType = "application/x-ndjson";
 
 /** Returns false to end the download. */
-type OnEvent = (event: Envelope, size: number) => boolean;
+type OnEvent = (event: Envelope, size: number, headers: Headers) => boolean;
 
 export class Ranges extends Http {
   /** False once a download has been blocked or has stalled, so that other subscriptions do not wait for the same. */
@@ -29,11 +29,7 @@ export class Ranges extends Http {
     try {
       const url = `${this.addresses.find("events", { stream })}?${queryOf(query)}`;
       if (this.isAvailable && !signal.aborted)
-        await this.#download(
-          url,
-          request.signal,
-          (event, size) => !signal.aborted && onEvent(event, size),
-        );
+        await this.#download(url, request.signal, (...line) => !signal.aborted && onEvent(...line));
     } catch {
       if (!signal.aborted) this.isAvailable = false;
     }
@@ -50,7 +46,7 @@ export class Ranges extends Http {
     let characters = 0;
     for await (const lines of readLines(body)) {
       for (const line of lines) {
-        if (!onEvent(JSON.parse(line), line.length)) return;
+        if (!onEvent(JSON.parse(line), line.length, headers)) return;
         characters += line.length;
         if (characters < charactersPerTask) continue;
         characters = 0;

@@ -1,9 +1,11 @@
 import { callOut, deferred, report } from "./callout.js";
+import { addLosses, hasLostRows, withStale } from "./incomplete.js";
 import type { LocalFilter } from "./local_filter.js";
 import {
   ask,
   askAlong,
   canAskAlong,
+  firstPart,
   join,
   nextStart,
   type Progress,
@@ -13,6 +15,7 @@ import {
 } from "./subscription_state.js";
 import type {
   EndReason,
+  Incomplete,
   StreamEvent,
   SubscribeOptions,
   SubscriptionState,
@@ -35,7 +38,8 @@ export interface Carrier {
   leave(reader: Reader): void;
 }
 
-type Options = ViewOptions & Pick<SubscribeOptions, "signal" | "onEvent" | "onState" | "onStale">;
+type Options = ViewOptions &
+  Pick<SubscribeOptions, "signal" | "onEvent" | "onState" | "onStale" | "onIncomplete">;
 
 /** An event, or what is to be told between two events. */
 type Entry<Position> = { readonly position: Position; readonly size: number } & (
@@ -50,6 +54,7 @@ export abstract class Reader<Position = unknown> {
   position: Position | undefined;
   hasEnded = false;
   stale = false;
+  incomplete: Incomplete;
   endReason: EndReason | undefined;
   view: View;
   /**
@@ -65,6 +70,7 @@ export abstract class Reader<Position = unknown> {
   readonly #over = deferred<void>();
   readonly #begunAt = Date.now();
   #gap: GapSignal | undefined;
+  #losses: Incomplete;
   #queue: Entry<Position>[] = [];
   #queueSize = 0;
   #isFull = false;
@@ -113,7 +119,9 @@ export abstract class Reader<Position = unknown> {
   }
 
   get nextStart(): Start {
-    return nextStart(this.progress, Date.now() - this.#begunAt);
+    const start = nextStart(this.progress, Date.now() - this.#begunAt);
+    const isLoading = firstPart(this.progress.cursor ?? 0, start.latestThrough);
+    return isLoading && hasLostRows(this) ? { ...start, allowLostRows: true } : start;
   }
 
   close(): void {
@@ -154,10 +162,12 @@ export abstract class Reader<Position = unknown> {
   /** False: an event before this one did not come. */
   abstract take(news: News, size: number): boolean;
 
-  /** Must precede `take`, so that `stale` is correct when the subscription becomes live. */
-  trackStaleness(news: News): void {
+  /** Must precede `take`, so that `incomplete` and `stale` are correct when the subscription becomes live. */
+  trackCompleteness(news: News): void {
     const type = news["@type"];
     if (type === "Subscribed") this.#signaledStale = false;
+    if (type === "Subscribed" && this.isAnswered(news.ref))
+      this.#updateIncomplete(addLosses(this.#losses, news));
     if (!this.isAccepted) return;
     if (type === "Staleness") this.#signaledStale = news.stale;
     else if (type !== "CaughtUp") return;
@@ -166,6 +176,7 @@ export abstract class Reader<Position = unknown> {
     const tell = () => {
       if (this.stale === this.#endsStale) return;
       this.stale = this.#endsStale;
+      this.#updateIncomplete(this.#losses);
       callOut(this.#options.onStale, this.stale);
     };
     const last = this.#queue.at(-1);
@@ -295,6 +306,14 @@ export abstract class Reader<Position = unknown> {
     if (progress.state !== before) callOut(this.#options.onState, progress.state);
   }
 
+  #updateIncomplete(losses: Incomplete): void {
+    this.#losses = losses;
+    const incomplete = withStale(losses, this.stale);
+    if (incomplete?.join() === this.incomplete?.join()) return;
+    this.incomplete = incomplete;
+    callOut(this.#options.onIncomplete, incomplete);
+  }
+
   /** `from: "latest"` implies removals, but a request that resumes the table has to ask for them. */
   #keepRemovals(): void {
     if (this.progress.latestThrough !== undefined && (this.view.where || this.subject.match))
@@ -324,6 +343,7 @@ export abstract class Reader<Position = unknown> {
     this.#gap = undefined;
     try {
       this.move(await this.bridge(signal));
+      if (this.state !== "closed") this.#updateIncomplete(undefined);
       this.#keepRemovals();
       if (this.state !== "closed") this.#carrier.enter(this);
     } catch (error) {

@@ -2,14 +2,17 @@
 
 import { callOut } from "./callout.js";
 import { parseDuration } from "./duration.js";
+import { addLosses, withStale } from "./incomplete.js";
 import { createClient } from "./index.js";
 import { lingering, noticeEvery } from "./pace.js";
 import type {
   Client,
   EndReason,
   Gap,
+  Incomplete,
   Published,
   PublishOptions,
+  ReadResult,
   StreamEvent,
   SubscribeOptions,
   Subscription,
@@ -25,7 +28,9 @@ export interface StreamView<Payload = unknown> {
    */
   readonly events: readonly StreamEvent<Payload>[];
   readonly state: SubscriptionState;
-  /** True while a captured stream may differ from its table. */
+  /** Why the list may lack events that its start option or `loadOlder` asked for. */
+  readonly incomplete?: Incomplete;
+  /** True while the stream may differ from its source. */
   readonly stale?: boolean;
   /** The error that ended the subscription, or that made `loadOlder` fail. */
   readonly error: Error | undefined;
@@ -118,6 +123,7 @@ class Store<Payload> implements StreamStore<Payload> {
   #list = new AbortController();
   #error: Error | undefined;
   #gap: Gap | undefined;
+  #losses: Incomplete;
   /** The sequence of the first event received since the start or the last gap. */
   #firstReceived: number | undefined;
   #max: number;
@@ -209,6 +215,10 @@ class Store<Payload> implements StreamStore<Payload> {
         },
         onState: () => this.#noticeSoon(),
         onStale: () => this.#noticeSoon(),
+        onIncomplete: (incomplete) => {
+          this.#losses = addLosses(this.#losses, { incomplete });
+          this.#noticeSoon();
+        },
       });
       this.#subscription = subscription;
       subscription.closed.catch((error) => this.#setError(error));
@@ -229,6 +239,7 @@ class Store<Payload> implements StreamStore<Payload> {
 
   #restart(gap: Gap | undefined): void {
     this.#gap = gap;
+    this.#losses = undefined;
     this.#firstReceived = undefined;
     this.#beginAnew([]);
   }
@@ -258,12 +269,13 @@ class Store<Payload> implements StreamStore<Payload> {
     const before = this.#before(this.#view.events);
     try {
       const asked = { before, signal, keyPrefix, where, ...(key !== undefined && { key }) };
-      const older = await this.#client.read(this.#stream, asked).catch((error) => {
+      const older: ReadResult = await this.#client.read(this.#stream, asked).catch((error) => {
         if (error?.code === "unknown-stream") return []; // It was deleted.
         throw error;
       });
       if (signal.aborted) return;
       this.#older = older as StreamEvent<Payload>[];
+      this.#losses = addLosses(this.#losses, older);
       this.#max += older.length;
       this.#loadedOlder += older.length;
       if (older.length === 0) this.#begin = before;
@@ -292,11 +304,13 @@ class Store<Payload> implements StreamStore<Payload> {
     this.#older = [];
     this.#fresh = [];
     this.#isAnew = false;
+    const incomplete = withStale(this.#losses, this.#subscription?.stale);
     this.#view = {
       events,
       state: this.#subscription?.state ?? "closed",
       error: this.#error,
       hasOlder: this.#options.from !== "latest" && this.#before(events) > this.#begin,
+      ...(incomplete && { incomplete }),
       ...(this.#subscription?.stale && { stale: true }),
       ...(this.#subscription?.hasEnded && { hasEnded: true }),
       ...(this.#subscription?.endReason && { endReason: this.#subscription.endReason }),

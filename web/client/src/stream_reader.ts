@@ -27,7 +27,6 @@ import {
 /** A subscription to one stream. It checks each number, so that no event is missed or comes twice. */
 export class StreamReader extends Reader<number> implements Subscription {
   readonly stream: string;
-  snapshotTrimmed = false;
   readonly #options: SubscribeOptions;
   /** The stream came into being under the subscription. Until its epoch is known, nobody else can tell us that it is gone. */
   #isUnsure = false;
@@ -54,6 +53,10 @@ export class StreamReader extends Reader<number> implements Subscription {
 
   get latestThrough(): number | undefined {
     return firstPart(this.position ?? 0, this.progress.latestThrough)?.latestThrough;
+  }
+
+  get snapshotTrimmed(): boolean {
+    return this.incomplete?.includes("snapshot-trimmed") === true;
   }
 
   get lacksEpoch(): boolean {
@@ -105,7 +108,6 @@ export class StreamReader extends Reader<number> implements Subscription {
     }
     this.#isUnsure = false;
     this.position ??= after;
-    if (this.progress.cursor === undefined) this.snapshotTrimmed = answer.snapshotTrimmed === true;
     this.move(accept(this.progress, answer));
   }
 

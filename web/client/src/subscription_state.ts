@@ -36,6 +36,7 @@ export function begin(asked: Omit<Start, "since"> & { readonly since?: string | 
       from,
       consumer,
       epoch,
+      ...(asked.allowLostRows && { allowLostRows: true }),
     },
     cursor: undefined,
     epoch,

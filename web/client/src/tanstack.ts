@@ -1,11 +1,12 @@
 // A stream as a collection of TanStack DB, which keeps the optimistic rows itself. The types say only what is used of that
 // package, so that nobody needs it to compile this one.
 
-import { report } from "./callout.js";
+import { callOut, report } from "./callout.js";
+import { withStale } from "./incomplete.js";
 import { type Change, Mirror } from "./mirror.js";
 import { locateRow, nameOf } from "./row_id.js";
 import { pageClient } from "./store.js";
-import type { CollectionClient, TableOptions, TableSource } from "./types.js";
+import type { CollectionClient, Incomplete, TableOptions, TableSource } from "./types.js";
 import { locateWrite } from "./written.js";
 
 /** Options of `streamCollectionOptions`. */
@@ -18,6 +19,8 @@ export interface TanStackOptions<Row, Key> extends TableOptions {
   readonly getKey: (row: Row) => Key;
   /** The client to use. The default client connects to the page's origin without a token. */
   readonly client?: CollectionClient;
+  /** Called when the result of the collection's `utils.incomplete()` changes. */
+  readonly onIncomplete?: (incomplete: Incomplete) => void;
   /**
    * For a captured table: saves a transaction through your application instead of publishing it. It must finish after
    * the commit, and throw or reject if that fails.
@@ -59,6 +62,8 @@ export interface TanStackConfig<Row, Key> {
   readonly onInsert: Persist<Row>;
   readonly onUpdate: Persist<Row>;
   readonly onDelete: Persist<Row>;
+  /** `incomplete` returns the reasons why rows may be missing or out of date. */
+  readonly utils?: { readonly incomplete: () => Incomplete };
 }
 
 /**
@@ -71,17 +76,29 @@ export function streamCollectionOptions<Row extends object, Key extends string |
   const { stream, getKey } = options;
   const client = () => options.client ?? pageClient();
   let mirror: Mirror<Row> | undefined;
+  let incomplete: Incomplete;
+
+  const updateIncomplete = () => {
+    // Stale rows remain visible while a new subscription catches up.
+    const isStale = mirror?.stale || (mirror?.state !== "live" && incomplete?.includes("stale"));
+    const current = withStale(mirror?.losses, isStale);
+    if (current?.join() === incomplete?.join()) return;
+    incomplete = current;
+    callOut(options.onIncomplete, incomplete);
+  };
 
   const sync = (to: Sync<Row>) => {
     let isReady = false;
     const opened = new Mirror<Row>(client(), stream, options, {
       onChanges(changes) {
+        updateIncomplete();
         to.begin();
         for (const change of changes) write(to, change, options);
         to.commit();
         if (!isReady) to.markReady();
         isReady = true;
       },
+      onState: updateIncomplete,
       onError: (error) =>
         to.markError && !isReady ? to.markError(error) : report(nameOf(stream), error),
     });
@@ -107,7 +124,12 @@ export function streamCollectionOptions<Row extends object, Key extends string |
     await (options.write ? save(transaction) : Promise.all(transaction.mutations.map(store)));
   };
   const handlers = { onInsert: persist, onUpdate: persist, onDelete: persist };
-  return { getKey, sync: { sync, rowUpdateMode: "full" }, ...handlers };
+  return {
+    getKey,
+    sync: { sync, rowUpdateMode: "full" },
+    ...handlers,
+    utils: { incomplete: () => incomplete },
+  };
 }
 
 function write<Row>(

@@ -16,6 +16,7 @@ import {
   type Refusal,
   type Request,
   type ServerMessage,
+  type Start,
   type StreamEnded,
   type Subject,
   topicOf,
@@ -307,7 +308,18 @@ export class Traffic {
     );
   }
 
+  /** Replaces a subscription whose search has stopped early. Its readers were not accepted, so they ignore its events. */
+  #continueSearch(message: ServerMessage): boolean {
+    if (message["@type"] !== "Subscribed" || !message.search) return false;
+    const { search, ref } = message;
+    const group = this.#groups.get(topicOf(message));
+    if (group && [...group].some((reader) => reader.isAnswered(ref)))
+      this.#subscribe(group, true, { search, ...("epoch" in message && { epoch: message.epoch }) });
+    return true;
+  }
+
   #isIntercepted(message: ServerMessage): boolean {
+    if (this.#continueSearch(message)) return true;
     if (this.#backlogs.size === 0) return false;
     if (message["@type"] === "Error")
       return [...this.#backlogs.values()].some((backlog) => backlog.intercept(message));
@@ -325,7 +337,7 @@ export class Traffic {
     const group = this.#group(topic);
     const mustFilter = news["@type"] === "ReplicationFrame" && this.isMerged(topic);
     for (const reader of group) {
-      reader.trackStaleness(news);
+      reader.trackCompleteness(news);
       const filtered = (mustFilter && reader.filter?.apply(news, reader.view)) || news;
       if (!reader.take(filtered, size) && "cursor" in news) {
         this.#carriage.onFault(`an event before ${news.cursor} is missing from "${topic}"`);
@@ -368,7 +380,7 @@ export class Traffic {
   }
 
   /** From where the slowest of them stands. */
-  #subscribe(group: ReadonlySet<Reader>, mayLoadInBulk = true): void {
+  #subscribe(group: ReadonlySet<Reader>, mayLoadInBulk = true, search?: Start): void {
     const ref = ++this.#refs;
     let slowest: Reader | undefined;
     for (const reader of group) {
@@ -384,6 +396,7 @@ export class Traffic {
       "@type": "SubscriptionRequest",
       ...subject,
       ...nextStart,
+      ...search,
       ...view,
       ref,
     } as const;

@@ -27,6 +27,21 @@ export interface StreamEvent<Payload = unknown> {
   readonly payload: Payload;
 }
 
+/**
+ * The reasons why a read may omit something, or undefined if it is complete. Treat an unknown reason as a loss too.
+ * - `trimmed`: events that the read asks for were deleted.
+ * - `compacted`: the read skips a compacted range, including the rows that it has kept.
+ * - `rows-lost`: a trim may have deleted rows of the table.
+ * - `snapshot-trimmed`: the read starts without a snapshot, because that was trimmed.
+ * - `stale`: the stream may differ from its captured table or its upstream.
+ */
+export type Incomplete = readonly string[] | undefined;
+
+/** The result of `read`. `incomplete` is not enumerable, so copies of the array do not have it. */
+export type ReadResult<Payload = unknown> = StreamEvent<Payload>[] & {
+  readonly incomplete?: Incomplete;
+};
+
 /** Reports that a subscription cannot continue from its cursor. */
 export interface Gap {
   /** The affected stream. Empty if the gap affects all streams of a pattern, as it does after a restore. */
@@ -116,6 +131,8 @@ export interface SubscribeOptions<Payload = unknown> extends ViewOptions {
    * undefined, pass its `position` here too.
    */
   readonly latestThrough?: number | undefined;
+  /** Set this to resume a table that has reported `rows-lost`. Further lost rows then cause no gap. */
+  readonly allowLostRows?: boolean | undefined;
   /**
    * Start after the saved offset of this consumer. The client does not save offsets automatically: call `saveOffset`.
    */
@@ -143,6 +160,8 @@ export interface SubscribeOptions<Payload = unknown> extends ViewOptions {
   readonly onState?: (state: SubscriptionState) => void;
   /** Called when the subscription's `stale` property changes. */
   readonly onStale?: (stale: boolean) => void;
+  /** Called when the subscription's `incomplete` property changes. */
+  readonly onIncomplete?: (incomplete: Incomplete) => void;
 }
 
 /**
@@ -175,12 +194,17 @@ export interface Subscription<Payload = unknown> extends AsyncIterable<StreamEve
    */
   readonly latestThrough?: number | undefined;
   /**
+   * Why the subscription may omit something. A loss is listed before the first event is delivered, and remains until
+   * the subscription restarts after a gap. `stale` is listed while the property of that name is true.
+   */
+  readonly incomplete?: Incomplete;
+  /**
    * True if the subscription asked for the newest snapshot, but starts without one because it was trimmed. Set before
    * the first event is delivered.
    */
   readonly snapshotTrimmed?: boolean;
   /**
-   * True while a captured stream may differ from its table. It becomes false after the repair's events are delivered.
+   * True while the stream may differ from its source. It becomes false after the repair's events are delivered.
    * For a pattern, it is true while any of the streams is stale.
    */
   readonly stale?: boolean;
@@ -209,7 +233,10 @@ export interface PatternStart extends Pick<SubscribeOptions, "last" | "since"> {
 export interface PatternOptions<Payload = unknown>
   extends PatternStart,
     ViewOptions,
-    Pick<SubscribeOptions<Payload>, "signal" | "onEvent" | "onGap" | "onState" | "onStale"> {
+    Pick<
+      SubscribeOptions<Payload>,
+      "signal" | "onEvent" | "onGap" | "onState" | "onStale" | "onIncomplete"
+    > {
   /**
    * Where to start: the `position` of a subscription, the `next` of a page, or 0 for all stored events. Without a start
    * option, the subscription receives only new events.
@@ -229,7 +256,7 @@ export interface PatternOptions<Payload = unknown>
 /** A subscription to all streams that match a pattern. The events of each stream arrive in order. */
 export interface PatternSubscription<Payload = unknown>
   extends AsyncIterable<StreamEvent<Payload>>,
-    Pick<Subscription, "state" | "stale" | "closed" | "close"> {
+    Pick<Subscription, "state" | "stale" | "incomplete" | "closed" | "close"> {
   /** The pattern. */
   readonly match: string;
   /**
@@ -258,6 +285,8 @@ export interface PatternPage<Payload = unknown> {
   readonly next: string;
   /** True if no more events are stored. If false, read the next page, even if this page is empty. */
   readonly isCaughtUp: boolean;
+  /** Why the page may omit something. Later pages do not repeat the reasons. */
+  readonly incomplete?: Incomplete;
 }
 
 /**
@@ -530,7 +559,7 @@ export interface Client<Streams extends object = AnyStreams> {
   read<Name extends keyof Streams & string>(
     stream: Name,
     options?: ReadOptions,
-  ): Promise<StreamEvent<Streams[Name]>[]>;
+  ): Promise<ReadResult<Streams[Name]>>;
   /** Subscribes to all streams that match a pattern, including streams created later. `*` matches any characters. */
   subscribeMatching?<Payload = unknown>(
     match: string,

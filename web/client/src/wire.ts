@@ -21,7 +21,15 @@ export const topicOf = ({ stream = "", match }: Subject): string =>
 /** What is undefined is not said. */
 export type Start = Unsaid<
   records.SubscriptionRequest,
-  "after" | "latestThrough" | "last" | "since" | "from" | "consumer" | "epoch"
+  | "after"
+  | "latestThrough"
+  | "last"
+  | "since"
+  | "from"
+  | "consumer"
+  | "epoch"
+  | "search"
+  | "allowLostRows"
 >;
 
 export type View = Pick<
@@ -63,7 +71,10 @@ export type Frame = Pick<records.ReplicationFrame, "@type" | "cursor"> & {
 export type Subscribed = Required<
   Pick<Numbered<records.Subscribed>, "@type" | "stream" | "after" | "ref">
 > &
-  Unsaid<records.Subscribed, "epoch" | "head" | "latestThrough" | "snapshotTrimmed">;
+  Unsaid<
+    records.Subscribed,
+    "epoch" | "head" | "latestThrough" | "snapshotTrimmed" | "incomplete" | "search"
+  >;
 
 export type GapSignal = Numbered<records.GapSignal>;
 
@@ -98,7 +109,8 @@ export type StreamNews =
 /** A gap or an end without a `ref` is about one stream, and the subscription goes on. */
 export type PatternNews = { readonly match: string; readonly position: string } & (
   | Frame
-  | { readonly "@type": "Subscribed"; readonly ref: number; readonly access?: string | undefined }
+  | (Pick<Subscribed, "@type" | "ref" | "incomplete" | "search"> &
+      Unsaid<records.Subscribed, "access">)
   | { readonly "@type": "CaughtUp" | "Position" }
   | Staleness
   | GapSignal

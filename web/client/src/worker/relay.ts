@@ -90,7 +90,7 @@ export function relay(request: SubscriptionRequest, tab: Recipient): Reader {
     onGap: (gap) => tab.tell({ "@type": "GapSignal", ...gap, ref }),
     onStale,
     onState: (state) => {
-      const { position: after = 0, epoch, latestThrough } = subscription;
+      const { position: after = 0, epoch, latestThrough, incomplete } = subscription;
       const snapshotTrimmed = subscription.snapshotTrimmed || undefined;
       if (state === "connecting") tab.tell({ "@type": "Interrupted", stream });
       if (state === "catching-up")
@@ -102,6 +102,7 @@ export function relay(request: SubscriptionRequest, tab: Recipient): Reader {
           epoch,
           latestThrough,
           snapshotTrimmed,
+          incomplete,
         });
       if (state === "catching-up" && subscription.stale) onStale(true);
       if (state === "live")
@@ -145,6 +146,7 @@ export function relayMatching(request: SubscriptionRequest, tab: Recipient): Rea
           "@type": "Subscribed",
           ref,
           access: subscription.access,
+          incomplete: subscription.incomplete,
           ...here(),
         });
       if (state === "catching-up" && subscription.stale) onStale(true);
