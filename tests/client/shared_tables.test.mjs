@@ -55,6 +55,19 @@ describe("through the shared worker", () => {
     await page.waitForFunction(() => window.views.every(({ stale }) => !stale));
   });
 
+  it("a stream and a pattern report lost rows", async (t) => {
+    for (const key of "ab") await publish(gateway, "partial", 1, { query: `?key=${key}` });
+    await call(gateway, "DELETE", at("partial", "/events?through=1"));
+    const page = await open(t, `${gateway.base}/healthz`);
+
+    await page.evaluate(async () => {
+      const client = (await import("/streamld/client.js")).createClient({ shared: true });
+      window.tables = [client.subscribe("partial", { from: "latest" }), client.subscribeMatching("partial*", { from: "latest" })];
+    });
+
+    await page.waitForFunction(() => window.tables.every(({ incomplete }) => `${incomplete}` === "rows-lost"));
+  });
+
   it("a pattern has its events, ends and gaps, across a cut", async (t) => {
     await fill(gateway, "job.1", 1);
     const { proxy, away } = await connectWithAbsence(t, gateway);

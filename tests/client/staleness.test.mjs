@@ -42,9 +42,10 @@ describe("staleness", () => {
       assert.equal(stores[0].getSnapshot().stale, false);
 
       await table.drop();
-      await all(({ stale }) => stale);
+      await all(({ stale, incomplete }) => stale && `${incomplete}` === "stale");
+      assert.deepEqual((await client.read(name)).incomplete, ["stale"]);
       await table.repair(2);
-      await all(({ stale }) => !stale);
+      await all(({ stale, incomplete }) => !stale && !incomplete);
 
       assert.equal(stores[0].getSnapshot().rows.get("1").price, 2);
     });

@@ -51,6 +51,17 @@ describe("a collection of TanStack DB", () => {
     assert.deepEqual([update.key, update.payload, removal.key, removal.deleted], ["1", { id: 1, text: "c" }, "2", true]);
   });
 
+  it("reports lost rows until a complete table replaces them", async (t) => {
+    for (const id of [1, 2]) await put("partial", { id });
+    await call(gateway, "DELETE", at("partial", "/events?through=1"));
+
+    const { utils } = await load(t, "partial");
+
+    assert.deepEqual(utils.incomplete(), ["rows-lost"]);
+    await call(gateway, "DELETE", at("partial"));
+    await until(() => utils.incomplete() === undefined, "a complete table");
+  });
+
   it("feeds a live query with whole rows, and lets go of the stream", async (t) => {
     await put("queried", { id: 1, text: "a", isDue: true });
     const todos = await load(t, "queried");
