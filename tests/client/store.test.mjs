@@ -22,7 +22,7 @@ function listen(t, store) {
 /** A client that gives what the test feeds it, at once. */
 function fedClient(pages = []) {
   const fed = { asked: [], closed: 0, state: "connecting", position: 0 };
-  fed.subscribe = (stream, { onEvent, onGap, onState, onStale, ...start }) => {
+  fed.subscribe = (stream, { onEvent, onGap, onState, onStale, onIncomplete, ...start }) => {
     fed.asked.push(start);
     fed.state = "connecting";
     fed.events = (from, to) => {
