@@ -7,6 +7,7 @@ import { startGateway } from "../integration/support/gateway.mjs";
 import { at, call, fill, publish, publishBatch, streamInfo } from "../integration/support/http.mjs";
 import { sharedBrowser } from "./support/browser.mjs";
 import { eventNumbers, linkTo } from "./support/dashboard.mjs";
+import { startPrefixProxy } from "./support/prefix_proxy.mjs";
 
 describe("daily work", () => {
   const open = sharedBrowser();
@@ -103,7 +104,7 @@ describe("daily work", () => {
     await fill(gateway, "orders", 1000);
     const page = await open(t, linkTo(gateway, "orders", "/range"));
     await page.getByText("1,000", { exact: true }).first().waitFor();
-    await page.route(/\/events\?after=0$/, async (route) => {
+    await page.route(/\/events\?$/, async (route) => {
       await call(gateway, "DELETE", at("orders", "/events?through=400"));
       await route.continue();
     });
@@ -112,7 +113,61 @@ describe("daily work", () => {
     await page.getByRole("button", { name: "Download" }).click();
 
     assert.equal((await download).suggestedFilename(), "orders-401-1000.ndjson");
-    await page.getByText("Downloaded events 401 to 1,000").waitFor();
+    await page.getByText(/Downloaded events 401 to 1,000.*may be incomplete.*trimmed/).waitFor();
+  });
+
+  test("a compacted stream is downloaded as its current rows, and a range says that it lacks them", async (t) => {
+    const gateway = await startGateway(t);
+    for (const key of "abc") await publish(gateway, "stock", 1, { query: `?key=${key}` });
+    await call(gateway, "DELETE", at("stock", "/events?through=3&keep-latest=true"));
+    await call(gateway, "POST", at("stock", "/events?key=b&tombstone=true"));
+    const page = await open(t, linkTo(gateway, "stock", "/range"));
+    await page.getByRole("checkbox", { name: "Current rows", checked: true }).waitFor();
+
+    const download = page.waitForEvent("download");
+    await page.getByRole("button", { name: "Download" }).click();
+
+    assert.deepEqual((await readFile(await (await download).path(), "utf8")).match(/(?<="key":")./g), ["a", "c"]);
+    await page.getByText(/^Downloaded 2 rows \(.*\)\.$/).waitFor();
+    await page.getByLabel("From").fill("1 h ago");
+    await page.getByRole("button", { name: "Download" }).click();
+    await page.getByText(/may be incomplete.*compacted/).waitFor();
+  });
+
+  test("a download that a proxy cuts short is not saved", async (t) => {
+    const gateway = await startGateway(t);
+    await fill(gateway, "orders", 1000);
+    const page = await open(t, linkTo(gateway, "orders", "/range"));
+    await page.getByText("1,000", { exact: true }).first().waitFor();
+    await page.route(/\/events\?$/, (route) => route.continue({ url: `${route.request().url()}limit=10` }));
+
+    await page.getByRole("button", { name: "Download" }).click();
+
+    await page.getByText(/interrupted.*No file was saved/).waitFor();
+  });
+
+  for (const passesSockets of [true, false])
+    test(`a filter searches all events, and says that others were trimmed (${passesSockets ? "WebSocket" : "polling"})`, async (t) => {
+      const gateway = await startGateway(t);
+      for (const payload of ["lost", "found"]) await publish(gateway, "orders", { payload }, { query: "?key=eu" });
+      await fill(gateway, "orders", 101_000, 1);
+      const proxy = await startPrefixProxy(t, gateway, "/live", { passesSockets });
+
+      const page = await open(t, `${proxy}#/streams/orders?key-prefix=e`);
+
+      await page.getByRole("row", { name: /found/ }).waitFor();
+      await page.getByText("Earlier events have been trimmed.").waitFor();
+    });
+
+  test("a stale stream without a capture has a warning", async (t) => {
+    const gateway = await startGateway(t);
+    await fill(gateway, "orders", 1);
+    const json = { ...(await streamInfo(gateway, "orders")), stale: true };
+    const page = await open(t, linkTo(gateway, "orders", "/range"));
+
+    await page.route(gateway.base + at("orders"), (route) => route.fulfill({ json }));
+
+    await page.getByRole("alert").filter({ hasText: "This stream is stale" }).waitFor();
   });
 
   test("a trim says first what it does", async (t) => {

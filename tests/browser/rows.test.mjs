@@ -128,10 +128,12 @@ describe("the rows view", () => {
         await call(other, "DELETE", at("s", "/events?through=6001"));
       });
       await showsTable(page, "Key|m", "kept|5999");
+      await page.getByText("Rows may be missing").waitFor();
       await call(gateway, "DELETE", at("s"));
       await page.getByText("This stream was deleted").waitFor();
       await publishRows(gateway, "s", [["new", 5999]]);
       await showsTable(page, "Key|Payload", "new|5999");
+      assert.equal(await page.getByText("Rows may be missing").count(), 0);
     });
   }
 

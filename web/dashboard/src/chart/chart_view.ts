@@ -123,6 +123,7 @@ export class ChartView {
         title,
         hint: `The last event is from ${dateAndTime(lastEventAt)}. Choose a longer period.`,
       };
+    if (this.#feed.startsAfterTrim) return { title, hint: "Earlier events are no longer stored." };
     const hint = "This view draws the numeric fields of the stream's events.";
     const example = { stream, payload: '{"load":0.4}', key };
     return { title, hint, ...(!capture && !closed && { example }) };

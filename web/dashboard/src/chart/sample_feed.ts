@@ -47,10 +47,14 @@ export class SampleFeed {
     return this.now - this.#periodSeconds;
   }
 
+  get startsAfterTrim(): boolean {
+    return this.#lateStart?.cause === "trimmed";
+  }
+
   get notices(): readonly string[] {
     const { droppedAt, hasGap, hasMoreFields } = this.samples;
     const late = droppedAt > 0 ? { cause: "limit" as const, at: droppedAt } : this.#lateStart;
-    const notices: string[] = [];
+    const notices = [this.status.lossNotice].filter(Boolean);
     if (late?.at && late.at > this.periodStart)
       notices.push(`The data starts at ${moment(late.at)}, because ${causes[late.cause]}.`);
     else if (late?.cause === "limit" && !late.at)

@@ -1,9 +1,10 @@
 // A stream's events: the tail, what governs it, and beside it one event or the publish form.
 
 import type { App } from "../app.js";
-import { button, element } from "../dom/element.js";
+import { button, element, setText } from "../dom/element.js";
 import { atMostEvery, retry } from "../dom/schedule.js";
 import { SidePane } from "../dom/side_pane.js";
+import { describeIncomplete } from "../gateway/incomplete.js";
 import { GatewayError } from "../gateway/rest.js";
 import { noteEvent, type WatchedFacts } from "../gateway/stream_info.js";
 import { formatRoute } from "../route.js";
@@ -77,7 +78,11 @@ class EventsView {
     const filters = viewFields(route);
     bar.append(filters.toggle, this.#unlessCaptured(publishButton(this.#side, stream), signal));
     const split = element("div", "split", {}, nothing.element, grid.element, this.#side.element);
-    this.elements = [bar, filters.form, split];
+    const notice = element("p", "notice notice--view", { role: "status", "data-tone": "quiet" });
+    // An unfiltered list marks trimmed events in their place.
+    const shown = tail.window.isDense ? ["trimmed"] : [];
+    tail.losses.watch((losses) => setText(notice, describeIncomplete(losses, shown)), signal);
+    this.elements = [bar, filters.form, notice, split];
     tail.state.watch(this.#show, signal);
     tail.searched.watch(this.#show, signal);
     facts.watch((known) => {

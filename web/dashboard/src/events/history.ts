@@ -1,6 +1,8 @@
 // Reads parts of a stream's past for the tail.
 
+import type { Incomplete } from "@streamld/client";
 import { queryOf } from "../../../client/src/http.js";
+import { addLosses } from "../../../client/src/incomplete.js";
 import { envelopesOf, type PageText, readEnvelope, readPage } from "../gateway/event_text.js";
 import { readText, streamPath } from "../gateway/rest.js";
 import { wordsOf } from "./content.js";
@@ -28,6 +30,7 @@ export interface Page {
   readonly head: number;
   readonly epoch: string | undefined;
   readonly oldestAvailable: number | undefined;
+  readonly incomplete: Incomplete;
 }
 
 export const isFiltered = ({ key, keyPrefix, where }: Omit<Selection, "limit">): boolean =>
@@ -44,10 +47,12 @@ export async function readAfter(
   signal: AbortSignal,
   told: Told = () => {},
 ): Promise<Page> {
+  let incomplete: Incomplete;
   for (let from = after; ; ) {
     const page = await readRows(wanted, { after: from }, signal);
+    incomplete = addLosses(incomplete, page);
     if (!(wanted.search || isFiltered(wanted)) || page.rows.length > 0 || page.to >= page.head)
-      return { ...page, from: after + 1 };
+      return { ...page, from: after + 1, incomplete };
     from = page.to;
     told(from);
   }
@@ -65,7 +70,10 @@ export async function readBefore(
     if (page.rows.length > 0 || page.from <= (page.oldestAvailable ?? Infinity)) {
       const omitted = page.rows.at(-wanted.limit - 1);
       const from = omitted ? omitted.sequence + 1 : page.from;
-      return { ...page, rows: page.rows.slice(-wanted.limit), from, to: before - 1 };
+      // A page that ends exactly at the oldest event is complete, so only the next one reports the trim.
+      const mayHideTrim = from > 1 && from === page.oldestAvailable && !page.incomplete;
+      const { incomplete } = mayHideTrim ? await readRows(wanted, { before: from }, signal) : page;
+      return { ...page, incomplete, rows: page.rows.slice(-wanted.limit), from, to: before - 1 };
     }
     end = page.from;
     told(end);
@@ -88,7 +96,15 @@ async function readRows(
   const rows = rowsOf(page);
   const { after, next, head, epoch, oldestAvailable } = page;
   const wanted = search ? rows.filter((row) => search(wordsOf(row))) : rows;
-  return { rows: wanted, from: after + 1, to: next, head, epoch, oldestAvailable };
+  return {
+    rows: wanted,
+    from: after + 1,
+    to: next,
+    head,
+    epoch,
+    oldestAvailable,
+    incomplete: addLosses(undefined, page),
+  };
 }
 
 export const rowsOf = ({ events }: PageText): readonly EventRow[] =>

@@ -1,7 +1,8 @@
 // One stream's live tail. While it is live it has a subscription; paused, it has none and reads pages of
 // the past instead. Nothing is queued for a reader who looks elsewhere: the log keeps the place.
 
-import type { Client, Gap, Subscription, SubscriptionState } from "@streamld/client";
+import type { Client, Gap, Incomplete, Subscription, SubscriptionState } from "@streamld/client";
+import { addLosses } from "../../../client/src/incomplete.js";
 import { count } from "../dom/format.js";
 import { Observable } from "../dom/observable.js";
 import type { Envelope } from "../gateway/event_text.js";
@@ -14,7 +15,7 @@ import { isFiltered, type Page, readAfter, readBefore, type Selection } from "./
 export type TailState =
   | {
       readonly mode: "live";
-      /** `ended`: the stream is, and all of it was read. `stale`: it may differ from its captured table. */
+      /** `ended`: the stream is, and all of it was read. `stale`: it may differ from its source. */
       readonly subscription: SubscriptionState | "ended" | "stale";
       /** Why it ended, if it did. */
       readonly reason: string;
@@ -30,6 +31,8 @@ export class Tail {
   readonly state = new Observable<TailState>({ mode: "paused", by: "scrolling" });
   /** How far a search has come that still finds nothing. */
   readonly searched = new Observable<number | undefined>(undefined);
+  /** Why the reads that filled the window may have omitted events. */
+  readonly losses = new Observable<Incomplete>(undefined);
   readonly #client: Client;
   readonly #of: Omit<Selection, "limit">;
   readonly #changed: () => void;
@@ -82,6 +85,7 @@ export class Tail {
       gap: (gap) => this.#meet(gap),
       onEvent: (event) => this.#take(event),
       onState: () => this.#tell(),
+      onIncomplete: (incomplete) => this.#addLosses(incomplete),
       onStale: () => this.#tell(),
     });
     this.#opened = opened;
@@ -157,7 +161,9 @@ export class Tail {
     const after = this.window.to ?? 0;
     await this.#alone(async () => {
       const page = await readAfter(this.#selection, after, this.#signal, this.#searches);
-      if ((this.window.to ?? 0) === after) this.window.append(page.rows, page.to);
+      if ((this.window.to ?? 0) !== after) return 0;
+      this.window.append(page.rows, page.to);
+      this.#addLosses(page.incomplete);
       this.#changed();
       return 0;
     });
@@ -177,6 +183,7 @@ export class Tail {
     this.window.setOldestAvailable(newer.oldestAvailable ?? newer.head + 1);
     this.window.startAt(older.from);
     this.window.append([...older.rows, ...newer.rows], newer.to);
+    this.#addLosses(newer.incomplete);
     this.#learnBeginning(older);
     this.#changed();
   }
@@ -201,12 +208,18 @@ export class Tail {
   }
 
   /** Returns how many rows it takes to say that there is nothing before. */
-  #learnBeginning({ from, head, oldestAvailable = head + 1 }: Page): number {
+  #learnBeginning({ from, head, oldestAvailable = head + 1, incomplete }: Page): number {
+    this.#addLosses(incomplete);
     if (from <= oldestAvailable) this.#beginning = this.window.from;
     return this.window.setOldestAvailable(oldestAvailable);
   }
 
+  #addLosses(incomplete: Incomplete): void {
+    this.losses.set(addLosses(this.losses.value, { incomplete }));
+  }
+
   #clear(): void {
+    this.losses.set(undefined);
     this.window.clear();
     this.#beginning = undefined;
   }

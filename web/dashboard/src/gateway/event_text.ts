@@ -37,6 +37,8 @@ export interface PageText {
   readonly closed?: boolean;
   readonly reason?: "abandoned";
   readonly stale?: boolean;
+  readonly incomplete?: readonly string[];
+  readonly search?: string;
   /** The envelopes with commas between them. */
   readonly events: string;
 }

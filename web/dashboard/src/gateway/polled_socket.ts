@@ -3,6 +3,7 @@
 
 import { parseDuration } from "../../../client/src/duration.js";
 import { queryOf } from "../../../client/src/http.js";
+import { hasLostRows } from "../../../client/src/incomplete.js";
 import { isSparse, viewOf } from "../../../client/src/view.js";
 import type { View } from "../../../client/src/wire.js";
 import { delay } from "../dom/schedule.js";
@@ -19,6 +20,8 @@ interface Asked extends View {
   readonly from?: string;
   readonly latestThrough?: number;
   readonly epoch?: string;
+  readonly search?: string;
+  readonly allowLostRows?: boolean;
 }
 
 const pause = 1000; // Milliseconds between two looks at a stream that rests.
@@ -82,8 +85,17 @@ export class PolledSocket implements Socket {
     const { stream, ref } = asked;
     const first = await this.#ask(asked, signal);
     if (!first) return;
-    const { epoch, after, latestThrough } = first;
-    this.#tell({ "@type": "Subscribed", stream, epoch, after, latestThrough, ref });
+    const { epoch, after, latestThrough, incomplete, search } = first;
+    this.#tell({
+      "@type": "Subscribed",
+      stream,
+      epoch,
+      after,
+      latestThrough,
+      incomplete,
+      search,
+      ref,
+    });
     let isCaughtUp = false;
     for (let page: PageText | undefined = first; page && !signal.aborted; ) {
       this.#hand(asked, page);
@@ -122,9 +134,11 @@ export class PolledSocket implements Socket {
 
   /** Undefined where the gateway refuses, which is told. */
   async #ask(asked: Asked, signal: AbortSignal): Promise<PageText | undefined> {
-    const { stream, ref, after, last, from, latestThrough, epoch } = asked;
+    const { stream, ref, after, last, from, latestThrough, epoch, search, allowLostRows } = asked;
     const start =
-      after === undefined ? { last, from } : { after, latestThrough, limit: pageLength };
+      after === undefined
+        ? { last, from, search }
+        : { after, latestThrough, allowLostRows, limit: pageLength };
     // Unlike a page, a long-poll reports gaps and accepts a stream that does not exist.
     const query = queryOf({ ...start, epoch, wait: 0, ...viewOf(asked) });
     const answer = await ask(streamPath(stream, `/events?${query}`), signal);
@@ -138,11 +152,13 @@ export class PolledSocket implements Socket {
   }
 }
 
-function nextRequest(asked: Asked, { next, epoch, latestThrough = next }: PageText): Asked {
+function nextRequest(asked: Asked, page: PageText): Asked {
+  const { next, epoch, latestThrough = next } = page;
   return {
     ...asked,
     after: next,
     ...(epoch && { epoch }),
     ...(isTable(asked) && { latestThrough }),
+    ...(hasLostRows(page) && { allowLostRows: true }),
   };
 }

@@ -21,7 +21,7 @@ export interface StreamInfo {
   readonly closed?: boolean;
   readonly reason?: "abandoned";
   readonly capture?: { readonly table: string; readonly columns?: readonly string[] };
-  /** The stream may differ from its captured table. */
+  /** The stream may differ from its captured table, or from a mirror's upstream. */
   readonly stale?: boolean;
 }
 

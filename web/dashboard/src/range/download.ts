@@ -1,49 +1,88 @@
-// Reads a range of a stream as NDJSON, one event a line, as another gateway takes them.
+// Reads the events or the current rows of a stream as NDJSON, in the form that another gateway accepts.
 
+import type { Incomplete } from "@streamld/client";
+import { queryOf } from "../../../client/src/http.js";
+import { noticeOf } from "../../../client/src/incomplete.js";
+import type { Envelope } from "../../../client/src/wire.js";
 import { ask, problemOf, streamPath } from "../gateway/rest.js";
 
-export interface Range {
+export interface DownloadRequest {
   readonly stream: string;
-  readonly from: number;
-  readonly to: number;
-  /** Empty for all. */
-  readonly key: string;
+  readonly key: string | undefined;
+  /** The caller must abort it afterwards, because the gateway continues to the head. */
+  readonly signal: AbortSignal;
+  readonly onProgress: (sequence: number) => void;
 }
 
-/** `told`: how far it is. What is read the browser may keep on disk. */
+export interface Download {
+  readonly file: Blob;
+  readonly incomplete: Incomplete;
+}
+
+const type = "application/x-ndjson";
+
+export function failAsInterrupted(): never {
+  throw new Error(
+    "The download was interrupted by a trim, a restore or a lost connection. No file was saved.",
+  );
+}
+
+/** `first` and `last` are the sequence numbers in the file. The browser can keep the file's parts on disk. */
 export async function readRange(
-  { stream, from, to, key }: Range,
-  told: (sequence: number) => void,
-  signal: AbortSignal,
-): Promise<Blob> {
-  const query = new URLSearchParams({ after: String(from - 1), ...(key && { key }) });
-  const over = new AbortController(); // The gateway would go on to the head.
-  const request = { headers: { Accept: "application/x-ndjson" }, isEndless: true };
-  const ending = AbortSignal.any([signal, over.signal]);
-  const answer = await ask(streamPath(stream, `/events?${query}`), ending, request);
-  if (!answer.ok || !answer.body) throw problemOf(answer.status, await answer.text());
+  request: DownloadRequest,
+  start: object,
+  to: number,
+): Promise<Download & { readonly first: number; readonly last: number }> {
   const parts: Blob[] = [];
+  let [first, last] = [0, 0];
+  const incomplete = await readLines(request, start, (lines) => {
+    const isOver = lastNumber(lines) >= to;
+    const wanted = isOver ? linesUpTo(lines, to) : lines;
+    parts.push(new Blob([wanted]));
+    first ||= numberOf(wanted);
+    last = lastNumber(wanted) || last;
+    return !isOver;
+  });
+  return { file: new Blob(parts, { type }), incomplete, first, last };
+}
+
+/** Reads the newest event of each key that has not been deleted. */
+export async function readTable(
+  request: DownloadRequest,
+): Promise<Download & { readonly rows: number }> {
+  // If compaction overtakes the read, a later event can replace or delete a row.
+  const rows = new Map<string | undefined, string>();
+  const incomplete = await readLines(request, { from: "latest" }, (lines) => {
+    for (const line of lines.split(/(?<=\n)/)) {
+      const { key, deleted } = JSON.parse(line) as Envelope;
+      rows.delete(key);
+      if (key !== undefined && !deleted) rows.set(key, line);
+    }
+    return true;
+  });
+  return { file: new Blob([...rows.values()], { type }), incomplete, rows: rows.size };
+}
+
+/** Passes whole lines to `take` until that returns false. Throws if the response is cut short. */
+async function readLines(
+  { stream, key, signal, onProgress }: DownloadRequest,
+  start: object,
+  take: (lines: string) => boolean,
+): Promise<Incomplete> {
+  const path = streamPath(stream, `/events?${queryOf({ ...start, key })}`);
+  const answer = await ask(path, signal, { headers: { Accept: type }, isEndless: true });
+  if (answer.status === 409) failAsInterrupted();
+  if (!answer.ok || !answer.body) throw problemOf(answer.status, await answer.text());
   const reader = answer.body.pipeThrough(new TextDecoderStream()).getReader();
   for (let rest = ""; ; ) {
-    const { done, value = "" } = await reader.read();
+    const { done, value = "" } = await reader.read().catch(failAsInterrupted);
+    if (done && rest) failAsInterrupted();
     const text = rest + value;
-    const end = text.lastIndexOf("\n") + 1;
-    const lines = text.slice(0, end);
-    rest = text.slice(end);
-    const last = lastNumber(lines);
-    const isOver = last > to;
-    parts.push(new Blob([isOver ? linesUpTo(lines, to) : lines]));
-    if (last > 0) told(Math.min(last, to));
-    if (done || isOver || last === to) break;
+    const lines = text.slice(0, text.lastIndexOf("\n") + 1);
+    rest = text.slice(lines.length);
+    if (done || (lines && !take(lines))) return noticeOf(answer.headers).incomplete;
+    onProgress(lastNumber(lines || rest));
   }
-  over.abort();
-  return new Blob(parts, { type: "application/x-ndjson" });
-}
-
-/** The sequence of the first event in a result of `readRange`. Throws if the whole range was trimmed. */
-export async function firstSequence(file: Blob): Promise<number> {
-  if (file.size === 0) throw new Error("These events have been trimmed.");
-  return numberOf(await file.slice(0, 4096).text());
 }
 
 // The number stands before all that an event's publisher has chosen but its stream's name, whose quotes are escaped.

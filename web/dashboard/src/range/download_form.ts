@@ -1,20 +1,44 @@
-// Takes a part of a stream home.
+// Saves events or current rows as a file, and says what the file may lack.
 
 import { button, element } from "../dom/element.js";
-import { field, Outcome, onSubmit } from "../dom/form_parts.js";
-import { bytes, count } from "../dom/format.js";
+import { checkbox, field, Outcome, onSubmit } from "../dom/form_parts.js";
+import { bytes, count, plural } from "../dom/format.js";
 import { saveFile } from "../dom/save_file.js";
-import { placeField } from "../events/place_field.js";
-import type { StreamInfo } from "../gateway/stream_info.js";
-import { firstSequence, readRange } from "./download.js";
+import { parsePlace } from "../events/place.js";
+import { type PlaceField, placeField } from "../events/place_field.js";
+import { describeIncomplete } from "../gateway/incomplete.js";
+import type { StreamInfo, WatchedFacts } from "../gateway/stream_info.js";
+import {
+  type Download,
+  type DownloadRequest,
+  failAsInterrupted,
+  readRange,
+  readTable,
+} from "./download.js";
+
+interface DescribedDownload extends Download {
+  /** Follows the stream's name in the file name. */
+  readonly suffix: string;
+  readonly contents: string;
+  /** True if the file lacks only events that the user did not ask for, and that the page shows as trimmed. */
+  readonly isAsExpected?: boolean;
+}
 
 export function downloadForm(
   stream: string,
-  info: () => StreamInfo | undefined,
+  facts: WatchedFacts,
   signal: AbortSignal,
 ): HTMLElement {
   const first = placeField(stream, "oldest", signal);
   const last = placeField(stream, "newest", signal);
+  const range = element(
+    "div",
+    "range__fields",
+    {},
+    field("From", first.input),
+    field("To", last.input),
+  );
+  const rows = rowsCheckbox(range, facts, signal);
   const key = element("input", "field__input", { placeholder: "all keys", maxlength: 512 });
   const outcome = new Outcome();
   const send = element("button", "button button--main", { type: "submit" }, "Download");
@@ -23,24 +47,27 @@ export function downloadForm(
   stop.hidden = true;
 
   const download = async () => {
-    const { head = 0, oldestAvailable = 1 } = info() ?? {};
-    const from = Math.max(await first.read(oldestAvailable), oldestAvailable);
-    const to = Math.min(await last.read(head), head);
-    if (from > to) throw new Error("There are no events in this range.");
     under = new AbortController();
     stop.hidden = false;
-    const told = (at: number) => outcome.say(`Downloading event ${count(at)} of ${count(to)}`);
-    const ending = AbortSignal.any([signal, under.signal]);
+    const request: DownloadRequest = {
+      stream,
+      key: key.value || undefined,
+      signal: AbortSignal.any([signal, under.signal]),
+      onProgress: (sequence) =>
+        outcome.say(
+          `Downloading event ${count(sequence)} of ${count(facts.value?.info.head ?? sequence)}`,
+        ),
+    };
     try {
-      const file = await readRange({ stream, from, to, key: key.value }, told, ending);
-      // The range starts later than requested if the stream was trimmed since the last refresh.
-      const start = key.value ? from : await firstSequence(file);
-      saveFile(`${stream}-${start}-${to}.ndjson`, file);
-      outcome.succeed(`Downloaded events ${count(start)} to ${count(to)} (${bytes(file.size)}).`);
+      const loading = rows.input.checked
+        ? loadRows(request)
+        : loadEvents(request, first, last, facts.value?.info);
+      save(stream, await loading, outcome);
     } catch (error) {
       if (!under.signal.aborted) throw error;
       outcome.say("Download canceled. No file was saved.");
     } finally {
+      under.abort();
       stop.hidden = true;
     }
   };
@@ -54,12 +81,79 @@ export function downloadForm(
       "p",
       "hint",
       {},
-      "Saves events as an NDJSON file, one event per line. Enter sequence numbers or times.",
+      "Saves events as an NDJSON file, one event per line. A range takes sequence numbers or times.",
     ),
-    element("div", "range__fields", {}, field("From", first.input), field("To", last.input)),
+    rows.label,
+    range,
     field("Key", key),
     element("div", "actions", {}, send, stop, outcome.element),
   );
   onSubmit(form, outcome, download);
   return form;
+}
+
+/** Until the user chooses or enters a range, the box is checked for a compacted or captured stream. */
+function rowsCheckbox(
+  range: HTMLElement,
+  facts: WatchedFacts,
+  signal: AbortSignal,
+): ReturnType<typeof checkbox> {
+  const rows = checkbox("Current rows instead of a range");
+  let hasChosen = false;
+  const choose = (wantsRows: boolean) => {
+    hasChosen = true;
+    rows.input.checked = wantsRows;
+    if (wantsRows) for (const input of range.querySelectorAll("input")) input.value = "";
+  };
+  rows.input.addEventListener("change", () => choose(rows.input.checked));
+  range.addEventListener("input", () => choose(false));
+  facts.watch((known) => {
+    if (!hasChosen) rows.input.checked = Boolean(known?.info.compacted || known?.info.capture);
+  }, signal);
+  return rows;
+}
+
+async function loadRows(request: DownloadRequest): Promise<DescribedDownload> {
+  const table = await readTable(request);
+  return { ...table, suffix: "rows", contents: plural(table.rows, "row") };
+}
+
+async function loadEvents(
+  request: DownloadRequest,
+  from: PlaceField,
+  to: PlaceField,
+  info: StreamInfo | undefined,
+): Promise<DescribedDownload> {
+  const { head = 0, oldestAvailable } = info ?? {};
+  const end = await to.read(Infinity);
+  const range = await readRange(request, await startOf(from), end);
+  const { first, last, incomplete } = range;
+  // A proxy can turn an aborted response into one that ends normally.
+  if (!request.key && last > 0 && last < Math.min(end, head)) failAsInterrupted();
+  return {
+    ...range,
+    suffix: `${first}-${last}`,
+    contents: `events ${count(first)} to ${count(last)}`,
+    isAsExpected:
+      !from.input.value && first === oldestAvailable && incomplete?.join() === "trimmed",
+  };
+}
+
+/** The gateway gets the start as it was entered, so that it can report what is missing from there. */
+async function startOf(from: PlaceField): Promise<object> {
+  const place = parsePlace(from.input.value);
+  if (place && "time" in place) return { since: new Date(place.time * 1000).toISOString() };
+  const sequence = await from.read(0);
+  return sequence > 0 ? { after: sequence - 1 } : {};
+}
+
+function save(stream: string, download: DescribedDownload, outcome: Outcome): void {
+  const { file, suffix, contents, incomplete, isAsExpected } = download;
+  const reasons = describeIncomplete(incomplete);
+  if (file.size === 0) throw new Error(`There is nothing to download. ${reasons}`);
+  saveFile(`${stream}-${suffix}.ndjson`, file);
+  const summary = `Downloaded ${contents} (${bytes(file.size)})`;
+  if (!reasons) outcome.succeed(`${summary}.`);
+  else if (isAsExpected) outcome.say(`${summary}. ${reasons}`);
+  else outcome.fail(`${summary}, but the file may be incomplete. ${reasons}`);
 }

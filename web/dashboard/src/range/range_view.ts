@@ -12,6 +12,6 @@ export function showRange(
   facts: Observable<StreamFacts | undefined>,
   signal: AbortSignal,
 ): void {
-  const download = downloadForm(stream, () => facts.value?.info, signal);
+  const download = downloadForm(stream, facts, signal);
   outlet.append(element("div", "range", {}, download, trimForm(stream, signal)));
 }

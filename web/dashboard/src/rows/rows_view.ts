@@ -31,6 +31,7 @@ export class RowsView {
   #table = new RowTable();
   /** Replaces the table when it is complete, so that the page never shows a partial load. */
   #loading: RowTable | undefined = new RowTable();
+  #lossNotice = "";
   #wasDeleted = false;
   #opened: Row | undefined;
   #matches: (row: Row) => boolean;
@@ -89,8 +90,10 @@ export class RowsView {
         this.#wasDeleted = deleted;
       },
       onState: () => {
-        if (this.#loading && this.#status.isCaughtUp)
+        if (this.#loading && this.#status.isCaughtUp) {
           [this.#table, this.#loading] = [this.#loading, undefined];
+          this.#lossNotice = this.#status.lossNotice;
+        }
         update();
       },
       onStale: update,
@@ -112,7 +115,7 @@ export class RowsView {
     this.#rows.show(table, rows, this.#route);
     this.#status.update();
     setText(this.#count, this.#describeCount(rows.length));
-    setText(this.#notice, describeLimits(table));
+    setText(this.#notice, `${this.#lossNotice} ${describeLimits(table)}`.trim());
     const isEmpty = rows.length === 0 && !this.#loading;
     this.#rows.grid.element.hidden = isEmpty;
     this.#empty.show(isEmpty ? this.#explainEmpty() : undefined);

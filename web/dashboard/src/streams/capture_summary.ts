@@ -1,4 +1,4 @@
-// The table and the columns of a captured stream, and a warning while the stream is stale.
+// The table and the columns of a captured stream, and a warning while a captured or mirrored stream is stale.
 
 import { element, setText } from "../dom/element.js";
 import type { Observable } from "../dom/observable.js";
@@ -16,7 +16,7 @@ export function captureSummary(
     "p",
     "notice",
     { "data-tone": "bad", role: "alert" },
-    "This stream is stale: it may differ from its table. ",
+    "This stream is stale: it may differ from its source. ",
     element("a", "", { href: "#/overview" }, "See the cause and the remedy."),
   );
   const list = element(
@@ -26,17 +26,13 @@ export function captureSummary(
     fact("Captured table", table),
     fact("Columns", columns),
   );
-  const summary = element(
-    "section",
-    "capture",
-    { "aria-label": "Capture", tabindex: 0 },
-    warning,
-    list,
-  );
+  const summary = element("section", "capture", { tabindex: 0 }, warning, list);
   facts.watch((known) => {
     const capture = known?.info.capture;
-    summary.hidden = !capture;
+    list.hidden = !capture;
     warning.hidden = !known?.info.stale;
+    summary.hidden = list.hidden && warning.hidden;
+    summary.setAttribute("aria-label", capture ? "Capture" : "Mirror");
     setText(table, capture?.table ?? "");
     setText(columns, capture?.columns?.join(", ") || "Unknown");
   }, signal);

@@ -3,6 +3,7 @@
 import type { Subscription } from "@streamld/client";
 import { element, setAttribute, setText } from "../dom/element.js";
 import { wordsFor } from "../events/tail_bar.js";
+import { describeIncomplete } from "../gateway/incomplete.js";
 import { reach } from "../gateway/rest.js";
 
 export class LiveStatus {
@@ -17,6 +18,11 @@ export class LiveStatus {
   /** True if the subscription has delivered all stored events. */
   get isCaughtUp(): boolean {
     return this.#subscription?.state === "live" || this.#subscription?.hasEnded === true;
+  }
+
+  /** Explains what the subscription may omit. The status itself shows staleness. */
+  get lossNotice(): string {
+    return describeIncomplete(this.#subscription?.incomplete, ["stale"]);
   }
 
   follow(subscription: Subscription): void {
