@@ -22,7 +22,11 @@ describe("incomplete reads", () => {
   /** Creates a table that has lost its first row. @param {string} stream @param {number} rows */
   async function createPartialTable(stream, rows) {
     for (let first = 0; first < rows; first += 1000)
-      await publishRows(gateway, stream, Array.from({ length: Math.min(1000, rows - first) }, (_, n) => [first + n, { ok: true }]));
+      await publishRows(
+        gateway,
+        stream,
+        Array.from({ length: Math.min(1000, rows - first) }, (_, n) => [first + n, { ok: true }]),
+      );
     await trim(stream, 1);
   }
 
@@ -87,10 +91,16 @@ describe("incomplete reads", () => {
       await away(() => publish(gateway, stream, 1));
       for (const seen of all) await seen.reached(3001);
 
-      assert.deepEqual(all.map(({ subscription }) => subscription.incomplete), [["trimmed"], ["trimmed"], undefined]);
+      assert.deepEqual(
+        all.map(({ subscription }) => subscription.incomplete),
+        [["trimmed"], ["trimmed"], undefined],
+      );
       await call(gateway, "DELETE", at(stream));
       await until(() => changes.length === 2, "the restart");
-      assert.deepEqual(changes, [[["trimmed"], 0], [undefined, 2991]]);
+      assert.deepEqual(changes, [
+        [["trimmed"], 0],
+        [undefined, 2991],
+      ]);
     });
 
     it(`${transport}: a list reports a trimmed snapshot`, async (t) => {
@@ -141,7 +151,10 @@ describe("incomplete reads", () => {
       const all = streams.map((stream, n) => record(client, stream, { after: 0, latestThrough: 3, allowLostRows: n > 0 }));
 
       for (const seen of all) await seen.reached(3);
-      assert.deepEqual(all.map(({ gaps }) => gaps.length), [1, 0, 0]);
+      assert.deepEqual(
+        all.map(({ gaps }) => gaps.length),
+        [1, 0, 0],
+      );
     });
   }
 
@@ -160,7 +173,11 @@ describe("incomplete reads", () => {
       const page = await client.readMatching("long*", { where, last: 2 });
       const results = [await client.read("long", { where }), await client.read("long", { where, before: 200_000 })];
 
-      for (const events of [page.events, ...results]) assert.deepEqual(events.map(({ sequence }) => sequence), matches);
+      for (const events of [page.events, ...results])
+        assert.deepEqual(
+          events.map(({ sequence }) => sequence),
+          matches,
+        );
       for (const result of [page, ...results]) assert.equal(result.incomplete, undefined);
     });
 
