@@ -46,6 +46,7 @@ read_signal signal_of(item_kind kind, const journal_slice::piece& piece) {
         return {
             signal_kind::ended, entry.stream, entry.through, {.is_abandoned = entry.is_abandoned}};
     read_signal gap = stream_gap(entry.stream, store::verdict::trimmed, piece.page.bounds);
+    gap.cursor = entry.position;
     if (kind == item_kind::deleted) {
         gap.reason = store::verdict::foreign;
         gap.bounds.head = gap.bounds.horizon = entry.through;

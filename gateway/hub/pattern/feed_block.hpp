@@ -35,7 +35,7 @@ struct feed_item {
     std::size_t end = 0; // Of its bytes, which begin where those of the one before end.
 };
 
-/// `kind` must not be `event`.
+/// `kind` must not be `event`. A gap's `cursor` is the position of its entry, and is not encoded.
 [[nodiscard]] read_signal signal_of(item_kind kind, const journal_slice::piece& piece);
 
 class feed_block {

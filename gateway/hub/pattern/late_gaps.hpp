@@ -1,6 +1,7 @@
 #pragma once
 // The journal omits the entries of removed events, and reports their loss in a later entry. If a
-// stream is trimmed or deleted while a range is read, that entry can follow the end of the range.
+// stream is trimmed or deleted during a read, that entry can follow the head at which the read
+// would end or catch up.
 
 #include "hub/pattern/feed_block.hpp"
 

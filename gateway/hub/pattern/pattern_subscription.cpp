@@ -38,6 +38,7 @@ void pattern_subscription::set_grant(const std::vector<std::string>& patterns) {
     skip_unmatched(); // The new grant applies only to later events.
     leave_feed();
     granted_ = std::move(granted);
+    may_have_late_gaps_ |= !std::exchange(awaited_gaps_, {}).empty();
     join_feed();
     recheck_staleness();
 }
@@ -74,7 +75,8 @@ subscription::source_state pattern_subscription::poll() {
 next_item pattern_subscription::find_next() const noexcept {
     const journal_place& place = position_.place;
     if (has_fixed_end(kind_)) return is_caught_up() ? next_item::end_of_range : next_item::stored;
-    if (position_.epoch != feed_->owner->position().epoch) return next_item::stored;
+    if (may_have_late_gaps_ || position_.epoch != feed_->owner->position().epoch)
+        return next_item::stored;
     if (round_)
         return place < journal_place{round_->end()} ? next_item::stored : next_item::none_yet;
     if (may_join_feed_ && has_passed_matches()) return next_item::none_yet;
@@ -91,7 +93,7 @@ void pattern_subscription::send_cached() {
 }
 
 boost::asio::awaitable<std::optional<read_signal>> pattern_subscription::send_stored() {
-    if (may_have_late_gaps_ && position_.place >= head_) co_return co_await send_late_gaps();
+    if (may_have_late_gaps_ && position_.place >= head_) co_return co_await check_late_gaps();
     may_join_feed_ = false;
     pattern_feeds& feeds = *feed_->owner;
     const name_set_ptr granted = granted_;
@@ -107,7 +109,8 @@ boost::asio::awaitable<std::optional<read_signal>> pattern_subscription::send_st
     const feed_page page = co_await std::move(reading);
     if (!may_send() || granted != granted_) co_return std::nullopt;
     if (page.verdict != store::verdict::resolvable) co_return pattern_gap(name(), page.verdict);
-    may_have_late_gaps_ = has_fixed_end(kind_) && page.gaps_through > head_.entry;
+    const journal_place& end = has_fixed_end(kind_) ? head_ : page.scanned;
+    may_have_late_gaps_ = position_.place < head_ && page.gaps_through > end.entry;
     if (send_items(page.block, has_fixed_end(kind_) ? head_ : journal_place{store::offset_max})) {
         skip_to(page.scanned);
         may_join_feed_ = page.reaches_head && is_caught_up();
@@ -115,15 +118,21 @@ boost::asio::awaitable<std::optional<read_signal>> pattern_subscription::send_st
     co_return std::nullopt;
 }
 
-boost::asio::awaitable<std::optional<read_signal>> pattern_subscription::send_late_gaps() {
-    auto gaps = co_await feed_->owner->late_gaps(feed_, position_, granted_);
-    if (!may_send()) co_return std::nullopt;
+boost::asio::awaitable<std::optional<read_signal>> pattern_subscription::check_late_gaps() {
+    const name_set_ptr granted = granted_;
+    auto gaps = co_await feed_->owner->late_gaps(feed_, position_, granted);
+    if (!may_send() || granted != granted_) co_return std::nullopt;
     for (read_signal& gap : gaps) {
         gap.pattern = name();
         if (gap.stream.empty()) co_return gap; // The store was restored.
         gap.position = position_text(position_);
         // The load of a table reports lost rows itself, and continues through compaction.
-        if (gap.is_deleted || !only_loads_table_) sink_.late_gap(gap);
+        if (only_loads_table_ && !gap.is_deleted) continue;
+        if (has_fixed_end(kind_))
+            sink_.late_gap(gap);
+        else
+            awaited_gaps_.insert(gap.stream);
+        if (round_ && round_->end() < gap.cursor) *round_ = conflation_round(gap.cursor);
     }
     may_have_late_gaps_ = false;
     co_return std::nullopt;
@@ -147,8 +156,11 @@ bool pattern_subscription::send_items(const feed_block_ptr& block, const journal
             const item_kind kind = items[at].kind;
             position_.place = items[at].place;
             count_sent(kind == item_kind::event ? 1 : 0);
-            if (kind == item_kind::trimmed) hub_.shard_probes().gap_told(gap_reason::trimmed);
-            if (kind == item_kind::deleted) hub_.shard_probes().gap_told(gap_reason::epoch);
+            if (kind == item_kind::event || kind == item_kind::ended) continue;
+            hub_.shard_probes().gap_told(
+                kind == item_kind::trimmed ? gap_reason::trimmed : gap_reason::epoch
+            );
+            awaited_gaps_.erase(items[at].stream);
         }
         if (at < end) return false;
     }

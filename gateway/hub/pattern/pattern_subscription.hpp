@@ -5,6 +5,8 @@
 #include "hub/pattern/pattern_feeds.hpp"
 #include "hub/subscription.hpp"
 
+#include <set>
+
 namespace streamld {
 
 struct pattern_options {
@@ -35,7 +37,7 @@ public:
     [[nodiscard]] journal_position position() const;
 
     [[nodiscard]] bool is_caught_up() const noexcept {
-        return position_.place >= head_ && !may_have_late_gaps_;
+        return position_.place >= head_ && !may_have_late_gaps_ && awaited_gaps_.empty();
     }
 
     void set_grant(const std::vector<std::string>& patterns) override;
@@ -55,7 +57,7 @@ private:
     boost::asio::awaitable<std::int64_t> read_head() override;
     [[nodiscard]] bool has_reached(std::int64_t head) const noexcept override;
 
-    boost::asio::awaitable<std::optional<read_signal>> send_late_gaps();
+    boost::asio::awaitable<std::optional<read_signal>> check_late_gaps();
     void join_feed();
     void leave_feed();
     [[nodiscard]] bool has_passed_matches() const noexcept;
@@ -72,7 +74,8 @@ private:
     journal_place head_; // When the read opened. A range ends here.
     const bool only_loads_table_ =
         position_.place.table_stream && position_.place.entry == head_.entry;
-    bool may_have_late_gaps_ = false; // Only in a range; see late_gaps.hpp.
+    bool may_have_late_gaps_ = false;    // See late_gaps.hpp.
+    std::set<std::string> awaited_gaps_; // By stream. A subscriber catches up only after them.
     // The journal omits removed events, and reports the loss in a later entry. The feed may have
     // cached that entry before the loss, so a reader joins the feed only at the store's head.
     bool may_join_feed_ = is_caught_up();

@@ -98,10 +98,10 @@ void pattern_account::check_is_complete() const {
     }
 }
 
-void pattern_account::check_range(const std::set<std::string>& late_gaps) const {
+void pattern_account::check_range(std::int64_t head, const std::set<std::string>& late_gaps) const {
     for (const auto& [stream, share] : shares_) {
         offset_t last = share.log->bounds.head;
-        while (last > 0 && share.log->at(last).entry > position_.place.entry)
+        while (last > 0 && share.log->at(last).entry > head)
             --last;
         const bool is_told = late_gaps.contains(stream) || !lacks_any(share, last);
         require(is_told, "dense: a range lacks events without a signal", owner_);

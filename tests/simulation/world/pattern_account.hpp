@@ -32,8 +32,8 @@ public:
 
     void check_gap_is_true() const;
     void check_is_complete() const;
-    /// A range has all events up to its position, except those of the streams in `late_gaps`.
-    void check_range(const std::set<std::string>& late_gaps) const;
+    /// The reader has all events up to an entry, except those of the streams in `late_gaps`.
+    void check_range(std::int64_t head, const std::set<std::string>& late_gaps) const;
 
 private:
     struct stream_share {

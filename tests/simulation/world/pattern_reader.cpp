@@ -29,7 +29,7 @@ boost::asio::awaitable<ending> pattern_reader::subscribe(shard& at, choices how)
     const ending why = co_await reading.run();
     if (why == ending::finished) check_position(reading.position()); // A page's `next`.
     if (why == ending::finished && options.kind == read_kind::range && room_ > 0)
-        account_->check_range(late_gaps_);
+        account_->check_range(head_, late_gaps_);
     co_return why;
 }
 
@@ -37,6 +37,7 @@ pattern_options pattern_reader::begin(const pattern_opening& found, choices how)
     trace_.note(sight::opened, name_, found.from.place.entry, position_text(found.from));
     if (!account_) account_.emplace(ledger_, name_, wanted_, found.from);
     late_gaps_.clear();
+    head_ = found.head.entry;
     pattern_options options;
     // Both grants exclude exactly "a.y".
     const std::vector<std::string> grants[] = {{"a.x", "b.*"}, {"*.x", "a.x"}};
@@ -81,6 +82,7 @@ void pattern_reader::check_position(const journal_position& to) {
 
 void pattern_reader::signal(const read_signal& signal) {
     check_signal(signal.kind);
+    if (signal.kind == signal_kind::caught_up) account_->check_range(head_, {});
     if (signal.kind != signal_kind::gap)
         return check_position(parse_position(signal.position).value());
     trace_.note(sight::pattern_gap, name_, 0, name_of(reason_of(signal.reason)));

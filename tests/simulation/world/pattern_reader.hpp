@@ -28,6 +28,7 @@ private:
 
     pattern_interest wanted_;
     std::set<std::string> late_gaps_;
+    std::int64_t head_ = 0;                  // When the read opened.
     std::optional<pattern_account> account_; // Empty: it begins anew.
     std::size_t room_ = 0;                   // For items in this answer.
     bool is_answer_due_ = false;             // A range, or a page that has items.
