@@ -23,7 +23,7 @@ set(tool_patterns
     "postgres18=STREAMLD_TEST_POSTGRES_18"
     "prometheus=promtool"
     "proxies=^(proxies|soak)[.]|^examples[.]live_chart$"
-    "python=support/python_client[.]mjs"
+    "python=support/python_client[.]mjs|python_readers[.]mjs"
     "rails=[.]capture_recipes$"
     "repack=pg_repack"
     "schemas=json-schema-test-suite"
@@ -42,7 +42,10 @@ set(targets_simulation streamld_simulation)
 set(targets_unit unit_tests)
 
 # These tests start the program hundreds of times, which is slow under sanitizers.
-set(release_only integration.daily_commands integration.format_1 integration.maintenance integration.transfer)
+set(release_only
+    integration.daily_commands integration.format_1 integration.maintenance integration.read_completeness
+    integration.transfer
+)
 
 # The quick suite omits these slow tests, which few changes affect.
 set(not_quick
