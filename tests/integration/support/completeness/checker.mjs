@@ -108,6 +108,8 @@ class StreamRead {
     const reasonFor = (kind) => (kind === "compacted" ? "compacted" : "trimmed");
     if (this.lossAtStart(event) && this.wasTold(reasonFor(this.lossAtStart(event)))) return true;
     // A backward reader stops at the first loss, and does not ask for older events.
+    // So does the search for the last events of a pattern, because the journal has no entry for those events.
+    if (request.match && request.start === "last" && this.lossAtStart(event) && this.wasTold("compacted")) return true;
     if (reader.isBackward && isUnreached && this.wasTold("compacted")) return true;
     // A reason at the start does not cover a later loss.
     return Boolean(reader.skips) && seen.laterReasons.includes(reasonFor(loss));
