@@ -215,7 +215,9 @@ std::optional<plan> copier::decide(const store::stream_info& copy, answer& given
         held.last && !has_overlap && theirs.horizon < ours.head && theirs.head >= ours.head;
     const bool skips = !news.events.empty() &&
                        news.events.front().offset > std::max(ours.head, theirs.horizon) + 1;
-    plan next = make_plan(held, {news.info, std::move(news.events), std::move(news.kept)});
+    plan next = make_plan(
+        held, {news.info, std::move(news.events), std::move(news.kept), news.deleted_head}
+    );
     if (is_asked && skips && next.refused == refusal::none) next.refused = refusal::bad_event;
 
     const bool is_refused = next.refused != refusal::none;

@@ -131,9 +131,10 @@ plan make_plan(const held_stream& held, stream_news news) {
         return next;
     }
     // Without the record of this deletion, the copy would report the earlier events as trimmed.
-    if (!ours.exists && !rewinds && ours.head < news.deleted_head &&
-        news.deleted_head <= theirs.floor())
-        next.deleted_head = ours.head = ours.horizon = news.deleted_head;
+    if (!ours.exists && ours.head < news.deleted_head && news.deleted_head <= theirs.floor()) {
+        ours.head = ours.horizon = news.deleted_head;
+        if (!rewinds) next.deleted_head = news.deleted_head; // A rewind records it itself.
+    }
     // A copy that was deleted or has expired here returns with the next event.
     if (!ours.exists && theirs.head == ours.head && theirs.floor() < ours.head) return next;
     if (const auto through = std::min(theirs.floor(), ours.head); through > ours.floor())

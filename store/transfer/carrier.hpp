@@ -89,8 +89,8 @@ struct event_range {
 /// How a mirror's copy moves to the epoch of a piece.
 struct epoch_change {
     stream_bounds before; // errc::precondition unless the epoch and the head are still these.
-    // False: the copy is deleted, and its numbers start again at 0. If the piece's stream does not
-    // exist, the copy stays deleted, at the piece's head.
+    // False: the copy is deleted, and its numbers start again at the piece's expected_head. If the
+    // piece's stream does not exist, the copy stays deleted, at the piece's head.
     bool keeps_events = false;
 };
 

@@ -97,3 +97,21 @@ test("readers of a pattern, and of another gateway of the store, learn of a rewi
   assert.equal((await live).json.events.length, 1);
   assert.doesNotMatch(edge.stderr + other.stderr, /earlier state/);
 });
+
+test("a rewound copy of a stream that was created again reports no loss", async (t) => {
+  const origin = await startGateway(t, { engine: "sqlite" });
+  await fill(origin, "again", 3);
+  await deleteStream(origin, "again");
+  await fill(origin, "again", 2);
+  const restore = await backUp(origin);
+  await fill(origin, "again", 2);
+  const edge = await startMirror(t, origin);
+  await level(edge, origin);
+
+  await restore();
+
+  await level(edge, origin);
+  const { events, incomplete } = (await call(edge, "GET", at("again", "/events"))).json;
+  assert.deepEqual([events.length, incomplete], [2, undefined]);
+  await succeeds("verify", edge.store);
+});

@@ -365,7 +365,7 @@ private:
         for (const stream_piece& piece : pieces) {
             const stream_info& stream = piece.stream;
             if (piece.change) db_.ask(query("SELECT streamld.notify_gateways('*')"));
-            if (piece.change && !piece.change->keeps_events) rewind(stream, piece.change->before);
+            if (piece.change && !piece.change->keeps_events) rewind(piece, piece.change->before);
             if (!stream.bounds.exists) continue;
             names.add_row(stream.stream);
             // Otherwise the stream has events, so it must exist already.
@@ -381,10 +381,11 @@ private:
         return rows_of(std::move(results.back()));
     }
 
-    void rewind(const stream_info& stream, const stream_bounds& before) {
+    void rewind(const stream_piece& piece, const stream_bounds& before) {
+        const stream_info& stream = piece.stream;
         query call("SELECT streamld.rewind_copy($1, $2, $3, $4)");
         call.text(stream.stream).text(before.epoch).integer(before.head);
-        call.integer(stream.bounds.exists ? 0 : stream.bounds.head);
+        call.integer(stream.bounds.exists ? piece.expected_head : stream.bounds.head);
         if (!db_.ask(std::move(call)).boolean(0, 0)) throw somebody_else_publishes(stream.stream);
     }
 

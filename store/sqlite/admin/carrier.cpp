@@ -73,7 +73,7 @@ public:
         event_inserter inserter(*db_);
         for (const stream_piece& piece : batch.pieces) {
             if (piece.change && !piece.change->keeps_events)
-                entries.push_back(rewind(piece.stream, piece.change->before));
+                entries.push_back(rewind(piece, piece.change->before));
             if (piece.stream.bounds.exists)
                 write_contents(piece, write_state(piece, entries), inserter);
         }
@@ -124,14 +124,17 @@ private:
     }
 
     /// Gateways learn of the lower head from a deletion, so a deleted copy is deleted again.
-    journal_entry rewind(const stream_info& stream, const stream_bounds& expected) {
+    journal_entry rewind(const stream_piece& piece, const stream_bounds& expected) {
+        const stream_info& stream = piece.stream;
         const stream_bounds current = state_of(stream.stream).info.bounds;
         if (current.epoch != expected.epoch || current.head != expected.head)
             throw somebody_else_publishes(stream.stream);
         const auto rule = find_rule(*db_, stream.stream);
         delete_stream(*db_, stream.stream);
         if (rule) save_rule(*db_, *rule);
-        return record_deletion(stream.stream, stream.bounds.exists ? 0 : stream.bounds.head);
+        return record_deletion(
+            stream.stream, stream.bounds.exists ? piece.expected_head : stream.bounds.head
+        );
     }
 
     stream_row write_state(const stream_piece& piece, std::vector<journal_entry>& entries) {
