@@ -36,7 +36,8 @@ void start_at_oldest(opening& found, offset_t wanted_after) noexcept {
     found.after = std::max(found.bounds.horizon, wanted_after);
 }
 
-store::reader_state reader_at_start(const opening& found, const open_request& request) {
+store::reader_state
+reader_at_start(const opening& found, const open_request& request, const hub_limits& limits) {
     const cursor start = cursor_at(found);
     store::reader_state reader = start.state(request.epoch, request.allows_lost_rows);
     if (!has_fixed_end(request.kind)) return reader;
@@ -45,7 +46,8 @@ store::reader_state reader_at_start(const opening& found, const open_request& re
                                !start.is_among_latest() && found.after > 0;
     // A page does not wait for a mirror, where a valid cursor can be ahead.
     const bool is_ahead = std::max(found.after, reader.latest_through) > found.bounds.head;
-    reader.may_skip = !(request.is_strict || is_cloud_page) || is_ahead;
+    reader.may_skip = is_ahead ? !request.is_strict || limits.mirrored.has(request.stream)
+                               : !request.is_strict && !is_cloud_page;
     return reader;
 }
 
@@ -199,7 +201,7 @@ void hub::judge(opening& found, const open_request& request) {
     learn(*found.tail, found.bounds);
     // The caller reports that the stream of a range does not exist.
     if (has_fixed_end(request.kind) && !found.bounds.exists) return;
-    const auto verdict = store::judge_read(reader_at_start(found, request), found.bounds);
+    const auto verdict = store::judge_read(reader_at_start(found, request, limits_), found.bounds);
     found.notice.add(verdict.omitted);
     found.notice.add_if(
         request.allows_lost_rows && request.start.kind == store::start_kind::after &&

@@ -25,7 +25,7 @@ class omissions {
 public:
     void add_if(bool applies, omission reason) noexcept { bits_ |= applies ? bit(reason) : 0; }
 
-    void add(omissions others) noexcept { bits_ |= others.bits_; }
+    void add(const omissions& others) noexcept { bits_ |= others.bits_; }
 
     void remove(omission reason) noexcept { bits_ &= ~bit(reason); }
 

@@ -36,6 +36,7 @@ describe("incomplete reads", () => {
     await assertReasons("edge*", { ...common, ...tables });
     await assertReasons("edge", { ...common, ...tables, "": "trimmed", "after=1": "trimmed", "after=2": undefined, "from=snapshot": "trimmed" });
     await assertReasons("edge", { "before=5&limit=2": undefined, "before=5&limit=3": "trimmed", "before=1": undefined });
+    assert.equal((await page("edge", "after=9&strict=true")).json.reason, "ahead");
   });
 
   test("a kept event shows that a later period is whole", async () => {

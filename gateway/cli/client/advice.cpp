@@ -68,7 +68,9 @@ std::string argument_advice(const refusal& error, const invocation& call) {
         return std::ranges::count(call.definition.flags, "latest") > 0
                    ? start_advice(call)
                    : publish_parameter_advice(call);
-    if (slug == "unknown-stream" && !call.operands.empty())
+    // The name may be right if a mirror or capture is stale, and the gateway's text says so.
+    const bool is_stale = std::string_view(error.what()).find("is stale") != std::string_view::npos;
+    if (slug == "unknown-stream" && !is_stale && !call.operands.empty())
         return "the stream '" + call.operands.front() +
                "' does not exist; run streamld streams to list the streams";
     if (slug == "unsupported-media-type" && !call.text("type").empty())

@@ -14,7 +14,8 @@ constexpr std::string_view reasons_header = "streamld-incomplete";
 
 std::string_view explain_reason(std::string_view reason) {
     if (reason == "trimmed")
-        return "was trimmed, so requested events may be missing; to keep events for longer, see "
+        return "was trimmed or deleted, so requested events may be missing; to keep events for "
+               "longer, see "
                "streamld retention";
     if (reason == "compacted")
         return "is compacted, and its kept events are omitted; to print the current row of every "
@@ -23,7 +24,8 @@ std::string_view explain_reason(std::string_view reason) {
         return "may have lost rows in a trim; unless old rows should expire, use --keep-latest in "
                "its trims and retention rule";
     if (reason == "stale")
-        return "is stale, so it may differ from its source; to find the cause, run streamld doctor";
+        return "is stale, so it may differ from its source; to find the cause, run streamld doctor "
+               "with the gateway's URL";
     return "may be incomplete; see \"Incomplete reads\" in the gateway's manual";
 }
 

@@ -6,7 +6,7 @@
 
 namespace streamld::simulation {
 
-void stream_account::start_at(stream_place start, store::omissions told) {
+void stream_account::start_at(stream_place start, const store::omissions& told) {
     place_ = std::move(start);
     rows_.clear();
     deleted_through_ = 0;

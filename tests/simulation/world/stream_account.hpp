@@ -27,7 +27,7 @@ public:
     [[nodiscard]] const stream_place& place() const noexcept { return place_; }
 
     /// `told` has the reasons that the read reported at its start.
-    void start_at(stream_place start, store::omissions told);
+    void start_at(stream_place start, const store::omissions& told);
 
     [[nodiscard]] bool allows_lost_rows() const noexcept { return allows_lost_rows_; }
 

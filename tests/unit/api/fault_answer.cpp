@@ -21,7 +21,7 @@ using streamld::tests::arrived_request;
 namespace {
 
 template <class Fault>
-streamld::net::response answer(const arrived_request& arrived, const Fault& fault) {
+streamld::net::response answer(arrived_request& arrived, const Fault& fault) {
     return answer_to(arrived.request, std::make_exception_ptr(fault));
 }
 
@@ -30,7 +30,7 @@ streamld::net::response answer(const arrived_request& arrived, const Fault& faul
 BOOST_AUTO_TEST_SUITE(api_fault_answer)
 
 BOOST_AUTO_TEST_CASE(each_fault_has_its_status) {
-    const arrived_request arrived("GET /streams/a");
+    arrived_request arrived("GET /streams/a");
 
     BOOST_TEST(answer(arrived, problem(kind::unknown_stream, "x")).status == 404);
     BOOST_TEST(answer(arrived, error(errc::busy)).status == 503);
@@ -38,7 +38,7 @@ BOOST_AUTO_TEST_CASE(each_fault_has_its_status) {
 }
 
 BOOST_AUTO_TEST_CASE(what_broke_inside_stays_inside) {
-    const arrived_request arrived("GET /streams/a");
+    arrived_request arrived("GET /streams/a");
 
     const auto told = answer(arrived, std::runtime_error("no such table: event"));
 
@@ -59,7 +59,7 @@ BOOST_AUTO_TEST_CASE(an_event_stream_is_asked_to_come_back) {
 }
 
 BOOST_AUTO_TEST_CASE(a_proxy_that_passes_on_is_told_that_nothing_was_begun) {
-    const arrived_request arrived("POST /streams/a/events", "StreamLD-Passes-On: 1\r\n");
+    arrived_request arrived("POST /streams/a/events", "StreamLD-Passes-On: 1\r\n");
 
     const auto early = answer(arrived, error(errc::closed));
     BOOST_TEST(early.status == 425);
@@ -69,7 +69,7 @@ BOOST_AUTO_TEST_CASE(a_proxy_that_passes_on_is_told_that_nothing_was_begun) {
 }
 
 BOOST_AUTO_TEST_CASE(a_cancelled_session_answers_nothing) {
-    const arrived_request arrived("GET /streams/a");
+    arrived_request arrived("GET /streams/a");
     const boost::system::system_error cancelled(boost::asio::error::operation_aborted);
 
     BOOST_CHECK_THROW(answer(arrived, cancelled), boost::system::system_error);

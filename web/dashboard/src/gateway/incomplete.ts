@@ -5,7 +5,7 @@ import type { Incomplete } from "@streamld/client";
 const explanations: Readonly<Record<string, string>> = {
   trimmed: "Earlier events have been trimmed.",
   compacted: "Earlier events have been compacted, and the rows kept from them are not included.",
-  "rows-lost": "Rows may be missing, because a trim did not keep the newest event of each key.",
+  "rows-lost": "Rows may be missing, because the stream was trimmed without keep-latest.",
   stale: "The stream is stale: it may differ from its source.",
 };
 
