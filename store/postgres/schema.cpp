@@ -5,6 +5,7 @@
 #include "store/common/silent_observer.hpp"
 #include "store/common/trouble.hpp"
 #include "store/postgres/admin/migrate.hpp"
+#include "store/postgres/capture/state.hpp"
 #include "store/postgres/queries.hpp"
 #include "store/postgres/sequence_repair.hpp"
 
@@ -140,6 +141,24 @@ void await_schema(blocking_connection& db, deadline_t until, store_observer& obs
     waiting.clear();
 }
 
+/// Without this, the first readers of a gateway would take a stale stream for a current one.
+void report_captures(blocking_connection& db, store_observer& observer) {
+    const capture_generation generation = capture_generation_of(db.ask(find_capture_generation));
+    if (generation == capture_generation::none) return;
+    try {
+        std::vector<query> pipeline;
+        pipeline.emplace_back(queries::begin);
+        pipeline.emplace_back(queries::set_lock_timeout).text("1000");
+        pipeline.emplace_back(capture_queries_for(generation).status);
+        pipeline.emplace_back(queries::commit);
+        observer.captures_inspected(
+            parse_capture_status(db.ask(std::move(pipeline)).at(2), generation)
+        );
+    } catch (const error&) {
+        // A locked table must not prevent the start. The capture's relay tries again.
+    }
+}
+
 } // namespace
 
 blocking_connection
@@ -210,6 +229,7 @@ prepare_database(const dsn& where, const open_options& options, store_observer& 
                 "the database role lacks pg_read_all_stats, so a standby that cannot follow its "
                 "primary after a failover appears to be up to date; grant it on the primary"
             );
+        report_captures(db, observer);
         return db.ask(queries::find_secret).first_text();
     }
     if (db.ask("SELECT pg_is_in_recovery()").boolean(0, 0))
@@ -220,6 +240,7 @@ prepare_database(const dsn& where, const open_options& options, store_observer& 
     if (read_format(db) < current_format) migrate_if_unused(db, options);
     if (options.may_migrate) update_if_permitted(db, observer);
     repair_sequences(db);
+    report_captures(db, observer);
     return read_or_create_secret(db);
 }
 
