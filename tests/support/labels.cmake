@@ -43,14 +43,14 @@ set(targets_unit unit_tests)
 
 # These tests start the program hundreds of times, which is slow under sanitizers.
 set(release_only
-    integration.daily_commands integration.format_1 integration.maintenance integration.read_completeness
-    integration.transfer
+    integration.daily_commands integration.format_1 integration.incomplete_commands integration.maintenance
+    integration.read_completeness integration.transfer
 )
 
 # The quick suite omits these slow tests, which few changes affect.
 set(not_quick
     client.compatible_types client.readme integration.descriptions integration.durable_conformance integration.format_1
-    integration.limits integration.shapes
+    integration.limits integration.read_completeness integration.shapes
 )
 
 # streamld_tools_of(<variable> <test> <source>)
