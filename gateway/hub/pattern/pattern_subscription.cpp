@@ -132,7 +132,10 @@ boost::asio::awaitable<std::optional<read_signal>> pattern_subscription::check_l
             sink_.late_gap(gap);
         else
             awaited_gaps_.insert(gap.stream);
-        if (round_ && round_->end() < gap.cursor) *round_ = conflation_round(gap.cursor);
+        if (!round_ || round_->end() >= gap.cursor) continue;
+        *round_ = conflation_round(gap.cursor);
+        // The feed may not have reached this entry, so it cannot rule out matches up to there.
+        last_match_ = std::max(last_match_, journal_place{gap.cursor});
     }
     may_have_late_gaps_ = false;
     co_return std::nullopt;
