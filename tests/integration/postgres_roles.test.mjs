@@ -5,7 +5,7 @@ import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { runToEnd, startGateway } from "./support/gateway.mjs";
 import { assertProblem, at, call, publish } from "./support/http.mjs";
-import { level, startMirror } from "./support/mirrors.mjs";
+import { level, ready, startMirror } from "./support/mirrors.mjs";
 import { PostgresServer, SqlSession, withSql } from "./support/postgres.mjs";
 import { deleteStream } from "./support/retention.mjs";
 import { until } from "./support/wait.mjs";
@@ -88,6 +88,7 @@ test("the role streamld_gateway is enough for a mirror, whose readers need no no
   await withSql(server.url(), (owner) => owner.run(`${schema.stdout}; CREATE ROLE app LOGIN IN ROLE streamld_gateway`));
   const origin = await startGateway(t, { engine: "sqlite" });
   const edge = await startMirror(t, origin, ["--postgres-notify", "off", "--poll-interval", "60s"], { store: server.url("postgres", "app") });
+  await ready(edge); // The end of the first copy would end the long-poll.
 
   const answer = call(edge, "GET", at("s", "/events?after=0&wait=50"), { fresh: true });
   await publish(origin, "s", 1, { query: "?close=true" });
