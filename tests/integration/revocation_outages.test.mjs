@@ -21,7 +21,9 @@ const path = "/streams/app.news/events?after=1";
 
 /** The user `revoked` reads over every transport during `outage`, which must revoke that user and then publish "backlog". */
 async function assertNoBacklog(t, gateway, outage) {
-  await until(async () => (await call(withHeaders(gateway, asUser("revoked")), "GET", path)).status === 200, "the stream");
+  // The end of a mirror's first copy would end the long-poll.
+  const isCurrent = ({ status, headers }) => status === 200 && !headers["streamld-incomplete"];
+  await until(async () => isCurrent(await call(withHeaders(gateway, asUser("revoked")), "GET", path)), "the stream");
   const open = (target, headers) => openSse(withHeaders(gateway), target, { headers });
   const other = await open(path, asUser("other"));
   t.after(() => other.close());
