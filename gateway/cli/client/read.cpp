@@ -1,7 +1,6 @@
-// streamld read: events of a stream up to its head. A connection that breaks is no end: it goes on
-// behind the last event that arrived whole, in the same log (epoch). The gateway says why a range
-// is incomplete, and this command finds the numbers of the events that are missing after its
-// cursor.
+// `streamld read` prints the events of a stream up to its head. If the connection breaks, it
+// resumes after the last complete event, in the same epoch. The gateway says why a range is
+// incomplete, and this command finds the numbers of the events that are missing after its cursor.
 
 #include "cli/client/event_request.hpp"
 #include "cli/client/event_text.hpp"
