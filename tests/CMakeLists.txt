@@ -1,18 +1,5 @@
-# Test programs and their registration with ctest.
-#
-#   unit.<folder>.<file>   one ctest test per source file, by suite name
-#   allocator              the unit tests that measure glibc's allocator
-#   contract.<file>        the same, over every storage engine
-#   example.<file>         programs that use the store as a library
-#   integration.<file>     the real program, driven by Node
-#   integration.postgres.<file>  the same on Postgres
-#   client.<file>          web/client against the real program, in Node
-#   browser.<file>         the dashboard and the client in Chromium
-#   proxies.<file>         through the proxies of the manual and of docker/
-#   examples.<file>        the examples that people copy, run
-#   packages.<file>        what others install, used from outside this folder
-#   postgres.start, .stop  the Postgres server of the run: fixtures, which ctest adds where needed
-#   <folder>.<name>        what that folder's suite.cmake registers (README.md)
+# The test programs and suites. A test's name is the path of its file, with dots. support/register.cmake registers the
+# tests with ctest, and a suite that needs programs of its own has a suite.cmake.
 #
 # A source with cases must hold a suite named after its path: tests/unit/hub/cursor.cpp has
 # hub_cursor, tests/contract/publish.cpp has contract_publish. A filter that matches nothing
@@ -30,6 +17,7 @@ set(postgres_file "${CMAKE_BINARY_DIR}/postgres/url")
 set(test_environment
     "UBSAN_OPTIONS=print_stacktrace=1"
     "TSAN_OPTIONS=suppressions=${CMAKE_CURRENT_SOURCE_DIR}/support/tsan_suppressions.txt"
+    "STREAMLD_SANITIZE=${STREAMLD_SANITIZE}"
     "STREAMLD_TEST_FIXTURES=${CMAKE_CURRENT_SOURCE_DIR}/fixtures"
     "STREAMLD_TEST_POSTGRES_FILE=${postgres_file}"
 )
@@ -39,17 +27,12 @@ set(test_environment
 set(postgres_server "${CMAKE_CURRENT_SOURCE_DIR}/support/postgres_server.sh")
 foreach(step IN ITEMS start stop)
   add_test(NAME postgres.${step} COMMAND "${postgres_server}" ${step} "${postgres_file}")
-  set_tests_properties(postgres.${step} PROPERTIES LABELS needs:postgres TIMEOUT 120 SKIP_RETURN_CODE 77)
+  set_tests_properties(postgres.${step} PROPERTIES LABELS tool:postgres TIMEOUT 120 SKIP_RETURN_CODE 77)
 endforeach()
 set_tests_properties(postgres.start PROPERTIES FIXTURES_SETUP postgres)
 set_tests_properties(postgres.stop PROPERTIES FIXTURES_CLEANUP postgres)
 
-# Put before the command of a test that is nothing without Postgres: it is skipped then.
-set(with_postgres "${postgres_server}" with)
-
-function(streamld_needs_postgres name)
-  set_tests_properties(${name} PROPERTIES FIXTURES_REQUIRED postgres SKIP_RETURN_CODE 77)
-endfunction()
+include(support/register.cmake)
 
 # ---------------------------------------------------------------- shared parts
 
@@ -96,20 +79,14 @@ endif()
 
 # ---------------------------------------------------------------- Boost.Test programs
 
-# streamld_boost_tests(<program> <folder> <suite prefix> <timeout> <library>...)
+# streamld_boost_tests(<program> <folder> <suite prefix> <timeout> <default engine>...)
 function(streamld_boost_tests program folder prefix timeout)
   file(GLOB_RECURSE sources CONFIGURE_DEPENDS "${folder}/*.cpp")
-  if(NOT sources)
-    return()
-  endif()
-
   add_executable(${program} ${support_sources})
   streamld_test_sources(${program} ${sources})
   target_compile_definitions(${program} PRIVATE BOOST_TEST_DYN_LINK)
   set_target_properties(${program} PROPERTIES STREAMLD_OWN_SQLITE ON)
-  target_link_libraries(
-    ${program} PRIVATE streamld_test_main streamld_test_support streamld_options ${ARGN}
-  )
+  target_link_libraries(${program} PRIVATE streamld_test_main streamld_test_support streamld_options)
   if(is_grouped)
     target_link_libraries(${program} PRIVATE streamld_test_shared)
     target_precompile_headers(${program} REUSE_FROM streamld_test_shared)
@@ -125,36 +102,14 @@ function(streamld_boost_tests program folder prefix timeout)
     file(RELATIVE_PATH path "${CMAKE_CURRENT_SOURCE_DIR}/${folder}" "${source}")
     string(REGEX REPLACE "\\.cpp$" "" path "${path}")
     string(REPLACE "/" "_" suite "${prefix}${path}")
-    string(REPLACE "/" "." name "${folder}/${path}")
-    # The contract is tried on Postgres only where there is one; a source that asks for a server
-    # itself is nothing without it.
-    file(STRINGS "${source}" asks REGEX "\"support/postgres_server\\.hpp\"" LIMIT_COUNT 1)
-    set(wrapper "")
-    if(asks)
-      set(wrapper ${with_postgres})
-    endif()
-    add_test(
-      NAME ${name}
-      COMMAND ${wrapper} $<TARGET_FILE:${program}> --run_test=${suite} --log_level=test_suite
-              --catch_system_errors=no
-    )
-    set_tests_properties(
-      ${name} PROPERTIES LABELS ${folder} TIMEOUT ${timeout} ENVIRONMENT "${test_environment}"
-    )
-    if(asks)
-      set_tests_properties(${name} PROPERTIES POSTGRES_ONLY ON)
-    endif()
-    if(asks OR (folder STREQUAL "contract" AND NOT path MATCHES "^sqlite_"))
-      streamld_needs_postgres(${name})
-    endif()
+    streamld_boost_test(${program} "${folder}/${path}" ${suite} ${timeout} ${ARGN})
   endforeach()
 endfunction()
 
-streamld_boost_tests(unit_tests unit "" ${unit_timeout} streamld_gateway)
-if(TARGET unit_tests)
-  target_sources(unit_tests PRIVATE ${gateway_support_sources})
-endif()
-streamld_boost_tests(contract_tests contract "contract_" ${contract_timeout})
+streamld_boost_tests(unit_tests unit "" ${unit_timeout} sqlite)
+target_sources(unit_tests PRIVATE ${gateway_support_sources})
+target_link_libraries(unit_tests PRIVATE streamld_gateway)
+streamld_boost_tests(contract_tests contract "contract_" ${contract_timeout} sqlite postgres)
 
 # Sanitizers replace glibc's allocator, so they exclude the cases that measure it. This program has the files with such
 # cases, so that CI need not compile all unit tests a second time.
@@ -165,8 +120,9 @@ if(NOT STREAMLD_SANITIZE)
   target_compile_options(allocator_tests PRIVATE -O0)
   set_target_properties(allocator_tests PROPERTIES STREAMLD_OWN_SQLITE ON)
   target_link_libraries(allocator_tests PRIVATE streamld_test_main streamld_test_support streamld_gateway streamld_options)
-  add_test(NAME allocator COMMAND allocator_tests --catch_system_errors=no)
-  set_tests_properties(allocator PROPERTIES TIMEOUT ${unit_timeout} ENVIRONMENT "${test_environment}")
+  streamld_test(
+    allocator COMMAND allocator_tests --catch_system_errors=no TARGETS allocator_tests BUILDS release TIMEOUT ${unit_timeout}
+  )
 endif()
 
 # ---------------------------------------------------------------- examples
@@ -177,13 +133,11 @@ foreach(source IN LISTS examples)
   add_executable(${name}_example "${source}")
   target_link_libraries(${name}_example PRIVATE streamld_store streamld_options)
   # Each run starts in an empty folder of its own.
-  add_test(
-    NAME example.${name}
+  streamld_test(
+    example.${name}
     COMMAND sh -c "dir=$(mktemp -d) && trap 'rm -rf \"$dir\"' EXIT && cd \"$dir\" && \"$0\""
             $<TARGET_FILE:${name}_example>
-  )
-  set_tests_properties(
-    example.${name} PROPERTIES LABELS example TIMEOUT ${unit_timeout} ENVIRONMENT "${test_environment}"
+    TARGETS ${name}_example BUILDS asan TIMEOUT ${unit_timeout}
   )
 endforeach()
 
@@ -197,131 +151,20 @@ endif()
 
 set(STREAMLD_TESTED_PROGRAM $<TARGET_FILE:streamld> CACHE STRING "The executable that the Node tests run")
 
-# streamld_node_test(<name> <label> <source> <sqlite|postgres> [VARIABLE=value...])
-function(streamld_node_test name label source engine)
-  set(wrapper "")
-  if(engine STREQUAL "postgres")
-    set(wrapper ${with_postgres})
-  endif()
-  add_test(
-    NAME ${name}
-    COMMAND ${wrapper} "${NODE}" --test-reporter=spec "${source}"
-    WORKING_DIRECTORY "${CMAKE_CURRENT_SOURCE_DIR}"
-  )
-  set(environment
-      "${test_environment}" "STREAMLD_BIN=${STREAMLD_TESTED_PROGRAM}"
-      "STREAMLD_SANITIZE=${STREAMLD_SANITIZE}" "STREAMLD_TEST_STORE=${engine}" ${ARGN}
-  )
-  set_tests_properties(
-    ${name} PROPERTIES LABELS ${label} TIMEOUT 900 ENVIRONMENT "${environment}" NODE_SOURCE "${source}"
-  )
-  if(NOT label STREQUAL "packages")
-    # Node would parse these certificates at every start, and the tests contact only their own servers.
-    set_tests_properties(${name} PROPERTIES ENVIRONMENT_MODIFICATION NODE_EXTRA_CA_CERTS=unset:)
-  endif()
-  if(engine STREQUAL "postgres")
-    streamld_needs_postgres(${name})
-    set_tests_properties(${name} PROPERTIES POSTGRES_ONLY ON)
-  endif()
-  if(source MATCHES "\\.serial\\.test\\.mjs$")
-    set_tests_properties(${name} PROPERTIES RUN_SERIAL TRUE)
-  endif()
-endfunction()
-
-# Under sanitizers, the integration tests for both engines use HTTP/2, and so do these tests for one engine.
-# The release build runs all of them over HTTP/1.1.
-set(http2_single_engine
-    access_ends access_streams connection_limit http2_clients limit_answers links logs site tickets tls
-)
-
-# streamld_node_tests(<folder> <engine>...): each *.test.mjs of the folder, on each engine. The
-# first line of a file that is about one engine says so: "// engine: sqlite".
-function(streamld_node_tests folder)
-  file(GLOB sources CONFIGURE_DEPENDS "${folder}/*.test.mjs")
-  foreach(source IN LISTS sources)
-    get_filename_component(name "${source}" NAME)
-    string(REGEX REPLACE "(\\.serial)?\\.test\\.mjs$" "" name "${name}")
-    set(engines ${ARGN})
-    file(STRINGS "${source}" mark REGEX "^// engine: " LIMIT_COUNT 1)
-    if(mark)
-      string(REGEX REPLACE "^// engine: ([a-z]+).*" "\\1" engines "${mark}")
-    endif()
-    if(NOT folder STREQUAL "integration")
-      set(http STREAMLD_TEST_HTTP=1)
-    elseif(STREAMLD_SANITIZE AND (NOT mark OR name IN_LIST http2_single_engine))
-      set(http STREAMLD_TEST_HTTP_DEFAULT=2)
-    else()
-      set(http STREAMLD_TEST_HTTP_DEFAULT=1)
-    endif()
-    foreach(engine IN LISTS engines)
-      if(engine STREQUAL "postgres")
-        string(REGEX REPLACE "^postgres_" "" name "${name}")
-        streamld_node_test(${folder}.postgres.${name} ${folder} "${source}" postgres ${http})
-      else()
-        streamld_node_test(${folder}.${name} ${folder} "${source}" ${engine} ${http})
-      endif()
-    endforeach()
-  endforeach()
-endfunction()
-
-if(TARGET streamld)
-  if(STREAMLD_SANITIZE)
-    # The contract suites and the files about Postgres take sanitizers through that engine.
-    streamld_node_tests(integration sqlite)
-  else()
-    streamld_node_tests(integration sqlite postgres)
-  endif()
-  streamld_node_tests(client sqlite)
-  streamld_node_tests(browser sqlite)
-  streamld_node_tests(proxies sqlite)
-  streamld_node_tests(examples sqlite)
-  streamld_node_tests(packages sqlite)
-endif()
+streamld_node_tests(integration)
+streamld_node_tests(integration/*)
+# Only the integration tests can use HTTP/2 instead of HTTP/1.1.
+foreach(directory IN ITEMS client browser proxies examples packages wire soak failover)
+  streamld_node_tests(${directory} ENVIRONMENT STREAMLD_TEST_HTTP=1)
+endforeach()
 
 # Built and preloaded by `./dev test --stall` only.
 add_library(stall_points MODULE EXCLUDE_FROM_ALL support/preloaded/stall_points.cpp)
 target_link_libraries(stall_points PRIVATE streamld_options ${CMAKE_DL_LIBS})
 
-# ---------------------------------------------------------------- suites with a long form
+# ---------------------------------------------------------------- suites with programs of their own
 
 file(GLOB suites CONFIGURE_DEPENDS "*/suite.cmake")
 foreach(suite IN LISTS suites)
   include("${suite}")
-endforeach()
-
-include(support/labels.cmake)
-
-# ---------------------------------------------------------------- what runs beside what
-
-# The presets give ctest 27 slots, and a test takes four. Six tests therefore work at a time, which keeps two cores
-# busy, and tests that wait fill the remaining slots. Long tests start first. The names below omit the engine.
-set(only_waiting
-    integration.access_ends integration.access_streams integration.deadlines integration.health
-    integration.jwt_grants integration.jwt_key_urls integration.mirror_hanging_store integration.vanished_peers
-    proxies.containers proxies.idle
-)
-set(mostly_waiting
-    client.credentials examples.answer examples.migrated_tables integration.capture_repair integration.tenant_isolation
-    integration.capture_tables integration.cursor_verdicts integration.ended_streams integration.failures
-    integration.file_reload integration.internals integration.jwt integration.limits integration.listener
-    integration.logs integration.long_poll integration.operations integration.pgbouncer integration.earlier_releases
-    integration.restart integration.retention integration.retention_strain integration.sse_forms
-    integration.sse_waits integration.start integration.tickets proxies.doctor proxies.doctor_paths
-    proxies.outage proxies.reconnect python.asyncio python.sync soak.short wire.http2_limits
-)
-set(long_running
-    bench.instructions examples.pages integration.format_1 integration.migration integration.recovery integration.replica
-)
-get_directory_property(all_tests TESTS)
-foreach(test IN LISTS all_tests)
-  string(REPLACE ".postgres." "." name "${test}")
-  if(name IN_LIST only_waiting)
-    set_tests_properties(${test} PROPERTIES PROCESSORS 1 COST 300)
-  elseif(name IN_LIST mostly_waiting)
-    set_tests_properties(${test} PROPERTIES PROCESSORS 2 COST 100)
-  elseif(name IN_LIST long_running OR name MATCHES "^(browser|packages|proxies)[.]")
-    set_tests_properties(${test} PROPERTIES PROCESSORS 4 COST 200)
-  else()
-    set_tests_properties(${test} PROPERTIES PROCESSORS 4)
-  endif()
 endforeach()

@@ -4,12 +4,12 @@
 
 import { setTimeout as pause } from "node:timers/promises";
 import { DatabaseSync } from "@photostructure/sqlite";
-import { captureTools, rebuild } from "../integration/support/capture.mjs";
-import { Gateway } from "../integration/support/gateway.mjs";
-import { at, streamInfo } from "../integration/support/http.mjs";
-import { SqlSession, usesPostgres } from "../integration/support/postgres.mjs";
-import { withSse } from "../integration/support/sse.mjs";
-import { until } from "../integration/support/wait.mjs";
+import { captureTools, rebuild } from "../support/capture.mjs";
+import { Gateway } from "../support/gateway.mjs";
+import { at, streamInfo } from "../support/http.mjs";
+import { SqlSession, usesPostgres } from "../support/postgres.mjs";
+import { withSse } from "../support/sse.mjs";
+import { until } from "../support/wait.mjs";
 import { measureTriggerCosts } from "./capture_costs.mjs";
 
 const [rows = 50_000, seconds = 3] = process.argv.slice(2).map(Number);

@@ -2,10 +2,10 @@
 // instructions of the sqlite3 shell with Valgrind. On Postgres, it reads the processor time of the backend.
 
 import assert from "node:assert/strict";
-import { captureTools } from "../integration/support/capture.mjs";
-import { Gateway } from "../integration/support/gateway.mjs";
-import { usesPostgres } from "../integration/support/postgres.mjs";
-import { run } from "../integration/support/process.mjs";
+import { captureTools } from "../support/capture.mjs";
+import { Gateway } from "../support/gateway.mjs";
+import { usesPostgres } from "../support/postgres.mjs";
+import { run } from "../support/process.mjs";
 
 const rows = 5000;
 const update = "UPDATE orders SET total = total + 1";

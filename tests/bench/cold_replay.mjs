@@ -3,8 +3,8 @@
 //   STREAMLD_BIN=build/release/streamld node tests/bench/cold_replay.mjs [OTHER_BINARY]
 
 import { execFileSync } from "node:child_process";
-import { Gateway, program } from "../integration/support/gateway.mjs";
-import { call, streamInfo } from "../integration/support/http.mjs";
+import { Gateway, program } from "../support/gateway.mjs";
+import { call, streamInfo } from "../support/http.mjs";
 import { runLoad } from "./machine.mjs";
 
 const events = 8000; // Of each stream.

@@ -3,10 +3,10 @@
 //   STREAMLD_BIN=build/release/streamld node tests/bench/compaction.mjs [UPDATES]
 
 import assert from "node:assert/strict";
-import { Gateway } from "../integration/support/gateway.mjs";
-import { call } from "../integration/support/http.mjs";
-import { generator } from "../integration/support/random.mjs";
-import { setRule } from "../integration/support/retention.mjs";
+import { Gateway } from "../support/gateway.mjs";
+import { call } from "../support/http.mjs";
+import { generator } from "../support/random.mjs";
+import { setRule } from "../support/retention.mjs";
 import { diskBytes, megabytes } from "./disk_use.mjs";
 
 const updates = Number(process.argv[2] ?? 10_000_000);

@@ -6,9 +6,9 @@
 import { randomUUID } from "node:crypto";
 import { once } from "node:events";
 import http from "node:http";
-import { Gateway } from "../integration/support/gateway.mjs";
-import { call, publish, publishBatch } from "../integration/support/http.mjs";
-import { withSse } from "../integration/support/sse.mjs";
+import { Gateway } from "../support/gateway.mjs";
+import { call, publish, publishBatch } from "../support/http.mjs";
+import { withSse } from "../support/sse.mjs";
 
 const seconds = Number(process.argv[2] ?? 3);
 const events = 20_000;

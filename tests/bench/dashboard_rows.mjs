@@ -2,9 +2,9 @@
 //   STREAMLD_BIN=... node tests/bench/dashboard_rows.mjs [ROWS [ROUNDS]]
 
 import { setTimeout as pause } from "node:timers/promises";
-import { deadline, launchBrowser } from "../browser/support/browser.mjs";
-import { linkTo, publishRows } from "../browser/support/dashboard.mjs";
-import { Gateway } from "../integration/support/gateway.mjs";
+import { deadline, launchBrowser } from "../support/browser.mjs";
+import { linkTo, publishRows } from "../support/dashboard.mjs";
+import { Gateway } from "../support/gateway.mjs";
 
 const [rows = 50_000, rounds = 5] = process.argv.slice(2).map(Number);
 const random = (limit) => Math.floor(Math.random() * limit);

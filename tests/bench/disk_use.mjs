@@ -1,7 +1,7 @@
 // How much disk space a gateway's store uses.
 
 import { statSync } from "node:fs";
-import { psqlOk } from "../integration/support/postgres.mjs";
+import { psqlOk } from "../support/postgres.mjs";
 
 const sizeOf = (file) => statSync(file, { throwIfNoEntry: false })?.size ?? 0;
 

@@ -2,8 +2,8 @@
 //   STREAMLD_BIN=... node tests/bench/footprint.mjs [EVENTS]
 
 import assert from "node:assert/strict";
-import { Gateway } from "../integration/support/gateway.mjs";
-import { call } from "../integration/support/http.mjs";
+import { Gateway } from "../support/gateway.mjs";
+import { call } from "../support/http.mjs";
 import { diskBytes, megabytes } from "./disk_use.mjs";
 import { withPostgres } from "./postgres.mjs";
 

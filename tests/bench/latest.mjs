@@ -1,9 +1,9 @@
 // What from=latest costs as the log grows: STREAMLD_BIN=... node tests/bench/latest.mjs [EVENTS...]
 
 import assert from "node:assert/strict";
-import { Gateway } from "../integration/support/gateway.mjs";
-import { call, publish } from "../integration/support/http.mjs";
-import { withSse } from "../integration/support/sse.mjs";
+import { Gateway } from "../support/gateway.mjs";
+import { call, publish } from "../support/http.mjs";
+import { withSse } from "../support/sse.mjs";
 
 const keys = 10_000;
 const lengths = process.argv.length > 2 ? process.argv.slice(2).map(Number) : [100_000, 1_000_000];

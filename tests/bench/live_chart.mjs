@@ -8,9 +8,9 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
-import { openChartGuide, samples } from "../examples/support/live_chart.mjs";
-import { CutProxy } from "../integration/support/proxy.mjs";
-import { Inbox } from "../integration/support/wait.mjs";
+import { openChartGuide, samples } from "../support/live_chart.mjs";
+import { CutProxy } from "../support/proxy.mjs";
+import { Inbox } from "../support/wait.mjs";
 
 const program = process.env.CHROMIUM ?? "chromium-headless-shell";
 const flags = ["--disable-background-networking", "--disable-component-update", ...(process.getuid() === 0 ? ["--no-sandbox"] : [])];

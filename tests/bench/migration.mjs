@@ -4,8 +4,8 @@
 
 import assert from "node:assert/strict";
 import { setTimeout as pause } from "node:timers/promises";
-import { Gateway, runToEnd } from "../integration/support/gateway.mjs";
-import { call } from "../integration/support/http.mjs";
+import { Gateway, runToEnd } from "../support/gateway.mjs";
+import { call } from "../support/http.mjs";
 import { diskBytes, megabytes } from "./disk_use.mjs";
 
 const [oldBinary, events = 10_000_000] = process.argv.slice(2);

@@ -4,10 +4,10 @@
 import { once } from "node:events";
 import { setTimeout as pause } from "node:timers/promises";
 import WebSocket from "ws";
-import { Gateway } from "../integration/support/gateway.mjs";
-import { publish } from "../integration/support/http.mjs";
-import { level } from "../integration/support/mirrors.mjs";
-import { until } from "../integration/support/wait.mjs";
+import { Gateway } from "../support/gateway.mjs";
+import { publish } from "../support/http.mjs";
+import { level } from "../support/mirrors.mjs";
+import { until } from "../support/wait.mjs";
 
 const [readers = 200, rate = 50, seconds = 7] = process.argv.slice(2).map(Number);
 const events = rate * seconds;

@@ -3,9 +3,9 @@
 
 import assert from "node:assert/strict";
 import { setTimeout as pause } from "node:timers/promises";
-import { Gateway } from "../integration/support/gateway.mjs";
-import { publish } from "../integration/support/http.mjs";
-import { WsClient } from "../integration/support/websocket.mjs";
+import { Gateway } from "../support/gateway.mjs";
+import { publish } from "../support/http.mjs";
+import { WsClient } from "../support/websocket.mjs";
 
 const [subscribers = 10_000, seconds = 30] = process.argv.slice(2).map(Number);
 const gateway = await new Gateway().start();

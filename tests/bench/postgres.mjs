@@ -1,7 +1,7 @@
 // A Postgres server for one measurement, and the processor time that it uses.
 
 import { readFileSync } from "node:fs";
-import { PostgresServer } from "../integration/support/postgres.mjs";
+import { PostgresServer } from "../support/postgres.mjs";
 
 const ticksPerSecond = 100;
 

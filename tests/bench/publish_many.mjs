@@ -3,9 +3,9 @@
 // It prints the medians, and fails if the single request takes more than a tenth of the time.
 
 import assert from "node:assert/strict";
-import { Gateway } from "../integration/support/gateway.mjs";
-import { call, publish } from "../integration/support/http.mjs";
-import { eventsFor, manyRequest, streamNames } from "../integration/support/publish_many.mjs";
+import { Gateway } from "../support/gateway.mjs";
+import { call, publish } from "../support/http.mjs";
+import { eventsFor, manyRequest, streamNames } from "../support/publish_many.mjs";
 
 const [count = 10_000, rounds = 3] = process.argv.slice(2).map(Number);
 const streams = streamNames("user", count);

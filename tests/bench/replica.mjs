@@ -3,11 +3,11 @@
 
 import { readFileSync } from "node:fs";
 import { setTimeout as pause } from "node:timers/promises";
-import { startGateway } from "../integration/support/gateway.mjs";
-import { call, publish } from "../integration/support/http.mjs";
-import { PostgresServer, withSql } from "../integration/support/postgres.mjs";
-import { openSse } from "../integration/support/sse.mjs";
-import { until } from "../integration/support/wait.mjs";
+import { startGateway } from "../support/gateway.mjs";
+import { call, publish } from "../support/http.mjs";
+import { PostgresServer, withSql } from "../support/postgres.mjs";
+import { openSse } from "../support/sse.mjs";
+import { until } from "../support/wait.mjs";
 
 const [streams = 10_000, seconds = 10] = process.argv.slice(2, 4).map(Number);
 const pollInterval = process.argv[4] ?? "50ms";

@@ -9,11 +9,11 @@ import { once } from "node:events";
 import net from "node:net";
 import { setTimeout as pause } from "node:timers/promises";
 import { parseArgs } from "node:util";
-import { spread } from "../integration/support/delays.mjs";
-import { Gateway } from "../integration/support/gateway.mjs";
-import { metric } from "../integration/support/metrics.mjs";
-import { setRule } from "../integration/support/retention.mjs";
-import { until } from "../integration/support/wait.mjs";
+import { spread } from "../support/delays.mjs";
+import { Gateway } from "../support/gateway.mjs";
+import { metric } from "../support/metrics.mjs";
+import { setRule } from "../support/retention.mjs";
+import { until } from "../support/wait.mjs";
 import { diskBytes } from "./disk_use.mjs";
 
 const defaults = { rate: 5000, streams: 10, turns: 5, seconds: 20, "disk-seconds": 600, warmup: 8, rule: { age: 5 } };

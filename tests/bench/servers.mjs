@@ -9,7 +9,7 @@ import { connect, createServer } from "node:net";
 import { join } from "node:path";
 import { env } from "node:process";
 import { setTimeout as sleep } from "node:timers/promises";
-import { makeCertificate } from "../integration/support/certificate.mjs";
+import { makeCertificate } from "../support/certificate.mjs";
 import { createStream } from "./jetstream.mjs";
 import { here, isPinned, load, outputs, pinned } from "./machine.mjs";
 import { secretFile } from "./tokens.mjs";

@@ -4,8 +4,8 @@
 
 import assert from "node:assert/strict";
 import { setTimeout as pause } from "node:timers/promises";
-import { Gateway } from "../integration/support/gateway.mjs";
-import { openUpload } from "../integration/support/upload.mjs";
+import { Gateway } from "../support/gateway.mjs";
+import { openUpload } from "../support/upload.mjs";
 
 const [writers = 500, rate = 50_000, seconds = 20] = process.argv.slice(2).map(Number);
 const line = `${JSON.stringify({ text: "x".repeat(88) })}\n`;

@@ -19,8 +19,5 @@ endif()
 if(CMAKE_BUILD_TYPE STREQUAL "Release" AND is_grouped AND STREAMLD_UNITY_SIZE EQUAL 1000
    AND NOT (STREAMLD_SANITIZE OR STREAMLD_STATIC OR STREAMLD_SYSTEM_SQLITE)
 )
-  streamld_node_test(
-    bench.instructions bench "${CMAKE_CURRENT_LIST_DIR}/instructions/short.test.mjs" sqlite
-    "LOCKSTEP_LIBRARY=$<TARGET_FILE:lockstep>"
-  )
+  streamld_node_tests(bench TARGETS lockstep ENVIRONMENT "LOCKSTEP_LIBRARY=$<TARGET_FILE:lockstep>")
 endif()

@@ -4,11 +4,11 @@
 
 import assert from "node:assert/strict";
 import { setTimeout as pause } from "node:timers/promises";
-import { captureTools } from "../integration/support/capture.mjs";
-import { Gateway } from "../integration/support/gateway.mjs";
-import { withSql } from "../integration/support/postgres.mjs";
-import { generator } from "../integration/support/random.mjs";
-import { withSse } from "../integration/support/sse.mjs";
+import { captureTools } from "../support/capture.mjs";
+import { Gateway } from "../support/gateway.mjs";
+import { withSql } from "../support/postgres.mjs";
+import { generator } from "../support/random.mjs";
+import { withSse } from "../support/sse.mjs";
 
 const [rate = 5000, seconds = 60] = process.argv.slice(2).map(Number);
 const [writers, tenants, rowsPerCommit] = [16, 1000, 10];

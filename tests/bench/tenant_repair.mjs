@@ -3,12 +3,12 @@
 // A migration changes every row without the triggers. The small tenant then edits its row every 100 ms.
 
 import { setTimeout as pause } from "node:timers/promises";
-import { captureTools } from "../integration/support/capture.mjs";
-import { Gateway } from "../integration/support/gateway.mjs";
-import { at, streamInfo } from "../integration/support/http.mjs";
-import { withSql } from "../integration/support/postgres.mjs";
-import { withSse } from "../integration/support/sse.mjs";
-import { until } from "../integration/support/wait.mjs";
+import { captureTools } from "../support/capture.mjs";
+import { Gateway } from "../support/gateway.mjs";
+import { at, streamInfo } from "../support/http.mjs";
+import { withSql } from "../support/postgres.mjs";
+import { withSse } from "../support/sse.mjs";
+import { until } from "../support/wait.mjs";
 
 const [rows = 1_000_000] = process.argv.slice(2).map(Number);
 const gateway = await new Gateway().start();

@@ -6,11 +6,11 @@
 import assert from "node:assert/strict";
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { setTimeout as pause } from "node:timers/promises";
-import { captureTools } from "../integration/support/capture.mjs";
-import { as, tokenLines } from "../integration/support/credentials.mjs";
-import { Gateway } from "../integration/support/gateway.mjs";
-import { call } from "../integration/support/http.mjs";
-import { usesPostgres } from "../integration/support/postgres.mjs";
+import { captureTools } from "../support/capture.mjs";
+import { as, tokenLines } from "../support/credentials.mjs";
+import { Gateway } from "../support/gateway.mjs";
+import { call } from "../support/http.mjs";
+import { usesPostgres } from "../support/postgres.mjs";
 
 const [tenants = 100_000, rounds = 5] = process.argv.slice(2).map(Number);
 const [idleSeconds, loads, tenantRows] = [3, 200, 20];

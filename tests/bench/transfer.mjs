@@ -6,8 +6,8 @@ import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { openSync } from "node:fs";
 import { join } from "node:path";
-import { Gateway, program } from "../integration/support/gateway.mjs";
-import { call } from "../integration/support/http.mjs";
+import { Gateway, program } from "../support/gateway.mjs";
+import { call } from "../support/http.mjs";
 
 const streams = Number(process.argv[2] ?? 100_000);
 const batch = { headers: { "content-type": "application/x-ndjson" }, body: '{"n":1}\n{"n":2}\n{"n":3}' };

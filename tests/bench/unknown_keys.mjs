@@ -8,11 +8,11 @@ import { once } from "node:events";
 import { createServer } from "node:http";
 import { setTimeout as pause } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
-import { bearer, dateIn, encoded, jwt } from "../integration/support/credentials.mjs";
-import { Gateway } from "../integration/support/gateway.mjs";
-import { call, publish } from "../integration/support/http.mjs";
-import { makeKeyPair } from "../integration/support/key_pair.mjs";
-import { until } from "../integration/support/wait.mjs";
+import { bearer, dateIn, encoded, jwt } from "../support/credentials.mjs";
+import { Gateway } from "../support/gateway.mjs";
+import { call, publish } from "../support/http.mjs";
+import { makeKeyPair } from "../support/key_pair.mjs";
+import { until } from "../support/wait.mjs";
 
 const [rounds = 5, requests = 10_000, rate = 2000] = process.argv.slice(2).map(Number);
 const connections = 16;

@@ -3,10 +3,10 @@
 
 import assert from "node:assert/strict";
 import { setTimeout as pause } from "node:timers/promises";
-import { Gateway } from "../integration/support/gateway.mjs";
-import { call, publish, publishBatch } from "../integration/support/http.mjs";
-import { metric } from "../integration/support/metrics.mjs";
-import { WsClient } from "../integration/support/websocket.mjs";
+import { Gateway } from "../support/gateway.mjs";
+import { call, publish, publishBatch } from "../support/http.mjs";
+import { metric } from "../support/metrics.mjs";
+import { WsClient } from "../support/websocket.mjs";
 
 const [subscribers = 10_000, seconds = 20] = process.argv.slice(2).map(Number);
 const groups = 100;

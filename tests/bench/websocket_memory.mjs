@@ -2,8 +2,8 @@
 //
 //   STREAMLD_BIN=build/release/streamld node tests/bench/websocket_memory.mjs [SUBSCRIBERS]
 
-import { Gateway } from "../integration/support/gateway.mjs";
-import { clientFrame, deflated, opcodes, RawWebSocket } from "../integration/support/raw.mjs";
+import { Gateway } from "../support/gateway.mjs";
+import { clientFrame, deflated, opcodes, RawWebSocket } from "../support/raw.mjs";
 
 const subscribers = Number(process.argv[2] ?? 10_000);
 const warmupSubscribers = 1000;

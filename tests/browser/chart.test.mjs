@@ -1,13 +1,18 @@
+// engines: sqlite
+// builds: release
+// tools: chromium
+// load: long
+//
 // The dashboard's charts of payload fields.
 
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import { startGateway } from "../integration/support/gateway.mjs";
-import { at, call, fill, publish, publishBatch } from "../integration/support/http.mjs";
+import { sharedBrowser } from "../support/browser.mjs";
+import { assertFillsPhone, duringOutage, linkTo, phone, publishRows } from "../support/dashboard.mjs";
+import { startGateway } from "../support/gateway.mjs";
+import { at, call, fill, publish, publishBatch } from "../support/http.mjs";
+import { startPrefixProxy } from "../support/prefix_proxy.mjs";
 import { assertAccessible } from "./support/accessibility.mjs";
-import { sharedBrowser } from "./support/browser.mjs";
-import { assertFillsPhone, duringOutage, linkTo, phone, publishRows } from "./support/dashboard.mjs";
-import { startPrefixProxy } from "./support/prefix_proxy.mjs";
 
 const showsChart = (page, name, hasText) => page.getByRole("figure", { name, exact: true }).filter({ hasText }).locator("canvas").waitFor();
 

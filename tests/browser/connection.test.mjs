@@ -1,13 +1,18 @@
+// engines: sqlite
+// builds: release
+// tools: chromium
+// load: long
+//
 // The dashboard while the gateway is away, comes back, or is hard to reach.
 
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import { startGateway } from "../integration/support/gateway.mjs";
-import { assertDense, fill, publish, publishBatch } from "../integration/support/http.mjs";
-import { until } from "../integration/support/wait.mjs";
-import { sharedBrowser } from "./support/browser.mjs";
-import { eventNumbers, linkTo } from "./support/dashboard.mjs";
-import { startPrefixProxy } from "./support/prefix_proxy.mjs";
+import { sharedBrowser } from "../support/browser.mjs";
+import { eventNumbers, linkTo } from "../support/dashboard.mjs";
+import { startGateway } from "../support/gateway.mjs";
+import { assertDense, fill, publish, publishBatch } from "../support/http.mjs";
+import { startPrefixProxy } from "../support/prefix_proxy.mjs";
+import { until } from "../support/wait.mjs";
 
 const exactly = (page, text) => page.getByText(text, { exact: true });
 

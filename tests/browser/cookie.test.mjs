@@ -1,12 +1,17 @@
+// engines: sqlite
+// builds: release
+// tools: chromium
+// load: long
+//
 // A token in a cookie, as Chromium sends it: by itself, and for pages of any site.
 
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import { everything, startClosedGateway } from "../integration/support/closed_gateway.mjs";
-import { tokenOf } from "../integration/support/credentials.mjs";
-import { startGateway } from "../integration/support/gateway.mjs";
-import { fill, streamInfo } from "../integration/support/http.mjs";
-import { sharedBrowser } from "./support/browser.mjs";
+import { sharedBrowser } from "../support/browser.mjs";
+import { everything, startClosedGateway } from "../support/closed_gateway.mjs";
+import { tokenOf } from "../support/credentials.mjs";
+import { startGateway } from "../support/gateway.mjs";
+import { fill, streamInfo } from "../support/http.mjs";
 
 /** In the page: what becomes of each way to use the gateway, with nothing but the browser's cookies. */
 const tryAll = (page, base) =>

@@ -1,13 +1,18 @@
+// engines: sqlite
+// builds: release
+// tools: chromium
+// load: long
+//
 // What an operator does with a stream from day to day.
 
 import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { describe, test } from "node:test";
-import { startGateway } from "../integration/support/gateway.mjs";
-import { at, call, fill, publish, publishBatch, streamInfo } from "../integration/support/http.mjs";
-import { sharedBrowser } from "./support/browser.mjs";
-import { eventNumbers, linkTo } from "./support/dashboard.mjs";
-import { startPrefixProxy } from "./support/prefix_proxy.mjs";
+import { sharedBrowser } from "../support/browser.mjs";
+import { eventNumbers, linkTo } from "../support/dashboard.mjs";
+import { startGateway } from "../support/gateway.mjs";
+import { at, call, fill, publish, publishBatch, streamInfo } from "../support/http.mjs";
+import { startPrefixProxy } from "../support/prefix_proxy.mjs";
 
 describe("daily work", () => {
   const open = sharedBrowser();

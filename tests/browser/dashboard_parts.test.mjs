@@ -1,3 +1,7 @@
+// engines: sqlite
+// builds: release
+// load: long
+//
 // What the dashboard works out without a browser.
 
 import assert from "node:assert/strict";

@@ -1,9 +1,13 @@
+// engines: sqlite
+// builds: release
+// load: long
+//
 // The parts of the rows view and the chart view that need no browser.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { startGateway } from "../integration/support/gateway.mjs";
-import { publishBatch } from "../integration/support/http.mjs";
+import { startGateway } from "../support/gateway.mjs";
+import { publishBatch } from "../support/http.mjs";
 import { load } from "./support/sources.mjs";
 
 const { RowTable } = await load("rows/row_table.ts");

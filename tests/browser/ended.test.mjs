@@ -1,13 +1,18 @@
+// engines: sqlite
+// builds: release
+// tools: chromium
+// load: long
+//
 // A stream that was closed, as the dashboard shows it.
 
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import { sharedGateway } from "../integration/support/gateway.mjs";
-import { at, call, publish, subscriptionCount } from "../integration/support/http.mjs";
-import { until } from "../integration/support/wait.mjs";
-import { sharedBrowser } from "./support/browser.mjs";
-import { eventNumbers, linkTo } from "./support/dashboard.mjs";
-import { startPrefixProxy } from "./support/prefix_proxy.mjs";
+import { sharedBrowser } from "../support/browser.mjs";
+import { eventNumbers, linkTo } from "../support/dashboard.mjs";
+import { sharedGateway } from "../support/gateway.mjs";
+import { at, call, publish, subscriptionCount } from "../support/http.mjs";
+import { startPrefixProxy } from "../support/prefix_proxy.mjs";
+import { until } from "../support/wait.mjs";
 
 const end = (gateway, stream) => publish(gateway, stream, { last: true }, { query: "?close=true" });
 

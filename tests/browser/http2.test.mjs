@@ -1,12 +1,17 @@
+// engines: sqlite
+// builds: release
+// tools: chromium
+// load: long
+//
 // Chromium with a gateway that terminates TLS itself, and therefore serves HTTP/2.
 
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { setTimeout as pause } from "node:timers/promises";
-import { CutProxy } from "../integration/support/proxy.mjs";
-import { startTlsGateway } from "../integration/support/tls_gateway.mjs";
-import { sharedBrowser } from "./support/browser.mjs";
-import { checkTwentyTabs, checkWebSocket, sendFrom } from "./support/tabs.mjs";
+import { sharedBrowser } from "../support/browser.mjs";
+import { CutProxy } from "../support/proxy.mjs";
+import { checkTwentyTabs, checkWebSocket, sendFrom } from "../support/tabs.mjs";
+import { startTlsGateway } from "../support/tls_gateway.mjs";
 
 describe("direct TLS", () => {
   const openPage = sharedBrowser();

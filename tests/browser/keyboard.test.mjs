@@ -1,15 +1,20 @@
+// engines: sqlite
+// builds: release
+// tools: chromium
+// load: long
+//
 // The dashboard without a mouse, and as assistive technology finds it.
 
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import { startClosedGateway } from "../integration/support/closed_gateway.mjs";
-import { startGateway } from "../integration/support/gateway.mjs";
-import { at, call, fill, publish } from "../integration/support/http.mjs";
-import { setSchema } from "../integration/support/schemas.mjs";
-import { openSse } from "../integration/support/sse.mjs";
+import { sharedBrowser } from "../support/browser.mjs";
+import { startClosedGateway } from "../support/closed_gateway.mjs";
+import { linkTo } from "../support/dashboard.mjs";
+import { startGateway } from "../support/gateway.mjs";
+import { at, call, fill, publish } from "../support/http.mjs";
+import { setSchema } from "../support/schemas.mjs";
+import { openSse } from "../support/sse.mjs";
 import { assertAccessible } from "./support/accessibility.mjs";
-import { sharedBrowser } from "./support/browser.mjs";
-import { linkTo } from "./support/dashboard.mjs";
 
 describe("the dashboard by keyboard", () => {
   const open = sharedBrowser();

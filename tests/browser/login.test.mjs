@@ -1,16 +1,21 @@
+// engines: sqlite
+// builds: release
+// tools: chromium
+// load: long
+//
 // Users of a static page log in through an OpenID provider, and the gateway gives each user their own streams.
 // The test needs real time, because the provider, the gateway and the client must agree that a token has expired.
 
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { setTimeout as pause } from "node:timers/promises";
-import { startClosedGateway } from "../integration/support/closed_gateway.mjs";
-import { bearer } from "../integration/support/credentials.mjs";
-import { at, call, publish, subscriptionCount } from "../integration/support/http.mjs";
-import { metric } from "../integration/support/metrics.mjs";
-import { scaled } from "../integration/support/scale.mjs";
-import { until, within } from "../integration/support/wait.mjs";
-import { sharedBrowser } from "./support/browser.mjs";
+import { sharedBrowser } from "../support/browser.mjs";
+import { startClosedGateway } from "../support/closed_gateway.mjs";
+import { bearer } from "../support/credentials.mjs";
+import { at, call, publish, subscriptionCount } from "../support/http.mjs";
+import { metric } from "../support/metrics.mjs";
+import { scaled } from "../support/scale.mjs";
+import { until, within } from "../support/wait.mjs";
 import { serveLoginPage, startProvider } from "./support/login_provider.mjs";
 
 const audience = "https://events.example";

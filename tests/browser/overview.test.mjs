@@ -1,16 +1,21 @@
+// engines: sqlite
+// builds: release
+// tools: chromium
+// load: long
+//
 // The dashboard's overview.
 
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import { startClosedGateway } from "../integration/support/closed_gateway.mjs";
-import { tokenOf } from "../integration/support/credentials.mjs";
-import { startGateway } from "../integration/support/gateway.mjs";
-import { at, call, fill } from "../integration/support/http.mjs";
-import { publishBySql } from "../integration/support/sql_publisher.mjs";
-import { openSse } from "../integration/support/sse.mjs";
-import { until } from "../integration/support/wait.mjs";
+import { sharedBrowser } from "../support/browser.mjs";
+import { startClosedGateway } from "../support/closed_gateway.mjs";
+import { tokenOf } from "../support/credentials.mjs";
+import { startGateway } from "../support/gateway.mjs";
+import { at, call, fill } from "../support/http.mjs";
+import { publishBySql } from "../support/sql_publisher.mjs";
+import { openSse } from "../support/sse.mjs";
+import { until } from "../support/wait.mjs";
 import { assertAccessible } from "./support/accessibility.mjs";
-import { sharedBrowser } from "./support/browser.mjs";
 import { load } from "./support/sources.mjs";
 
 const { addRate } = await load("overview/overview.ts");

@@ -1,11 +1,16 @@
+// engines: sqlite
+// builds: release
+// tools: chromium
+// load: long
+//
 // When a stream was busy, on its page.
 
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import { startGateway } from "../integration/support/gateway.mjs";
-import { fill, publish } from "../integration/support/http.mjs";
-import { sharedBrowser } from "./support/browser.mjs";
-import { linkTo } from "./support/dashboard.mjs";
+import { sharedBrowser } from "../support/browser.mjs";
+import { linkTo } from "../support/dashboard.mjs";
+import { startGateway } from "../support/gateway.mjs";
+import { fill, publish } from "../support/http.mjs";
 import { load } from "./support/sources.mjs";
 
 const { describe: inWords } = await load("streams/past_activity.ts");

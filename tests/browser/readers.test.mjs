@@ -1,14 +1,19 @@
+// engines: sqlite
+// builds: release
+// tools: chromium
+// load: long
+//
 // Who is connected, as the dashboard shows it.
 
 import { describe, test } from "node:test";
-import { startClosedGateway } from "../integration/support/closed_gateway.mjs";
-import { tokenOf } from "../integration/support/credentials.mjs";
-import { startGateway } from "../integration/support/gateway.mjs";
-import { at, call, fill, publishBatch } from "../integration/support/http.mjs";
-import { RawConnection } from "../integration/support/raw.mjs";
-import { openSse } from "../integration/support/sse.mjs";
-import { sharedBrowser } from "./support/browser.mjs";
-import { linkTo } from "./support/dashboard.mjs";
+import { sharedBrowser } from "../support/browser.mjs";
+import { startClosedGateway } from "../support/closed_gateway.mjs";
+import { tokenOf } from "../support/credentials.mjs";
+import { linkTo } from "../support/dashboard.mjs";
+import { startGateway } from "../support/gateway.mjs";
+import { at, call, fill, publishBatch } from "../support/http.mjs";
+import { RawConnection } from "../support/raw.mjs";
+import { openSse } from "../support/sse.mjs";
 
 describe("the readers of a gateway", () => {
   const open = sharedBrowser();

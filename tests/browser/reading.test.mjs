@@ -1,12 +1,17 @@
+// engines: sqlite
+// builds: release
+// tools: chromium
+// load: long
+//
 // Events as people read them: their own text, on any screen, and where they left off.
 
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import { startGateway } from "../integration/support/gateway.mjs";
-import { fill, publish } from "../integration/support/http.mjs";
-import { until } from "../integration/support/wait.mjs";
-import { sharedBrowser } from "./support/browser.mjs";
-import { eventNumbers, linkTo } from "./support/dashboard.mjs";
+import { sharedBrowser } from "../support/browser.mjs";
+import { eventNumbers, linkTo } from "../support/dashboard.mjs";
+import { startGateway } from "../support/gateway.mjs";
+import { fill, publish } from "../support/http.mjs";
+import { until } from "../support/wait.mjs";
 
 const picture = "iVBORw0KGgoAAAANSUhEUgAAAAEAAAABCAYAAAAfFcSJAAAADUlEQVR42mNk+M9QDwADhgGAWjR9awAAAABJRU5ErkJggg==";
 

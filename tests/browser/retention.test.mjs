@@ -1,16 +1,21 @@
+// engines: sqlite
+// builds: release
+// tools: chromium
+// load: long
+//
 // Rules, tombstones and deleted streams in the dashboard.
 
 import assert from "node:assert/strict";
 import { createRequire } from "node:module";
 import { describe, it } from "node:test";
-import { connect } from "../client/support/client.mjs";
-import { sharedGateway } from "../integration/support/gateway.mjs";
-import { at, call, fill } from "../integration/support/http.mjs";
-import { latestOf, writeKeys } from "../integration/support/tables.mjs";
-import { until } from "../integration/support/wait.mjs";
-import { sharedBrowser } from "./support/browser.mjs";
-import { eventNumbers, linkTo } from "./support/dashboard.mjs";
-import { startPrefixProxy } from "./support/prefix_proxy.mjs";
+import { sharedBrowser } from "../support/browser.mjs";
+import { connect } from "../support/client.mjs";
+import { eventNumbers, linkTo } from "../support/dashboard.mjs";
+import { sharedGateway } from "../support/gateway.mjs";
+import { at, call, fill } from "../support/http.mjs";
+import { startPrefixProxy } from "../support/prefix_proxy.mjs";
+import { latestOf, writeKeys } from "../support/tables.mjs";
+import { until } from "../support/wait.mjs";
 import { load } from "./support/sources.mjs";
 
 const { readAmount, writeAmount, pieces, sizes, times } = await load("retention/rule.ts");

@@ -1,18 +1,23 @@
+// engines: sqlite
+// builds: release
+// tools: chromium
+// load: long
+//
 // The dashboard's view of a stream's current rows, and its handling of captured streams.
 
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { isDeepStrictEqual } from "node:util";
-import { captureTools } from "../integration/support/capture.mjs";
-import { startClosedGateway } from "../integration/support/closed_gateway.mjs";
-import { tokenOf } from "../integration/support/credentials.mjs";
-import { startGateway } from "../integration/support/gateway.mjs";
-import { at, call, publish, streamInfo } from "../integration/support/http.mjs";
-import { until } from "../integration/support/wait.mjs";
+import { sharedBrowser } from "../support/browser.mjs";
+import { captureTools } from "../support/capture.mjs";
+import { startClosedGateway } from "../support/closed_gateway.mjs";
+import { tokenOf } from "../support/credentials.mjs";
+import { assertFillsPhone, duringOutage, linkTo, phone, publishRows } from "../support/dashboard.mjs";
+import { startGateway } from "../support/gateway.mjs";
+import { at, call, publish, streamInfo } from "../support/http.mjs";
+import { startPrefixProxy } from "../support/prefix_proxy.mjs";
+import { until } from "../support/wait.mjs";
 import { assertAccessible } from "./support/accessibility.mjs";
-import { sharedBrowser } from "./support/browser.mjs";
-import { assertFillsPhone, duringOutage, linkTo, phone, publishRows } from "./support/dashboard.mjs";
-import { startPrefixProxy } from "./support/prefix_proxy.mjs";
 
 /** Waits for the header and the rows. Their cells are joined by `|`, without the time of the change. */
 async function showsTable(page, ...expected) {

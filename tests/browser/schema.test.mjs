@@ -1,14 +1,19 @@
+// engines: sqlite
+// builds: release
+// tools: chromium
+// load: long
+//
 // The dashboard's view of a stream's JSON Schema.
 
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import { startClosedGateway } from "../integration/support/closed_gateway.mjs";
-import { tokenOf } from "../integration/support/credentials.mjs";
-import { startGateway } from "../integration/support/gateway.mjs";
-import { at, call, publish } from "../integration/support/http.mjs";
-import { setSchema } from "../integration/support/schemas.mjs";
-import { sharedBrowser } from "./support/browser.mjs";
-import { linkTo } from "./support/dashboard.mjs";
+import { sharedBrowser } from "../support/browser.mjs";
+import { startClosedGateway } from "../support/closed_gateway.mjs";
+import { tokenOf } from "../support/credentials.mjs";
+import { linkTo } from "../support/dashboard.mjs";
+import { startGateway } from "../support/gateway.mjs";
+import { at, call, publish } from "../support/http.mjs";
+import { setSchema } from "../support/schemas.mjs";
 
 const definition = (page) => page.getByRole("region", { name: "Schema definition" });
 

@@ -1,17 +1,22 @@
+// engines: sqlite
+// builds: release
+// tools: chromium
+// load: long
+//
 // The gateway's problems in the dashboard.
 
 import assert from "node:assert/strict";
 import { rename } from "node:fs/promises";
 import { describe, test } from "node:test";
-import { captureTools } from "../integration/support/capture.mjs";
-import { startClosedGateway } from "../integration/support/closed_gateway.mjs";
-import { tokenOf } from "../integration/support/credentials.mjs";
-import { startGateway } from "../integration/support/gateway.mjs";
-import { call } from "../integration/support/http.mjs";
-import { until } from "../integration/support/wait.mjs";
+import { sharedBrowser } from "../support/browser.mjs";
+import { captureTools } from "../support/capture.mjs";
+import { startClosedGateway } from "../support/closed_gateway.mjs";
+import { tokenOf } from "../support/credentials.mjs";
+import { startGateway } from "../support/gateway.mjs";
+import { call } from "../support/http.mjs";
+import { startPrefixProxy } from "../support/prefix_proxy.mjs";
+import { until } from "../support/wait.mjs";
 import { assertAccessible } from "./support/accessibility.mjs";
-import { sharedBrowser } from "./support/browser.mjs";
-import { startPrefixProxy } from "./support/prefix_proxy.mjs";
 
 describe("the status in the dashboard", () => {
   const open = sharedBrowser();

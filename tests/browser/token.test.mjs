@@ -1,13 +1,18 @@
+// engines: sqlite
+// builds: release
+// tools: chromium
+// load: long
+//
 // The dashboard of a gateway that asks for tokens.
 
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import { everything, startClosedGateway } from "../integration/support/closed_gateway.mjs";
-import { tokenOf } from "../integration/support/credentials.mjs";
-import { startGateway } from "../integration/support/gateway.mjs";
-import { assertDense, fill, publish } from "../integration/support/http.mjs";
-import { sharedBrowser } from "./support/browser.mjs";
-import { eventNumbers, linkTo } from "./support/dashboard.mjs";
+import { sharedBrowser } from "../support/browser.mjs";
+import { everything, startClosedGateway } from "../support/closed_gateway.mjs";
+import { tokenOf } from "../support/credentials.mjs";
+import { eventNumbers, linkTo } from "../support/dashboard.mjs";
+import { startGateway } from "../support/gateway.mjs";
+import { assertDense, fill, publish } from "../support/http.mjs";
 
 const question = "This gateway requires a token";
 const isAsked = (page) => page.getByRole("heading", { name: question }).waitFor();

@@ -1,10 +1,13 @@
-// engine: sqlite
+// engines: sqlite
+// builds: release
+// load: long
+//
 // The dashboard reads sizes and durations exactly as the gateway does.
 
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { runToEnd, sharedGateway } from "../integration/support/gateway.mjs";
-import { call } from "../integration/support/http.mjs";
+import { runToEnd, sharedGateway } from "../support/gateway.mjs";
+import { call } from "../support/http.mjs";
 import { load } from "./support/sources.mjs";
 
 const { readAmount, sizes, times } = await load("retention/rule.ts");

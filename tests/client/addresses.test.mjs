@@ -1,3 +1,7 @@
+// engines: sqlite
+// builds: release
+// tools: chromium
+//
 // Where the client finds the gateway's parts: at their usual places below its URL, until an answer names others.
 
 import assert from "node:assert/strict";
@@ -5,12 +9,12 @@ import { once } from "node:events";
 import http from "node:http";
 import { describe, it } from "node:test";
 import { createProxyMiddleware } from "http-proxy-middleware";
-import { sharedBrowser } from "../browser/support/browser.mjs";
-import { startPrefixProxy } from "../browser/support/prefix_proxy.mjs";
-import { sharedGateway } from "../integration/support/gateway.mjs";
-import { assertDense, fill } from "../integration/support/http.mjs";
-import { until } from "../integration/support/wait.mjs";
-import { connect, record, transports } from "./support/client.mjs";
+import { sharedBrowser } from "../support/browser.mjs";
+import { connect, record, transports } from "../support/client.mjs";
+import { sharedGateway } from "../support/gateway.mjs";
+import { assertDense, fill } from "../support/http.mjs";
+import { startPrefixProxy } from "../support/prefix_proxy.mjs";
+import { until } from "../support/wait.mjs";
 
 /** Has only `/events` where it usually is, and all else below `moved`: a path, or a whole URL. It says so in its links. */
 async function movingProxy(t, gateway, moved) {

@@ -1,12 +1,15 @@
+// engines: sqlite
+// builds: quick release
+//
 // The client without a token, on a gateway with --anonymous-grant.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { as, operatorFile, tokenLines } from "../integration/support/credentials.mjs";
-import { startGateway } from "../integration/support/gateway.mjs";
-import { publish } from "../integration/support/http.mjs";
-import { until } from "../integration/support/wait.mjs";
-import { connect, record, transports } from "./support/client.mjs";
+import { connect, record, transports } from "../support/client.mjs";
+import { as, operatorFile, tokenLines } from "../support/credentials.mjs";
+import { startGateway } from "../support/gateway.mjs";
+import { publish } from "../support/http.mjs";
+import { until } from "../support/wait.mjs";
 
 for (const transport of transports) {
   test(`${transport}: a request that needs a token fails alone, and the public stream continues`, async (t) => {

@@ -1,17 +1,19 @@
-// engine: sqlite
+// engines: sqlite
+// builds: quick release
+//
 // A long backlog arrives as a range, and the subscriber cannot tell the difference.
 
 import assert from "node:assert/strict";
 import { EventEmitter, once } from "node:events";
 import { before, describe, it } from "node:test";
 import WebSocket from "ws";
-import { startClosedGateway } from "../integration/support/closed_gateway.mjs";
-import { dateIn, jwt, operatorFile, tokenOf } from "../integration/support/credentials.mjs";
-import { sharedGateway, startGateway } from "../integration/support/gateway.mjs";
-import { assertDense, at, call, fill, publish } from "../integration/support/http.mjs";
-import { CutProxy } from "../integration/support/proxy.mjs";
-import { until, within } from "../integration/support/wait.mjs";
-import { connect, record } from "./support/client.mjs";
+import { connect, record } from "../support/client.mjs";
+import { startClosedGateway } from "../support/closed_gateway.mjs";
+import { dateIn, jwt, operatorFile, tokenOf } from "../support/credentials.mjs";
+import { sharedGateway, startGateway } from "../support/gateway.mjs";
+import { assertDense, at, call, fill, publish } from "../support/http.mjs";
+import { CutProxy } from "../support/proxy.mjs";
+import { until, within } from "../support/wait.mjs";
 import { Clock } from "./support/clock.mjs";
 
 const count = 6000;

@@ -1,15 +1,19 @@
+// engines: sqlite
+// builds: release
+// tools: chromium
+//
 // The client as the gateway serves it, in a real browser.
 
 import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { describe, it } from "node:test";
-import { sharedBrowser } from "../browser/support/browser.mjs";
-import { everything, startClosedGateway } from "../integration/support/closed_gateway.mjs";
-import { tokenOf } from "../integration/support/credentials.mjs";
-import { startGateway } from "../integration/support/gateway.mjs";
-import { assertDense, fill, publish, subscriptionCount } from "../integration/support/http.mjs";
-import { CutProxy } from "../integration/support/proxy.mjs";
-import { until } from "../integration/support/wait.mjs";
+import { sharedBrowser } from "../support/browser.mjs";
+import { everything, startClosedGateway } from "../support/closed_gateway.mjs";
+import { tokenOf } from "../support/credentials.mjs";
+import { startGateway } from "../support/gateway.mjs";
+import { assertDense, fill, publish, subscriptionCount } from "../support/http.mjs";
+import { CutProxy } from "../support/proxy.mjs";
+import { until } from "../support/wait.mjs";
 
 /** Any page of the gateway's origin will do; this one has no script of its own. */
 const plain = (to) => `${to.base}/healthz`;

@@ -1,14 +1,18 @@
+// engines: sqlite
+// builds: release
+// tools: chromium
+//
 // A subscription whose token or cookie changes is live again afterwards, or fails with an error that the page can see.
 
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { createStreamCollection } from "../../web/client/dist/collection.js";
-import { sharedBrowser } from "../browser/support/browser.mjs";
-import { everything, startClosedGateway } from "../integration/support/closed_gateway.mjs";
-import { dateSoon, jwt, operatorFile, tokenOf } from "../integration/support/credentials.mjs";
-import { publish } from "../integration/support/http.mjs";
-import { until } from "../integration/support/wait.mjs";
-import { connect, transports } from "./support/client.mjs";
+import { sharedBrowser } from "../support/browser.mjs";
+import { connect, transports } from "../support/client.mjs";
+import { everything, startClosedGateway } from "../support/closed_gateway.mjs";
+import { dateSoon, jwt, operatorFile, tokenOf } from "../support/credentials.mjs";
+import { publish } from "../support/http.mjs";
+import { until } from "../support/wait.mjs";
 
 describe("a table over a pattern", { concurrency: true }, () => {
   const secret = "a shared secret of more than 32 bytes";

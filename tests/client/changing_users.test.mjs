@@ -1,12 +1,16 @@
+// engines: sqlite
+// builds: release
+// tools: chromium
+//
 // Several users of one browser: a client reads and publishes only as its own user.
 
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { createServer, request } from "node:http";
 import { describe, it } from "node:test";
-import { sharedBrowser } from "../browser/support/browser.mjs";
-import { CutProxy } from "../integration/support/proxy.mjs";
-import { until, within } from "../integration/support/wait.mjs";
+import { sharedBrowser } from "../support/browser.mjs";
+import { CutProxy } from "../support/proxy.mjs";
+import { until, within } from "../support/wait.mjs";
 import { bundleEarlierModules, bundleModules, earlierCommits, needsHistory } from "./support/earlier_clients.mjs";
 import { gatewayWithUsers, tabOf } from "./support/users.mjs";
 

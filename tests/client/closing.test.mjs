@@ -1,13 +1,16 @@
+// engines: sqlite
+// builds: quick release
+//
 // What a client is told to do by the very functions that it calls, and that closing it ends everything.
 
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import WebSocket from "ws";
-import { sharedGateway } from "../integration/support/gateway.mjs";
-import { fill } from "../integration/support/http.mjs";
-import { CutProxy } from "../integration/support/proxy.mjs";
-import { until, within } from "../integration/support/wait.mjs";
-import { connect, record } from "./support/client.mjs";
+import { connect, record } from "../support/client.mjs";
+import { sharedGateway } from "../support/gateway.mjs";
+import { fill } from "../support/http.mjs";
+import { CutProxy } from "../support/proxy.mjs";
+import { until, within } from "../support/wait.mjs";
 import { Clock } from "./support/clock.mjs";
 
 /** Counts what is opened. */

@@ -1,15 +1,18 @@
+// engines: sqlite
+// builds: quick release
+//
 // A stream as a table: own changes show at once, and each view is one that could be true.
 
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { createStreamCollection } from "../../web/client/dist/collection.js";
-import { startClosedGateway } from "../integration/support/closed_gateway.mjs";
-import { tokenOf } from "../integration/support/credentials.mjs";
-import { sharedGateway } from "../integration/support/gateway.mjs";
-import { at, call, publish } from "../integration/support/http.mjs";
-import { until, within } from "../integration/support/wait.mjs";
+import { connect, transports } from "../support/client.mjs";
+import { startClosedGateway } from "../support/closed_gateway.mjs";
+import { tokenOf } from "../support/credentials.mjs";
+import { sharedGateway } from "../support/gateway.mjs";
+import { at, call, publish } from "../support/http.mjs";
+import { until, within } from "../support/wait.mjs";
 import { connectWithAbsence } from "./support/absence.mjs";
-import { connect, transports } from "./support/client.mjs";
 
 /** `shown`: each different table since it was ready, with a question mark at what is pending. */
 function watch(t, client, stream) {

@@ -1,14 +1,17 @@
+// engines: sqlite
+// builds: quick release
+//
 // Subscriptions to compacted streams, and trimmed snapshots.
 
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { describe, it } from "node:test";
 import { createStreamCollection } from "../../web/client/dist/collection.js";
-import { program, sharedGateway } from "../integration/support/gateway.mjs";
-import { compact, writeKeys } from "../integration/support/tables.mjs";
-import { until } from "../integration/support/wait.mjs";
+import { connect, record, transports } from "../support/client.mjs";
+import { program, sharedGateway } from "../support/gateway.mjs";
+import { compact, writeKeys } from "../support/tables.mjs";
+import { until } from "../support/wait.mjs";
 import { connectWithAbsence } from "./support/absence.mjs";
-import { connect, record, transports } from "./support/client.mjs";
 
 for (const transport of transports) {
   describe(`compaction, over ${transport},`, () => {

@@ -1,3 +1,6 @@
+// engines: sqlite
+// builds: release
+//
 // A program that was written against the TypeScript types of an earlier commit still compiles.
 
 import assert from "node:assert/strict";

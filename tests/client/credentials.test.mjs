@@ -1,12 +1,16 @@
+// engines: sqlite
+// builds: quick release
+// load: light
+
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import WebSocket from "ws";
-import { everything, startClosedGateway } from "../integration/support/closed_gateway.mjs";
-import { dateIn, jwt, operatorFile, tokenOf } from "../integration/support/credentials.mjs";
-import { assertDense, call, fill, publish } from "../integration/support/http.mjs";
-import { CutProxy } from "../integration/support/proxy.mjs";
-import { until, within } from "../integration/support/wait.mjs";
-import { connect, record, transports } from "./support/client.mjs";
+import { connect, record, transports } from "../support/client.mjs";
+import { everything, startClosedGateway } from "../support/closed_gateway.mjs";
+import { dateIn, jwt, operatorFile, tokenOf } from "../support/credentials.mjs";
+import { assertDense, call, fill, publish } from "../support/http.mjs";
+import { CutProxy } from "../support/proxy.mjs";
+import { until, within } from "../support/wait.mjs";
 import { Clock } from "./support/clock.mjs";
 
 /** Options for a client, and the addresses that it then asks for. */

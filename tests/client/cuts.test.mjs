@@ -1,13 +1,16 @@
+// engines: sqlite
+// builds: quick release
+//
 // A publisher that does not stop, and connections that are cut at random all the while.
 
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { sharedGateway } from "../integration/support/gateway.mjs";
-import { assertDense, publishBatch } from "../integration/support/http.mjs";
-import { CutProxy } from "../integration/support/proxy.mjs";
-import { generator, seed } from "../integration/support/random.mjs";
-import { within } from "../integration/support/wait.mjs";
-import { connect, record, transports } from "./support/client.mjs";
+import { connect, record, transports } from "../support/client.mjs";
+import { sharedGateway } from "../support/gateway.mjs";
+import { assertDense, publishBatch } from "../support/http.mjs";
+import { CutProxy } from "../support/proxy.mjs";
+import { generator, seed } from "../support/random.mjs";
+import { within } from "../support/wait.mjs";
 
 const count = 30_000;
 const burst = 50;

@@ -1,13 +1,16 @@
+// engines: sqlite
+// builds: quick release
+//
 // Streams that are deleted, as their readers see it, and the calls that delete and set rules.
 
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { createStreamStore } from "../../web/client/dist/store.js";
-import { sharedGateway, startGateway } from "../integration/support/gateway.mjs";
-import { at, call, fill, publish, streamInfo } from "../integration/support/http.mjs";
-import { until, within } from "../integration/support/wait.mjs";
+import { connect, record, transports } from "../support/client.mjs";
+import { sharedGateway, startGateway } from "../support/gateway.mjs";
+import { at, call, fill, publish, streamInfo } from "../support/http.mjs";
+import { until, within } from "../support/wait.mjs";
 import { connectWithAbsence } from "./support/absence.mjs";
-import { connect, record, transports } from "./support/client.mjs";
 
 const gapsOf = ({ gaps }) => gaps.map(({ reason, deleted }) => (deleted ? "deleted" : reason));
 

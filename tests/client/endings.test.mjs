@@ -1,13 +1,16 @@
+// engines: sqlite
+// builds: quick release
+//
 // Every way in which a subscription can be interrupted or end, and what its user is told.
 
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { sharedGateway, startGateway } from "../integration/support/gateway.mjs";
-import { assertDense, at, call, fill, publish, publishBatch } from "../integration/support/http.mjs";
-import { CutProxy } from "../integration/support/proxy.mjs";
-import { renewEpochs } from "../integration/support/restore.mjs";
-import { until, within } from "../integration/support/wait.mjs";
-import { connect, record, transports } from "./support/client.mjs";
+import { connect, record, transports } from "../support/client.mjs";
+import { sharedGateway, startGateway } from "../support/gateway.mjs";
+import { assertDense, at, call, fill, publish, publishBatch } from "../support/http.mjs";
+import { CutProxy } from "../support/proxy.mjs";
+import { renewEpochs } from "../support/restore.mjs";
+import { until, within } from "../support/wait.mjs";
 
 /** 1..20 of which 1..10 are gone, with a snapshot at 15. */
 async function fillBehindGap(gateway, stream) {

@@ -1,14 +1,18 @@
+// engines: sqlite
+// builds: release
+// tools: chromium
+//
 // Streams that are closed: who closes them, and what their readers are told.
 
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { createStreamStore } from "../../web/client/dist/store.js";
-import { sharedBrowser } from "../browser/support/browser.mjs";
-import { sharedGateway } from "../integration/support/gateway.mjs";
-import { assertDense, fill, publish } from "../integration/support/http.mjs";
-import { CutProxy } from "../integration/support/proxy.mjs";
-import { until, within } from "../integration/support/wait.mjs";
-import { connect, record, transports } from "./support/client.mjs";
+import { sharedBrowser } from "../support/browser.mjs";
+import { connect, record, transports } from "../support/client.mjs";
+import { sharedGateway } from "../support/gateway.mjs";
+import { assertDense, fill, publish } from "../support/http.mjs";
+import { CutProxy } from "../support/proxy.mjs";
+import { until, within } from "../support/wait.mjs";
 
 const end = (gateway, stream) => publish(gateway, stream, { last: true }, { query: "?close=true" });
 

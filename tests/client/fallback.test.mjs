@@ -1,14 +1,17 @@
+// engines: sqlite
+// builds: quick release
+//
 // Where WebSockets do not get through, server-sent events do.
 
 import assert from "node:assert/strict";
 import http from "node:http";
 import { describe, it } from "node:test";
 import WebSocket from "ws";
-import { sharedGateway } from "../integration/support/gateway.mjs";
-import { assertDense, fill, publish } from "../integration/support/http.mjs";
-import { CutProxy } from "../integration/support/proxy.mjs";
-import { until } from "../integration/support/wait.mjs";
-import { connect, record } from "./support/client.mjs";
+import { connect, record } from "../support/client.mjs";
+import { sharedGateway } from "../support/gateway.mjs";
+import { assertDense, fill, publish } from "../support/http.mjs";
+import { CutProxy } from "../support/proxy.mjs";
+import { until } from "../support/wait.mjs";
 
 /** A proxy as some offices have it: it forwards requests, and does as told with an upgrade. */
 async function officeProxy(t, gateway, onUpgrade) {

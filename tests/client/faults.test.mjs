@@ -1,12 +1,15 @@
+// engines: sqlite
+// builds: quick release
+//
 // What no gateway should send, and a client must not pass on: here its WebSocket brings it all the same.
 
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import WebSocket from "ws";
 import { createClient } from "../../web/client/dist/index.js";
-import { sharedGateway } from "../integration/support/gateway.mjs";
-import { assertDense, fill, publish } from "../integration/support/http.mjs";
-import { connect, record } from "./support/client.mjs";
+import { connect, record } from "../support/client.mjs";
+import { sharedGateway } from "../support/gateway.mjs";
+import { assertDense, fill, publish } from "../support/http.mjs";
 
 /** A WebSocket that remembers itself, and takes messages from the test. */
 function openSockets() {

@@ -1,13 +1,17 @@
+// engines: sqlite
+// builds: release
+// tools: chromium
+//
 // The usual ways to read a stream in a page, none of which may miss or repeat an event when connections are cut.
 
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { sharedBrowser } from "../browser/support/browser.mjs";
-import { startGateway } from "../integration/support/gateway.mjs";
-import { fill, publish } from "../integration/support/http.mjs";
-import { CutProxy } from "../integration/support/proxy.mjs";
-import { until } from "../integration/support/wait.mjs";
-import { bundle } from "./support/bundle.mjs";
+import { sharedBrowser } from "../support/browser.mjs";
+import { bundle } from "../support/bundle.mjs";
+import { startGateway } from "../support/gateway.mjs";
+import { fill, publish } from "../support/http.mjs";
+import { CutProxy } from "../support/proxy.mjs";
+import { until } from "../support/wait.mjs";
 
 const ways = ["event-source", "fetch-event-source", "parser", "htmx", "react"];
 

@@ -1,11 +1,14 @@
+// engines: sqlite
+// builds: quick release
+//
 // The client logs a gap that the program does not handle.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { startGateway } from "../integration/support/gateway.mjs";
-import { at, call, fill } from "../integration/support/http.mjs";
-import { until } from "../integration/support/wait.mjs";
-import { connect } from "./support/client.mjs";
+import { connect } from "../support/client.mjs";
+import { startGateway } from "../support/gateway.mjs";
+import { at, call, fill } from "../support/http.mjs";
+import { until } from "../support/wait.mjs";
 
 test("a gap is logged unless the subscription has onGap or a gap policy", async (t) => {
   const gateway = await startGateway(t);

@@ -1,15 +1,18 @@
+// engines: sqlite
+// builds: quick release
+//
 // Reads, subscriptions and views are complete, or they say why they are not.
 
 import assert from "node:assert/strict";
 import { before, describe, it } from "node:test";
 import { createStreamCollection } from "../../web/client/dist/collection.js";
 import { createStreamStore } from "../../web/client/dist/store.js";
-import { publishRows } from "../browser/support/dashboard.mjs";
-import { sharedGateway } from "../integration/support/gateway.mjs";
-import { assertSequences, at, call, fill, publish, subscriptionCount } from "../integration/support/http.mjs";
-import { until, within } from "../integration/support/wait.mjs";
+import { connect, record, transports } from "../support/client.mjs";
+import { publishRows } from "../support/dashboard.mjs";
+import { sharedGateway } from "../support/gateway.mjs";
+import { assertSequences, at, call, fill, publish, subscriptionCount } from "../support/http.mjs";
+import { until, within } from "../support/wait.mjs";
 import { connectWithAbsence } from "./support/absence.mjs";
-import { connect, record, transports } from "./support/client.mjs";
 
 /** @typedef {import("node:test").TestContext} TestContext */
 

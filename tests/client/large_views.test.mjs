@@ -1,11 +1,13 @@
-// engine: sqlite
+// engines: sqlite
+// builds: quick release
+//
 // Lists and tables with more than a thousand entries. The tests supply the events, to control their times.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { createStreamCollection } from "../../web/client/dist/collection.js";
 import { createStreamStore } from "../../web/client/dist/store.js";
-import { until } from "../integration/support/wait.mjs";
+import { until } from "../support/wait.mjs";
 
 /** A client whose subscription gets one event per second of the store's time, and whose publishes stay pending. */
 function scriptedClient() {

@@ -1,12 +1,15 @@
+// engines: sqlite
+// builds: quick release
+//
 // from: "latest" and tombstones: holes in the first part, none behind it, and a way back into either.
 
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { sharedGateway } from "../integration/support/gateway.mjs";
-import { at, call, publish } from "../integration/support/http.mjs";
-import { until } from "../integration/support/wait.mjs";
+import { connect, record, transports } from "../support/client.mjs";
+import { sharedGateway } from "../support/gateway.mjs";
+import { at, call, publish } from "../support/http.mjs";
+import { until } from "../support/wait.mjs";
 import { connectWithAbsence } from "./support/absence.mjs";
-import { connect, record, transports } from "./support/client.mjs";
 
 for (const transport of transports) {
   describe(`the newest event of each key, over ${transport}`, () => {

@@ -1,15 +1,17 @@
-// engine: sqlite
+// engines: sqlite
+// builds: quick release
+//
 // Many filters of one stream share a few connections, and each reader still gets what the gateway would send it.
 
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { isDeepStrictEqual } from "node:util";
 import { createStreamCollection } from "../../web/client/dist/collection.js";
-import { sharedGateway } from "../integration/support/gateway.mjs";
-import { at, call, publish, readAll, subscriptionCount } from "../integration/support/http.mjs";
-import { until } from "../integration/support/wait.mjs";
+import { connect, record, transports } from "../support/client.mjs";
+import { sharedGateway } from "../support/gateway.mjs";
+import { at, call, publish, readAll, subscriptionCount } from "../support/http.mjs";
+import { until } from "../support/wait.mjs";
 import { connectWithAbsence } from "./support/absence.mjs";
-import { connect, record, transports } from "./support/client.mjs";
 
 const times = (length, make) => Array.from({ length }, (_, n) => make(n));
 

@@ -1,12 +1,15 @@
+// engines: sqlite
+// builds: quick release
+//
 // Subscriptions and pages by pattern: one position stands for all streams.
 
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { sharedGateway, startGateway } from "../integration/support/gateway.mjs";
-import { at, call, fill, publishBatch } from "../integration/support/http.mjs";
-import { until, within } from "../integration/support/wait.mjs";
+import { connect, record, transports } from "../support/client.mjs";
+import { sharedGateway, startGateway } from "../support/gateway.mjs";
+import { at, call, fill, publishBatch } from "../support/http.mjs";
+import { until, within } from "../support/wait.mjs";
 import { connectWithAbsence } from "./support/absence.mjs";
-import { connect, record, transports } from "./support/client.mjs";
 
 const nameOf = ({ stream, sequence }) => `${stream} ${sequence}`;
 

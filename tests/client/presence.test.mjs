@@ -1,3 +1,6 @@
+// engines: sqlite
+// builds: quick release
+//
 // Keys that expire, and streams that are closed as abandoned.
 
 import assert from "node:assert/strict";
@@ -5,11 +8,11 @@ import { describe, it } from "node:test";
 import WebSocket from "ws";
 import { createStreamCollection } from "../../web/client/dist/collection.js";
 import { createStreamStore } from "../../web/client/dist/store.js";
-import { sharedGateway } from "../integration/support/gateway.mjs";
-import { at, call } from "../integration/support/http.mjs";
-import { until } from "../integration/support/wait.mjs";
+import { connect, record, transports } from "../support/client.mjs";
+import { sharedGateway } from "../support/gateway.mjs";
+import { at, call } from "../support/http.mjs";
+import { until } from "../support/wait.mjs";
 import { connectWithAbsence } from "./support/absence.mjs";
-import { connect, record, transports } from "./support/client.mjs";
 import { Clock } from "./support/clock.mjs";
 
 describe("presence", () => {

@@ -1,10 +1,13 @@
+// engines: sqlite
+// builds: quick release
+
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { sharedGateway } from "../integration/support/gateway.mjs";
-import { assertDense, assertSequences, at, call, fill, readAll, streamInfo } from "../integration/support/http.mjs";
-import { CutProxy } from "../integration/support/proxy.mjs";
-import { until, within } from "../integration/support/wait.mjs";
-import { connect, transports } from "./support/client.mjs";
+import { connect, transports } from "../support/client.mjs";
+import { sharedGateway } from "../support/gateway.mjs";
+import { assertDense, assertSequences, at, call, fill, readAll, streamInfo } from "../support/http.mjs";
+import { CutProxy } from "../support/proxy.mjs";
+import { until, within } from "../support/wait.mjs";
 
 for (const transport of transports) {
   describe(`publishing over ${transport}`, () => {

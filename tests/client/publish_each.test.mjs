@@ -1,11 +1,14 @@
+// engines: sqlite
+// builds: quick release
+//
 // Streaming publishes with `client.publishEach`.
 
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { sharedGateway } from "../integration/support/gateway.mjs";
-import { streamInfo } from "../integration/support/http.mjs";
-import { until } from "../integration/support/wait.mjs";
-import { connect, record } from "./support/client.mjs";
+import { connect, record } from "../support/client.mjs";
+import { sharedGateway } from "../support/gateway.mjs";
+import { streamInfo } from "../support/http.mjs";
+import { until } from "../support/wait.mjs";
 
 /** A response whose body the test writes. */
 function openResponse(contentType) {

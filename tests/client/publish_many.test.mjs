@@ -1,11 +1,13 @@
-// engine: sqlite
+// engines: sqlite
+// builds: quick release
+//
 // Publishing to many streams with `client.publishMany`.
 
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { sharedGateway } from "../integration/support/gateway.mjs";
-import { until } from "../integration/support/wait.mjs";
-import { connect } from "./support/client.mjs";
+import { connect } from "../support/client.mjs";
+import { sharedGateway } from "../support/gateway.mjs";
+import { until } from "../support/wait.mjs";
 
 const eventsFor = (...streams) => streams.map((stream) => ({ stream, key: "k", payload: 1 }));
 const stored = (stream, first = 1) => ({ stream, first, last: first });

@@ -1,14 +1,18 @@
+// engines: sqlite
+// builds: release
+// tools: chromium
+//
 // React's hook, in a page with React itself.
 
 import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { describe, it } from "node:test";
 import { fileURLToPath } from "node:url";
-import { sharedBrowser } from "../browser/support/browser.mjs";
-import { startGateway } from "../integration/support/gateway.mjs";
-import { fill, publish, subscriptionCount } from "../integration/support/http.mjs";
-import { until } from "../integration/support/wait.mjs";
-import { bundle } from "./support/bundle.mjs";
+import { sharedBrowser } from "../support/browser.mjs";
+import { bundle } from "../support/bundle.mjs";
+import { startGateway } from "../support/gateway.mjs";
+import { fill, publish, subscriptionCount } from "../support/http.mjs";
+import { until } from "../support/wait.mjs";
 
 const program = await bundle("widgets.jsx");
 

@@ -1,10 +1,13 @@
+// engines: sqlite
+// builds: quick release
+//
 // client.read returns the newest events, also if they need several pages.
 
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { sharedGateway } from "../integration/support/gateway.mjs";
-import { assertSequences, fill, publish } from "../integration/support/http.mjs";
-import { connect } from "./support/client.mjs";
+import { connect } from "../support/client.mjs";
+import { sharedGateway } from "../support/gateway.mjs";
+import { assertSequences, fill, publish } from "../support/http.mjs";
 
 describe("read without `before`", () => {
   const gateway = sharedGateway();

@@ -1,3 +1,6 @@
+// engines: sqlite
+// builds: release
+//
 // Follows web/client/README.md and the client's reference as a new user would: builds the package from a fresh copy of the
 // sources, installs it in an empty directory, and runs each example there. An example must print the text that follows it.
 
@@ -10,7 +13,7 @@ import { after, before, describe, it } from "node:test";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { gzipSync } from "node:zlib";
-import { sharedGateway } from "../integration/support/gateway.mjs";
+import { sharedGateway } from "../support/gateway.mjs";
 
 const run = promisify(execFile);
 const web = fileURLToPath(new URL("../../web", import.meta.url));

@@ -1,9 +1,12 @@
+// engines: sqlite
+// builds: quick release
+
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { publish } from "../integration/support/http.mjs";
-import { revoke, startRevokingGateway, tokenFor } from "../integration/support/revocations.mjs";
-import { until } from "../integration/support/wait.mjs";
-import { connect, record, transports } from "./support/client.mjs";
+import { connect, record, transports } from "../support/client.mjs";
+import { publish } from "../support/http.mjs";
+import { revoke, startRevokingGateway, tokenFor } from "../support/revocations.mjs";
+import { until } from "../support/wait.mjs";
 
 for (const transport of transports) {
   test(`over ${transport}, a revoked client resumes only when its token function returns a newer token`, async (t) => {

@@ -1,15 +1,19 @@
+// engines: sqlite
+// builds: release
+// tools: chromium
+//
 // Tables, tombstones, patterns and deletions through the worker that tabs share.
 
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { sharedBrowser } from "../browser/support/browser.mjs";
-import { sharedGateway } from "../integration/support/gateway.mjs";
-import { at, call, fill, publish } from "../integration/support/http.mjs";
-import { capturedTable } from "../integration/support/staleness.mjs";
-import { until } from "../integration/support/wait.mjs";
+import { sharedBrowser } from "../support/browser.mjs";
+import { bundle } from "../support/bundle.mjs";
+import { connect } from "../support/client.mjs";
+import { sharedGateway } from "../support/gateway.mjs";
+import { at, call, fill, publish } from "../support/http.mjs";
+import { capturedTable } from "../support/staleness.mjs";
+import { until } from "../support/wait.mjs";
 import { connectWithAbsence } from "./support/absence.mjs";
-import { bundle } from "./support/bundle.mjs";
-import { connect } from "./support/client.mjs";
 
 describe("through the shared worker", () => {
   const gateway = sharedGateway();

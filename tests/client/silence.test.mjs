@@ -1,13 +1,16 @@
+// engines: sqlite
+// builds: quick release
+//
 // A connection that is dead without a word: no reset, no end, nothing.
 
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import WebSocket from "ws";
-import { sharedGateway } from "../integration/support/gateway.mjs";
-import { assertDense, fill, publish } from "../integration/support/http.mjs";
-import { CutProxy } from "../integration/support/proxy.mjs";
-import { until } from "../integration/support/wait.mjs";
-import { connect, record, transports } from "./support/client.mjs";
+import { connect, record, transports } from "../support/client.mjs";
+import { sharedGateway } from "../support/gateway.mjs";
+import { assertDense, fill, publish } from "../support/http.mjs";
+import { CutProxy } from "../support/proxy.mjs";
+import { until } from "../support/wait.mjs";
 import { Clock } from "./support/clock.mjs";
 
 describe("a silent connection", () => {

@@ -1,11 +1,14 @@
+// engines: sqlite
+// builds: quick release
+//
 // An age is counted from the call, however long the way to the gateway takes, and by the gateway's clock.
 
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { sharedGateway } from "../integration/support/gateway.mjs";
-import { publish } from "../integration/support/http.mjs";
-import { until } from "../integration/support/wait.mjs";
-import { connect, record } from "./support/client.mjs";
+import { connect, record } from "../support/client.mjs";
+import { sharedGateway } from "../support/gateway.mjs";
+import { publish } from "../support/http.mjs";
+import { until } from "../support/wait.mjs";
 import { Clock } from "./support/clock.mjs";
 import { importSource } from "./support/sources.mjs";
 

@@ -1,4 +1,6 @@
-// engine: sqlite
+// engines: sqlite
+// builds: quick release
+//
 // The size varies by a few dozen bytes with Node's zlib, so a test checks it instead of the build.
 
 import assert from "node:assert/strict";

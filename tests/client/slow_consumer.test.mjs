@@ -1,11 +1,14 @@
+// engines: sqlite
+// builds: quick release
+//
 // Who iterates slowly does not gather events without end: the subscription is given up, and taken up again from the log.
 
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { sharedGateway } from "../integration/support/gateway.mjs";
-import { assertDense, at, call, fill, publish, subscriptionCount } from "../integration/support/http.mjs";
-import { until, within } from "../integration/support/wait.mjs";
-import { connect, transports } from "./support/client.mjs";
+import { connect, transports } from "../support/client.mjs";
+import { sharedGateway } from "../support/gateway.mjs";
+import { assertDense, at, call, fill, publish, subscriptionCount } from "../support/http.mjs";
+import { until, within } from "../support/wait.mjs";
 
 const count = 15_000;
 

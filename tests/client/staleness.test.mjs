@@ -1,15 +1,18 @@
+// engines: sqlite
+// builds: quick release
+//
 // Subscriptions, lists and collections report that a captured stream is stale.
 
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { createStreamCollection } from "../../web/client/dist/collection.js";
 import { createStreamStore } from "../../web/client/dist/store.js";
-import { captureTools } from "../integration/support/capture.mjs";
-import { sharedGateway } from "../integration/support/gateway.mjs";
-import { capturedTable } from "../integration/support/staleness.mjs";
-import { until } from "../integration/support/wait.mjs";
+import { captureTools } from "../support/capture.mjs";
+import { connect, record, transports } from "../support/client.mjs";
+import { sharedGateway } from "../support/gateway.mjs";
+import { capturedTable } from "../support/staleness.mjs";
+import { until } from "../support/wait.mjs";
 import { connectWithAbsence } from "./support/absence.mjs";
-import { connect, record, transports } from "./support/client.mjs";
 
 describe("staleness", () => {
   const gateway = sharedGateway({ args: ["--poll-interval", "50ms"] });

@@ -1,3 +1,6 @@
+// engines: sqlite
+// builds: quick release
+//
 // The pure parts of the client, without any connection.
 
 import assert from "node:assert/strict";

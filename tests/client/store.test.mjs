@@ -1,12 +1,15 @@
+// engines: sqlite
+// builds: quick release
+//
 // A stream as a store of views, as frameworks take it.
 
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { createStreamStore } from "../../web/client/dist/store.js";
-import { sharedGateway } from "../integration/support/gateway.mjs";
-import { assertDense, at, call, fill, publish, subscriptionCount } from "../integration/support/http.mjs";
-import { until } from "../integration/support/wait.mjs";
-import { connect } from "./support/client.mjs";
+import { connect } from "../support/client.mjs";
+import { sharedGateway } from "../support/gateway.mjs";
+import { assertDense, at, call, fill, publish, subscriptionCount } from "../support/http.mjs";
+import { until } from "../support/wait.mjs";
 import { Clock } from "./support/clock.mjs";
 
 const numbers = ({ events }) => events.map(({ sequence }) => sequence);

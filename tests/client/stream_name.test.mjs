@@ -1,11 +1,14 @@
+// engines: sqlite
+// builds: quick release
+//
 // streamName() against the gateway's own encoding.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { streamName } from "../../web/client/dist/index.js";
-import { jwt, operatorFile } from "../integration/support/credentials.mjs";
-import { program } from "../integration/support/gateway.mjs";
-import { run } from "../integration/support/process.mjs";
+import { jwt, operatorFile } from "../support/credentials.mjs";
+import { program } from "../support/gateway.mjs";
+import { run } from "../support/process.mjs";
 
 test("streamName encodes a value as the gateway does", async (t) => {
   const secret = "a secret of 32 bytes and no less";

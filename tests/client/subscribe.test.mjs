@@ -1,10 +1,13 @@
+// engines: sqlite
+// builds: quick release
+
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { sharedGateway } from "../integration/support/gateway.mjs";
-import { assertDense, fill, publish, subscriptionCount } from "../integration/support/http.mjs";
-import { CutProxy } from "../integration/support/proxy.mjs";
-import { until } from "../integration/support/wait.mjs";
-import { connect, record, transports } from "./support/client.mjs";
+import { connect, record, transports } from "../support/client.mjs";
+import { sharedGateway } from "../support/gateway.mjs";
+import { assertDense, fill, publish, subscriptionCount } from "../support/http.mjs";
+import { CutProxy } from "../support/proxy.mjs";
+import { until } from "../support/wait.mjs";
 
 for (const transport of transports) {
   describe(`a subscription over ${transport}`, () => {

@@ -1,3 +1,6 @@
+// engines: sqlite
+// builds: quick release
+//
 // A stream as a collection of TanStack DB itself.
 
 import assert from "node:assert/strict";
@@ -5,11 +8,11 @@ import { webcrypto } from "node:crypto";
 import { describe, it } from "node:test";
 import { createCollection, createLiveQueryCollection, eq } from "@tanstack/db";
 import { streamCollectionOptions } from "../../web/client/dist/collection.js";
-import { sharedGateway } from "../integration/support/gateway.mjs";
-import { at, call, publish, subscriptionCount } from "../integration/support/http.mjs";
-import { until, within } from "../integration/support/wait.mjs";
+import { connect } from "../support/client.mjs";
+import { sharedGateway } from "../support/gateway.mjs";
+import { at, call, publish, subscriptionCount } from "../support/http.mjs";
+import { until, within } from "../support/wait.mjs";
 import { connectWithAbsence } from "./support/absence.mjs";
-import { connect } from "./support/client.mjs";
 
 globalThis.crypto ??= webcrypto; // TanStack DB names transactions with it, and Node 18 has none.
 

@@ -1,12 +1,16 @@
+// engines: sqlite
+// builds: release
+// tools: chromium
+//
 // A subscription that is refused, and a program that looks nowhere for errors.
 
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { sharedBrowser } from "../browser/support/browser.mjs";
-import { startClosedGateway } from "../integration/support/closed_gateway.mjs";
-import { sharedGateway } from "../integration/support/gateway.mjs";
-import { until, within } from "../integration/support/wait.mjs";
-import { connect, transports } from "./support/client.mjs";
+import { sharedBrowser } from "../support/browser.mjs";
+import { connect, transports } from "../support/client.mjs";
+import { startClosedGateway } from "../support/closed_gateway.mjs";
+import { sharedGateway } from "../support/gateway.mjs";
+import { until, within } from "../support/wait.mjs";
 
 const onEvent = () => {};
 

@@ -1,13 +1,16 @@
+// engines: sqlite
+// builds: quick release
+//
 // Filters, conflation, and the tables and consumers of patterns.
 
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { createStreamCollection, rowId } from "../../web/client/dist/collection.js";
-import { sharedGateway } from "../integration/support/gateway.mjs";
-import { assertSequences, at, call, fill, publish } from "../integration/support/http.mjs";
-import { until } from "../integration/support/wait.mjs";
+import { connect, record, transports } from "../support/client.mjs";
+import { sharedGateway } from "../support/gateway.mjs";
+import { assertSequences, at, call, fill, publish } from "../support/http.mjs";
+import { until } from "../support/wait.mjs";
 import { connectWithAbsence } from "./support/absence.mjs";
-import { connect, record, transports } from "./support/client.mjs";
 
 function watch(t, source, options) {
   const table = createStreamCollection(source, options);

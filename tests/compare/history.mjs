@@ -1,8 +1,8 @@
 // The streams that the reads find, and the changes that follow while subscriptions are open.
 
 import assert from "node:assert/strict";
-import { at, call, publish, publishBatch } from "../integration/support/http.mjs";
-import { capturedTable } from "../integration/support/staleness.mjs";
+import { at, call, publish, publishBatch } from "../support/http.mjs";
+import { capturedTable } from "../support/staleness.mjs";
 
 /** Fills the store, and returns the changes. A subscriber of all streams receives something for each of them. */
 export async function createHistory(writer, random) {

@@ -3,12 +3,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { parseArgs } from "node:util";
-import { as, operatorFile, tokenLines } from "../integration/support/credentials.mjs";
-import { startGateway } from "../integration/support/gateway.mjs";
-import { call } from "../integration/support/http.mjs";
-import { PostgresServer } from "../integration/support/postgres.mjs";
-import { generator } from "../integration/support/random.mjs";
-import { until } from "../integration/support/wait.mjs";
+import { as, operatorFile, tokenLines } from "../support/credentials.mjs";
+import { startGateway } from "../support/gateway.mjs";
+import { call } from "../support/http.mjs";
+import { PostgresServer } from "../support/postgres.mjs";
+import { generator } from "../support/random.mjs";
+import { until } from "../support/wait.mjs";
 import { createHistory } from "./history.mjs";
 import { drawRead, Recording } from "./reads.mjs";
 

@@ -2,7 +2,7 @@
 
 import http from "node:http";
 import WebSocket from "ws";
-import { as } from "../integration/support/credentials.mjs";
+import { as } from "../support/credentials.mjs";
 
 const streams = ["a.plain", "a.large", "a.trimmed", "a.compacted", "a.closed", "a.deleted", "a.missing", "b.other", "captured"];
 const patterns = ["a.*", "*", "*ed", "c*"];

@@ -1,3 +1,5 @@
+// engines: postgres
+
 // A stream's end in plain SQL, and gateways that do not know of ends.
 
 #include "support/plain_postgres.hpp"

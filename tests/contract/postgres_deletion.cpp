@@ -1,3 +1,5 @@
+// engines: postgres
+
 // Deletions beside other transactions, who hears of them, and what they leave in the tables.
 
 #include "contract/postgres_lives.hpp"

@@ -1,3 +1,5 @@
+// engines: postgres
+
 // New epochs for all streams, as a restored database needs them.
 
 #include "store/common/epoch.hpp"

@@ -1,3 +1,5 @@
+// engines: postgres
+
 // The SQL functions for rules, keys and idempotent publishing, used together with an engine.
 
 #include "contract/life_verbs.hpp"

@@ -1,3 +1,5 @@
+// engines: postgres
+
 // A stream that another program's transaction holds delays only itself.
 
 #include "support/plain_postgres.hpp"

@@ -1,3 +1,5 @@
+// engines: postgres
+
 // The journal where transactions overlap, and what keeps it small.
 
 #include "contract/postgres_lives.hpp"

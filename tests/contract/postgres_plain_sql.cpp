@@ -1,3 +1,5 @@
+// engines: postgres
+
 // Publishing by plain SQL from any Postgres client, without streamld.
 
 #include "support/commands.hpp"

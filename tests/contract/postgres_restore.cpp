@@ -1,3 +1,5 @@
+// engines: postgres
+
 // A database that goes back to an earlier state below a running engine: its numbers are given a
 // second time, so readers from before must be told.
 

@@ -1,3 +1,5 @@
+// engines: postgres
+
 // The schema in the database: who brings it there, which databases are fit, what each role may do.
 
 #include "store/open_store.hpp"

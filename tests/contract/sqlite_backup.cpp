@@ -1,3 +1,5 @@
+// engines: sqlite
+
 // Copies of a file that others write to, and take into account, while they are made.
 
 #include "store/maintenance.hpp"

@@ -1,3 +1,5 @@
+// engines: sqlite
+
 // A stream's end in plain SQL, and programs that do not know of ends.
 
 #include "support/plain_sqlite.hpp"

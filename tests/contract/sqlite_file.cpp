@@ -1,3 +1,5 @@
+// engines: sqlite
+
 // The file: whose it is, whether it is still the same, what a crash leaves, how large the log gets,
 // a full disk.
 

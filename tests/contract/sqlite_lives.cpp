@@ -1,3 +1,5 @@
+// engines: sqlite
+
 // Deletions, rules and keys in plain SQL, and what becomes of the rows and ids of deleted streams.
 
 #include "contract/life_verbs.hpp"

@@ -1,3 +1,5 @@
+// engines: sqlite
+
 // The -wal: what others do to it, and whether what it holds is on the disk.
 
 #include "support/plain_sqlite.hpp"

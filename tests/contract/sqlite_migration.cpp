@@ -1,3 +1,5 @@
+// engines: sqlite
+
 // The migration of a SQLite store from format 1.
 
 #include "contract/life_verbs.hpp"

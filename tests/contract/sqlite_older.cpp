@@ -1,3 +1,5 @@
+// engines: sqlite
+
 // Older copies that are restored into a running store, and copies that lack a table.
 
 #include "contract/life_verbs.hpp"

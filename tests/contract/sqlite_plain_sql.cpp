@@ -1,3 +1,5 @@
+// engines: sqlite
+
 // Publishing by plain SQL from any SQLite client, without streamld.
 
 #include "support/commands.hpp"

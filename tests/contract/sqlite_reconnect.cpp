@@ -1,3 +1,5 @@
+// engines: sqlite
+
 // The writer's connection met a fault of the disk, so the next write opens another.
 
 #include "support/plain_sqlite.hpp"

@@ -1,3 +1,5 @@
+// engines: sqlite
+
 // A copy that somebody puts back into the store while engines use it.
 
 #include "store/common/epoch.hpp"

@@ -1,3 +1,5 @@
+// engines: sqlite
+
 // What a SQLite file holds of ours when it is opened: copies that lack parts, and databases that
 // belong to somebody else.
 

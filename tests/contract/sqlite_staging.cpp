@@ -1,3 +1,5 @@
+// engines: sqlite
+
 // Staged events must be indistinguishable from merged ones, for the engine and for plain SQL.
 
 #include "contract/life_verbs.hpp"

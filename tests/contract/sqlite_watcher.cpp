@@ -1,3 +1,5 @@
+// engines: sqlite
+
 // Noticing what others commit to the same file.
 
 #include "support/plain_sqlite.hpp"

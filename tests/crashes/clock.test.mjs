@@ -1,17 +1,20 @@
-// engine: sqlite
+// engines: sqlite
+// builds: release
+// tools: faketime
+//
 // The gateway's clock of the day steps by a month, as libfaketime makes it. Its steady clock goes on.
 
 import assert from "node:assert/strict";
 import { readFileSync, renameSync, writeFileSync } from "node:fs";
 import { describe, test } from "node:test";
-import { operatorFile } from "../integration/support/credentials.mjs";
-import { startGateway } from "../integration/support/gateway.mjs";
-import { at, call, fill, subscriptionCount } from "../integration/support/http.mjs";
-import { generator, seed } from "../integration/support/random.mjs";
-import { afterRound, countOf, saveOffset, setRule, trimmedTo } from "../integration/support/retention.mjs";
-import { openSse } from "../integration/support/sse.mjs";
-import { needsCommand } from "../integration/support/tools.mjs";
-import { until } from "../integration/support/wait.mjs";
+import { operatorFile } from "../support/credentials.mjs";
+import { startGateway } from "../support/gateway.mjs";
+import { at, call, fill, subscriptionCount } from "../support/http.mjs";
+import { generator, seed } from "../support/random.mjs";
+import { afterRound, countOf, saveOffset, setRule, trimmedTo } from "../support/retention.mjs";
+import { openSse } from "../support/sse.mjs";
+import { needsCommand } from "../support/tools.mjs";
+import { until } from "../support/wait.mjs";
 import { Load } from "./support/load.mjs";
 import { assertWhole } from "./support/machine.mjs";
 

@@ -1,4 +1,6 @@
-// engine: sqlite
+// engines: sqlite
+// builds: release
+//
 // Another program fills the disk, and the gateway is killed or started meanwhile. The disk is a tmpfs in a mount namespace of its own.
 
 import assert from "node:assert/strict";
@@ -6,12 +8,12 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { appendFileSync, rmSync } from "node:fs";
 import { describe, test } from "node:test";
-import { Gateway, program } from "../integration/support/gateway.mjs";
-import { at, call } from "../integration/support/http.mjs";
-import { run } from "../integration/support/process.mjs";
-import { generator, seed } from "../integration/support/random.mjs";
-import { needsRight } from "../integration/support/tools.mjs";
-import { until, within } from "../integration/support/wait.mjs";
+import { Gateway, program } from "../support/gateway.mjs";
+import { at, call } from "../support/http.mjs";
+import { run } from "../support/process.mjs";
+import { generator, seed } from "../support/random.mjs";
+import { needsRight } from "../support/tools.mjs";
+import { until, within } from "../support/wait.mjs";
 import { Load } from "./support/load.mjs";
 import { withMachine } from "./support/machine.mjs";
 

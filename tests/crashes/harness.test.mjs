@@ -1,10 +1,12 @@
-// engine: sqlite
+// engines: sqlite
+// builds: release
+//
 // The suite can fail: its disk forgets what it may forget, its points kill, and its audit finds a loss.
 
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import { call } from "../integration/support/http.mjs";
-import { sqliteOk } from "../integration/support/process.mjs";
+import { call } from "../support/http.mjs";
+import { sqliteOk } from "../support/process.mjs";
 import { Author } from "./support/author.mjs";
 import { Disk } from "./support/disk.mjs";
 import { withMachine } from "./support/machine.mjs";

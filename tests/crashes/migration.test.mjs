@@ -1,12 +1,14 @@
-// engine: sqlite
+// engines: sqlite
+// builds: release
+//
 // A gateway dies at a write or a sync of its migration. The store must then be whole in one format or the other.
 
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
-import { runToEnd } from "../integration/support/gateway.mjs";
-import { generator, seed } from "../integration/support/random.mjs";
-import { withoutExpiredKey } from "../integration/support/transfer.mjs";
+import { runToEnd } from "../support/gateway.mjs";
+import { generator, seed } from "../support/random.mjs";
+import { withoutExpiredKey } from "../support/transfer.mjs";
 import { amounts, someSurvive, spread } from "./support/choices.mjs";
 import { assertWhole, withMachine } from "./support/machine.mjs";
 import { pointsOf } from "./support/trace.mjs";

@@ -1,11 +1,13 @@
-// engine: sqlite
+// engines: sqlite
+// builds: release
+//
 // Another program commits without a sync, and the power is cut: its event is safe once the gateway has told of it.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { at, call, publish, streamInfo } from "../integration/support/http.mjs";
-import { run, SqliteSession } from "../integration/support/process.mjs";
-import { openSse } from "../integration/support/sse.mjs";
+import { at, call, publish, streamInfo } from "../support/http.mjs";
+import { run, SqliteSession } from "../support/process.mjs";
+import { openSse } from "../support/sse.mjs";
 import { withMachine } from "./support/machine.mjs";
 
 async function publishUnsynced(machine) {

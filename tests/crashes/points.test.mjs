@@ -1,11 +1,14 @@
+// engines: sqlite postgres
+// builds: release
+//
 // A scripted life is rehearsed, to learn its calls. Then it is lived again for each point, on a new store, and ends there.
 
 import assert from "node:assert/strict";
 import { statSync } from "node:fs";
 import { test } from "node:test";
-import { usesPostgres } from "../integration/support/postgres.mjs";
-import { generator, seed } from "../integration/support/random.mjs";
-import { until } from "../integration/support/wait.mjs";
+import { usesPostgres } from "../support/postgres.mjs";
+import { generator, seed } from "../support/random.mjs";
+import { until } from "../support/wait.mjs";
 import { Author, report } from "./support/author.mjs";
 import { amounts, someSurvive, spread } from "./support/choices.mjs";
 import { assertWhole, withMachine } from "./support/machine.mjs";

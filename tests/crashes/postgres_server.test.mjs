@@ -1,14 +1,16 @@
-// engine: postgres
+// engines: postgres
+// builds: release
+//
 // kill -9 of Postgres below a gateway under load, with fsync on.
 
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import { startGateway } from "../integration/support/gateway.mjs";
-import { at, fill, publish, streamInfo, subscriptionCount } from "../integration/support/http.mjs";
-import { withSql } from "../integration/support/postgres.mjs";
-import { generator, seed } from "../integration/support/random.mjs";
-import { subscriptions, transports } from "../integration/support/transports.mjs";
-import { until } from "../integration/support/wait.mjs";
+import { startGateway } from "../support/gateway.mjs";
+import { at, fill, publish, streamInfo, subscriptionCount } from "../support/http.mjs";
+import { withSql } from "../support/postgres.mjs";
+import { generator, seed } from "../support/random.mjs";
+import { subscriptions, transports } from "../support/transports.mjs";
+import { until } from "../support/wait.mjs";
 import { report } from "./support/author.mjs";
 import { amounts } from "./support/choices.mjs";
 import { ask, insist } from "./support/interruption.mjs";

@@ -1,10 +1,13 @@
+// engines: sqlite postgres
+// builds: release
+//
 // One crash after the other on the same store, under load: from outside at a random time, or at a random point, which may lie in
 // the recovery from the crash before.
 
 import { test } from "node:test";
 import { setTimeout as pause } from "node:timers/promises";
-import { usesPostgres } from "../integration/support/postgres.mjs";
-import { generator, seed } from "../integration/support/random.mjs";
+import { usesPostgres } from "../support/postgres.mjs";
+import { generator, seed } from "../support/random.mjs";
 import { report } from "./support/author.mjs";
 import { amounts, oneOf, someSurvive } from "./support/choices.mjs";
 import { Load } from "./support/load.mjs";

@@ -1,16 +1,18 @@
-// engine: sqlite
+// engines: sqlite
+// builds: release
+//
 // The store's files are moved, replaced or made read-only below a gateway under load.
 
 import assert from "node:assert/strict";
 import { chmodSync, copyFileSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { describe, test } from "node:test";
-import { Gateway, runToEnd } from "../integration/support/gateway.mjs";
-import { assertProblem, at, call, fill, streamInfo } from "../integration/support/http.mjs";
-import { sqliteOk } from "../integration/support/process.mjs";
-import { generator, seed } from "../integration/support/random.mjs";
-import { needsRight } from "../integration/support/tools.mjs";
-import { until } from "../integration/support/wait.mjs";
+import { Gateway, runToEnd } from "../support/gateway.mjs";
+import { assertProblem, at, call, fill, streamInfo } from "../support/http.mjs";
+import { sqliteOk } from "../support/process.mjs";
+import { generator, seed } from "../support/random.mjs";
+import { needsRight } from "../support/tools.mjs";
+import { until } from "../support/wait.mjs";
 import { Load } from "./support/load.mjs";
 import { assertWhole, withMachine } from "./support/machine.mjs";
 

@@ -6,9 +6,9 @@ if(TARGET streamld AND CMAKE_BUILD_TYPE STREQUAL "Release" AND NOT STREAMLD_SANI
     target_link_libraries(${library} PRIVATE streamld_options)
   endforeach()
 
-  streamld_node_tests(crashes sqlite postgres)
-  get_directory_property(crash_tests TESTS)
-  list(FILTER crash_tests INCLUDE REGEX "^crashes[.]")
-  set_property(TEST ${crash_tests} APPEND PROPERTY ENVIRONMENT "CRASH_LIBRARY=$<TARGET_FILE:crash_points>")
-  set_property(TEST crashes.clock APPEND PROPERTY ENVIRONMENT "TIMERS_LIBRARY=$<TARGET_FILE:real_timers>")
+  streamld_node_tests(
+    crashes
+    TARGETS crash_points real_timers
+    ENVIRONMENT STREAMLD_TEST_HTTP=1 "CRASH_LIBRARY=$<TARGET_FILE:crash_points>" "TIMERS_LIBRARY=$<TARGET_FILE:real_timers>"
+  )
 endif()

@@ -1,10 +1,13 @@
+// engines: sqlite postgres
+// builds: release
+//
 // Crashes while many keyed streams are updated and compacted. On SQLite, these updates pass through the staging table.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { at } from "../integration/support/http.mjs";
-import { usesPostgres } from "../integration/support/postgres.mjs";
-import { generator, seed } from "../integration/support/random.mjs";
+import { at } from "../support/http.mjs";
+import { usesPostgres } from "../support/postgres.mjs";
+import { generator, seed } from "../support/random.mjs";
 import { amounts, oneOf, someSurvive } from "./support/choices.mjs";
 import { ask, interruptionOf } from "./support/interruption.mjs";
 import { assertWhole, withMachine } from "./support/machine.mjs";

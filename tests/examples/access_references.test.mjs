@@ -1,9 +1,12 @@
-// engine: sqlite
+// engines: sqlite
+// builds: release
+// tools: jq
+//
 // Runs the pages on stream names, authentication and JWTs.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { openManualPage } from "./support/manual_page.mjs";
+import { openManualPage } from "../support/manual_page.mjs";
 
 async function runPage(t, name) {
   const page = await openManualPage(t, `docs/${name}`);

@@ -1,14 +1,18 @@
-// engine: sqlite
+// engines: sqlite
+// builds: release
+// tools: chromium jq
+// load: light
+//
 // web/examples/answer.html and the model that answers it, each interrupted while the other goes on.
 
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { describe, test } from "node:test";
 import { fileURLToPath } from "node:url";
-import { sharedBrowser } from "../browser/support/browser.mjs";
-import { startGateway } from "../integration/support/gateway.mjs";
-import { at, call, publish } from "../integration/support/http.mjs";
-import { until } from "../integration/support/wait.mjs";
+import { sharedBrowser } from "../support/browser.mjs";
+import { startGateway } from "../support/gateway.mjs";
+import { at, call, publish } from "../support/http.mjs";
+import { until } from "../support/wait.mjs";
 
 const program = fileURLToPath(new URL("../../web/examples/model.mjs", import.meta.url));
 const wholeAnswer = /^You asked “What is a log\?”\. (?:[\w,.]+ ){28}done\. $/;

@@ -1,11 +1,14 @@
-// engine: sqlite
+// engines: sqlite
+// builds: release
+// tools: jq
+//
 // docs/operations/backup.md. postgres_backup.test.mjs runs its Postgres commands.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { startGateway } from "../integration/support/gateway.mjs";
-import { openManualPage } from "./support/manual_page.mjs";
-import { namedBlock } from "./support/named_block.mjs";
+import { startGateway } from "../support/gateway.mjs";
+import { openManualPage } from "../support/manual_page.mjs";
+import { namedBlock } from "../support/named_block.mjs";
 
 const page = "docs/operations/backup.md";
 

@@ -1,4 +1,7 @@
-// engine: postgres
+// engines: postgres
+// builds: release
+// tools: jq orms rails
+//
 // The recipes of docs/guides/capture-migrations.md, with Django, Alembic and Active Record on both engines.
 
 import assert from "node:assert/strict";
@@ -6,11 +9,11 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, test } from "node:test";
-import { captureTools } from "../integration/support/capture.mjs";
-import { Gateway, startGateway } from "../integration/support/gateway.mjs";
-import { freshDatabase } from "../integration/support/postgres.mjs";
-import { run } from "../integration/support/process.mjs";
-import { until } from "../integration/support/wait.mjs";
+import { captureTools } from "../support/capture.mjs";
+import { Gateway, startGateway } from "../support/gateway.mjs";
+import { freshDatabase } from "../support/postgres.mjs";
+import { run } from "../support/process.mjs";
+import { until } from "../support/wait.mjs";
 import { alembic, django, openProject, rails } from "./support/frameworks.mjs";
 
 async function freshFile() {

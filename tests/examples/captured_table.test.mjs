@@ -1,16 +1,19 @@
-// engine: postgres
+// engines: postgres
+// builds: release
+// tools: chromium jq
+//
 // "Make any table live" in README.md: sqlite3 and psql change a captured table, and React follows in Chromium.
 
 import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { describe, test } from "node:test";
-import { sharedBrowser } from "../browser/support/browser.mjs";
-import { bundle } from "../client/support/bundle.mjs";
-import { assertWantsMoreRights, bearer, jwt, operatorFile } from "../integration/support/credentials.mjs";
-import { program, startGateway } from "../integration/support/gateway.mjs";
-import { call } from "../integration/support/http.mjs";
-import { run } from "../integration/support/process.mjs";
-import { until } from "../integration/support/wait.mjs";
+import { sharedBrowser } from "../support/browser.mjs";
+import { bundle } from "../support/bundle.mjs";
+import { assertWantsMoreRights, bearer, jwt, operatorFile } from "../support/credentials.mjs";
+import { program, startGateway } from "../support/gateway.mjs";
+import { call } from "../support/http.mjs";
+import { run } from "../support/process.mjs";
+import { until } from "../support/wait.mjs";
 
 const readme = await readFile(new URL("../../README.md", import.meta.url), "utf8");
 const [, component, commands] = /^## Make any table live$.*?^```jsx.*?\n(.*?)^```$.*?^```sh\n(.*?)\n```$/ms.exec(readme);

@@ -1,10 +1,13 @@
-// engine: sqlite
+// engines: sqlite
+// builds: release
+// tools: jq
+//
 // docs/guides/command-line.md.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { until } from "../integration/support/wait.mjs";
-import { openManualPage } from "./support/manual_page.mjs";
+import { openManualPage } from "../support/manual_page.mjs";
+import { until } from "../support/wait.mjs";
 
 test("the examples print what the guide shows, and the commands that it mentions work", async (t) => {
   const manual = await openManualPage(t, "docs/guides/command-line.md");

@@ -1,12 +1,15 @@
-// engine: sqlite
+// engines: sqlite
+// builds: release
+// tools: jq
+//
 // Runs docs/operations/configuration.md, and compares its tables of units with the program.
 
 import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { test } from "node:test";
-import { runToEnd } from "../integration/support/gateway.mjs";
-import { until } from "../integration/support/wait.mjs";
-import { openManualPage } from "./support/manual_page.mjs";
+import { runToEnd } from "../support/gateway.mjs";
+import { openManualPage } from "../support/manual_page.mjs";
+import { until } from "../support/wait.mjs";
 
 const path = "docs/operations/configuration.md";
 

@@ -1,10 +1,13 @@
-// engine: sqlite
+// engines: sqlite
+// builds: release
+// tools: jq
+//
 // The recipes of docs/guides/curl.md print what the page shows.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { until } from "../integration/support/wait.mjs";
-import { openManualPage } from "./support/manual_page.mjs";
+import { openManualPage } from "../support/manual_page.mjs";
+import { until } from "../support/wait.mjs";
 
 test("the curl recipes print what the page shows", async (t) => {
   const page = await openManualPage(t, "docs/guides/curl.md");

@@ -1,12 +1,15 @@
-// engine: sqlite
+// engines: sqlite
+// builds: release
+// tools: jq
+//
 // docs/reference/errors.md describes every error of the gateway, and its examples work.
 
 import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { test } from "node:test";
-import { until } from "../integration/support/wait.mjs";
-import { WsClient } from "../integration/support/websocket.mjs";
-import { openManualPage } from "./support/manual_page.mjs";
+import { openManualPage } from "../support/manual_page.mjs";
+import { until } from "../support/wait.mjs";
+import { WsClient } from "../support/websocket.mjs";
 import { responseChecker } from "./support/responses.mjs";
 
 const path = "docs/reference/errors.md";

@@ -1,9 +1,12 @@
-// engine: sqlite
+// engines: sqlite
+// builds: release
+// tools: jq
+//
 // Runs the reference pages for JSON-LD, Durable Streams, CloudEvents and JSON Schema.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { openManualPage } from "./support/manual_page.mjs";
+import { openManualPage } from "../support/manual_page.mjs";
 import { responseChecker } from "./support/responses.mjs";
 
 async function runPage(t, name) {

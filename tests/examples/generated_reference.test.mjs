@@ -1,4 +1,7 @@
-// engine: sqlite
+// engines: sqlite
+// builds: release
+// tools: jq orms
+//
 // The manual agrees with the program: the generated pages are current, and no page mentions an option that does not exist.
 
 import assert from "node:assert/strict";
@@ -7,8 +10,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, before, describe, test } from "node:test";
 import { fileURLToPath } from "node:url";
-import { program } from "../integration/support/gateway.mjs";
-import { run } from "../integration/support/process.mjs";
+import { program } from "../support/gateway.mjs";
+import { run } from "../support/process.mjs";
 
 const root = fileURLToPath(new URL("../..", import.meta.url));
 const read = (...parts) => readFile(join(...parts), "utf8");

@@ -1,9 +1,12 @@
-// engine: sqlite
+// engines: sqlite
+// builds: release
+// tools: jq
+//
 // The pages of the HTTP reference: their examples, and the responses that they describe without an example.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { openManualPage } from "./support/manual_page.mjs";
+import { openManualPage } from "../support/manual_page.mjs";
 import { responseChecker } from "./support/responses.mjs";
 
 async function runPage(t, name) {

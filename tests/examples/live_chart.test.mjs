@@ -1,16 +1,19 @@
-// engine: sqlite
+// engines: sqlite
+// builds: release
+// tools: chromium jq proxies
+//
 // Runs docs/guides/live-chart.md, and uses its page in Chromium, directly and behind the documented nginx.
 
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { sharedBrowser } from "../browser/support/browser.mjs";
-import { makeCertificate } from "../integration/support/certificate.mjs";
-import { freePort } from "../integration/support/port.mjs";
-import { configuration } from "../proxies/support/manual_site.mjs";
-import { changed, runPastedBlock, startServer } from "../proxies/support/proxies.mjs";
-import { openChartGuide } from "./support/live_chart.mjs";
-import { namedBlock } from "./support/named_block.mjs";
-import { shows } from "./support/web_page.mjs";
+import { sharedBrowser } from "../support/browser.mjs";
+import { makeCertificate } from "../support/certificate.mjs";
+import { openChartGuide } from "../support/live_chart.mjs";
+import { configuration } from "../support/manual_site.mjs";
+import { namedBlock } from "../support/named_block.mjs";
+import { freePort } from "../support/port.mjs";
+import { changed, runPastedBlock, startServer } from "../support/proxies.mjs";
+import { shows } from "../support/web_page.mjs";
 
 describe("the guide to a live chart", () => {
   const open = sharedBrowser();

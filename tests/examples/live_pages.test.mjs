@@ -1,14 +1,17 @@
-// engine: sqlite
+// engines: sqlite
+// builds: release
+// tools: chromium jq
+//
 // web/examples/table.html, job.html and room.html, each with somebody who comes late.
 
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { fileURLToPath } from "node:url";
-import { sharedBrowser } from "../browser/support/browser.mjs";
-import { sharedGateway } from "../integration/support/gateway.mjs";
-import { at, call, publish, streamInfo } from "../integration/support/http.mjs";
-import { run } from "../integration/support/process.mjs";
-import { until } from "../integration/support/wait.mjs";
+import { sharedBrowser } from "../support/browser.mjs";
+import { sharedGateway } from "../support/gateway.mjs";
+import { at, call, publish, streamInfo } from "../support/http.mjs";
+import { run } from "../support/process.mjs";
+import { until } from "../support/wait.mjs";
 
 const shows = (page, selector, ...texts) =>
   until(async () => `${await page.locator(selector).allTextContents()}` === `${texts}`, `${selector}: ${texts}`);

@@ -1,11 +1,14 @@
-// engine: sqlite
+// engines: sqlite
+// builds: release
+// tools: chromium jq
+//
 // Runs docs/guides/live-tables.md, and uses its page in Chromium. live_pages.test.mjs covers the presence example.
 
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { sharedBrowser } from "../browser/support/browser.mjs";
-import { openManualPage } from "./support/manual_page.mjs";
-import { shows } from "./support/web_page.mjs";
+import { sharedBrowser } from "../support/browser.mjs";
+import { openManualPage } from "../support/manual_page.mjs";
+import { shows } from "../support/web_page.mjs";
 
 const showsRows = (page, prices) => shows(page, "td", ...Object.entries(prices).flatMap((row) => [...row, "Remove"]));
 

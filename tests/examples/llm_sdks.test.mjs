@@ -1,4 +1,7 @@
-// engine: sqlite
+// engines: sqlite
+// builds: release
+// tools: jq
+//
 // Runs the SDK recipes of docs/guides/llm-streaming.md with the real packages, against a mock model.
 
 import assert from "node:assert/strict";
@@ -9,8 +12,8 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { fileURLToPath } from "node:url";
 import { DefaultChatTransport, readUIMessageStream } from "ai";
-import { Inbox, until } from "../integration/support/wait.mjs";
-import { openManualPage } from "./support/manual_page.mjs";
+import { openManualPage } from "../support/manual_page.mjs";
+import { Inbox, until } from "../support/wait.mjs";
 
 const named = (data) => `event: ${data.type}\ndata: ${JSON.stringify(data)}\n\n`;
 const choice = (fields) => `data: ${JSON.stringify({ choices: [{ index: 0, delta: {}, ...fields }] })}\n\n`;

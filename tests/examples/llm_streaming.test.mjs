@@ -1,14 +1,17 @@
-// engine: sqlite
+// engines: sqlite
+// builds: release
+// tools: chromium jq
+//
 // Runs docs/guides/llm-streaming.md, and uses its page in Chromium.
 
 import assert from "node:assert/strict";
 import { rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { describe, it } from "node:test";
-import { sharedBrowser } from "../browser/support/browser.mjs";
-import { until } from "../integration/support/wait.mjs";
-import { openManualPage } from "./support/manual_page.mjs";
-import { shows } from "./support/web_page.mjs";
+import { sharedBrowser } from "../support/browser.mjs";
+import { openManualPage } from "../support/manual_page.mjs";
+import { until } from "../support/wait.mjs";
+import { shows } from "../support/web_page.mjs";
 
 const path = "docs/guides/llm-streaming.md";
 const beginning = "You asked: Why? ";

@@ -1,14 +1,18 @@
-// engine: postgres
+// engines: postgres
+// builds: release
+// tools: chromium jq orms
+// load: light
+//
 // Django and Alembic migrate captured tables on both engines, while a page in Chromium shows them. Each migration has
 // its own table, and all run together, because a repair waits until the schema has been unchanged for some seconds.
 
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import { sharedBrowser } from "../browser/support/browser.mjs";
-import { bundle } from "../client/support/bundle.mjs";
-import { byId, captureTools } from "../integration/support/capture.mjs";
-import { startGateway } from "../integration/support/gateway.mjs";
-import { until } from "../integration/support/wait.mjs";
+import { sharedBrowser } from "../support/browser.mjs";
+import { bundle } from "../support/bundle.mjs";
+import { byId, captureTools } from "../support/capture.mjs";
+import { startGateway } from "../support/gateway.mjs";
+import { until } from "../support/wait.mjs";
 import { alembic, django, openProject } from "./support/frameworks.mjs";
 
 const batch = (operation) => `with op.batch_alter_table(TABLE) as batch: batch.${operation}`;

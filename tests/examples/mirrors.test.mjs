@@ -1,9 +1,12 @@
-// engine: sqlite
+// engines: sqlite
+// builds: release
+// tools: jq
+//
 // docs/operations/mirrors.md
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { openManualPage } from "./support/manual_page.mjs";
+import { openManualPage } from "../support/manual_page.mjs";
 
 test("the mirror of the manual serves its copy without the upstream, and gets a new epoch when promoted", async (t) => {
   const page = await openManualPage(t, "docs/operations/mirrors.md");

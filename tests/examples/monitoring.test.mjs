@@ -1,12 +1,15 @@
-// engine: sqlite
+// engines: sqlite
+// builds: release
+// tools: jq prometheus
+//
 // docs/operations/monitoring.md
 
 import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { test } from "node:test";
-import { needsCommand } from "../integration/support/tools.mjs";
-import { until } from "../integration/support/wait.mjs";
-import { openManualPage } from "./support/manual_page.mjs";
+import { openManualPage } from "../support/manual_page.mjs";
+import { needsCommand } from "../support/tools.mjs";
+import { until } from "../support/wait.mjs";
 
 const path = "docs/operations/monitoring.md";
 const read = (name) => readFile(new URL(`../../${name}`, import.meta.url), "utf8");

@@ -1,11 +1,14 @@
-// engine: postgres
+// engines: postgres
+// builds: release
+// tools: jq
+//
 // docs/operations/moving-a-store.md.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { freshDatabase } from "../integration/support/postgres.mjs";
-import { openManualPage } from "./support/manual_page.mjs";
-import { namedBlock } from "./support/named_block.mjs";
+import { openManualPage } from "../support/manual_page.mjs";
+import { namedBlock } from "../support/named_block.mjs";
+import { freshDatabase } from "../support/postgres.mjs";
 
 const path = "docs/operations/moving-a-store.md";
 const documentedUrl = "postgres://streamld@127.0.0.1/streamld";

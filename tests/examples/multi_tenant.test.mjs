@@ -1,18 +1,21 @@
-// engine: postgres
+// engines: postgres
+// builds: release
+// tools: chromium example jq
+//
 // The application in web/tenants-example/, started as `./dev example` starts it, and the excerpts in its guide.
 
 import assert from "node:assert/strict";
 import { readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { describe, test } from "node:test";
 import { fileURLToPath } from "node:url";
-import { sharedBrowser } from "../browser/support/browser.mjs";
-import { captureTools } from "../integration/support/capture.mjs";
-import { bearer } from "../integration/support/credentials.mjs";
-import { freshDatabase, psqlOk, withSql } from "../integration/support/postgres.mjs";
-import { until, within } from "../integration/support/wait.mjs";
-import { openManualPage } from "./support/manual_page.mjs";
-import { namedBlock } from "./support/named_block.mjs";
-import { shows } from "./support/web_page.mjs";
+import { sharedBrowser } from "../support/browser.mjs";
+import { captureTools } from "../support/capture.mjs";
+import { bearer } from "../support/credentials.mjs";
+import { openManualPage } from "../support/manual_page.mjs";
+import { namedBlock } from "../support/named_block.mjs";
+import { freshDatabase, psqlOk, withSql } from "../support/postgres.mjs";
+import { until, within } from "../support/wait.mjs";
+import { shows } from "../support/web_page.mjs";
 
 const guide = "docs/guides/multi-tenant.md";
 const root = fileURLToPath(new URL("../../", import.meta.url));

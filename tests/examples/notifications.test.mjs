@@ -1,12 +1,15 @@
-// engine: sqlite
+// engines: sqlite
+// builds: release
+// tools: chromium jq
+//
 // Runs docs/guides/notifications.md, and uses its page in Chromium.
 
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { sharedBrowser } from "../browser/support/browser.mjs";
-import { openManualPage } from "./support/manual_page.mjs";
-import { namedBlock } from "./support/named_block.mjs";
-import { shows } from "./support/web_page.mjs";
+import { sharedBrowser } from "../support/browser.mjs";
+import { openManualPage } from "../support/manual_page.mjs";
+import { namedBlock } from "../support/named_block.mjs";
+import { shows } from "../support/web_page.mjs";
 
 const path = "docs/guides/notifications.md";
 

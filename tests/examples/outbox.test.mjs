@@ -1,7 +1,9 @@
-// engine: sqlite
+// engines: sqlite
+// builds: release
+// tools: jq orms
 
 import { test } from "node:test";
-import { startGateway } from "../integration/support/gateway.mjs";
+import { startGateway } from "../support/gateway.mjs";
 import { assertEachOrderCountsOnce, assertStopsAtGap, assertStreamFollowsModel, example } from "./support/outbox.mjs";
 
 test("outbox_sqlite.py: each order counts once, and a gap is an error", async (t) => {

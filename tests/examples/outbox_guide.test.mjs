@@ -1,11 +1,14 @@
-// engine: postgres
+// engines: postgres
+// builds: release
+// tools: jq python
+//
 // Runs docs/guides/outbox.md and docs/guides/exactly-once.md, which cover both engines.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { freshDatabase } from "../integration/support/postgres.mjs";
-import { python } from "../integration/support/tools.mjs";
-import { openManualPage } from "./support/manual_page.mjs";
+import { openManualPage } from "../support/manual_page.mjs";
+import { freshDatabase } from "../support/postgres.mjs";
+import { python } from "../support/tools.mjs";
 import { usePythonClient } from "./support/python_client.mjs";
 
 async function openGuide(t, path) {

@@ -1,4 +1,8 @@
-// engine: sqlite
+// engines: sqlite
+// builds: release
+// tools: chromium jq
+// load: long
+//
 // The pages of web/examples/ in Chromium, as the gateway serves them and as copies on somebody's own site.
 
 import assert from "node:assert/strict";
@@ -6,11 +10,11 @@ import { once } from "node:events";
 import { readFile } from "node:fs/promises";
 import { createServer } from "node:http";
 import { describe, test } from "node:test";
-import { sharedBrowser } from "../browser/support/browser.mjs";
-import { startGateway } from "../integration/support/gateway.mjs";
-import { call, publish, publishBatch } from "../integration/support/http.mjs";
-import { renewEpochs } from "../integration/support/restore.mjs";
-import { until } from "../integration/support/wait.mjs";
+import { sharedBrowser } from "../support/browser.mjs";
+import { startGateway } from "../support/gateway.mjs";
+import { call, publish, publishBatch } from "../support/http.mjs";
+import { renewEpochs } from "../support/restore.mjs";
+import { until } from "../support/wait.mjs";
 
 const pages = ["eventsource.html", "websocket.html", "client.html"];
 

@@ -1,12 +1,15 @@
-// engine: postgres
+// engines: postgres
+// builds: release
+// tools: jq
+//
 // The Postgres commands of docs/operations/backup.md.
 
 import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { test } from "node:test";
-import { startGateway } from "../integration/support/gateway.mjs";
-import { call, fill } from "../integration/support/http.mjs";
-import { openManualPage } from "./support/manual_page.mjs";
+import { startGateway } from "../support/gateway.mjs";
+import { call, fill } from "../support/http.mjs";
+import { openManualPage } from "../support/manual_page.mjs";
 
 test("a reader gets a gap after a dump is restored", async (t) => {
   const gateway = await startGateway(t);

@@ -1,12 +1,15 @@
-// engine: postgres
+// engines: postgres
+// builds: release
+// tools: jq orms
+//
 // Migration tools drop tables that they do not know, unless they are configured as docs/reference/sql.md says.
 
 import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { test } from "node:test";
-import { startGateway } from "../integration/support/gateway.mjs";
-import { run } from "../integration/support/process.mjs";
-import { needsCommand, python } from "../integration/support/tools.mjs";
+import { startGateway } from "../support/gateway.mjs";
+import { run } from "../support/process.mjs";
+import { needsCommand, python } from "../support/tools.mjs";
 
 // Prints what Alembic would do to the tables of a database whose application has none.
 const autogenerate = `

@@ -1,8 +1,10 @@
-// engine: postgres
+// engines: postgres
+// builds: release
+// tools: jq orms
 
 import { test } from "node:test";
-import { startGateway } from "../integration/support/gateway.mjs";
-import { python } from "../integration/support/tools.mjs";
+import { startGateway } from "../support/gateway.mjs";
+import { python } from "../support/tools.mjs";
 import { assertEachOrderCountsOnce, assertStopsAtGap, assertStreamFollowsModel, example } from "./support/outbox.mjs";
 
 test("outbox_postgres.py: each order counts once, and a gap is an error", async (t) => {

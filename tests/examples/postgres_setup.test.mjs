@@ -1,11 +1,14 @@
-// engine: postgres
+// engines: postgres
+// builds: release
+// tools: jq
+//
 // docs/operations/postgres.md, with unique database and role names because other tests share the server.
 
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { test } from "node:test";
-import { psqlOk, sharedServer, withParts, withSql } from "../integration/support/postgres.mjs";
-import { openManualPage } from "./support/manual_page.mjs";
+import { openManualPage } from "../support/manual_page.mjs";
+import { psqlOk, sharedServer, withParts, withSql } from "../support/postgres.mjs";
 
 test("the Postgres page sets up two gateways, and one with a restricted role", async (t) => {
   const server = sharedServer();

@@ -1,11 +1,14 @@
-// engine: sqlite
+// engines: sqlite
+// builds: release
+// tools: chromium jq
+//
 // Runs docs/guides/private-streams.md, and uses its pages in Chromium.
 
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { sharedBrowser } from "../browser/support/browser.mjs";
-import { openManualPage } from "./support/manual_page.mjs";
-import { shows } from "./support/web_page.mjs";
+import { sharedBrowser } from "../support/browser.mjs";
+import { openManualPage } from "../support/manual_page.mjs";
+import { shows } from "../support/web_page.mjs";
 
 describe("the guide to private streams", () => {
   const open = sharedBrowser();

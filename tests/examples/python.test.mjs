@@ -1,4 +1,7 @@
-// engine: sqlite
+// engines: sqlite
+// builds: release
+// tools: chromium fastapi gunicorn jq orms
+//
 // Installs the Python client from a git URL and from its wheel, runs docs/guides/python.md, and uses its backend from Chromium.
 
 import assert from "node:assert/strict";
@@ -6,11 +9,11 @@ import { readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { describe, it } from "node:test";
 import { fileURLToPath } from "node:url";
-import { sharedBrowser } from "../browser/support/browser.mjs";
-import { python } from "../integration/support/tools.mjs";
-import { until } from "../integration/support/wait.mjs";
-import { openManualPage } from "./support/manual_page.mjs";
-import { shows } from "./support/web_page.mjs";
+import { sharedBrowser } from "../support/browser.mjs";
+import { openManualPage } from "../support/manual_page.mjs";
+import { python } from "../support/tools.mjs";
+import { until } from "../support/wait.mjs";
+import { shows } from "../support/web_page.mjs";
 
 const root = fileURLToPath(new URL("../..", import.meta.url));
 // The environments use Debian's pip, setuptools, httpx and web frameworks, so the test needs no network.

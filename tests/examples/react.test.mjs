@@ -1,4 +1,7 @@
-// engine: sqlite
+// engines: sqlite
+// builds: release
+// tools: chromium jq
+//
 // Runs docs/guides/react.md with Vite, and uses the application in Chromium. Installing React and Vite needs the network,
 // so they come from this repository instead.
 
@@ -7,9 +10,9 @@ import { mkdir, symlink } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { describe, it } from "node:test";
 import { fileURLToPath } from "node:url";
-import { sharedBrowser } from "../browser/support/browser.mjs";
-import { openManualPage } from "./support/manual_page.mjs";
-import { shows } from "./support/web_page.mjs";
+import { sharedBrowser } from "../support/browser.mjs";
+import { openManualPage } from "../support/manual_page.mjs";
+import { shows } from "../support/web_page.mjs";
 
 const repository = fileURLToPath(new URL("../..", import.meta.url));
 

@@ -1,14 +1,17 @@
-// engine: postgres
+// engines: postgres
+// builds: release
+// tools: jq
+//
 // docs/operations/remove.md must leave the application's database as it was before streamld, on both engines.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { captureTools } from "../integration/support/capture.mjs";
-import { startGateway } from "../integration/support/gateway.mjs";
-import { PostgresServer, psqlOk } from "../integration/support/postgres.mjs";
-import { sqliteOk } from "../integration/support/process.mjs";
-import { openManualPage } from "./support/manual_page.mjs";
-import { namedBlock } from "./support/named_block.mjs";
+import { captureTools } from "../support/capture.mjs";
+import { startGateway } from "../support/gateway.mjs";
+import { openManualPage } from "../support/manual_page.mjs";
+import { namedBlock } from "../support/named_block.mjs";
+import { PostgresServer, psqlOk } from "../support/postgres.mjs";
+import { sqliteOk } from "../support/process.mjs";
 
 const path = "docs/operations/remove.md";
 

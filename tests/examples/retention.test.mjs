@@ -1,10 +1,13 @@
-// engine: sqlite
+// engines: sqlite
+// builds: release
+// tools: jq
+//
 // docs/operations/retention.md.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { until } from "../integration/support/wait.mjs";
-import { openManualPage } from "./support/manual_page.mjs";
+import { openManualPage } from "../support/manual_page.mjs";
+import { until } from "../support/wait.mjs";
 
 test("the examples print what the page shows, and the rule deletes what the preview predicted", async (t) => {
   const manual = await openManualPage(t, "docs/operations/retention.md");

@@ -1,9 +1,12 @@
-// engine: sqlite
+// engines: sqlite
+// builds: release
+// tools: jq
+//
 // docs/operations/security.md
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { openManualPage } from "./support/manual_page.mjs";
+import { openManualPage } from "../support/manual_page.mjs";
 
 test("the security page sets up tokens, CORS and TLS", async (t) => {
   const page = await openManualPage(t, "docs/operations/security.md");

@@ -1,12 +1,15 @@
-// engine: postgres
+// engines: postgres
+// builds: release
+// tools: jq
+//
 // Runs the statements of docs/reference/sql.md on both engines, and checks the example in cpp-library.md.
 
 import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { test } from "node:test";
-import { startGateway } from "../integration/support/gateway.mjs";
-import { run } from "../integration/support/process.mjs";
-import { openManualPage } from "./support/manual_page.mjs";
+import { startGateway } from "../support/gateway.mjs";
+import { openManualPage } from "../support/manual_page.mjs";
+import { run } from "../support/process.mjs";
 
 const read = (path) => readFile(new URL(`../../${path}`, import.meta.url), "utf8");
 

@@ -1,4 +1,7 @@
-// engine: sqlite
+// engines: sqlite
+// builds: release
+// tools: jq
+//
 // The log messages that docs/operations/troubleshooting.md quotes in its headings must exist in the sources.
 
 import assert from "node:assert/strict";

@@ -1,10 +1,13 @@
-// engine: sqlite
+// engines: sqlite
+// builds: release
+// tools: chromium jq
+//
 // docs/tutorial.md, with its web page open in Chromium.
 
 import { describe, test } from "node:test";
-import { sharedBrowser } from "../browser/support/browser.mjs";
-import { until } from "../integration/support/wait.mjs";
-import { openManualPage } from "./support/manual_page.mjs";
+import { sharedBrowser } from "../support/browser.mjs";
+import { openManualPage } from "../support/manual_page.mjs";
+import { until } from "../support/wait.mjs";
 
 describe("the tutorial", () => {
   const open = sharedBrowser();

@@ -1,13 +1,16 @@
-// engine: sqlite
+// engines: sqlite
+// builds: release
+// tools: jq
+//
 // The store commands of docs/operations/upgrade.md and docs/operations/migrate-format-1.md.
 // tests/packages/debian.test.mjs runs the package commands.
 
 import assert from "node:assert/strict";
 import { copyFile } from "node:fs/promises";
 import { test } from "node:test";
-import { startGateway } from "../integration/support/gateway.mjs";
-import { fill, streamInfo } from "../integration/support/http.mjs";
-import { openManualPage } from "./support/manual_page.mjs";
+import { startGateway } from "../support/gateway.mjs";
+import { fill, streamInfo } from "../support/http.mjs";
+import { openManualPage } from "../support/manual_page.mjs";
 
 test("a downgrade returns to the backup made before the upgrade, with a new epoch", async (t) => {
   const gateway = await startGateway(t);

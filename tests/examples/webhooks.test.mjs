@@ -1,10 +1,13 @@
-// engine: sqlite
+// engines: sqlite
+// builds: release
+// tools: jq
+//
 // Runs docs/guides/webhooks.md.
 
 import assert from "node:assert/strict";
 import { createHmac } from "node:crypto";
 import { test } from "node:test";
-import { openManualPage } from "./support/manual_page.mjs";
+import { openManualPage } from "../support/manual_page.mjs";
 
 test("the webhooks guide", async (t) => {
   const page = await openManualPage(t, "docs/guides/webhooks.md");

@@ -1,15 +1,18 @@
-// engine: sqlite
+// engines: sqlite
+// builds: release
+// tools: jq
+//
 // Replays the conversation of docs/reference/websocket.md, whose blocks are marked `json send` and `json receive`.
 
 import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { test } from "node:test";
 import WebSocket from "ws";
-import { operatorFile } from "../integration/support/credentials.mjs";
-import { startGateway } from "../integration/support/gateway.mjs";
-import { publish } from "../integration/support/http.mjs";
-import { Inbox } from "../integration/support/wait.mjs";
-import { withWs } from "../integration/support/websocket.mjs";
+import { operatorFile } from "../support/credentials.mjs";
+import { startGateway } from "../support/gateway.mjs";
+import { publish } from "../support/http.mjs";
+import { Inbox } from "../support/wait.mjs";
+import { withWs } from "../support/websocket.mjs";
 
 const markdown = await readFile(new URL("../../docs/reference/websocket.md", import.meta.url), "utf8");
 const blocks = [...markdown.matchAll(/^```(.+)\n([\s\S]*?)^```$/gm)].map(([, info, text]) => ({ info, text }));

@@ -1,14 +1,17 @@
-// engine: postgres
+// engines: postgres
+// builds: release
+// tools: jq python
+//
 // Runs docs/guides/workers.md and docs/guides/workers-scaling.md. Only the advisory lock uses Postgres; the store is SQLite.
 
 import assert from "node:assert/strict";
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
-import { freshDatabase } from "../integration/support/postgres.mjs";
-import { python } from "../integration/support/tools.mjs";
-import { until } from "../integration/support/wait.mjs";
-import { openManualPage } from "./support/manual_page.mjs";
+import { openManualPage } from "../support/manual_page.mjs";
+import { freshDatabase } from "../support/postgres.mjs";
+import { python } from "../support/tools.mjs";
+import { until } from "../support/wait.mjs";
 import { usePythonClient } from "./support/python_client.mjs";
 
 const offset = async (page, stream) => (await (await fetch(`${page.url()}/streams/${stream}/consumers/receipts`)).json()).offset;

@@ -1,3 +1,6 @@
+// engines: sqlite
+// builds: release
+//
 // The failover test's checker must accept correct histories and reject each kind of incorrect one.
 
 import assert from "node:assert/strict";

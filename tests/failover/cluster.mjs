@@ -4,9 +4,9 @@ import { spawn } from "node:child_process";
 import { closeSync, openSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
-import { freePort } from "../integration/support/port.mjs";
-import { binaries, SqlSession, serverFolder, serverUser, withSql } from "../integration/support/postgres.mjs";
-import { until, within } from "../integration/support/wait.mjs";
+import { freePort } from "../support/port.mjs";
+import { binaries, SqlSession, serverFolder, serverUser, withSql } from "../support/postgres.mjs";
+import { until, within } from "../support/wait.mjs";
 
 const timeoutSeconds = 180;
 const freeAddress = async () => `127.0.0.1:${await freePort()}`;

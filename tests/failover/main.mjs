@@ -5,7 +5,7 @@ import { mkdirSync, readFileSync, rmSync } from "node:fs";
 import { constants } from "node:os";
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
-import { program } from "../integration/support/gateway.mjs";
+import { program } from "../support/gateway.mjs";
 import { check } from "./checker.mjs";
 import { formatReport } from "./report.mjs";
 import { Scenario } from "./scenario.mjs";

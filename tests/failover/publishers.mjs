@@ -3,7 +3,7 @@
 
 import { once } from "node:events";
 import WebSocket from "ws";
-import { until } from "../integration/support/wait.mjs";
+import { until } from "../support/wait.mjs";
 
 const tickMs = 10;
 const retryMs = 100;

@@ -1,8 +1,8 @@
 // One run in one replication mode: starts the cluster, the gateways and the load, kills primaries, and returns the history.
 
 import { setTimeout as pause } from "node:timers/promises";
-import { Gateway } from "../integration/support/gateway.mjs";
-import { until } from "../integration/support/wait.mjs";
+import { Gateway } from "../support/gateway.mjs";
+import { until } from "../support/wait.mjs";
 import { Cluster } from "./cluster.mjs";
 import { Publishers } from "./publishers.mjs";
 import { Subscriber } from "./subscriber.mjs";

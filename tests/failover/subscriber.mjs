@@ -1,8 +1,8 @@
 // A subscriber of one stream or pattern, over SSE or WebSocket. It records everything that it receives, for checker.mjs.
 
 import { setTimeout as pause } from "node:timers/promises";
-import { SseParser } from "../integration/support/sse.mjs";
 import { isPassingError, Line, unexpected } from "../soak/line.mjs";
+import { SseParser } from "../support/sse.mjs";
 
 export class Subscriber {
   /** A gap ends a segment and starts the next. Each is {after, events, gap}; see checker.mjs. */

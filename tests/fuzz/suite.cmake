@@ -35,13 +35,11 @@ endif()
 streamld_fuzz_group(seeded "" ${fuzz_sources} fuzz/mutator.cpp fuzz/seeded_main.cpp)
 foreach(target IN LISTS fuzz_targets)
   string(JSON mutations GET "${fuzz_plan}" ${target} short)
-  add_test(NAME fuzz.${target}
-           COMMAND streamld_fuzz ${target} "${CMAKE_CURRENT_LIST_DIR}/corpus/${target}.txt" ${mutations}
-  )
-  # The program prints the input when it is aborted.
-  set_tests_properties(
+  streamld_test(
     fuzz.${target}
-    PROPERTIES LABELS fuzz TIMEOUT ${unit_timeout}
-               ENVIRONMENT "ASAN_OPTIONS=abort_on_error=1;UBSAN_OPTIONS=abort_on_error=1:print_stacktrace=1"
+    COMMAND streamld_fuzz ${target} "${CMAKE_CURRENT_LIST_DIR}/corpus/${target}.txt" ${mutations}
+    TARGETS streamld_fuzz BUILDS asan TIMEOUT ${unit_timeout}
+    # The program prints the input when it is aborted.
+    ENVIRONMENT ASAN_OPTIONS=abort_on_error=1 UBSAN_OPTIONS=abort_on_error=1:print_stacktrace=1
   )
 endforeach()

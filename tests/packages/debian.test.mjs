@@ -1,4 +1,8 @@
-// engine: sqlite
+// engines: sqlite
+// builds: release
+// tools: debian git iproute registry
+// load: long
+//
 // The Debian package, as an operator uses it: on a machine without the checkout.
 
 import assert from "node:assert/strict";
@@ -9,10 +13,10 @@ import { dirname, join } from "node:path";
 import { after, before, describe, it } from "node:test";
 import { fileURLToPath } from "node:url";
 import { gunzipSync } from "node:zlib";
-import { namedBlock } from "../examples/support/named_block.mjs";
-import { program } from "../integration/support/gateway.mjs";
-import { needsCommand, needsRight } from "../integration/support/tools.mjs";
-import { runOk } from "./support/run.mjs";
+import { program } from "../support/gateway.mjs";
+import { namedBlock } from "../support/named_block.mjs";
+import { runOk } from "../support/run.mjs";
+import { needsCommand, needsRight } from "../support/tools.mjs";
 
 const here = fileURLToPath(new URL(".", import.meta.url));
 const machine = join(here, "another_machine.sh");

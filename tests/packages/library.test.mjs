@@ -1,4 +1,8 @@
-// engine: sqlite
+// engines: sqlite
+// builds: release
+// tools: git iproute registry
+// load: long
+//
 // The store as a C++ library of another project, which says nothing of C++20 or of our folders: the example is built with
 // what the README of the store prints.
 
@@ -8,9 +12,9 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { after, before, describe, it } from "node:test";
 import { fileURLToPath } from "node:url";
-import { program } from "../integration/support/gateway.mjs";
-import { needsCommand } from "../integration/support/tools.mjs";
-import { runOk } from "./support/run.mjs";
+import { program } from "../support/gateway.mjs";
+import { runOk } from "../support/run.mjs";
+import { needsCommand } from "../support/tools.mjs";
 
 const root = fileURLToPath(new URL("../..", import.meta.url));
 const cmake = process.env.STREAMLD_TEST_CMAKE ?? "cmake";

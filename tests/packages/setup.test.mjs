@@ -1,4 +1,8 @@
-// engine: sqlite
+// engines: sqlite
+// builds: release
+// tools: git iproute registry
+// load: long
+//
 // The packages that `./dev setup --build` chooses, on a copy of this machine that claims to be another distribution.
 
 import assert from "node:assert/strict";
@@ -7,8 +11,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, it } from "node:test";
 import { fileURLToPath } from "node:url";
-import { run } from "../integration/support/process.mjs";
-import { needsRight } from "../integration/support/tools.mjs";
+import { run } from "../support/process.mjs";
+import { needsRight } from "../support/tools.mjs";
 
 const here = fileURLToPath(new URL(".", import.meta.url));
 const machine = join(here, "another_machine.sh");

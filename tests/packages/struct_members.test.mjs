@@ -1,11 +1,15 @@
-// engine: sqlite
+// engines: sqlite
+// builds: release
+// tools: git iproute registry
+// load: long
+//
 // A structured binding must name every member of a struct, so the structs of the installed headers cannot gain or lose one.
 
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { fileURLToPath } from "node:url";
-import { run } from "../integration/support/process.mjs";
+import { run } from "../support/process.mjs";
 
 // Add a row for each new struct. Never change a row after a release: put the new member into a new type instead.
 const memberCounts = {

@@ -2,11 +2,11 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { startGateway } from "../integration/support/gateway.mjs";
-import { assertSequences, publish } from "../integration/support/http.mjs";
-import { PostgresServer } from "../integration/support/postgres.mjs";
-import { withSse } from "../integration/support/sse.mjs";
-import { withWs } from "../integration/support/websocket.mjs";
+import { startGateway } from "../support/gateway.mjs";
+import { assertSequences, publish } from "../support/http.mjs";
+import { PostgresServer } from "../support/postgres.mjs";
+import { withSse } from "../support/sse.mjs";
+import { withWs } from "../support/websocket.mjs";
 import { unpack } from "./support/downloads.mjs";
 
 const engines = {

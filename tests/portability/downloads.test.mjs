@@ -4,10 +4,10 @@ import assert from "node:assert/strict";
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
-import { call, publish } from "../integration/support/http.mjs";
-import { freePort } from "../integration/support/port.mjs";
-import { until } from "../integration/support/wait.mjs";
-import { runOk } from "../packages/support/run.mjs";
+import { call, publish } from "../support/http.mjs";
+import { freePort } from "../support/port.mjs";
+import { runOk } from "../support/run.mjs";
+import { until } from "../support/wait.mjs";
 import { dist, download, temporaryDirectory, unpack } from "./support/downloads.mjs";
 
 test("the checksums cover all seven files", async () => {

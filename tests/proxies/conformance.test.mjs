@@ -1,3 +1,8 @@
+// engines: sqlite
+// builds: release
+// tools: git proxies
+// load: long
+//
 // Behind docker/nginx.conf the gateway keeps all of StreamLD, HTTP/2 included.
 
 import assert from "node:assert/strict";
@@ -5,9 +10,9 @@ import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { checks } from "../conformance/checks.mjs";
 import { asText, examine } from "../conformance/run.mjs";
-import { startGateway } from "../integration/support/gateway.mjs";
-import { freePort } from "../integration/support/port.mjs";
-import { shippedNginx } from "./support/proxies.mjs";
+import { startGateway } from "../support/gateway.mjs";
+import { freePort } from "../support/port.mjs";
+import { shippedNginx } from "../support/proxies.mjs";
 
 test("every check passes through nginx", async (t) => {
   const port = await freePort();

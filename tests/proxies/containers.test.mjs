@@ -1,3 +1,8 @@
+// engines: sqlite
+// builds: release
+// tools: git proxies
+// load: idle
+//
 // Gateways in containers have names, and their addresses change when they are started anew. The proxies follow: nginx with
 // nginx.container.conf, HAProxy with the environment that the Dockerfile gives it. A name server of the test's own plays
 // Docker's; 127.0.0.2 and further addresses play containers.
@@ -7,13 +12,13 @@ import { readFileSync } from "node:fs";
 import http from "node:http";
 import { join } from "node:path";
 import { describe, test } from "node:test";
-import { startGateway } from "../integration/support/gateway.mjs";
-import { call } from "../integration/support/http.mjs";
-import { startNameServer } from "../integration/support/name_server.mjs";
-import { freePort } from "../integration/support/port.mjs";
-import { until } from "../integration/support/wait.mjs";
+import { startGateway } from "../support/gateway.mjs";
+import { call } from "../support/http.mjs";
+import { startNameServer } from "../support/name_server.mjs";
+import { freePort } from "../support/port.mjs";
+import { changed, docker, shippedHaproxy, shippedNginx } from "../support/proxies.mjs";
+import { until } from "../support/wait.mjs";
 import { last, parseDockerfile } from "./support/dockerfile.mjs";
-import { changed, docker, shippedHaproxy, shippedNginx } from "./support/proxies.mjs";
 
 /** The port must be the same at both addresses, as it is in containers. */
 async function startContainers(t) {

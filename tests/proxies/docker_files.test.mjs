@@ -1,3 +1,8 @@
+// engines: sqlite
+// builds: release
+// tools: git proxies
+// load: long
+//
 // What can be known of docker/ without Docker: every file that is named exists, every stage and volume too, and the rules that
 // keep an open gateway from the world hold. The steps of the Dockerfile are tried by rehearse.mjs, by hand.
 
@@ -8,10 +13,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, test } from "node:test";
 import { parse } from "yaml";
-import { runToEnd } from "../integration/support/gateway.mjs";
-import { runOk } from "../packages/support/run.mjs";
+import { runToEnd } from "../support/gateway.mjs";
+import { docker } from "../support/proxies.mjs";
+import { runOk } from "../support/run.mjs";
 import { last, parseDockerfile } from "./support/dockerfile.mjs";
-import { docker } from "./support/proxies.mjs";
 
 const project = join(docker, "..");
 const stages = parseDockerfile(readFileSync(join(docker, "Dockerfile"), "utf8"));

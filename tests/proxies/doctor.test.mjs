@@ -1,13 +1,18 @@
+// engines: sqlite
+// builds: release
+// tools: git proxies traefik
+// load: light
+//
 // `streamld doctor` through an nginx with a fault names the cause and prints the line that mends it: with the line in its place,
 // the next visit finds nothing.
 
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { describe, test } from "node:test";
-import { runToEnd, sharedGateway, startGateway } from "../integration/support/gateway.mjs";
-import { needsRight } from "../integration/support/tools.mjs";
-import { needsProxy, startSite } from "./support/manual_site.mjs";
-import { labelledTraefik, plainNginx, runApache, runPastedBlock, shippedNginx, startServer, websocketLines } from "./support/proxies.mjs";
+import { runToEnd, sharedGateway, startGateway } from "../support/gateway.mjs";
+import { needsProxy, startSite } from "../support/manual_site.mjs";
+import { labelledTraefik, plainNginx, runApache, runPastedBlock, shippedNginx, startServer, websocketLines } from "../support/proxies.mjs";
+import { needsRight } from "../support/tools.mjs";
 
 // What is in force around the location, for all sites of a server.
 const sound = `${websocketLines} proxy_set_header Host $http_host; client_max_body_size 16m;`;

@@ -1,10 +1,14 @@
-// engine: sqlite
+// engines: sqlite
+// builds: release
+// tools: git proxies
+// load: light
+//
 // `streamld doctor` finds proxies that break links or stream names, and the fixes that it prints work.
 
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import { runToEnd, sharedGateway, startGateway } from "../integration/support/gateway.mjs";
-import { startServer } from "./support/proxies.mjs";
+import { runToEnd, sharedGateway, startGateway } from "../support/gateway.mjs";
+import { startServer } from "../support/proxies.mjs";
 
 // Each proxy forwards to port 8080, as the printed fixes do. A configuration is a list of parts, like the fixes.
 const configurations = {

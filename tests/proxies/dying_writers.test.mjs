@@ -1,3 +1,8 @@
+// engines: sqlite
+// builds: release
+// tools: git proxies traefik
+// load: long
+//
 // Through every configuration in the manual and in docker/, the gateway notices a writer that dies, and a writer that is
 // rejected notices it before its body ends.
 
@@ -5,12 +10,12 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { request } from "node:https";
 import { describe, test } from "node:test";
-import { at, publish, streamInfo } from "../integration/support/http.mjs";
-import { exportOf } from "../integration/support/transfer.mjs";
-import { pipeInto, reachesHead } from "../integration/support/upload.mjs";
-import { until, within } from "../integration/support/wait.mjs";
-import { h2cPrograms, layouts, needsProxy, startShippedSite, startSite } from "./support/manual_site.mjs";
-import { runPastedBlock, shippedCaddy, shippedHaproxy, shippedNginx } from "./support/proxies.mjs";
+import { at, publish, streamInfo } from "../support/http.mjs";
+import { h2cPrograms, layouts, needsProxy, startShippedSite, startSite } from "../support/manual_site.mjs";
+import { runPastedBlock, shippedCaddy, shippedHaproxy, shippedNginx } from "../support/proxies.mjs";
+import { exportOf } from "../support/transfer.mjs";
+import { pipeInto, reachesHead } from "../support/upload.mjs";
+import { until, within } from "../support/wait.mjs";
 
 const sites = {};
 for (const program of Object.keys(runPastedBlock))

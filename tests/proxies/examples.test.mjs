@@ -1,15 +1,20 @@
+// engines: sqlite
+// builds: release
+// tools: chromium git proxies traefik
+// load: long
+//
 // The examples for pages, as they are printed, in Chromium through what stands between people and their gateways: the
 // proxies of docker/, and the servers that pages are developed on. Each must show the first event while its stream is open
 // and nothing more comes; what holds answers back never does. Times are printed, and not judged: the machine may be busy.
 
 import { readFileSync } from "node:fs";
 import { before, describe, test } from "node:test";
-import { sharedBrowser } from "../browser/support/browser.mjs";
-import { sharedGateway } from "../integration/support/gateway.mjs";
-import { publish } from "../integration/support/http.mjs";
-import { needsRight } from "../integration/support/tools.mjs";
+import { sharedBrowser } from "../support/browser.mjs";
+import { sharedGateway } from "../support/gateway.mjs";
+import { publish } from "../support/http.mjs";
+import { labelledTraefik, plainNginx, shippedCaddy, shippedHaproxy, shippedNginx, websocketLines } from "../support/proxies.mjs";
+import { needsRight } from "../support/tools.mjs";
 import { compressingServer, makeSite, viteServer } from "./support/development_servers.mjs";
-import { labelledTraefik, plainNginx, shippedCaddy, shippedHaproxy, shippedNginx, websocketLines } from "./support/proxies.mjs";
 
 const printed = (path, pattern = /.*/s) => pattern.exec(readFileSync(new URL(`../../${path}`, import.meta.url), "utf8"))[0];
 

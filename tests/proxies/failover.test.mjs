@@ -1,12 +1,17 @@
+// engines: sqlite
+// builds: release
+// tools: git proxies
+// load: long
+//
 // Two gateways on one log behind each proxy of docker/. One dies and the other answers. Only what was on its way to the first
 // may fail, since it may have been stored: the publisher repeats that with its Idempotency-Key.
 
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import { startGateway } from "../integration/support/gateway.mjs";
-import { at, call, readAll } from "../integration/support/http.mjs";
-import { openSse } from "../integration/support/sse.mjs";
-import { shippedCaddy, shippedHaproxy, shippedNginx } from "./support/proxies.mjs";
+import { startGateway } from "../support/gateway.mjs";
+import { at, call, readAll } from "../support/http.mjs";
+import { shippedCaddy, shippedHaproxy, shippedNginx } from "../support/proxies.mjs";
+import { openSse } from "../support/sse.mjs";
 
 const publishes = 40;
 const stream = "orders";

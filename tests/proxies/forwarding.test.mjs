@@ -1,11 +1,16 @@
+// engines: sqlite
+// builds: release
+// tools: git proxies
+// load: long
+//
 // The proxies of docker/ tell a gateway the client's real address, and pass on no forwarding header that the client sent.
 
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { createServer } from "node:http";
 import { test } from "node:test";
-import { call } from "../integration/support/http.mjs";
-import { shippedCaddy, shippedHaproxy, shippedNginx } from "./support/proxies.mjs";
+import { call } from "../support/http.mjs";
+import { shippedCaddy, shippedHaproxy, shippedNginx } from "../support/proxies.mjs";
 
 const names = ["forwarded", "x-real-ip", ...["for", "proto", "host", "port", "prefix"].map((name) => `x-forwarded-${name}`)];
 const headers = Object.fromEntries(names.map((name) => [name, "forged"]));

@@ -1,16 +1,21 @@
+// engines: sqlite
+// builds: release
+// tools: git proxies
+// load: long
+//
 // Caddy and HAProxy with HTTP/2 to the gateway, configured as in the manual. manual.test.mjs checks WebSocket and forwarding.
 
 import assert from "node:assert/strict";
 import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
 import { test } from "node:test";
-import { assertSequences, at, call, publish } from "../integration/support/http.mjs";
-import { metric } from "../integration/support/metrics.mjs";
-import { EventStream } from "../integration/support/sse.mjs";
-import { fillLong } from "../integration/support/stalled_range.mjs";
-import { pipeInto, reachesHead } from "../integration/support/upload.mjs";
-import { until, within } from "../integration/support/wait.mjs";
-import { h2cPrograms, openClient, startSite } from "./support/manual_site.mjs";
+import { assertSequences, at, call, publish } from "../support/http.mjs";
+import { h2cPrograms, openClient, startSite } from "../support/manual_site.mjs";
+import { metric } from "../support/metrics.mjs";
+import { EventStream } from "../support/sse.mjs";
+import { fillLong } from "../support/stalled_range.mjs";
+import { pipeInto, reachesHead } from "../support/upload.mjs";
+import { until, within } from "../support/wait.mjs";
 
 function connect(t, site) {
   const client = openClient(site);

@@ -1,18 +1,22 @@
-// engine: sqlite
+// engines: sqlite
+// builds: release
+// tools: chromium flask git proxies
+// load: long
+//
 // Runs the Flask application of docs/guides/htmx.md, and uses its page in Chromium, directly and behind the documented nginx.
 
 import assert from "node:assert/strict";
 import { cp } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { describe, it } from "node:test";
-import { deadline, launchBrowser, sharedBrowser } from "../browser/support/browser.mjs";
-import { openManualPage } from "../examples/support/manual_page.mjs";
-import { shows } from "../examples/support/web_page.mjs";
-import { makeCertificate } from "../integration/support/certificate.mjs";
-import { python } from "../integration/support/tools.mjs";
-import { until } from "../integration/support/wait.mjs";
-import { configuration } from "./support/manual_site.mjs";
-import { changed, manualBlock, runPastedBlock, startServer } from "./support/proxies.mjs";
+import { deadline, launchBrowser, sharedBrowser } from "../support/browser.mjs";
+import { makeCertificate } from "../support/certificate.mjs";
+import { openManualPage } from "../support/manual_page.mjs";
+import { configuration } from "../support/manual_site.mjs";
+import { changed, manualBlock, runPastedBlock, startServer } from "../support/proxies.mjs";
+import { python } from "../support/tools.mjs";
+import { until } from "../support/wait.mjs";
+import { shows } from "../support/web_page.mjs";
 
 const flask = `${python} -m flask`;
 

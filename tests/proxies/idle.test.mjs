@@ -1,3 +1,8 @@
+// engines: sqlite
+// builds: release
+// tools: git proxies
+// load: idle
+//
 // Streams on which nothing happens for longer than the proxy's time-out. A gateway says something every 15 s on an event
 // stream and every 20 s on a WebSocket; the proxies' time-outs are set just above that, and the test outlasts them.
 // Wall time is what it is about, so all wait side by side.
@@ -5,12 +10,12 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { setTimeout as pause } from "node:timers/promises";
-import { sharedGateway } from "../integration/support/gateway.mjs";
-import { at, publish } from "../integration/support/http.mjs";
-import { openSse } from "../integration/support/sse.mjs";
-import { within } from "../integration/support/wait.mjs";
-import { withWs } from "../integration/support/websocket.mjs";
-import * as proxies from "./support/proxies.mjs";
+import { sharedGateway } from "../support/gateway.mjs";
+import { at, publish } from "../support/http.mjs";
+import * as proxies from "../support/proxies.mjs";
+import { openSse } from "../support/sse.mjs";
+import { within } from "../support/wait.mjs";
+import { withWs } from "../support/websocket.mjs";
 
 const timeout_s = 26;
 const idle_ms = 36_000;

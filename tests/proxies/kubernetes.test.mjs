@@ -1,3 +1,8 @@
+// engines: sqlite
+// builds: release
+// tools: git proxies
+// load: long
+//
 // Runs the gateway with the arguments of docker/kubernetes.yaml, and sends it the requests and signals of the kubelet.
 
 import assert from "node:assert/strict";
@@ -6,10 +11,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
 import { parseAllDocuments } from "yaml";
-import { runToEnd, startGateway } from "../integration/support/gateway.mjs";
-import { call } from "../integration/support/http.mjs";
-import { until } from "../integration/support/wait.mjs";
-import { docker } from "./support/proxies.mjs";
+import { runToEnd, startGateway } from "../support/gateway.mjs";
+import { call } from "../support/http.mjs";
+import { docker } from "../support/proxies.mjs";
+import { until } from "../support/wait.mjs";
 
 const [service, statefulSet] = parseAllDocuments(await readFile(join(docker, "kubernetes.yaml"), "utf8")).map((one) => one.toJS());
 const pod = statefulSet.spec.template;

@@ -1,3 +1,8 @@
+// engines: sqlite
+// builds: release
+// tools: git proxies
+// load: long
+//
 // How soon a reader behind a proxy has its first byte, and each event. The figures are printed; since the machine may be
 // busy, only the quickest is judged (a proxy that buffers is slower by far each time, or sends nothing at all).
 
@@ -5,15 +10,15 @@ import assert from "node:assert/strict";
 import http2 from "node:http2";
 import { describe, test } from "node:test";
 import { setTimeout as pause } from "node:timers/promises";
-import { spread } from "../integration/support/delays.mjs";
-import { sharedGateway } from "../integration/support/gateway.mjs";
-import { at, call, publish } from "../integration/support/http.mjs";
-import { metric } from "../integration/support/metrics.mjs";
-import { RawConnection } from "../integration/support/raw.mjs";
-import { openSse, SseParser } from "../integration/support/sse.mjs";
-import { Inbox, until, within } from "../integration/support/wait.mjs";
-import { WsClient, withWs } from "../integration/support/websocket.mjs";
-import * as proxies from "./support/proxies.mjs";
+import { spread } from "../support/delays.mjs";
+import { sharedGateway } from "../support/gateway.mjs";
+import { at, call, publish } from "../support/http.mjs";
+import { metric } from "../support/metrics.mjs";
+import * as proxies from "../support/proxies.mjs";
+import { RawConnection } from "../support/raw.mjs";
+import { openSse, SseParser } from "../support/sse.mjs";
+import { Inbox, until, within } from "../support/wait.mjs";
+import { WsClient, withWs } from "../support/websocket.mjs";
 
 const tries_min = 10;
 const ms_max = 150; // Of the settings in docker/.

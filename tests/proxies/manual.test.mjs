@@ -1,3 +1,8 @@
+// engines: sqlite
+// builds: release
+// tools: git proxies traefik
+// load: long
+//
 // The configurations of docs/operations/proxies.md, with the real proxies and the gateway settings that the page gives.
 
 import assert from "node:assert/strict";
@@ -7,9 +12,9 @@ import { get } from "node:https";
 import { join } from "node:path";
 import { test } from "node:test";
 import WebSocket from "ws";
-import { until, within } from "../integration/support/wait.mjs";
-import { clientAddress, events, h2cPrograms, layouts, needsProxy, openClient, startSite } from "./support/manual_site.mjs";
-import { runPastedBlock } from "./support/proxies.mjs";
+import { clientAddress, events, h2cPrograms, layouts, needsProxy, openClient, startSite } from "../support/manual_site.mjs";
+import { runPastedBlock } from "../support/proxies.mjs";
+import { until, within } from "../support/wait.mjs";
 
 const forgedHeaders = { forwarded: "for=127.0.0.9", "x-forwarded-for": "127.0.0.9", "x-forwarded-prefix": "/forged" };
 

@@ -1,3 +1,8 @@
+// engines: sqlite
+// builds: release
+// tools: chromium git proxies traefik
+// load: light
+//
 // A plain EventSource receives every event once through a restart and an outage of the gateway. The test covers the
 // manual's nginx, HAProxy, Caddy, Apache httpd and Traefik, and the configurations in docker/.
 // It uses Chromium, unless FIREFOX names a program such as firefox-esr.
@@ -7,14 +12,14 @@ import { once } from "node:events";
 import { createServer } from "node:http";
 import { env } from "node:process";
 import { after, before, describe, test } from "node:test";
-import { sharedBrowser } from "../browser/support/browser.mjs";
-import { startGateway } from "../integration/support/gateway.mjs";
-import { publish } from "../integration/support/http.mjs";
-import { run } from "../integration/support/process.mjs";
-import { until } from "../integration/support/wait.mjs";
+import { sharedBrowser } from "../support/browser.mjs";
+import { startGateway } from "../support/gateway.mjs";
+import { publish } from "../support/http.mjs";
+import { events, needsProxy, startShippedSite, startSite } from "../support/manual_site.mjs";
+import { run } from "../support/process.mjs";
+import { runPastedBlock, shippedCaddy, shippedHaproxy, shippedNginx } from "../support/proxies.mjs";
+import { until } from "../support/wait.mjs";
 import { sharedFirefox } from "./support/firefox.mjs";
-import { events, needsProxy, startShippedSite, startSite } from "./support/manual_site.mjs";
-import { runPastedBlock, shippedCaddy, shippedHaproxy, shippedNginx } from "./support/proxies.mjs";
 
 const sites = [
   ...Object.keys(runPastedBlock).map((program) => [program, (t, args) => startSite(t, program, "host", "HTTP/1.1", args)]),

@@ -1,3 +1,8 @@
+// engines: sqlite
+// builds: release
+// tools: git prometheus proxies
+// load: long
+//
 // Prometheus with what stands in docker/monitoring/: its alerts, and the queries of the Grafana board.
 
 import assert from "node:assert/strict";
@@ -6,15 +11,15 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, test } from "node:test";
 import { parse } from "yaml";
-import { makeCertificate } from "../integration/support/certificate.mjs";
-import { operatorFile, tokenLines, tokenOf } from "../integration/support/credentials.mjs";
-import { startGateway } from "../integration/support/gateway.mjs";
-import { at, call, fill } from "../integration/support/http.mjs";
-import { signingKey, startKeyServer } from "../integration/support/key_server.mjs";
-import { run } from "../integration/support/process.mjs";
-import { needsCommand } from "../integration/support/tools.mjs";
-import { until } from "../integration/support/wait.mjs";
-import { changed, docker, startServer } from "./support/proxies.mjs";
+import { makeCertificate } from "../support/certificate.mjs";
+import { operatorFile, tokenLines, tokenOf } from "../support/credentials.mjs";
+import { startGateway } from "../support/gateway.mjs";
+import { at, call, fill } from "../support/http.mjs";
+import { signingKey, startKeyServer } from "../support/key_server.mjs";
+import { run } from "../support/process.mjs";
+import { changed, docker, startServer } from "../support/proxies.mjs";
+import { needsCommand } from "../support/tools.mjs";
+import { until } from "../support/wait.mjs";
 
 const folder = join(docker, "monitoring");
 const alertsFile = join(folder, "alerts.yml");

@@ -1,13 +1,18 @@
+// engines: sqlite
+// builds: release
+// tools: git proxies
+// load: light
+//
 // Unmodified EventSources behind nginx, cut off a thousand times, and a gateway that dies and stays away for a while:
 // each reader sees every event once, in order.
 
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import { startGateway } from "../integration/support/gateway.mjs";
-import { at, publish } from "../integration/support/http.mjs";
-import { CutProxy } from "../integration/support/proxy.mjs";
-import { until } from "../integration/support/wait.mjs";
-import { plainNginx, shippedNginx } from "./support/proxies.mjs";
+import { startGateway } from "../support/gateway.mjs";
+import { at, publish } from "../support/http.mjs";
+import { plainNginx, shippedNginx } from "../support/proxies.mjs";
+import { CutProxy } from "../support/proxy.mjs";
+import { until } from "../support/wait.mjs";
 import { Reader } from "./support/reader.mjs";
 
 const readers = 200;

@@ -17,7 +17,7 @@ import { basename, join, resolve } from "node:path";
 import { argv, env } from "node:process";
 import { fileURLToPath } from "node:url";
 import { parse } from "yaml";
-import { until, within } from "../integration/support/wait.mjs";
+import { until, within } from "../support/wait.mjs";
 import { last, parseDockerfile } from "./support/dockerfile.mjs";
 
 const project = fileURLToPath(new URL("../..", import.meta.url));

@@ -1,12 +1,17 @@
+// engines: sqlite
+// builds: release
+// tools: git proxies
+// load: long
+//
 // What a proxy repeats by itself: a publish that may have been stored never, one that a draining gateway did not begin so that
 // it can be stored only once. A server of the test's own plays the gateways.
 
 import assert from "node:assert/strict";
 import http from "node:http";
 import { describe, test } from "node:test";
-import { at, call } from "../integration/support/http.mjs";
-import { until } from "../integration/support/wait.mjs";
-import { shippedCaddy, shippedHaproxy, shippedNginx } from "./support/proxies.mjs";
+import { at, call } from "../support/http.mjs";
+import { shippedCaddy, shippedHaproxy, shippedNginx } from "../support/proxies.mjs";
+import { until } from "../support/wait.mjs";
 
 /** Ready, and `answer(response, n)` is what becomes of the n-th publish. `publishes` has each one's key and body. */
 async function startGatewayInPlay(t, answer) {

@@ -1,3 +1,8 @@
+// engines: sqlite
+// builds: release
+// tools: git proxies
+// load: long
+//
 // Two gateways on one log behind each proxy of docker/, restarted one after the other while clients publish and read: each
 // event is stored once, and every reader sees all of them in order. Nobody outside notices.
 
@@ -5,13 +10,13 @@ import assert from "node:assert/strict";
 import { env } from "node:process";
 import { describe, test } from "node:test";
 import { setTimeout as pause } from "node:timers/promises";
-import { connect, record, transports } from "../client/support/client.mjs";
-import { beginDrain, holdDrain } from "../integration/support/drain.mjs";
-import { startGateway } from "../integration/support/gateway.mjs";
-import { assertDense, at, call, readAll } from "../integration/support/http.mjs";
-import { metric } from "../integration/support/metrics.mjs";
-import { until, within } from "../integration/support/wait.mjs";
-import { shippedCaddy, shippedHaproxy, shippedNginx } from "./support/proxies.mjs";
+import { connect, record, transports } from "../support/client.mjs";
+import { beginDrain, holdDrain } from "../support/drain.mjs";
+import { startGateway } from "../support/gateway.mjs";
+import { assertDense, at, call, readAll } from "../support/http.mjs";
+import { metric } from "../support/metrics.mjs";
+import { shippedCaddy, shippedHaproxy, shippedNginx } from "../support/proxies.mjs";
+import { until, within } from "../support/wait.mjs";
 import { Reader } from "./support/reader.mjs";
 
 const stream = "orders";

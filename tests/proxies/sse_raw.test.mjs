@@ -1,11 +1,16 @@
+// engines: sqlite
+// builds: release
+// tools: git proxies
+// load: long
+//
 // An incomplete response with format=raw must not look complete behind nginx, which uses HTTP/1.0 upstream by default.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { startGateway } from "../integration/support/gateway.mjs";
-import { at, call, fill } from "../integration/support/http.mjs";
-import { openSse } from "../integration/support/sse.mjs";
-import { plainNginx, shippedNginx } from "./support/proxies.mjs";
+import { startGateway } from "../support/gateway.mjs";
+import { at, call, fill } from "../support/http.mjs";
+import { plainNginx, shippedNginx } from "../support/proxies.mjs";
+import { openSse } from "../support/sse.mjs";
 
 for (const [name, start] of Object.entries({ plain: plainNginx, shipped: (t, gateway) => shippedNginx(t, [gateway]) })) {
   test(`behind ${name} nginx, only a complete stream ends normally`, async (t) => {

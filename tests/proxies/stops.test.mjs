@@ -1,13 +1,18 @@
+// engines: sqlite
+// builds: release
+// tools: git proxies
+// load: long
+//
 // Somebody reads an event stream while its proxy is asked to end gently. A reader never leaves by itself, so the proxy has to
 // give up waiting. A reload ends the old processes of nginx and HAProxy in the same way.
 
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import { sharedGateway } from "../integration/support/gateway.mjs";
-import { at } from "../integration/support/http.mjs";
-import { openSse } from "../integration/support/sse.mjs";
-import { within } from "../integration/support/wait.mjs";
-import { shippedCaddy, shippedHaproxy, shippedNginx } from "./support/proxies.mjs";
+import { sharedGateway } from "../support/gateway.mjs";
+import { at } from "../support/http.mjs";
+import { shippedCaddy, shippedHaproxy, shippedNginx } from "../support/proxies.mjs";
+import { openSse } from "../support/sse.mjs";
+import { within } from "../support/wait.mjs";
 
 describe("a proxy ends though somebody reads", { concurrency: true }, () => {
   const gateway = sharedGateway();

@@ -1,11 +1,16 @@
+// engines: sqlite
+// builds: release
+// tools: git proxies
+// load: long
+//
 // The configurations in docker/ forward a streaming publish as it arrives.
 
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import { sharedGateway } from "../integration/support/gateway.mjs";
-import { assertProblem, at, call } from "../integration/support/http.mjs";
-import { openUpload, pipeInto, reachesHead } from "../integration/support/upload.mjs";
-import { shippedCaddy, shippedHaproxy, shippedNginx } from "./support/proxies.mjs";
+import { sharedGateway } from "../support/gateway.mjs";
+import { assertProblem, at, call } from "../support/http.mjs";
+import { shippedCaddy, shippedHaproxy, shippedNginx } from "../support/proxies.mjs";
+import { openUpload, pipeInto, reachesHead } from "../support/upload.mjs";
 
 describe("a streaming publish through a proxy", { concurrency: true }, () => {
   const gateway = sharedGateway();

@@ -1,11 +1,16 @@
+// engines: sqlite
+// builds: release
+// tools: chromium git proxies
+// load: long
+//
 // Twenty tabs of one site in Chromium, each with an event stream of its own. Over HTTP/1.1 six would have one and the rest
 // would wait for ever; docker/nginx.conf speaks HTTP/2 with browsers.
 
 import { describe, test } from "node:test";
-import { sharedBrowser } from "../browser/support/browser.mjs";
-import { checkTwentyTabs, checkWebSocket } from "../browser/support/tabs.mjs";
-import { startGateway } from "../integration/support/gateway.mjs";
-import { shippedNginx } from "./support/proxies.mjs";
+import { sharedBrowser } from "../support/browser.mjs";
+import { startGateway } from "../support/gateway.mjs";
+import { shippedNginx } from "../support/proxies.mjs";
+import { checkTwentyTabs, checkWebSocket } from "../support/tabs.mjs";
 
 describe("twenty tabs of one site", () => {
   const openPage = sharedBrowser();

@@ -19,11 +19,10 @@ endforeach()
 
 foreach(class IN ITEMS Seeds Findings Replay Shrinker Mutations)
   string(TOLOWER "simulation.${class}" name)
-  add_test(NAME ${name} COMMAND python3 -B "${CMAKE_CURRENT_LIST_DIR}/checks.py" ${class})
-  set(environment "${test_environment}" "STREAMLD_SIMULATION=$<TARGET_FILE:streamld_simulation>"
-                  "STREAMLD_SANITIZE=${STREAMLD_SANITIZE}"
-  )
-  set_tests_properties(
-    ${name} PROPERTIES LABELS simulation TIMEOUT ${unit_timeout} ENVIRONMENT "${environment}"
+  streamld_test(
+    ${name}
+    COMMAND python3 -B "${CMAKE_CURRENT_LIST_DIR}/checks.py" ${class}
+    TARGETS streamld_simulation BUILDS asan release TIMEOUT ${unit_timeout}
+    ENVIRONMENT "STREAMLD_SIMULATION=$<TARGET_FILE:streamld_simulation>"
   )
 endforeach()

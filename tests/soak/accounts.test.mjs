@@ -1,9 +1,13 @@
+// engines: sqlite
+// builds: release
+// tools: proxies
+//
 // Accounts find what they are there for: by themselves, and behind each kind of reader of a real gateway.
 
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import { sharedGateway, startGateway } from "../integration/support/gateway.mjs";
-import { at, call, publish } from "../integration/support/http.mjs";
+import { sharedGateway, startGateway } from "../support/gateway.mjs";
+import { at, call, publish } from "../support/http.mjs";
 import { Account } from "./account.mjs";
 import { catchUp } from "./catch_up.mjs";
 import { Findings } from "./findings.mjs";

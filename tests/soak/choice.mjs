@@ -1,6 +1,6 @@
-// Choices by a seeded generator (integration/support/random.mjs).
+// Choices by a seeded generator (support/random.mjs).
 
-import { generator } from "../integration/support/random.mjs";
+import { generator } from "../support/random.mjs";
 
 /** A generator of its own, whose numbers do not depend on when others draw theirs. */
 export const fork = (random) => generator(random.between(0, 2 ** 32 - 1));

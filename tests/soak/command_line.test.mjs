@@ -1,9 +1,13 @@
+// engines: sqlite
+// builds: release
+// tools: proxies
+//
 // What the long form says before it starts anything.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { fileURLToPath } from "node:url";
-import { run } from "../integration/support/process.mjs";
+import { run } from "../support/process.mjs";
 
 const soak = fileURLToPath(new URL("run", import.meta.url));
 

@@ -2,8 +2,8 @@
 
 import assert from "node:assert/strict";
 import { setTimeout as pause } from "node:timers/promises";
-import { at } from "../integration/support/http.mjs";
-import { openSqlPublisher } from "../integration/support/sql_publisher.mjs";
+import { at } from "../support/http.mjs";
+import { openSqlPublisher } from "../support/sql_publisher.mjs";
 import { catchUp } from "./catch_up.mjs";
 import { fork, pick, shuffled } from "./choice.mjs";
 import { Crowd } from "./crowd.mjs";

@@ -3,7 +3,7 @@
 import { existsSync, readFileSync } from "node:fs";
 import { constants } from "node:os";
 import { parseArgs } from "node:util";
-import { program } from "../integration/support/gateway.mjs";
+import { program } from "../support/gateway.mjs";
 import { page, progressLine } from "./page.mjs";
 import { longPlan, readersMin } from "./plan.mjs";
 import { Soak } from "./soak.mjs";

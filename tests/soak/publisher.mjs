@@ -1,7 +1,7 @@
 // Publishes and trims as the ledgers say, over any route. What is not answered is sent again, in a way that stores it once.
 
 import assert from "node:assert/strict";
-import { at } from "../integration/support/http.mjs";
+import { at } from "../support/http.mjs";
 import { pick } from "./choice.mjs";
 import { insist, isPassingError, Line, unexpected } from "./line.mjs";
 import { patiently } from "./patience.mjs";

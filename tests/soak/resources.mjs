@@ -1,8 +1,8 @@
 // What the steady gateway and its store take: sampled, and judged at the end.
 
 import assert from "node:assert/strict";
-import { parseMetrics, sum } from "../integration/support/metrics.mjs";
-import { until } from "../integration/support/wait.mjs";
+import { parseMetrics, sum } from "../support/metrics.mjs";
+import { until } from "../support/wait.mjs";
 import { textOf } from "./line.mjs";
 import { MiB } from "./plan.mjs";
 import { walAimMiB } from "./site.mjs";

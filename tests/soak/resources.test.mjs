@@ -1,10 +1,14 @@
+// engines: sqlite
+// builds: release
+// tools: proxies
+//
 // The verdicts on slopes and sizes, for hours that are made up, and the one on what a real gateway keeps.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { startGateway } from "../integration/support/gateway.mjs";
-import { generator } from "../integration/support/random.mjs";
-import { withSse } from "../integration/support/sse.mjs";
+import { startGateway } from "../support/gateway.mjs";
+import { generator } from "../support/random.mjs";
+import { withSse } from "../support/sse.mjs";
 import { judgeResources, untilDeserted } from "./resources.mjs";
 import { judgeSlope } from "./slope.mjs";
 

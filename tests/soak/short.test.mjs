@@ -1,9 +1,13 @@
-// engine: postgres (and SQLite beside it)
+// engines: postgres
+// builds: release
+// tools: proxies
+// load: light
+//
 // The soak's short form: each kind of reader on each route, each way to publish, and each disturbance once.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { seed } from "../integration/support/random.mjs";
+import { seed } from "../support/random.mjs";
 import { page } from "./page.mjs";
 import { shortPlan } from "./plan.mjs";
 import { ways } from "./publisher.mjs";

@@ -2,10 +2,10 @@
 // lives for the whole run and is measured; the other one is restarted.
 
 import assert from "node:assert/strict";
-import { startGateway } from "../integration/support/gateway.mjs";
-import { Http2Client } from "../integration/support/http2.mjs";
-import { PostgresServer, SqlSession } from "../integration/support/postgres.mjs";
-import { shippedCaddy, shippedHaproxy, shippedNginx } from "../proxies/support/proxies.mjs";
+import { startGateway } from "../support/gateway.mjs";
+import { Http2Client } from "../support/http2.mjs";
+import { PostgresServer, SqlSession } from "../support/postgres.mjs";
+import { shippedCaddy, shippedHaproxy, shippedNginx } from "../support/proxies.mjs";
 
 /** What the rule of retention keeps of each stream whose name begins with `group`. */
 export const eventsKept = 60;

@@ -1,6 +1,6 @@
 // A soak: both engines side by side, by one clock. Whatever goes wrong is a finding; call discard() behind run().
 
-import { generator } from "../integration/support/random.mjs";
+import { generator } from "../support/random.mjs";
 import { fork } from "./choice.mjs";
 import { EngineRun } from "./engine_run.mjs";
 import { Findings } from "./findings.mjs";

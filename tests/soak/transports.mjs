@@ -1,6 +1,6 @@
 // The kinds of readers. A visit is one request or connection: it goes on where the reader is, and enters all that comes.
 
-import { SseParser } from "../integration/support/sse.mjs";
+import { SseParser } from "../support/sse.mjs";
 import { isPassingError, unexpected } from "./line.mjs";
 
 const wantsEvents = { accept: "text/event-stream" };

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # The commands `./dev test`, `./dev races` and `./dev lint`. ./dev sources this file, and provides the set-up and build
-# functions. Labels decide which tests a suite runs, and what it installs and builds for them (labels.cmake).
+# functions. Labels decide which tests a suite runs, and what it installs and builds for them (register.cmake).
 
 # ---------------------------------------------------------------- the report
 
@@ -125,8 +125,8 @@ select_tests() {
     shift
     configure "$preset" || return 1
     labels=$(ctest --preset "$preset" --print-labels "$@") || return 1
-    mapfile -t tools < <(sed -n 's/^ *needs://p' <<<"$labels")
-    mapfile -t targets < <(sed -n 's/^ *builds://p' <<<"$labels")
+    mapfile -t tools < <(sed -n 's/^ *tool://p' <<<"$labels")
+    mapfile -t targets < <(sed -n 's/^ *target://p' <<<"$labels")
     ((${#targets[@]})) || fail "no test matches; to list the tests, run: ctest --preset $preset --show-only"
 }
 
@@ -161,8 +161,6 @@ build_and_test() {
 
 # ---------------------------------------------------------------- ./dev test
 
-ci=(--label-regex '^ci$')
-
 # Starts a command that gets only the processor time that the following stages leave unused.
 start_in_idle_time() {
     {
@@ -186,20 +184,20 @@ finish_idle_job() {
 test_everything() {
     local has_asan=true has_release=true
     stage "set-up for the build" setup_build
-    { stage "web: build" build_web && stage "asan: configure" select_tests asan "${ci[@]}"; } || {
+    { stage "web: build" build_web && stage "asan: configure" select_tests asan -L build:asan; } || {
         full_lint
         return
     }
     start_in_idle_time build_targets asan
     lint_except_cpp
     stage "set-up for the tests" setup_all
-    stage "release: configure" select_tests release "${ci[@]}" || has_release=false
+    stage "release: configure" select_tests release -L build:release || has_release=false
     stage "asan: build, the part after the set-up" finish_idle_job || has_asan=false
     start_in_idle_time build_targets release
-    $has_asan && stage "asan: tests" run_tests asan "${ci[@]}"
+    $has_asan && stage "asan: tests" run_tests asan -L build:asan
     stage "release: build, the part after the asan tests" finish_idle_job || has_release=false
     start_in_idle_time lint_with_compilers
-    $has_release && stage "release: tests" run_tests release "${ci[@]}"
+    $has_release && stage "release: tests" run_tests release -L build:release
     stage "lint: GCC 14 and clang-tidy, the part after the release tests" finish_idle_job
 }
 
@@ -210,8 +208,8 @@ test_all() {
     case $* in
     '') test_everything ;;
     lint) full_lint ;;
-    sanitizers) build_and_test asan "${ci[@]}" ;;
-    release) build_and_test release "${ci[@]}" ;;
+    sanitizers) build_and_test asan -L build:asan ;;
+    release) build_and_test release -L build:release ;;
     *) fail "the parts of ./dev test --all are lint, sanitizers and release" ;;
     esac
     report_times
@@ -269,14 +267,13 @@ report_omissions() {
     cat <<'END'
 The quick suite leaves out clang-tidy, the sanitizers, all tests that need Postgres, a browser or a proxy, the manual's
 examples, the packages, the simulation, crash, failover, fuzz and soak tests, the instruction counts, and a few slow
-integration tests (not_quick in tests/support/labels.cmake). Its load tests use smaller counts.
-./dev test --all runs everything.
+integration tests. Its load tests use smaller counts. ./dev test --all runs everything.
 END
 }
 
 # test_quick [--again]
 test_quick() {
-    local quick=(--label-regex '^quick$' --fixture-exclude-any postgres) before linter
+    local quick=(-L build:quick --fixture-exclude-any postgres) before linter
     setup_lint
     before=$(fingerprint)
     if [[ $# == 0 && -n $before && -x build/release/streamld && $(head -n 1 build/test.green 2>/dev/null) == "$before" ]]; then
@@ -310,16 +307,10 @@ command_test() {
 
 # ---------------------------------------------------------------- ./dev races
 
-# Integration tests in which threads meet: shutdown, reload, several shards and several processes.
-raced=(
-    access_files deletion file_reload jwt_key_urls live_correctness mirror monitoring operations patterns
-    postgres.gateways postgres.replica postgres.restart restored retention_rules schemas sql_publish subscriptions tickets two_processes
-)
-
 # command_races [NAME [ctest's option...]]
 command_races() {
     [[ ${1:-} != -* ]] || fail "races takes the name of tests, or nothing; see ./dev help"
-    (($#)) || set -- "^(unit|contract)[.]|^integration[.]($(IFS='|' && echo "${raced[*]}"))\$"
+    (($#)) || set -- . -L build:tsan
     build_and_test tsan -R "$@"
     report_results
 }

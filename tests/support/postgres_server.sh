@@ -83,7 +83,7 @@ close_what_was_lent() {
 start_on_free_port() {
     local directory=$1 bin=$2 port
     for _ in {1..20}; do
-        port=$((15000 + RANDOM % 5000)) # Below those of integration/support/port.mjs.
+        port=$((15000 + RANDOM % 5000)) # Below those of port.mjs.
         (
             close_what_was_lent
             as_owner "$bin/pg_ctl" -D "$directory/data" -l "$directory/server.log" -w -t 60 -o "-p $port" start >/dev/null 2>&1

@@ -1,8 +1,11 @@
+// engines: sqlite
+// builds: quick asan
+//
 // What RFC 9112, and RFC 9110 below it, demand of a server.
 
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import { at, publish, readAll } from "../integration/support/http.mjs";
+import { at, publish, readAll } from "../support/http.mjs";
 import * as bodilessAnswers from "./http/bodiless_answers.mjs";
 import * as chunks from "./http/chunks.mjs";
 import * as connections from "./http/connections.mjs";

@@ -1,12 +1,15 @@
+// engines: sqlite
+// builds: quick asan
+//
 // The requirements of RFC 9113 for a server.
 
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import http2 from "node:http2";
 import { describe, test } from "node:test";
-import { at, call, publish, readAll } from "../integration/support/http.mjs";
-import { RawConnection } from "../integration/support/raw.mjs";
-import { within } from "../integration/support/wait.mjs";
+import { at, call, publish, readAll } from "../support/http.mjs";
+import { RawConnection } from "../support/raw.mjs";
+import { within } from "../support/wait.mjs";
 import * as controlFrames from "./http2/control_frames.mjs";
 import * as framing from "./http2/framing.mjs";
 import * as headerBlocks from "./http2/header_blocks.mjs";

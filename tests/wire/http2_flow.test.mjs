@@ -1,13 +1,16 @@
+// engines: sqlite
+// builds: quick asan
+//
 // Flow control, fairness between streams, aborted responses and shutdown over HTTP/2.
 
 import assert from "node:assert/strict";
 import { before, describe, test } from "node:test";
-import { holdDrain, unhurriedDrain } from "../integration/support/drain.mjs";
-import { sharedGateway, startGateway } from "../integration/support/gateway.mjs";
-import { assertDense, at, call, publish, publishBatch, readAll, subscriptionCount } from "../integration/support/http.mjs";
-import { metric } from "../integration/support/metrics.mjs";
-import { openSqlPublisher } from "../integration/support/sql_publisher.mjs";
-import { until, within } from "../integration/support/wait.mjs";
+import { holdDrain, unhurriedDrain } from "../support/drain.mjs";
+import { sharedGateway, startGateway } from "../support/gateway.mjs";
+import { assertDense, at, call, publish, publishBatch, readAll, subscriptionCount } from "../support/http.mjs";
+import { metric } from "../support/metrics.mjs";
+import { openSqlPublisher } from "../support/sql_publisher.mjs";
+import { until, within } from "../support/wait.mjs";
 import { connectSilently, openHttp2 } from "./support/http2_client.mjs";
 import {
   data,

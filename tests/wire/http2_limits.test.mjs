@@ -1,12 +1,16 @@
+// engines: sqlite
+// builds: quick asan
+// load: light
+//
 // The limits of HTTP/2 and their metrics. A client on a gateway's Unix socket is a trusted proxy.
 
 import assert from "node:assert/strict";
 import { before, beforeEach, describe, test } from "node:test";
-import { sharedGateway, startGateway } from "../integration/support/gateway.mjs";
-import { assertDense, at, publish, publishBatch } from "../integration/support/http.mjs";
-import { metric } from "../integration/support/metrics.mjs";
-import { openSqlPublisher } from "../integration/support/sql_publisher.mjs";
-import { until } from "../integration/support/wait.mjs";
+import { sharedGateway, startGateway } from "../support/gateway.mjs";
+import { assertDense, at, publish, publishBatch } from "../support/http.mjs";
+import { metric } from "../support/metrics.mjs";
+import { openSqlPublisher } from "../support/sql_publisher.mjs";
+import { until } from "../support/wait.mjs";
 import { connectSilently, openHttp2 } from "./support/http2_client.mjs";
 import {
   bytes,

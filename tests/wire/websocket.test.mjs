@@ -1,9 +1,12 @@
+// engines: sqlite
+// builds: quick asan
+//
 // What RFC 6455 and RFC 7692 demand of a server. RawWebSocket checks the form of each frame that the gateway sends.
 
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import { publish, publishBatch } from "../integration/support/http.mjs";
-import { opcodes, RawWebSocket } from "../integration/support/raw.mjs";
+import { publish, publishBatch } from "../support/http.mjs";
+import { opcodes, RawWebSocket } from "../support/raw.mjs";
 import { close, deflateOffer, first, ping, playCompressedFrames, playFrames, text } from "./support/frames.mjs";
 import { playHandshake } from "./support/handshakes.mjs";
 import { Tables } from "./support/tables.mjs";

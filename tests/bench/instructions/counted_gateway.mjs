@@ -5,8 +5,8 @@ import { readFile } from "node:fs/promises";
 import { createServer } from "node:net";
 import { join, resolve } from "node:path";
 import { env } from "node:process";
-import { Gateway } from "../../integration/support/gateway.mjs";
-import { RawConnection } from "../../integration/support/raw.mjs";
+import { Gateway } from "../../support/gateway.mjs";
+import { RawConnection } from "../../support/raw.mjs";
 
 const commands = { settle: "s", round: "r", instrument: "i", zero: "z", dump: "d" };
 

@@ -3,7 +3,7 @@
 import { execFileSync } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
 import { machine } from "node:os";
-import { program } from "../../integration/support/gateway.mjs";
+import { program } from "../../support/gateway.mjs";
 
 const file = new URL("recorded.json", import.meta.url);
 

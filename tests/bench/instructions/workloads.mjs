@@ -5,8 +5,8 @@ import assert from "node:assert/strict";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { generator } from "../../integration/support/random.mjs";
-import { clientFrame, opcodes, RawConnection, RawWebSocket } from "../../integration/support/raw.mjs";
+import { generator } from "../../support/random.mjs";
+import { clientFrame, opcodes, RawConnection, RawWebSocket } from "../../support/raw.mjs";
 import { secretFile, sign } from "../tokens.mjs";
 import { CountedGateway } from "./counted_gateway.mjs";
 

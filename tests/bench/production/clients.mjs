@@ -6,10 +6,10 @@ import { once } from "node:events";
 import http from "node:http";
 import net from "node:net";
 import { setTimeout as pause } from "node:timers/promises";
-import { spread } from "../../integration/support/delays.mjs";
-import { generator } from "../../integration/support/random.mjs";
-import { SseParser } from "../../integration/support/sse.mjs";
-import { until, within } from "../../integration/support/wait.mjs";
+import { spread } from "../../support/delays.mjs";
+import { generator } from "../../support/random.mjs";
+import { SseParser } from "../../support/sse.mjs";
+import { until, within } from "../../support/wait.mjs";
 import { sign } from "../tokens.mjs";
 import { keysPerStream, payloadOf, prefix } from "./store.mjs";
 

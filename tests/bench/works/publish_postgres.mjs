@@ -2,7 +2,7 @@
 
 import { execFileSync } from "node:child_process";
 import { join } from "node:path";
-import { binaries, psqlOk } from "../../integration/support/postgres.mjs";
+import { binaries, psqlOk } from "../../support/postgres.mjs";
 import { noWorse } from "../goals.mjs";
 import { runLoad } from "../machine.mjs";
 import { withPostgres } from "../postgres.mjs";

@@ -8,10 +8,10 @@ import { join } from "node:path";
 import { argv } from "node:process";
 import { setTimeout as delay } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
-import { tokenLines, tokenOf } from "../../integration/support/credentials.mjs";
-import { Gateway } from "../../integration/support/gateway.mjs";
-import { publish } from "../../integration/support/http.mjs";
-import { launchBrowser } from "../support/browser.mjs";
+import { launchBrowser } from "../../support/browser.mjs";
+import { tokenLines, tokenOf } from "../../support/credentials.mjs";
+import { Gateway } from "../../support/gateway.mjs";
+import { publish } from "../../support/http.mjs";
 import { startShop } from "./shop.mjs";
 import { emptyViews, shopViews, tokenViews } from "./views.mjs";
 

@@ -2,10 +2,10 @@
 
 import assert from "node:assert/strict";
 import { setTimeout as delay } from "node:timers/promises";
-import { at, call, publish, publishBatch } from "../../integration/support/http.mjs";
-import { setSchema } from "../../integration/support/schemas.mjs";
-import { openSse } from "../../integration/support/sse.mjs";
-import { WsClient } from "../../integration/support/websocket.mjs";
+import { at, call, publish, publishBatch } from "../../support/http.mjs";
+import { setSchema } from "../../support/schemas.mjs";
+import { openSse } from "../../support/sse.mjs";
+import { WsClient } from "../../support/websocket.mjs";
 
 const pick = (choices, n) => choices[n % choices.length];
 const orderId = (n) => `ord_${48_000 + n}`;

@@ -5,8 +5,8 @@ import { readFileSync } from "node:fs";
 import { createServer } from "node:http";
 import { text } from "node:stream/consumers";
 import Provider from "oidc-provider";
-import { makeKeyPair } from "../../integration/support/key_pair.mjs";
-import { freePort } from "../../integration/support/port.mjs";
+import { makeKeyPair } from "../../support/key_pair.mjs";
+import { freePort } from "../../support/port.mjs";
 
 const html = { "content-type": "text/html; charset=utf-8" };
 const loginForm = '<!doctype html><title>Provider</title><form method="post"><input name="user" aria-label="User"><button>Continue</button></form>';

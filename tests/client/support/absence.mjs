@@ -1,7 +1,7 @@
 // A client that can be kept away from its gateway while something happens there.
 
-import { CutProxy } from "../../integration/support/proxy.mjs";
-import { connect } from "./client.mjs";
+import { connect } from "../../support/client.mjs";
+import { CutProxy } from "../../support/proxy.mjs";
 
 /** `away(work)`: the client hears nothing of the work, and must connect again after it. */
 export async function connectWithAbsence(t, gateway, options) {

@@ -5,8 +5,8 @@ import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { needsRight } from "../../integration/support/tools.mjs";
-import { bundle } from "./bundle.mjs";
+import { bundle } from "../../support/bundle.mjs";
+import { needsRight } from "../../support/tools.mjs";
 
 const root = fileURLToPath(new URL("../../..", import.meta.url));
 

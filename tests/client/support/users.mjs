@@ -1,11 +1,11 @@
 // A gateway on which each user has private streams, and the tabs of one browser that use it.
 
 import { randomUUID } from "node:crypto";
-import { everything } from "../../integration/support/closed_gateway.mjs";
-import { as, dateIn, jwt, operatorFile, tokenLines } from "../../integration/support/credentials.mjs";
-import { sharedGateway } from "../../integration/support/gateway.mjs";
-import { publish, subscriptionCount } from "../../integration/support/http.mjs";
-import { until, within } from "../../integration/support/wait.mjs";
+import { everything } from "../../support/closed_gateway.mjs";
+import { as, dateIn, jwt, operatorFile, tokenLines } from "../../support/credentials.mjs";
+import { sharedGateway } from "../../support/gateway.mjs";
+import { publish, subscriptionCount } from "../../support/http.mjs";
+import { until, within } from "../../support/wait.mjs";
 
 const secret = "a shared secret of more than 32 bytes";
 

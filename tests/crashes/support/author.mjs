@@ -3,9 +3,9 @@
 
 import assert from "node:assert/strict";
 import { isDeepStrictEqual } from "node:util";
-import { at } from "../../integration/support/http.mjs";
-import { subscriptions } from "../../integration/support/transports.mjs";
-import { until } from "../../integration/support/wait.mjs";
+import { at } from "../../support/http.mjs";
+import { subscriptions } from "../../support/transports.mjs";
+import { until } from "../../support/wait.mjs";
 import { ask } from "./interruption.mjs";
 import { absent, horizonOf } from "./steps.mjs";
 import { Subscriber } from "./subscriber.mjs";

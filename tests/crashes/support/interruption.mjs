@@ -1,8 +1,8 @@
 // Tells what a crash may do to a request (a broken connection, a 503) from what it may not: any other error is a finding.
 
 import assert from "node:assert/strict";
-import { call } from "../../integration/support/http.mjs";
-import { until } from "../../integration/support/wait.mjs";
+import { call } from "../../support/http.mjs";
+import { until } from "../../support/wait.mjs";
 
 export class Interruption extends Error {}
 

@@ -1,6 +1,6 @@
 // Several authors at once, whose steps share commits.
 
-import { generator } from "../../integration/support/random.mjs";
+import { generator } from "../../support/random.mjs";
 import { Author } from "./author.mjs";
 import { insist, interruptionOf } from "./interruption.mjs";
 import { anyStep, publish, remove } from "./steps.mjs";

@@ -5,10 +5,10 @@ import { existsSync, mkdtempSync, readFileSync, realpathSync, rmSync, writeFileS
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { env } from "node:process";
-import { Gateway, runToEnd } from "../../integration/support/gateway.mjs";
-import { freePort } from "../../integration/support/port.mjs";
-import { freshDatabase, usesPostgres, withSql } from "../../integration/support/postgres.mjs";
-import { until, within } from "../../integration/support/wait.mjs";
+import { Gateway, runToEnd } from "../../support/gateway.mjs";
+import { freePort } from "../../support/port.mjs";
+import { freshDatabase, usesPostgres, withSql } from "../../support/postgres.mjs";
+import { until, within } from "../../support/wait.mjs";
 import { Disk } from "./disk.mjs";
 import { Interruption, interruptionOf } from "./interruption.mjs";
 import { parseTrace } from "./trace.mjs";

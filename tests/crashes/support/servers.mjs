@@ -3,10 +3,10 @@
 import { execFileSync } from "node:child_process";
 import { appendFileSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { freePort } from "../../integration/support/port.mjs";
-import { PostgresServer, withSql } from "../../integration/support/postgres.mjs";
-import { run } from "../../integration/support/process.mjs";
-import { until } from "../../integration/support/wait.mjs";
+import { freePort } from "../../support/port.mjs";
+import { PostgresServer, withSql } from "../../support/postgres.mjs";
+import { run } from "../../support/process.mjs";
+import { until } from "../../support/wait.mjs";
 
 /** With fsync. Its shared memory lies in its folder, where a kill leaves nothing behind. */
 export const startServer = (t) => PostgresServer.create(t, { settings: { dynamic_shared_memory_type: "mmap", shared_buffers: "16MB" } });

@@ -2,7 +2,7 @@
 // the stream's deletion. Each `state` is the furthest that the stream can have come.
 
 import assert from "node:assert/strict";
-import { subscriptions } from "../../integration/support/transports.mjs";
+import { subscriptions } from "../../support/transports.mjs";
 import { Interruption } from "./interruption.mjs";
 import { horizonOf } from "./steps.mjs";
 

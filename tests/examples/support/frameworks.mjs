@@ -9,9 +9,9 @@
 import { spawn } from "node:child_process";
 import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
-import { needsCommand, python } from "../../integration/support/tools.mjs";
-import { Inbox } from "../../integration/support/wait.mjs";
-import { openManualPage } from "./manual_page.mjs";
+import { openManualPage } from "../../support/manual_page.mjs";
+import { needsCommand, python } from "../../support/tools.mjs";
+import { Inbox } from "../../support/wait.mjs";
 
 // With an index on `total`, every version of Django rebuilds a SQLite table to drop that column.
 export const django = {

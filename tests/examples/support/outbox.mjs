@@ -1,10 +1,10 @@
 // What holds for every outbox example, on each engine and in each language.
 
 import assert from "node:assert/strict";
-import { call, publishBatch, readAll } from "../../integration/support/http.mjs";
-import { run } from "../../integration/support/process.mjs";
-import { renewEpochs } from "../../integration/support/restore.mjs";
-import { python } from "../../integration/support/tools.mjs";
+import { call, publishBatch, readAll } from "../../support/http.mjs";
+import { run } from "../../support/process.mjs";
+import { renewEpochs } from "../../support/restore.mjs";
+import { python } from "../../support/tools.mjs";
 
 /** `command`: the program and its arguments. Each run places one order of 20 and counts what has come. */
 export async function assertEachOrderCountsOnce(gateway, [program, ...args]) {

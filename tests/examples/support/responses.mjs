@@ -1,7 +1,7 @@
 // Checks responses that a page of the manual describes in its text instead of showing them in an example.
 
 import assert from "node:assert/strict";
-import { call } from "../../integration/support/http.mjs";
+import { call } from "../../support/http.mjs";
 
 /**
  * Returns a function that sends a request such as "GET /streams" to the page's gateway, and asserts its status.

@@ -6,7 +6,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { runOk } from "../../packages/support/run.mjs";
+import { runOk } from "../../support/run.mjs";
 
 export const dist = fileURLToPath(new URL("../../../build/dist", import.meta.url));
 

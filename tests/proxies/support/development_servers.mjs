@@ -9,7 +9,7 @@ import { fileURLToPath } from "node:url";
 import compression from "compression";
 import { createProxyMiddleware } from "http-proxy-middleware";
 import { createServer } from "vite";
-import { freePort } from "../../integration/support/port.mjs";
+import { freePort } from "../../support/port.mjs";
 
 const paths = ["/streams", "/events", "/replication", "/streamld"];
 

@@ -4,8 +4,8 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { after, before } from "node:test";
 import WebSocket from "ws";
-import { Inbox, until } from "../../integration/support/wait.mjs";
-import { startServer } from "./proxies.mjs";
+import { startServer } from "../../support/proxies.mjs";
+import { Inbox, until } from "../../support/wait.mjs";
 
 const preferences = {
   "app.normandy.enabled": false,

@@ -6,7 +6,7 @@
 
 using streamld::is_expandable;
 
-// What a JSON-LD processor says of each kind is compared in tests/integration/linked_data.test.mjs.
+// What a JSON-LD processor says of each kind is compared in tests/integration/standards/.
 BOOST_AUTO_TEST_SUITE(encoding_linked_data)
 
 BOOST_AUTO_TEST_CASE(a_context_that_is_none_is_an_error_wherever_it_is_read) {

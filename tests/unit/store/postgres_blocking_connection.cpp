@@ -1,3 +1,5 @@
+// engines: postgres
+
 #include "store/common/silent_observer.hpp"
 #include "store/postgres/blocking_connection.hpp"
 #include "support/postgres_server.hpp"

@@ -1,3 +1,5 @@
+// engines: postgres
+
 #include "store/postgres/libpq/connector.hpp"
 #include "support/postgres_server.hpp"
 #include "unit/store/postgres_session.hpp"

@@ -1,3 +1,5 @@
+// engines: postgres
+
 #include "store/postgres/libpq/pool.hpp"
 #include "support/postgres_server.hpp"
 #include "unit/store/postgres_session.hpp"

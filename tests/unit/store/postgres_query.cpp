@@ -1,3 +1,5 @@
+// engines: postgres
+
 #include "store/errors.hpp"
 #include "store/postgres/libpq/query.hpp"
 #include "support/postgres_server.hpp"

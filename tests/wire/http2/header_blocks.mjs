@@ -1,6 +1,6 @@
 // CONTINUATION frames and HPACK (RFC 7541).
 
-import { hex } from "../../integration/support/raw.mjs";
+import { hex } from "../../support/raw.mjs";
 import {
   bytes,
   data,

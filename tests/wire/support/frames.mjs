@@ -2,7 +2,7 @@
 // the `ref` of its message: that shows what was understood.
 
 import assert from "node:assert/strict";
-import { clientFrame, hex, opcodes, RawWebSocket } from "../../integration/support/raw.mjs";
+import { clientFrame, hex, opcodes, RawWebSocket } from "../../support/raw.mjs";
 
 /** With the default --max-payload (docs/reference/websocket.md). */
 export const messageBytesMax = (1024 + 64) * 1024;

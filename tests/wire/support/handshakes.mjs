@@ -1,7 +1,7 @@
 // The words of the tables about the opening handshake, and how such a row is played.
 
 import assert from "node:assert/strict";
-import { RawWebSocket } from "../../integration/support/raw.mjs";
+import { RawWebSocket } from "../../support/raw.mjs";
 import { expectRest, framesBehind } from "./frames.mjs";
 import { assertFields, bytesOf, head, playRequest, withConnection } from "./requests.mjs";
 

@@ -4,8 +4,8 @@
 import assert from "node:assert/strict";
 import { EventEmitter, once } from "node:events";
 import net from "node:net";
-import { RawConnection } from "../../integration/support/raw.mjs";
-import { within } from "../../integration/support/wait.mjs";
+import { RawConnection } from "../../support/raw.mjs";
+import { within } from "../../support/wait.mjs";
 import {
   ACK,
   bytes,

@@ -1,8 +1,8 @@
 // Assertions about the HTTP/2 metrics. They read the metrics over HTTP/1.1, which does not change them.
 
 import assert from "node:assert/strict";
-import { metric, readMetrics } from "../../integration/support/metrics.mjs";
-import { until } from "../../integration/support/wait.mjs";
+import { metric, readMetrics } from "../../support/metrics.mjs";
+import { until } from "../../support/wait.mjs";
 
 export const expectGauge = (gateway, name, value) => until(async () => (await metric(gateway, name)) === value, `${name} is ${value}`);
 export const expectStreams = (gateway, count) => expectGauge(gateway, "streamld_http2_streams", count);

@@ -1,8 +1,8 @@
 // The words of the HTTP tables, and how such a row is played. A request is text, one character a byte.
 
 import assert from "node:assert/strict";
-import { assertProblem, tokens } from "../../integration/support/http.mjs";
-import { RawConnection } from "../../integration/support/raw.mjs";
+import { assertProblem, tokens } from "../../support/http.mjs";
+import { RawConnection } from "../../support/raw.mjs";
 
 /** STREAM becomes a name that no other row has. */
 export const events = "/streams/STREAM/events";

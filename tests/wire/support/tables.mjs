@@ -2,10 +2,10 @@
 
 import assert from "node:assert/strict";
 import { after, before, describe, test } from "node:test";
-import { Gateway } from "../../integration/support/gateway.mjs";
-import { at, call } from "../../integration/support/http.mjs";
-import { generator, seed } from "../../integration/support/random.mjs";
-import { clientFrame, opcodes, RawWebSocket } from "../../integration/support/raw.mjs";
+import { Gateway } from "../../support/gateway.mjs";
+import { at, call } from "../../support/http.mjs";
+import { generator, seed } from "../../support/random.mjs";
+import { clientFrame, opcodes, RawWebSocket } from "../../support/raw.mjs";
 
 const shortBytesMax = 8;
 

@@ -1,7 +1,7 @@
 // Messages on a connection that has agreed on permessage-deflate.
 
 import { constants, deflateRawSync } from "node:zlib";
-import { deflated, hex, opcodes } from "../../integration/support/raw.mjs";
+import { deflated, hex, opcodes } from "../../support/raw.mjs";
 import {
   asking,
   beforeRef,

@@ -1,6 +1,6 @@
 // Ping, pong and close.
 
-import { hex, opcodes } from "../../integration/support/raw.mjs";
+import { hex, opcodes } from "../../support/raw.mjs";
 import { asking, close, closed, echo, frame, joined, last, padded, ping, pong, text } from "../support/frames.mjs";
 
 const codes = [1000, 1001, 1002, 1003, 1007, 1008, 1009, 1010, 1011, 3000, 3999, 4000, 4999];

@@ -1,6 +1,6 @@
 // Messages in several frames.
 
-import { opcodes } from "../../integration/support/raw.mjs";
+import { opcodes } from "../../support/raw.mjs";
 import {
   asking,
   close,

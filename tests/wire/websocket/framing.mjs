@@ -1,6 +1,6 @@
 // One frame: its length, mask, reserved bits and opcode.
 
-import { hex, opcodes } from "../../integration/support/raw.mjs";
+import { hex, opcodes } from "../../support/raw.mjs";
 import { asking, closed, echo, first, frame, last, messageBytesMax, notUnderstood, padded, ping, pong, text } from "../support/frames.mjs";
 import { bytewise } from "../support/tables.mjs";
 

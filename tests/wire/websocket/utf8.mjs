@@ -1,6 +1,6 @@
 // Text is UTF-8 as RFC 3629 has it, wherever frames and packets cut it.
 
-import { hex } from "../../integration/support/raw.mjs";
+import { hex } from "../../support/raw.mjs";
 import { asking, beforeRef, closed, echo, first, fragments, joined, last, middle, ping, pong, text } from "../support/frames.mjs";
 import { bytewise } from "../support/tables.mjs";
 

@@ -1,0 +1,78 @@
+// engines: postgres
+// builds: release
+//
+// Stores in format 2 whose retention view and function lack close_after.
+
+import assert from "node:assert/strict";
+import { copyFileSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { test } from "node:test";
+import { startGateway } from "../../support/gateway.mjs";
+import { call, publish } from "../../support/http.mjs";
+import { freshDatabase, psqlOk } from "../../support/postgres.mjs";
+import { sqliteOk } from "../../support/process.mjs";
+import { rulePath, setRule } from "../../support/retention.mjs";
+import { command, exportOf } from "../../support/transfer.mjs";
+
+const fixture = (name) => new URL(`../../fixtures/format-2/b1a1582/${name}`, import.meta.url);
+const roles = readFileSync(new URL("../../../store/postgres/sql/roles.sql", import.meta.url), "utf8");
+
+async function assertWhole(store) {
+  await command(["verify", store]);
+  assert.equal(await exportOf(store), readFileSync(fixture(`${store.split(":")[0]}.export`), "utf8"));
+}
+
+async function createDatabase(t, sql = readFileSync(fixture("postgres.sql"), "utf8") + roles) {
+  const { url, drop } = await freshDatabase();
+  t.after(drop);
+  await psqlOk(url, sql);
+  return url;
+}
+
+test("SQLite gains the column, and keeps the user's trigger on the view", async (t) => {
+  const folder = mkdtempSync(join(tmpdir(), "streamld-format-2-"));
+  t.after(() => rmSync(folder, { recursive: true }));
+  const path = join(folder, "store.db");
+  copyFileSync(fixture("sqlite.db"), path);
+  await sqliteOk(
+    path,
+    "CREATE TABLE audit (name); CREATE TRIGGER mine INSTEAD OF INSERT ON streamld_retention BEGIN INSERT INTO audit VALUES (NEW.stream); END;",
+  );
+  await assertWhole(`sqlite:${path}`);
+
+  assert.match(await command(["migrate", `sqlite:${path}`]), /updated its views/);
+
+  await assertWhole(`sqlite:${path}`);
+  const usage = `INSERT INTO streamld_retention (stream, close_after) VALUES ('x', 7);
+    UPDATE streamld_retention SET count = 1 WHERE stream = 'x';
+    SELECT close_after FROM streamld_retention WHERE stream IN audit;`;
+  assert.equal(Number(await sqliteOk(path, usage)), 7);
+});
+
+test("on Postgres, the printed migration gives the definitions and grants of a new schema", async (t) => {
+  const sql = (flag) => command(["sql", "--engine", "postgres", flag]);
+  const [old, fresh] = [await createDatabase(t), await createDatabase(t, await sql("--roles"))];
+
+  await psqlOk(old, (await sql("--additions")).repeat(2));
+
+  const definitions = `SELECT pg_get_functiondef(oid), proacl FROM pg_proc WHERE pronamespace = 'streamld'::regnamespace ORDER BY 1;
+    SELECT relname, pg_get_viewdef(oid), relacl FROM pg_class WHERE relnamespace = 'streamld'::regnamespace ORDER BY 1;`;
+  assert.equal(await psqlOk(old, definitions), await psqlOk(fresh, definitions));
+  await assertWhole(old);
+});
+
+test("on Postgres, a gateway without privileges lacks only closeAfter until the owner's gateway starts", async (t) => {
+  const url = await createDatabase(t);
+  await psqlOk(url, "CREATE FUNCTION keep_five() RETURNS void BEGIN ATOMIC SELECT streamld.set_retention('x', count => 5); END");
+  const gateway = await startGateway(t, { store: `${url}?options=-crole%3Dstreamld_gateway` });
+  await setRule(gateway, "x", { count: 1 });
+  await publish(gateway, "x", 1, { query: "?key=k&ttl=1" });
+  assert.match((await call(gateway, "PUT", rulePath("x"), { body: '{"closeAfter":60}' })).text, /streamld migrate/);
+
+  const owner = await startGateway(t, { store: url });
+
+  await setRule(gateway, "x", { closeAfter: 60 });
+  assert.match(await psqlOk(url, "SELECT keep_five(); SELECT count, close_after FROM streamld.retention WHERE stream = 'x'"), /5\|$/);
+  await Promise.all([gateway.stop(), owner.stop()]);
+});

@@ -1,0 +1,80 @@
+// engines: postgres
+// builds: release
+// tools: pgbouncer
+//
+// Reads cost few statements and rows, also through PgBouncer. The server counts them with pg_stat_statements.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { startGateway } from "../../support/gateway.mjs";
+import { assertSequences, at, call, publish, readAll } from "../../support/http.mjs";
+import { pgbouncer, startPgBouncer } from "../../support/pgbouncer.mjs";
+import { PostgresServer, withSql } from "../../support/postgres.mjs";
+import { publishMany } from "../../support/publish_many.mjs";
+import { withSse } from "../../support/sse.mjs";
+import { needsCommand } from "../../support/tools.mjs";
+
+const pageReads = "^\\s*(WITH RECURSIVE page|SELECT.*read_pages)";
+const searches = "^SELECT.*newest_per_key";
+
+test("the cost of reads", { skip: needsCommand(pgbouncer, "--version") }, async (t) => {
+  const server = await PostgresServer.create(t, { fsync: false, settings: { shared_preload_libraries: "pg_stat_statements" } });
+  const sql = (text, parameters) => withSql(server.url(), (db) => db.run(text, parameters));
+  await sql("CREATE EXTENSION pg_stat_statements");
+  const gateway = await startGateway(t, { store: await startPgBouncer(t, server.url()), args: ["--shards=1"] });
+
+  const costOf = async (pattern) =>
+    (await sql("SELECT sum(calls)::int AS calls, sum(rows)::int AS rows FROM pg_stat_statements WHERE query ~ $1", [pattern]))[0];
+  /** Publishes `count` events, and resets the counters. */
+  async function load(count, eventOf) {
+    for (let first = 0; first < count; first += 1000) {
+      const events = Array.from({ length: 1000 }, (_, n) => ({ payload: 1, ...eventOf(first + n) }));
+      assert.ok((await publishMany(gateway, events)).status < 300);
+    }
+    await sql("SELECT pg_stat_statements_reset()");
+  }
+
+  await t.test("a missing stream and a small table need no extra statement", async () => {
+    await load(1000, (n) => ({ streamId: "small", key: `${n % 5}` }));
+
+    await withSse(gateway, at("missing", "/events"), {}, () => {});
+    assertSequences((await call(gateway, "GET", at("small", "/events?from=latest"))).json.events, 996, 1000);
+
+    assert.equal((await costOf("^\\s*WITH RECURSIVE page")).calls, 1);
+    assert.equal((await costOf(`${searches}|^\\s*SELECT head\\s+FROM streamld.deleted_stream`)).calls, null);
+  });
+
+  await t.test("a pattern's small tables are read in batches", async () => {
+    await load(2000, (n) => ({ streamId: `document.${n % 500}`, key: `${n % 1000}` }));
+
+    const rows = await withSse(gateway, "/events?match=document.*&from=latest", {}, (reader) => reader.messages(1000));
+
+    assert.ok(rows.every(({ frame }) => frame.event.sequence > 2));
+    const { calls } = await costOf(`${pageReads}|${searches}`);
+    assert.ok(calls > 0 && calls <= 20, `${calls} statements`);
+  });
+
+  await t.test("readers at different heads share one load", async () => {
+    await load(2000, (n) => ({ streamId: "orders", key: `${n}` }));
+
+    for (let n = 0; n < 10; n += 1) {
+      await publish(gateway, "orders", 2, { query: `?key=${n}` });
+      assertSequences(await readAll(gateway, "orders", { query: "from=latest" }), n + 2, n + 2001);
+    }
+
+    const { rows } = await costOf(pageReads);
+    assert.ok(rows >= 2000 && rows < 3000, `${rows} rows`);
+  });
+
+  await t.test("a large table is searched once, in steps", async () => {
+    // The sweeper would otherwise write a checkpoint, which makes the steps unnecessary.
+    await sql(`CREATE FUNCTION skip_row() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NULL; END';
+      CREATE TRIGGER skip_row BEFORE INSERT ON streamld.key_checkpoint FOR EACH ROW EXECUTE FUNCTION skip_row()`);
+    await load(40_000, (n) => ({ streamId: "large", key: `${n % 35_000}` }));
+
+    assertSequences(await readAll(gateway, "large", { query: "from=latest" }), 5001, 40_000);
+
+    assert.equal((await costOf(searches)).calls, 3);
+  });
+  await gateway.stop();
+});

@@ -1,0 +1,107 @@
+// engines: postgres
+// builds: release
+// tools: pgbouncer
+//
+// Retention works in batches, no stream delays the rest of its batch, and one gateway does the work.
+
+import assert from "node:assert/strict";
+import { describe, test } from "node:test";
+import { runToEnd, startGateway } from "../../support/gateway.mjs";
+import { fill } from "../../support/http.mjs";
+import { pgbouncer, startPgBouncer } from "../../support/pgbouncer.mjs";
+import { freshDatabase, PostgresServer, psqlOk, SqlSession } from "../../support/postgres.mjs";
+import { saveOffset, setRule, trimmedTo } from "../../support/retention.mjs";
+import { needsCommand } from "../../support/tools.mjs";
+import { until, within } from "../../support/wait.mjs";
+
+async function openSession(t, url) {
+  const session = await SqlSession.open(url);
+  t.after(() => session.close());
+  return session;
+}
+
+const publishToEach = (db, prefix, streams) =>
+  db.run(`SELECT count(streamld.publish('${prefix}' || i, '1')) FROM generate_series(1, ${streams}) AS i`);
+const trimmedInAll = (db, events) => until(() => db.value(`SELECT sum(horizon) = ${events} FROM streamld.stream`), `${events} events are trimmed`);
+
+describe("retention on Postgres", { concurrency: true }, () => {
+  test("a restricted role applies every kind of rule in few transactions", async (t) => {
+    const server = await PostgresServer.create(t, { fsync: false });
+    const schema = (await runToEnd(["sql", "--engine", "postgres", "--roles"])).stdout;
+    await psqlOk(server.url(), `${schema}\nCREATE ROLE app LOGIN IN ROLE streamld_gateway;`);
+    const db = await openSession(t, server.url());
+    const rules = ["count => 0", "age => 0, keep_latest => true", "bytes => 0, guard_consumers => true", "close_after => 1", "expire_after => 0"];
+    for (const [n, rule] of rules.entries()) {
+      await publishToEach(db, `${n}.`, 300);
+      await db.run(`SELECT streamld.set_retention(prefix => '${n}.', ${rule})`);
+    }
+
+    await startGateway(t, { store: server.url("postgres", "app") });
+
+    await trimmedInAll(db, 900);
+    const hasEnded = "SELECT count(*) = 1200 AND count(*) FILTER (WHERE is_closed AND close_reason = 'abandoned') = 300 FROM streamld.stream_head";
+    await until(() => db.value(hasEnded), "the streams are closed and deleted");
+    const transactions = await db.run("SELECT xmin::text FROM streamld.stream_head UNION SELECT xmin::text FROM streamld.deleted_stream");
+    assert.ok(transactions.length < 150, `${transactions.length} transactions for 1,500 streams`);
+    assert.equal(await db.value("SELECT count(*)::int FROM streamld.meta WHERE key LIKE 'retention_leader:%'"), 1);
+  });
+
+  test("locked streams and a failing trigger do not hold back the rest of a batch", async (t) => {
+    const gateway = await startGateway(t);
+    const [db, holder] = [await openSession(t, gateway.store), await openSession(t, gateway.store)];
+    await publishToEach(db, "s.", 250);
+    const id = await db.value("SELECT id FROM streamld.stream WHERE name = 's.222'");
+    await db.run(`CREATE FUNCTION refuse() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN RAISE 'refused'; END $$;
+      CREATE TRIGGER refuse BEFORE UPDATE ON streamld.stream_head FOR EACH ROW WHEN (new.stream_id = ${id}) EXECUTE FUNCTION refuse()`);
+    await holder.run("BEGIN");
+    await publishToEach(holder, "s.", 200);
+
+    await setRule(gateway, "s.*", { count: 0 });
+
+    await trimmedInAll(db, 49);
+    await holder.run("ROLLBACK; DROP TRIGGER refuse ON streamld.stream_head");
+    await trimmedInAll(db, 250);
+  });
+
+  test("another gateway takes over from a killed leader through PgBouncer", { skip: needsCommand(pgbouncer, "--version") }, async (t) => {
+    const database = await freshDatabase();
+    const store = await startPgBouncer(t, database.url);
+    const leader = await startGateway(t, { store });
+    await setRule(leader, "s*", { count: 1, guardConsumers: true });
+    await fill(leader, "s", 1);
+    await saveOffset(leader, "s", "worker", 1);
+    await fill(leader, "s", 3);
+    await trimmedTo(leader, "s", 3);
+    const other = await startGateway(t, { store });
+    t.after(() => database.drop());
+
+    await leader.kill9();
+    await saveOffset(other, "s", "worker", 4); // This sends no notification.
+
+    await trimmedTo(other, "s", 1);
+  });
+
+  test("the leader finds the events of other gateways without notifications and regular polls", async (t) => {
+    const args = ["--postgres-notify", "off", "--poll-interval", "1m"];
+    const leader = await startGateway(t, { args });
+    await setRule(leader, "s*", { count: 1 });
+    await fill(leader, "s.first", 3);
+    await trimmedTo(leader, "s.first", 1);
+    const other = await startGateway(t, { store: leader.store, args });
+
+    await fill(other, "s.second", 3);
+
+    await within(trimmedTo(other, "s.second", 1), "the trim", 30);
+  });
+
+  test("the rules in a gateway's settings apply although another gateway was there first", async (t) => {
+    const first = await startGateway(t);
+    await setRule(first, "s.*", { count: 3 });
+    await fill(first, "s.own", 5);
+    await trimmedTo(first, "s.own", 3);
+
+    await startGateway(t, { store: first.store, args: ["--retention", "s.own?count=1"] });
+
+    await trimmedTo(first, "s.own", 1);
+  });
+});

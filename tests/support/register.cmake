@@ -1,0 +1,135 @@
+# Registers tests with ctest, according to the declarations at the top of their files (CONTRIBUTING.md).
+# `./dev test` (dev_commands.sh) selects, installs and builds by these labels:
+#
+#   SUITE          the first part of the test's name
+#   build:NAME     a value of `builds`
+#   tool:NAME      a value of `tools`
+#   target:NAME    a CMake target that the test runs
+
+set(valid_engines sqlite postgres)
+set(valid_builds quick release asan tsan)
+set(valid_load idle light normal long alone)
+set(valid_http2 yes)
+
+# The presets give ctest 27 slots, and a normal test takes four. Six tests therefore work at a time, which keeps two
+# cores busy, and tests that wait fill the remaining slots. Tests with a higher cost start first.
+set(scheduling_idle PROCESSORS 1 COST 300)
+set(scheduling_light PROCESSORS 2 COST 100)
+set(scheduling_normal PROCESSORS 4)
+set(scheduling_long PROCESSORS 4 COST 200)
+set(scheduling_alone PROCESSORS 4 RUN_SERIAL TRUE)
+
+# streamld_read_declarations(<source>) sets a variable for each line such as `// tools: jq git`.
+function(streamld_read_declarations source)
+  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS "${source}")
+  file(READ "${source}" start LIMIT 500)
+  string(REGEX MATCH "^(// [a-z0-9]+:[a-z0-9_, -]+\n)+" declarations "${start}")
+  string(REGEX MATCHALL "[^\n]+" lines "${declarations}")
+  foreach(line IN LISTS lines)
+    string(REGEX MATCHALL "[a-z0-9_-]+" values "${line}")
+    list(POP_FRONT values key)
+    # ./dev checks the names of tools, because it installs them.
+    if(NOT DEFINED valid_${key} AND NOT key STREQUAL "tools")
+      message(SEND_ERROR "${source}: `${key}` is not one of engines, builds, tools, load and http2.")
+    endif()
+    foreach(value IN LISTS values)
+      if(DEFINED valid_${key} AND NOT value IN_LIST valid_${key})
+        list(JOIN valid_${key} ", " choices)
+        message(SEND_ERROR "${source}: `${value}` is not valid for `${key}`. The values are: ${choices}.")
+      endif()
+    endforeach()
+    set(${key} ${values} PARENT_SCOPE)
+  endforeach()
+endfunction()
+
+# streamld_test(<name> COMMAND <word>... TARGETS <target>... BUILDS <build>... TIMEOUT <seconds>
+#               [ENGINES <engine>...] [TOOLS <tool>...] [LOAD <load>] [ENVIRONMENT <NAME=value>...])
+function(streamld_test name)
+  cmake_parse_arguments(PARSE_ARGV 1 test "" "LOAD;TIMEOUT" "COMMAND;TARGETS;BUILDS;ENGINES;TOOLS;ENVIRONMENT")
+  if(test_ENGINES STREQUAL "postgres")
+    list(PREPEND test_COMMAND "${postgres_server}" with) # This skips the test if there is no server.
+    list(REMOVE_ITEM test_BUILDS quick)
+  endif()
+  if(NOT test_LOAD)
+    set(test_LOAD normal)
+  endif()
+  string(REGEX MATCH "^[a-z]+" labels ${name})
+  list(TRANSFORM test_BUILDS PREPEND build:)
+  list(TRANSFORM test_TOOLS PREPEND tool:)
+  list(TRANSFORM test_TARGETS PREPEND target:)
+  list(APPEND labels ${test_BUILDS} ${test_TOOLS} ${test_TARGETS})
+  list(PREPEND test_ENVIRONMENT ${test_environment})
+
+  add_test(NAME ${name} COMMAND ${test_COMMAND})
+  set_tests_properties(
+    ${name} PROPERTIES LABELS "${labels}" TIMEOUT ${test_TIMEOUT} ENVIRONMENT "${test_ENVIRONMENT}" ${scheduling_${test_LOAD}}
+  )
+  if("postgres" IN_LIST test_ENGINES)
+    set_tests_properties(${name} PROPERTIES FIXTURES_REQUIRED postgres SKIP_RETURN_CODE 77)
+  endif()
+endfunction()
+
+# streamld_boost_test(<program> <path> <suite> <timeout> <default engine>...) registers one source of a program.
+function(streamld_boost_test program path suite timeout)
+  set(engines ${ARGN})
+  set(builds quick asan tsan)
+  streamld_read_declarations("${CMAKE_CURRENT_SOURCE_DIR}/${path}.cpp")
+  string(REPLACE "/" "." name "${path}")
+  streamld_test(
+    ${name}
+    COMMAND $<TARGET_FILE:${program}> --run_test=${suite} --log_level=test_suite --catch_system_errors=no
+    TARGETS ${program} TIMEOUT ${timeout} ENGINES ${engines} BUILDS ${builds} TOOLS ${tools} LOAD ${load}
+  )
+endfunction()
+
+# streamld_node_test(<path> [<argument of streamld_test>...]) registers a file once for each of its engines.
+function(streamld_node_test path)
+  set(source "${CMAKE_CURRENT_SOURCE_DIR}/${path}")
+  streamld_read_declarations("${source}")
+  if(NOT engines OR NOT builds MATCHES "asan|release")
+    message(SEND_ERROR "${source} must start with its engines, and with builds that include asan or release:\n"
+                       "  // engines: sqlite postgres\n  // builds: quick asan"
+    )
+  endif()
+  set(has_both_engines OFF)
+  if("sqlite" IN_LIST engines AND "postgres" IN_LIST engines)
+    set(has_both_engines ON)
+  endif()
+  set(http 1)
+  if(STREAMLD_SANITIZE AND (has_both_engines OR http2))
+    set(http 2)
+  endif()
+
+  foreach(engine IN LISTS engines)
+    string(REGEX REPLACE "[.]test[.]mjs$" "" name "${path}")
+    set(engine_builds ${builds})
+    if(engine STREQUAL "postgres")
+      string(REGEX REPLACE "/(postgres_)?([^/]+)$" "/postgres/\\2" name "${name}")
+      # Under sanitizers, the contract suite and the files for Postgres alone cover that engine.
+      if(has_both_engines)
+        set(engine_builds release)
+      endif()
+    endif()
+    string(REPLACE "/" "." name "${name}")
+    streamld_test(
+      ${name}
+      COMMAND "${NODE}" --test-reporter=spec "${source}"
+      TARGETS streamld TIMEOUT 900 ENGINES ${engine} BUILDS ${engine_builds} TOOLS npm ${tools} LOAD ${load}
+      ENVIRONMENT STREAMLD_TEST_STORE=${engine} STREAMLD_TEST_HTTP_DEFAULT=${http} "STREAMLD_BIN=${STREAMLD_TESTED_PROGRAM}"
+      ${ARGN}
+    )
+    set_tests_properties(${name} PROPERTIES WORKING_DIRECTORY "${CMAKE_CURRENT_SOURCE_DIR}")
+    if(NOT "registry" IN_LIST tools)
+      # Node would parse these certificates at every start, and the test contacts only its own servers.
+      set_tests_properties(${name} PROPERTIES ENVIRONMENT_MODIFICATION NODE_EXTRA_CA_CERTS=unset:)
+    endif()
+  endforeach()
+endfunction()
+
+# streamld_node_tests(<directory> [<argument of streamld_test>...]) registers each *.test.mjs of the directory.
+function(streamld_node_tests directory)
+  file(GLOB paths CONFIGURE_DEPENDS RELATIVE "${CMAKE_CURRENT_SOURCE_DIR}" "${directory}/*.test.mjs")
+  foreach(path IN LISTS paths)
+    streamld_node_test("${path}" ${ARGN})
+  endforeach()
+endfunction()
