@@ -24,7 +24,7 @@ for (const [name, expected] of Object.entries(recorded.counts)) {
     t.diagnostic(result);
     assert.ok(
       count <= expected * (1 + tolerancePercent / 100),
-      `${result} Profile it with "./instructions/dev instructions --short ${name}", or accept it with "./instructions/dev instructions --record".`,
+      `${result} Profile it with "./dev instructions --short ${name}", or accept it with "./dev instructions --record".`,
     );
   });
 }
