@@ -12,7 +12,7 @@ import { sharedBrowser } from "../support/browser.mjs";
 import { bundle } from "../support/bundle.mjs";
 import { byId, captureTools } from "../support/capture.mjs";
 import { startGateway } from "../support/gateway.mjs";
-import { until } from "../support/wait.mjs";
+import { until, workloadSeconds } from "../support/wait.mjs";
 import { alembic, django, openProject } from "./support/frameworks.mjs";
 
 const batch = (operation) => `with op.batch_alter_table(TABLE) as batch: batch.${operation}`;
@@ -110,7 +110,7 @@ async function migrateTables(t, framework, gateway, page) {
 
   await Promise.all(
     Object.entries(migrations).map(async ([table, { ends }]) => {
-      const result = await until(() => outcome(gateway, table, seen.texts[table]), `the outcome of ${table}`, ends === "live" ? 15 : 60);
+      const result = await until(() => outcome(gateway, table, seen.texts[table]), `the outcome of ${table}`, workloadSeconds);
       t.diagnostic(`${table}: ${result} after ${Date.now() - migratedAt} ms`);
       assert.equal(result, swapsByRebuild ? "live" : ends, `${table} ends ${result}:\n${gateway.stderr}`);
     }),
