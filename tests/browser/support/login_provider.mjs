@@ -17,7 +17,11 @@ async function serve(t, handle) {
   const port = await freePort();
   const server = createServer(handle);
   const start = () => once(server.listen(port, "127.0.0.1"), "listening");
-  const stop = () => new Promise((resolve) => server.close(resolve).closeAllConnections());
+  const stop = () =>
+    new Promise((resolve) => {
+      server.close(resolve);
+      server.closeAllConnections();
+    });
   t.after(stop);
   await start();
   return { url: `http://127.0.0.1:${port}`, start, stop };
