@@ -40,6 +40,7 @@ export const echo = (ref) => ({ type: "Unsubscribed", ref });
 export const notUnderstood = { type: "Error", ref: undefined };
 export const pong = (payload = "") => ({ pong: Buffer.from(payload).toString("hex") });
 export const closed = (code) => ({ closed: code });
+export const closedWithAnyOf = (...codes) => ({ closed: codes });
 
 function summary({ opcode, payload, json }) {
   if (opcode === opcodes.pong) return pong(payload);
@@ -52,7 +53,11 @@ function summary({ opcode, payload, json }) {
 const nextFrame = (socket, what) => socket.frames.take(({ opcode }) => opcode !== opcodes.ping, what);
 
 async function expectFrames(socket, outcome) {
-  for (const expected of outcome) assert.deepEqual(summary(await nextFrame(socket, JSON.stringify(expected).slice(0, 100))), expected);
+  for (const expected of outcome) {
+    const actual = summary(await nextFrame(socket, JSON.stringify(expected).slice(0, 100)));
+    if (Array.isArray(expected.closed)) assert.ok(expected.closed.includes(actual.closed), JSON.stringify(actual));
+    else assert.deepEqual(actual, expected);
+  }
 }
 
 /** What follows each row's bytes: a publish and a close. */

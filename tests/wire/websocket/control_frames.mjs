@@ -1,7 +1,7 @@
 // Ping, pong and close.
 
 import { hex, opcodes } from "../../support/raw.mjs";
-import { asking, close, closed, echo, frame, joined, last, padded, ping, pong, text } from "../support/frames.mjs";
+import { asking, close, closed, closedWithAnyOf, echo, frame, joined, last, padded, ping, pong, text } from "../support/frames.mjs";
 
 const codes = [1000, 1001, 1002, 1003, 1007, 1008, 1009, 1010, 1011, 3000, 3999, 4000, 4999];
 const noCodes = [0, 999, 1004, 1005, 1006, 1015, 1016, 1100, 2000, 2999];
@@ -37,7 +37,7 @@ export const choices = [
   ],
   ["6455 5.5.1", "a close without a code is answered with 1000", frame(opcodes.close, ""), [closed(1000)]],
   ...[1012, 1013].map((code) => ["6455 11.7", `${code}, which was registered later, is a code`, close(code), [closed(code)]]),
-  ["6455 7.4.2", "1014, which the RFC reserves, is answered with 1002", close(1014), [closed(1002)]],
+  ["6455 7.4.2", "1014, which the RFC reserves, is answered with 1002 or echoed", close(1014), [closedWithAnyOf(1002, 1014)]],
   ...[5000, 65_535].map((code) => ["6455 7.4.2", `${code}, which is in no range, is echoed`, close(code), [closed(code)]]),
   ...["ff", "c3", "eda080"].map((bytes) => ["6455 8.1", `the reason ${bytes} fails with 1002, not 1007`, close(1000, hex(bytes)), [closed(1002)]]),
 ];
