@@ -1,6 +1,7 @@
 """One client in several processes and event loops."""
 
 import asyncio
+import contextlib
 import gc
 import ssl
 import subprocess
@@ -41,7 +42,9 @@ class Fork(unittest.TestCase):
 @unittest.skipUnless(IS_ASYNC, "only the asyncio client has event loops")
 class EventLoops(unittest.TestCase):
     def setUp(self) -> None:
-        self.server = self.enterContext(PortServer())
+        resources = contextlib.ExitStack()
+        self.addCleanup(resources.close)
+        self.server = resources.enter_context(PortServer())
         self.client = AsyncClient(self.server.url)
         gc.disable()  # The collector would hide a connection that the client fails to close.
         self.addCleanup(gc.enable)
