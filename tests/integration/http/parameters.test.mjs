@@ -5,8 +5,8 @@
 
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import { sharedGateway } from "../../support/gateway.mjs";
-import { assertProblem, at, call, fill, streamInfo } from "../../support/http.mjs";
+import { sharedGateway, startGateway } from "../../support/gateway.mjs";
+import { assertProblem, at, call, fill, publish, streamInfo } from "../../support/http.mjs";
 import { requestsTo, sse, upgrade } from "../../support/requests.mjs";
 import { withSse } from "../../support/sse.mjs";
 import { withWs } from "../../support/websocket.mjs";
@@ -148,4 +148,14 @@ describe("parameters", () => {
     assertProblem(await get("/events?after=1", sse), 400, "invalid-parameter");
     assertProblem(await get("/events?stream=numbers&stream=numbers", sse), 400, "invalid-parameter");
   });
+});
+
+test("a bad `last` is told by its name", async (t) => {
+  const gateway = await startGateway(t);
+  await publish(gateway, "s", "1");
+
+  const answer = await call(gateway, "GET", at("s", "/events?last=0"));
+
+  assertProblem(answer, 400, "invalid-parameter");
+  assert.match(answer.json.detail, /`last`/);
 });

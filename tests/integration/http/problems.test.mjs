@@ -162,3 +162,13 @@ describe("problems", () => {
     assert.match(head.headers["content-type"], /^application\/problem\+json/);
   });
 });
+
+describe("a mistake", () => {
+  const gateway = sharedGateway();
+
+  test("in a read or a batch: the error names the pattern route or the right field", async () => {
+    assert.match((await call(gateway, "GET", at("nothing.*", "/events"))).json.detail, /literally.*match=/);
+    const batch = { body: '{"stream":"a","payload":1}', headers: { "content-type": "application/x-ndjson" } };
+    assert.match((await call(gateway, "POST", "/events", batch)).json.detail, /`streamId`/);
+  });
+});

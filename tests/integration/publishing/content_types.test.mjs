@@ -7,8 +7,9 @@ import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { describe, test } from "node:test";
 import { gzipSync } from "node:zlib";
-import { sharedGateway } from "../../support/gateway.mjs";
-import { assertProblem, at, call, payloadText, publish } from "../../support/http.mjs";
+import { ask, durableArgs, make } from "../../support/durable.mjs";
+import { sharedGateway, startGateway } from "../../support/gateway.mjs";
+import { assertProblem, at, call, payloadText, publish, streamInfo } from "../../support/http.mjs";
 import { requestsTo } from "../../support/requests.mjs";
 
 describe("content types", () => {
@@ -123,4 +124,19 @@ describe("content types", () => {
     }
     assertProblem(await get(at("spoilt")), 404, "unknown-stream");
   });
+});
+
+test("the content type of an empty body does not prevent a close or a tombstone", async (t) => {
+  const gateway = await startGateway(t, { args: durableArgs });
+  const { post } = requestsTo(gateway);
+  const chunked = { "transfer-encoding": "chunked" };
+  const malformed = { "content-type": "undefined" };
+  for (const [i, headers] of [malformed, { ...malformed, ...chunked }].entries()) {
+    await make(gateway, `closed${i}`);
+    assert.equal((await ask(gateway, "POST", `closed${i}`, "", { ...headers, "stream-closed": "true" })).status, 204);
+    assert.equal((await streamInfo(gateway, `closed${i}`)).closed, true);
+  }
+  assert.equal((await post("native", "", malformed, "?tombstone=true&key=k")).status, 201);
+  assertProblem(await post("native", "1", malformed, "?close=true"), 415, "unsupported-media-type");
+  assert.equal((await post("native", "", malformed, "?close=true")).json.closed, true);
 });

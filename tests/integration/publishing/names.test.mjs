@@ -5,8 +5,10 @@
 
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import { sharedGateway } from "../../support/gateway.mjs";
+import { durableArgs } from "../../support/durable.mjs";
+import { sharedGateway, startGateway } from "../../support/gateway.mjs";
 import { assertProblem, at, call, publish, streamInfo } from "../../support/http.mjs";
+import { publishAll } from "../../support/publish_methods.mjs";
 import { exchangeRaw } from "../../support/raw.mjs";
 import { requestsTo, sse } from "../../support/requests.mjs";
 import { withSse } from "../../support/sse.mjs";
@@ -197,5 +199,45 @@ describe("names", () => {
     }
     const headers = await exchangeRaw(gateway, `GET /streams HTTP/1.1\r\nHost: localhost\r\nX-Pad: ${"x".repeat(70_000)}\r\n\r\n`);
     assert.equal(headers.status, 431);
+  });
+});
+
+test("a name with a lone surrogate in a WebSocket message is an invalid name", async (t) => {
+  const gateway = await startGateway(t, { args: durableArgs });
+  await withWs(gateway, "", async (socket) => {
+    for (const name of ["a\ud800", "\udc00b"]) {
+      for (const message of [
+        { "@type": "Publish", stream: name, payload: 1 },
+        { "@type": "Publish", stream: "s", key: name, payload: 1 },
+        { "@type": "SaveOffset", stream: "s", consumer: name, offset: 0 },
+        { "@type": "Unsubscribe", stream: { "@id": name } },
+        { match: name },
+      ]) {
+        assert.equal((await socket.ask(message)).type, "invalid-name", JSON.stringify(message));
+      }
+    }
+  });
+});
+
+describe("every method of publishing", () => {
+  const gateway = sharedGateway();
+  const bytes = (text) => Buffer.from(text, "hex");
+  const goodNames = ["a b", "a/b", "%2F", "...", "it's", 'a"b', "caf\u00e9", "\u{1f600}", "\ufffe", "\ufeffa", "\u200b", "x".repeat(512)];
+  const badNames = ["", "a\n", "\u0000", "a\u0000b", "\u001f", "\u007f", "\u0085", "x".repeat(513), `${"\u00e9".repeat(256)}x`];
+  const noText = ["ff", "61c3", "eda080", "c0af", "f4908080"].map(bytes);
+
+  test("names", async () => {
+    for (const stream of goodNames) {
+      for (const { json } of await publishAll(gateway, { stream }, true)) assert.equal(json.streamId, stream);
+    }
+    for (const stream of [...badNames, ...noText]) await publishAll(gateway, { stream }, false);
+    for (const stream of [".", ".."]) await publishAll(gateway, { stream }, false);
+  });
+
+  test("keys", async () => {
+    for (const key of [...goodNames, ".", ".."]) {
+      for (const { json } of await publishAll(gateway, { key }, true)) assert.equal(json.key, key);
+    }
+    for (const key of [...badNames, ...noText]) await publishAll(gateway, { key }, false);
   });
 });

@@ -5,17 +5,20 @@
 
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import { sharedGateway } from "../../support/gateway.mjs";
+import { durableArgs } from "../../support/durable.mjs";
+import { sharedGateway, startGateway } from "../../support/gateway.mjs";
 import { assertProblem, at, payloadText, publish, readAll, streamInfo } from "../../support/http.mjs";
+import { publishAll } from "../../support/publish_methods.mjs";
 import { requestsTo } from "../../support/requests.mjs";
 import { withSse } from "../../support/sse.mjs";
 import { withWs } from "../../support/websocket.mjs";
+
+const nested = (depth, open = "[", close = "]", inside = "") => open.repeat(depth) + inside + close.repeat(depth);
 
 describe("payloads", () => {
   const gateway = sharedGateway();
   const { get, post } = requestsTo(gateway);
 
-  const nested = (depth, open = "[", close = "]", inside = "") => open.repeat(depth) + inside + close.repeat(depth);
   const valid = [
     '{"n":9007199254740993,"m":123456789012345678901234567890,"e":1e400,"z":-0.0,"f":0.1000000000000000055,"t":1.0}',
     "0",
@@ -210,5 +213,55 @@ describe("payloads", () => {
     for (const line of socketText.split(/\r\n|\r|\n/)) {
       assert.match(line, /^($|:|retry: \d+$|event: position$|id: \d+$|data: \{"@type")/, line);
     }
+  });
+});
+
+test("a WebSocket message that is nested too deep is refused with its ref", async (t) => {
+  const gateway = await startGateway(t, { args: durableArgs });
+  const { get } = requestsTo(gateway);
+  const nested = (depth) => `${'["]\\"",'.repeat(depth)}"\\\\"${"]".repeat(depth)}`;
+  await withWs(gateway, "", async (socket) => {
+    for (const [ref, [members, type]] of [
+      [`"payload":${nested(65)}`, "invalid-payload"],
+      [`"payload":${nested(50_000)}`, "invalid-payload"],
+      [`"payload":${nested(64)},"@context":${nested(50_000)}`, "invalid-request"],
+    ].entries()) {
+      socket.send(`{"@type":"Publish","stream":"deep",${members},"ref":${ref}}`);
+      const answer = await socket.next();
+      assert.deepEqual([answer.type, answer.ref], [type, ref], answer.detail);
+    }
+  });
+  assertProblem(await get(at("deep")), 404, "unknown-stream");
+});
+
+describe("every method of publishing", () => {
+  const gateway = sharedGateway();
+  const goodPayloads = [
+    '{"n": 1.0}',
+    "123456789012345678901234567890.12345678901234567890",
+    "[1e400,-0,0.10,1E+2,1e-7,9007199254740993]",
+    '{"a":1,"a":2,"":{"__proto__":[]}}',
+    '["\\ud800","\\udc00\\ud800","\\u0000","\\/","\\b\\f\\n\\r\\t\\"\\\\"]',
+    '"\u00e9\u{1f600}\u2028\u007f\ufeff"',
+    " \t[ 1 ,\t2 ]  ",
+    '{"a":"it\'s","b":"[x, y]"}',
+    "null",
+    "-0",
+    '""',
+    "[]",
+    " true ",
+    nested(64),
+  ];
+  const badPayloads = [
+    ...["", " ", "NaN", "[Infinity]", "01", "-01", ".5", "1.", "+1", "0x1", "1e", "--1", "tru", "True", "'a'", '"a', '"\\x41"', '"\\u12"'],
+    ...['"a\u0001b"', '"a\tb"', "{a:1}", '{"a"}', '{"a":1,}', "[1,]", "[,1]", "[1 2]", "[1}", "{}{}", "1 2", "1 // c", "/**/1"],
+    ...["\u00a01", "\u000c1", "1\u0000", "\u0000", "{", "]", "hello", "1,2"],
+  ];
+
+  test("payloads", async () => {
+    for (const payload of goodPayloads) {
+      for (const { text } of await publishAll(gateway, { payload }, true)) assert.equal(payloadText(text).trim(), payload.trim());
+    }
+    for (const payload of badPayloads) await publishAll(gateway, { payload }, false);
   });
 });

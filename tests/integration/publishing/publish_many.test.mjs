@@ -178,3 +178,16 @@ describe("a request that waits for the store", () => {
     assert.deepEqual(assertProblem(await sent, 401, "unauthorized").results, [stored(streams[0]), ...denied]);
   });
 });
+
+describe("a mistake", () => {
+  const gateway = sharedGateway();
+
+  test("in NDJSON: the advice keeps the content type", async () => {
+    const post = (body, type = "application/x-ndjson") => call(gateway, "POST", "/events", { body, headers: { "content-type": type } });
+    for (const body of ["{streamId:a}", "{'streamId':'a'}", "%7B%7D", '{\n"streamId":"a"\n}'])
+      assert.doesNotMatch((await post(body)).json.detail, /--json|application\/json/);
+    const line = '{"streamId":"a","payload":"café"}';
+    const [, type] = /-ContentType '(.+)'/.exec((await post(Buffer.from(line, "latin1"))).json.detail);
+    assert.equal((await post(line, type)).status, 201);
+  });
+});

@@ -4,9 +4,12 @@
 // Reading back: pages, ranges and single events.
 
 import assert from "node:assert/strict";
+import { once } from "node:events";
+import net from "node:net";
 import { describe, test } from "node:test";
-import { sharedGateway } from "../../support/gateway.mjs";
+import { sharedGateway, startGateway } from "../../support/gateway.mjs";
 import { assertDense, assertProblem, assertSequences, at, call, epochPattern, fill, publish, readAll, tokens } from "../../support/http.mjs";
+import { within } from "../../support/wait.mjs";
 
 describe("pages", () => {
   const gateway = sharedGateway();
@@ -198,4 +201,18 @@ describe("pages", () => {
     );
     assert.ok(single.json["@context"], single.text);
   });
+});
+
+test("a client that ends its own side gets a whole range all the same", async (t) => {
+  const gateway = await startGateway(t);
+  await fill(gateway, "range", 5000);
+  const socket = net.connect({ port: gateway.port, host: "127.0.0.1", allowHalfOpen: true });
+  let received = "";
+  socket.on("data", (bytes) => (received += bytes.toString("latin1")));
+
+  socket.end(`GET ${at("range", "/events")} HTTP/1.1\r\nHost: 127.0.0.1:${gateway.port}\r\nAccept: application/x-ndjson\r\n\r\n`);
+
+  await within(once(socket, "end"), "the end of the answer");
+  assert.match(received, /"sequence":5000,/);
+  assert.ok(received.endsWith("\r\n0\r\n\r\n"), "the last chunk");
 });

@@ -5,12 +5,14 @@
 
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import { runToEnd, sharedGateway } from "../../support/gateway.mjs";
-import { at, call, publishBatch } from "../../support/http.mjs";
+import { bearer, operatorFile } from "../../support/credentials.mjs";
+import { runToEnd, sharedGateway, startGateway } from "../../support/gateway.mjs";
+import { assertProblem, at, call, publish, publishBatch } from "../../support/http.mjs";
 import { metric } from "../../support/metrics.mjs";
 import { openSqlPublisher } from "../../support/sql_publisher.mjs";
 import { withSse } from "../../support/sse.mjs";
 import { compact, writeKeys } from "../../support/tables.mjs";
+import { command } from "../../support/transfer.mjs";
 import { WsClient, withWs } from "../../support/websocket.mjs";
 
 const summary = (events) => events.map((event) => `${event.sequence}${event.deleted ? "-" : ""}`).join(" ");
@@ -185,4 +187,48 @@ describe("views of a stream", () => {
         for (const name of Object.values(names)) assert.equal((await sse.next()).event, name);
       });
   });
+});
+
+describe("a mistake", () => {
+  const gateway = sharedGateway();
+  const readWhere = (condition) => call(gateway, "GET", at("orders", `/events?where=${encodeURIComponent(condition)}`));
+
+  test("in `where`: other operators are refused, but values may contain them", async () => {
+    await publish(gateway, "orders", { total: 7, formula: "=1+1", html: "<b>", code: "YQ==" });
+
+    for (const condition of ["/total!=5", "/total>=5", "/total<=9", "/total==7", "/total=>5", "/total = 7", "/html= <b>", "/total>5"])
+      assertProblem(await readWhere(condition), 400, "invalid-parameter", condition);
+    for (const condition of ["/total=7", '/formula="=1+1"', "/html=<b>", "/code=YQ=="])
+      assert.equal((await readWhere(condition)).json.events.length, 1, condition);
+  });
+
+  test("in `where`: a field's name may end like an operator, unless the newest event shows a mistake", async () => {
+    const read = (path, condition) => call(gateway, "GET", `${path}&where=${encodeURIComponent(condition)}`);
+    await publish(gateway, "forms.a", { "Status ": "paid", "Urgent!": true, Urgent: false, "a>": { "b<": 1 }, total: 7 });
+    await publish(gateway, "unrelated", { Status: "paid" });
+
+    for (const path of ["/streams/forms.a/events?after=0", "/events?prefix=forms."]) {
+      for (const condition of ["/Status =paid", "/Urgent!=true", "/a>/b<=1"])
+        assert.equal((await read(path, condition)).json.events.length, 1, condition);
+      assert.deepEqual((await read(path, "/absent>=5")).json.events, []);
+      for (const condition of ["/total>=5", "/total >=5", "/Urgent!!=true", "/Urgent!==true"])
+        assertProblem(await read(path, condition), 400, "invalid-parameter", condition);
+    }
+    await call(gateway, "POST", at("kept", "/events?key=k"), { body: '{"total":7}' });
+    await call(gateway, "DELETE", at("kept", "/events?through=1&keep-latest=true"));
+    const subscribe = (stream) => withWs(gateway, "", (client) => client.ask({ "@type": "SubscriptionRequest", stream, where: "/total>=5" }));
+    assert.match((await subscribe("kept")).detail, /supports only `=`/);
+    assert.equal((await subscribe("future"))["@type"], "Subscribed");
+  });
+});
+
+test("the check of `where` does not reveal the fields of another user's events", async (t) => {
+  const key = operatorFile("a shared secret of more than 32 bytes", t);
+  const gateway = await startGateway(t, { args: ["--jwt-keys", key] });
+  const headers = bearer((await command(["token", "sign", "--key-file", key, "--publish", "user.*", "--subscribe", "user.ann"])).trim());
+  await call(gateway, "POST", at("user.ann", "/events"), { headers, body: '{"own":1}' });
+  await call(gateway, "POST", at("user.bob", "/events"), { headers, body: '{"secret":1}' });
+  const status = async (field) => (await call(gateway, "GET", `/events?prefix=user.&where=/${field}!=1`, { headers })).status;
+
+  assert.deepEqual([await status("own"), await status("secret")], [400, 200]);
 });

@@ -5,7 +5,7 @@
 
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import { sharedGateway } from "../../support/gateway.mjs";
+import { sharedGateway, startGateway } from "../../support/gateway.mjs";
 import { assertProblem, assertRecent, at, call, epochPattern, fill, publish, tokens } from "../../support/http.mjs";
 import { withSse } from "../../support/sse.mjs";
 import { withWs } from "../../support/websocket.mjs";
@@ -170,4 +170,17 @@ describe("streams", () => {
       assert.equal(answer.stream, elsewhere, "another server's URL is the name as it stands");
     });
   });
+});
+
+test("HEAD of what has no known length says none", async (t) => {
+  const gateway = await startGateway(t);
+  await publish(gateway, "s", "1");
+
+  for (const accept of ["text/event-stream", "application/x-ndjson"]) {
+    const answer = await call(gateway, "HEAD", at("s", "/events"), { headers: { accept } });
+    assert.equal(answer.status, 200);
+    assert.equal(answer.headers["content-length"], undefined, accept);
+  }
+  const page = await call(gateway, "HEAD", at("s", "/events"));
+  assert.notEqual(page.headers["content-length"], undefined);
 });

@@ -14,6 +14,7 @@ import { CutProxy } from "../../support/proxy.mjs";
 import { setRule } from "../../support/retention.mjs";
 import { withSse } from "../../support/sse.mjs";
 import { compact, latestOf, sequencesOf, writeKeys } from "../../support/tables.mjs";
+import { command } from "../../support/transfer.mjs";
 import { withWs } from "../../support/websocket.mjs";
 
 const sse = { accept: "text/event-stream" };
@@ -176,5 +177,26 @@ describe("a compacted stream", () => {
     assert.equal((await get("doc", "after=0")).json.snapshotTrimmed, undefined);
     await publish(gateway, "doc", 1, { query: "?snapshot=true" });
     await assertFlag(undefined);
+  });
+});
+
+describe("a mistake", () => {
+  const gateway = sharedGateway();
+  const stderrOf = async (line) => (await runToEnd([...line.split(" "), "--url", gateway.base])).stderr;
+
+  test("in a command: output that omits the kept rows of a table gets a warning", async () => {
+    for (const key of ["tea", "milk", "rice"]) await call(gateway, "POST", at("prices", `/events?key=${key}`), { body: "1" });
+    await call(gateway, "DELETE", at("prices", "/events?through=2&keep-latest=true"));
+
+    const partial = ["", " --after 0", " --last 2", " --last 1 --key tea", " --since 1h", " --consumer new", "* --match"];
+    for (const line of [...partial.map((rest) => `read prices${rest}`), "tail prices --last 5 --limit 1"])
+      assert.match(await stderrOf(line), /prices is compacted.*--latest/, line);
+    for (const rest of [" --latest", " --after 2", " --last 1", "* --match --latest"]) assert.equal(await stderrOf(`read prices${rest}`), "", rest);
+    assert.match(await command(["streams", "prices", "--url", gateway.base]), /, compacted$/m);
+
+    const { etag } = (await call(gateway, "GET", at("prices"))).headers;
+    await call(gateway, "DELETE", at("prices", "/events?through=2"));
+    assert.doesNotMatch(await stderrOf("read prices"), /compacted/);
+    assert.equal((await call(gateway, "GET", at("prices"), { headers: { "if-none-match": etag } })).status, 200);
   });
 });

@@ -182,3 +182,18 @@ describe("presence", { concurrency: true }, () => {
       await expires(own, "locked", "k");
     });
 });
+
+describe("a mistake", () => {
+  const gateway = sharedGateway();
+
+  test("in a publish: every protocol refuses a ttl with a close, and creates no stream", async () => {
+    const headers = { "content-type": "application/x-ndjson" };
+    for (const each of ["body", "line"]) {
+      const answer = await call(gateway, "POST", at("expiring", `/events?key=k&ttl=1&close=true&each=${each}`), { headers, body: "1\n" });
+      assert.match(assertProblem(answer, 400, "invalid-parameter").detail, /cannot expire/);
+    }
+    const message = { "@type": "Publish", stream: "expiring", key: "k", payload: 1, ttl: 1, close: true };
+    assert.match((await withWs(gateway, "", (client) => client.ask(message))).detail, /cannot expire/);
+    assert.equal((await call(gateway, "GET", at("expiring"))).status, 404);
+  });
+});

@@ -8,8 +8,9 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { createInterface } from "node:readline";
 import { describe, test } from "node:test";
-import { program, sharedGateway } from "../../support/gateway.mjs";
+import { program, sharedGateway, startGateway } from "../../support/gateway.mjs";
 import { assertDense, assertProblem, at, call, fill, publish, streamInfo, subscriptionCount } from "../../support/http.mjs";
+import { RawConnection } from "../../support/raw.mjs";
 import { withSse } from "../../support/sse.mjs";
 import { fillLong, stallRange } from "../../support/stalled_range.mjs";
 import { until, within } from "../../support/wait.mjs";
@@ -115,4 +116,24 @@ describe("trim", () => {
     assertDense(numbers, 1, numbers.length);
     assert.match(stderr, new RegExp(`events ${numbers.length + 1} to 399 were deleted before they could be read`));
   });
+});
+
+test("a start that another gateway trimmed is a 409 here, too", async (t) => {
+  const first = await startGateway(t, { args: ["--shards", "1"] });
+  const second = await startGateway(t, { store: first.store });
+  await fill(first, "shared", 2000);
+  // A reader keeps what the first gateway knows of the stream in its memory.
+  const keeper = await RawConnection.open(first.port);
+  keeper.write(`GET /events?stream=shared&after=1999 HTTP/1.1\r\nHost: 127.0.0.1:${first.port}\r\n\r\n`);
+  await keeper.takeThrough("id: 2000\n", "the newest event");
+  assert.equal((await call(second, "DELETE", at("shared", "/events?through=1500"))).status, 200);
+
+  const answer = await call(first, "GET", at("shared", "/events?after=10"), {
+    headers: { accept: "text/event-stream" },
+    fresh: true,
+  });
+
+  assert.equal(answer.status, 409);
+  assert.equal(answer.json.reason, "trimmed");
+  keeper.destroy();
 });

@@ -8,9 +8,11 @@ import { describe, test } from "node:test";
 import { CloudEvent, emitterFor, HTTP, httpTransport, Mode } from "cloudevents";
 import { EventSource } from "eventsource";
 import { Description } from "../../support/description.mjs";
+import { durableArgs, json } from "../../support/durable.mjs";
 import { sharedGateway, startGateway } from "../../support/gateway.mjs";
 import { assertProblem, at, call, fill, publish, readAll, streamInfo, tokens } from "../../support/http.mjs";
 import { CutProxy } from "../../support/proxy.mjs";
+import { requestsTo } from "../../support/requests.mjs";
 import { renewEpochs } from "../../support/restore.mjs";
 import { withSse } from "../../support/sse.mjs";
 import { Inbox, until } from "../../support/wait.mjs";
@@ -284,4 +286,15 @@ test("a converted event has the same id live and later, and another after a rest
   const before = await storedId();
   await renewEpochs(gateway);
   assert.notEqual(await storedId(), before);
+});
+
+test("cloudevents=true refuses a ce- header that would be lost", async (t) => {
+  const gateway = await startGateway(t, { args: durableArgs });
+  const { post } = requestsTo(gateway);
+  const event = { ...json, "ce-specversion": "1.0", "ce-id": "1", "ce-source": "/shop", "ce-type": "order" };
+  const send = (name, value) => post("attributes", "{}", { ...event, [name]: value }, "?cloudevents=true");
+  for (const name of ["ce-tenant-id", "ce-data", "ce-data_base64", "ce-datacontenttype"]) {
+    assert.ok(assertProblem(await send(name, "text/xml"), 400, "invalid-payload", name).detail.includes(name));
+  }
+  assert.equal((await send("ce-datacontenttype", "application/json; charset=utf-8")).json.sequence, 1);
 });

@@ -7,7 +7,7 @@ import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { DurableStream, IdempotentProducer } from "@durable-streams/client";
 import { ask, durableArgs, json, make, offsetOf, producer } from "../../support/durable.mjs";
-import { sharedGateway } from "../../support/gateway.mjs";
+import { sharedGateway, startGateway } from "../../support/gateway.mjs";
 import { assertProblem, at, call, publish, streamInfo, subscriptionCount } from "../../support/http.mjs";
 import { openSse } from "../../support/sse.mjs";
 import { Inbox, until, within } from "../../support/wait.mjs";
@@ -228,4 +228,12 @@ describe("Durable Streams", () => {
       assert.equal((await ask(gateway, "HEAD", name)).status, 404);
     }
   });
+});
+
+test("a body of the wrong type does not close a Durable Stream, even if it has no messages", async (t) => {
+  const gateway = await startGateway(t, { args: durableArgs });
+  await make(gateway, "text");
+  assert.equal((await ask(gateway, "POST", "text", "[]", { ...json, "stream-closed": "true" })).status, 409);
+  assert.equal((await ask(gateway, "POST", "text", "a", { "content-type": "undefined", "stream-closed": "true" })).status, 400);
+  assert.equal((await streamInfo(gateway, "text")).closed, undefined);
 });

@@ -6,7 +6,7 @@
 
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import { sharedGateway } from "../../support/gateway.mjs";
+import { sharedGateway, startGateway } from "../../support/gateway.mjs";
 import { at, call, fill, publish, publishBatch, subscriptionCount } from "../../support/http.mjs";
 import { until } from "../../support/wait.mjs";
 
@@ -136,4 +136,21 @@ describe("long-poll", () => {
     assert.deepEqual([answer.json.events.length, answer.json.next], [4, 4]);
     assert.ok(answer.link("next"));
   });
+});
+
+test("a long-poll of a stream that begins meanwhile tells its epoch and head", async (t) => {
+  const gateway = await startGateway(t);
+  const waiting = call(gateway, "GET", at("new", "/events?wait=60"), { fresh: true });
+  await until(
+    async () => (await call(gateway, "GET", "/metrics")).text.includes(`streamld_readers{transport="longpoll"} 1\n`),
+    "the long-poll waits",
+  );
+
+  await publish(gateway, "new", "1");
+
+  const page = (await waiting).json;
+  const info = (await call(gateway, "GET", at("new"))).json;
+  assert.equal(page.head, 1);
+  assert.equal(page.oldestAvailable, 1);
+  assert.equal(page.epoch, info.epoch);
 });

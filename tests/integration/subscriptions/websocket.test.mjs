@@ -4,10 +4,14 @@
 // Replication over WebSocket: every message and its answer, and how a connection begins and ends. The RFC's own rules are in tests/wire/.
 
 import assert from "node:assert/strict";
+import { once } from "node:events";
+import { rename } from "node:fs/promises";
 import { describe, test } from "node:test";
+import { setTimeout as pause } from "node:timers/promises";
 import { sharedGateway, startGateway } from "../../support/gateway.mjs";
 import { assertDense, at, call, epochPattern, fill, publish, publishBatch, readAll, streamInfo, subscriptionCount } from "../../support/http.mjs";
 import { metric } from "../../support/metrics.mjs";
+import { usesPostgres } from "../../support/postgres.mjs";
 import { clientFrame, opcodes, RawWebSocket } from "../../support/raw.mjs";
 import { scaled } from "../../support/scale.mjs";
 import { until, within } from "../../support/wait.mjs";
@@ -661,4 +665,60 @@ describe("the end of a WebSocket", () => {
     await until(async () => (await subscriptionCount(gateway, "left")) === 0, "no subscription is left");
     assert.equal(await polite.closeCode(), 1000);
   });
+});
+
+test("a handshake that names more streams than a connection may follow is refused, and harms nobody", async (t) => {
+  const gateway = await startGateway(t);
+  const streams = Array.from({ length: 1001 }, (_, i) => `stream=${i}`).join("&");
+
+  const refusal = await WsClient.open(gateway, `?${streams}`).then(
+    () => assert.fail("the handshake was accepted"),
+    (error) => error,
+  );
+
+  assert.equal(refusal.status, 400);
+  assert.equal(refusal.json.type, "/problems/invalid-parameter");
+  assert.equal((await call(gateway, "GET", "/healthz")).status, 200);
+});
+
+test("a subscription of the handshake whose log cannot be read gets an Error and 1013", { skip: usesPostgres }, async (t) => {
+  const gateway = await startGateway(t);
+  await publish(gateway, "before", "1");
+  await rename(gateway.path, `${gateway.path}.gone`);
+  // Until the gateway has noticed, it reads on in the file that it has open. A write looks first.
+  assert.equal((await call(gateway, "PUT", at("refused"))).status, 503);
+
+  const socket = await WsClient.open(gateway, "?stream=unknown&after=0");
+
+  assert.equal((await socket.typed("Error")).type, "store-unavailable");
+  assert.equal((await within(socket.closed, "the close")).code, 1013);
+  assert.equal((await call(gateway, "GET", "/healthz")).status, 200);
+});
+
+test("a peer that asks and does not read costs little, and gets every answer once it reads", async (t) => {
+  const gateway = await startGateway(t);
+  const socket = await RawWebSocket.open(gateway);
+  const before = await gateway.rss();
+  socket.connection.socket.pause();
+  const name = "n".repeat(500);
+  const question = clientFrame(opcodes.text, JSON.stringify({ "@type": "Unsubscribe", stream: name, ref: name }));
+  let asked = 0;
+  let isEnough = false;
+  const asking = (async () => {
+    for (; asked < 30_000 && !isEnough; asked += 1) if (!socket.connection.write(question)) await once(socket.connection.socket, "drain");
+  })();
+  for (let seen = -1; seen !== asked; await pause(500)) seen = asked; // Until it is not read on, or has asked all.
+
+  const held = (await gateway.rss()) - before;
+  // A sanitizer keeps what was freed; there the limit only tells a leak from none (290 MB before the fix).
+  assert.ok(held < scaled(16, 128) * 1024 * 1024, `${held} bytes held for the answers to ${asked} questions`);
+
+  isEnough = true;
+  socket.connection.socket.resume();
+  await within(asking, "the last question is taken", 60);
+  for (let answers = 0; answers < asked; answers += 1) {
+    const { json } = await socket.frames.next("an answer");
+    assert.equal(json["@type"], "Unsubscribed");
+  }
+  socket.connection.destroy();
 });

@@ -2,39 +2,19 @@
 // builds: release
 // load: light
 //
-// The schema's sweeper, key checkpoints and journal search. No gateway runs, so the tests control every step.
+// The schema's sweeper and key checkpoints. No gateway runs, so the tests control every step.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { runToEnd } from "../../support/gateway.mjs";
 import { succeeds } from "../../support/mirrors.mjs";
-import { freshDatabase, SqlSession } from "../../support/postgres.mjs";
+import { openStore, place, rowsRead } from "../../support/postgres_schema.mjs";
 
 const tombstone = "application/vnd.streamld.tombstone+json";
-const place = "SELECT streamld.assign_positions(1000000, true)";
-
-async function openStore(t) {
-  const { url, drop } = await freshDatabase();
-  const db = await SqlSession.open(url);
-  t.after(() => db.close().then(drop));
-  await db.run((await runToEnd(["sql", "--engine", "postgres"])).stdout);
-  return { db, url };
-}
 
 async function sweepAll(db) {
   await db.run(place);
   while (await db.value("SELECT count(*) > 0 FROM streamld.leftover")) await db.run("SELECT streamld.sweep(NULL, 2000)");
-}
-
-/** Returns how many rows and index entries of the matching relations `work` reads. */
-async function rowsRead(db, pattern, work) {
-  const count = () => db.value("SELECT sum(pg_stat_get_xact_tuples_returned(oid))::int FROM pg_class WHERE relname LIKE $1", [pattern]);
-  await db.run("BEGIN");
-  const before = await count();
-  await work();
-  const after = await count();
-  await db.run("COMMIT");
-  return after - before;
 }
 
 const publishKeys = (db, count, keys) =>
@@ -109,26 +89,4 @@ test("the idempotency key of a trimmed event is deleted after a day, without ano
   await db.run("SELECT streamld.sweep(NULL, 2000)");
 
   assert.deepEqual(await tokens(), ["2"]);
-});
-
-test("reading the journal with a prefix costs about as much as it returns", async (t) => {
-  const { db } = await openStore(t);
-  await db.run(`SELECT count(streamld.publish(CASE WHEN n % 5000 = 0 THEN 'rare.' || n WHEN n % 9 = 0 THEN 'some.' || n % 7
-    ELSE 'busy.' || n % 1000 END, '1')) FROM generate_series(1, 10000) AS n; ${place}; ANALYZE`);
-
-  for (const prefix of ["none.", "rare.", "some.", "busy.77", "busy.", ""]) {
-    const found = [];
-    const read = await rowsRead(db, "journal%", async () => {
-      for (let after = 0; after < 10_000; ) {
-        const page = await db.run("SELECT place::int FROM streamld.read_journal($1, $2, 200)", [after, prefix]);
-        after = page.pop().place;
-        found.push(...page);
-      }
-    });
-
-    const expected = `SELECT position::int AS place FROM streamld.journal JOIN streamld.stream ON id = stream_id
-      WHERE starts_with(name, $1) ORDER BY position`;
-    assert.deepEqual(found, await db.run(expected, [prefix]));
-    assert.ok(read < 200 + 6 * found.length, `${prefix}: ${read} rows for ${found.length} entries`);
-  }
 });
