@@ -1,6 +1,6 @@
 // engines: sqlite
 // builds: release
-// tools: chromium
+// tools: chromium git
 //
 // Several users of one browser: a client reads and publishes only as its own user.
 

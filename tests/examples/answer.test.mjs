@@ -1,6 +1,6 @@
 // engines: sqlite
 // builds: release
-// tools: chromium jq
+// tools: chromium
 // load: light
 //
 // web/examples/answer.html and the model that answers it, each interrupted while the other goes on.

@@ -1,6 +1,5 @@
 // engines: sqlite
 // builds: release
-// tools: jq
 //
 // docs/operations/backup.md. postgres_backup.test.mjs runs its Postgres commands.
 

@@ -1,6 +1,6 @@
 // engines: postgres
 // builds: release
-// tools: jq orms rails
+// tools: orms rails
 //
 // The recipes of docs/guides/capture-migrations.md, with Django, Alembic and Active Record on both engines.
 

@@ -1,6 +1,6 @@
 // engines: postgres
 // builds: release
-// tools: chromium jq
+// tools: chromium
 //
 // "Make any table live" in README.md: sqlite3 and psql change a captured table, and React follows in Chromium.
 

@@ -1,6 +1,5 @@
 // engines: sqlite
 // builds: release
-// tools: jq
 //
 // Runs docs/operations/configuration.md, and compares its tables of units with the program.
 

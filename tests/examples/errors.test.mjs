@@ -1,6 +1,5 @@
 // engines: sqlite
 // builds: release
-// tools: jq
 //
 // docs/reference/errors.md describes every error of the gateway, and its examples work.
 

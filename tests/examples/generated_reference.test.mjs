@@ -1,6 +1,5 @@
 // engines: sqlite
 // builds: release
-// tools: jq orms
 //
 // The manual agrees with the program: the generated pages are current, and no page mentions an option that does not exist.
 

@@ -1,6 +1,6 @@
 // engines: sqlite
 // builds: release
-// tools: chromium jq proxies
+// tools: chromium proxies
 //
 // Runs docs/guides/live-chart.md, and uses its page in Chromium, directly and behind the documented nginx.
 

@@ -1,6 +1,6 @@
 // engines: sqlite
 // builds: release
-// tools: chromium jq
+// tools: chromium
 //
 // web/examples/table.html, job.html and room.html, each with somebody who comes late.
 

@@ -1,6 +1,6 @@
 // engines: sqlite
 // builds: release
-// tools: chromium jq
+// tools: chromium
 //
 // Runs docs/guides/live-tables.md, and uses its page in Chromium. live_pages.test.mjs covers the presence example.
 

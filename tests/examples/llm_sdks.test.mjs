@@ -1,6 +1,5 @@
 // engines: sqlite
 // builds: release
-// tools: jq
 //
 // Runs the SDK recipes of docs/guides/llm-streaming.md with the real packages, against a mock model.
 

@@ -1,6 +1,6 @@
 // engines: sqlite
 // builds: release
-// tools: chromium jq
+// tools: chromium
 //
 // Runs docs/guides/llm-streaming.md, and uses its page in Chromium.
 

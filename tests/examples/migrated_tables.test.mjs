@@ -1,6 +1,6 @@
 // engines: postgres
 // builds: release
-// tools: chromium jq orms
+// tools: chromium orms
 // load: light
 //
 // Django and Alembic migrate captured tables on both engines, while a page in Chromium shows them. Each migration has

@@ -1,6 +1,6 @@
 // engines: sqlite
 // builds: release
-// tools: jq prometheus
+// tools: prometheus
 //
 // docs/operations/monitoring.md
 

@@ -1,6 +1,5 @@
 // engines: postgres
 // builds: release
-// tools: jq
 //
 // docs/operations/moving-a-store.md.
 

@@ -1,6 +1,6 @@
 // engines: postgres
 // builds: release
-// tools: chromium example jq
+// tools: chromium example
 //
 // The application in web/tenants-example/, started as `./dev example` starts it, and the excerpts in its guide.
 

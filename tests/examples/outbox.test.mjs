@@ -1,6 +1,6 @@
 // engines: sqlite
 // builds: release
-// tools: jq orms
+// tools: orms
 
 import { test } from "node:test";
 import { startGateway } from "../support/gateway.mjs";

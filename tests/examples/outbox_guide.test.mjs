@@ -1,6 +1,6 @@
 // engines: postgres
 // builds: release
-// tools: jq python
+// tools: python
 //
 // Runs docs/guides/outbox.md and docs/guides/exactly-once.md, which cover both engines.
 

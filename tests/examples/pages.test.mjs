@@ -1,6 +1,6 @@
 // engines: sqlite
 // builds: release
-// tools: chromium jq
+// tools: chromium
 // load: long
 //
 // The pages of web/examples/ in Chromium, as the gateway serves them and as copies on somebody's own site.

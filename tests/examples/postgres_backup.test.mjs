@@ -1,6 +1,5 @@
 // engines: postgres
 // builds: release
-// tools: jq
 //
 // The Postgres commands of docs/operations/backup.md.
 

@@ -1,6 +1,6 @@
 // engines: postgres
 // builds: release
-// tools: jq orms
+// tools: orms
 //
 // Migration tools drop tables that they do not know, unless they are configured as docs/reference/sql.md says.
 

@@ -1,6 +1,5 @@
 // engines: postgres
 // builds: release
-// tools: jq
 //
 // docs/operations/postgres.md, with unique database and role names because other tests share the server.
 

@@ -1,6 +1,6 @@
 // engines: sqlite
 // builds: release
-// tools: chromium jq
+// tools: chromium
 //
 // Runs docs/guides/private-streams.md, and uses its pages in Chromium.
 

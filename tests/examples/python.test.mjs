@@ -1,6 +1,6 @@
 // engines: sqlite
 // builds: release
-// tools: chromium fastapi gunicorn jq orms
+// tools: chromium fastapi gunicorn
 //
 // Installs the Python client from a git URL and from its wheel, runs docs/guides/python.md, and uses its backend from Chromium.
 

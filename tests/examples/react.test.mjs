@@ -1,6 +1,6 @@
 // engines: sqlite
 // builds: release
-// tools: chromium jq
+// tools: chromium
 //
 // Runs docs/guides/react.md with Vite, and uses the application in Chromium. Installing React and Vite needs the network,
 // so they come from this repository instead.

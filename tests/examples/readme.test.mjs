@@ -1,6 +1,6 @@
 // engines: sqlite
 // builds: release
-// tools: chromium jq
+// tools: chromium
 //
 // The examples of README.md, except those that captured_table.test.mjs runs.
 

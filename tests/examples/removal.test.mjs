@@ -1,6 +1,5 @@
 // engines: postgres
 // builds: release
-// tools: jq
 //
 // docs/operations/remove.md must leave the application's database as it was before streamld, on both engines.
 

@@ -1,6 +1,5 @@
 // engines: postgres
 // builds: release
-// tools: jq
 //
 // Runs the statements of docs/reference/sql.md on both engines, and checks the example in cpp-library.md.
 

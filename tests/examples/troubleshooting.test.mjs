@@ -1,6 +1,5 @@
 // engines: sqlite
 // builds: release
-// tools: jq
 //
 // The log messages that docs/operations/troubleshooting.md quotes in its headings must exist in the sources.
 

@@ -1,6 +1,6 @@
 // engines: sqlite
 // builds: release
-// tools: chromium jq
+// tools: chromium
 //
 // docs/tutorial.md, with its web page open in Chromium.
 

@@ -1,6 +1,5 @@
 // engines: sqlite
 // builds: release
-// tools: jq
 //
 // The store commands of docs/operations/upgrade.md and docs/operations/migrate-format-1.md.
 // tests/packages/debian.test.mjs runs the package commands.

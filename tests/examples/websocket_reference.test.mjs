@@ -1,6 +1,5 @@
 // engines: sqlite
 // builds: release
-// tools: jq
 //
 // Replays the conversation of docs/reference/websocket.md, whose blocks are marked `json send` and `json receive`.
 

@@ -1,6 +1,6 @@
 // engines: postgres
 // builds: release
-// tools: jq python
+// tools: python
 //
 // Runs docs/guides/workers.md and docs/guides/workers-scaling.md. Only the advisory lock uses Postgres; the store is SQLite.
 

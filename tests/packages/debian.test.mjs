@@ -1,6 +1,6 @@
 // engines: sqlite
 // builds: release
-// tools: debian git iproute registry
+// tools: debian iproute
 // load: long
 //
 // The Debian package, as an operator uses it: on a machine without the checkout.

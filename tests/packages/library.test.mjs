@@ -1,6 +1,6 @@
 // engines: sqlite
 // builds: release
-// tools: git iproute registry
+// tools: git
 // load: long
 //
 // The store as a C++ library of another project, which says nothing of C++20 or of our folders: the example is built with

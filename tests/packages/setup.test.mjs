@@ -1,6 +1,5 @@
 // engines: sqlite
 // builds: release
-// tools: git iproute registry
 // load: long
 //
 // The packages that `./dev setup --build` chooses, on a copy of this machine that claims to be another distribution.

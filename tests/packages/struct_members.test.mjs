@@ -1,6 +1,5 @@
 // engines: sqlite
 // builds: release
-// tools: git iproute registry
 // load: long
 //
 // A structured binding must name every member of a struct, so the structs of the installed headers cannot gain or lose one.

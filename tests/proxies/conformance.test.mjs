@@ -1,6 +1,6 @@
 // engines: sqlite
 // builds: release
-// tools: git proxies
+// tools: proxies
 // load: long
 //
 // Behind docker/nginx.conf the gateway keeps all of StreamLD, HTTP/2 included.

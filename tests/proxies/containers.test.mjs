@@ -1,6 +1,6 @@
 // engines: sqlite
 // builds: release
-// tools: git proxies
+// tools: proxies
 // load: idle
 //
 // Gateways in containers have names, and their addresses change when they are started anew. The proxies follow: nginx with

@@ -1,6 +1,5 @@
 // engines: sqlite
 // builds: release
-// tools: git proxies
 // load: long
 //
 // What can be known of docker/ without Docker: every file that is named exists, every stage and volume too, and the rules that

@@ -1,6 +1,6 @@
 // engines: sqlite
 // builds: release
-// tools: git proxies traefik
+// tools: proxies traefik
 // load: light
 //
 // `streamld doctor` through an nginx with a fault names the cause and prints the line that mends it: with the line in its place,

@@ -1,6 +1,6 @@
 // engines: sqlite
 // builds: release
-// tools: git proxies
+// tools: proxies
 // load: light
 //
 // `streamld doctor` finds proxies that break links or stream names, and the fixes that it prints work.

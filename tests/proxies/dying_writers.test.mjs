@@ -1,6 +1,6 @@
 // engines: sqlite
 // builds: release
-// tools: git proxies traefik
+// tools: proxies traefik
 // load: long
 //
 // Through every configuration in the manual and in docker/, the gateway notices a writer that dies, and a writer that is

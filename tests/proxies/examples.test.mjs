@@ -1,6 +1,6 @@
 // engines: sqlite
 // builds: release
-// tools: chromium git proxies traefik
+// tools: chromium proxies traefik
 // load: long
 //
 // The examples for pages, as they are printed, in Chromium through what stands between people and their gateways: the

@@ -1,6 +1,6 @@
 // engines: sqlite
 // builds: release
-// tools: git proxies
+// tools: proxies
 // load: long
 //
 // Two gateways on one log behind each proxy of docker/. One dies and the other answers. Only what was on its way to the first

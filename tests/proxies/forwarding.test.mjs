@@ -1,6 +1,6 @@
 // engines: sqlite
 // builds: release
-// tools: git proxies
+// tools: proxies
 // load: long
 //
 // The proxies of docker/ tell a gateway the client's real address, and pass on no forwarding header that the client sent.

@@ -1,6 +1,6 @@
 // engines: sqlite
 // builds: release
-// tools: git proxies
+// tools: proxies
 // load: long
 //
 // Caddy and HAProxy with HTTP/2 to the gateway, configured as in the manual. manual.test.mjs checks WebSocket and forwarding.

@@ -1,6 +1,6 @@
 // engines: sqlite
 // builds: release
-// tools: chromium flask git proxies
+// tools: chromium flask proxies
 // load: long
 //
 // Runs the Flask application of docs/guides/htmx.md, and uses its page in Chromium, directly and behind the documented nginx.

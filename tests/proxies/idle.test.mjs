@@ -1,6 +1,6 @@
 // engines: sqlite
 // builds: release
-// tools: git proxies
+// tools: proxies
 // load: idle
 //
 // Streams on which nothing happens for longer than the proxy's time-out. A gateway says something every 15 s on an event

@@ -1,6 +1,5 @@
 // engines: sqlite
 // builds: release
-// tools: git proxies
 // load: long
 //
 // Runs the gateway with the arguments of docker/kubernetes.yaml, and sends it the requests and signals of the kubelet.

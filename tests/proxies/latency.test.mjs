@@ -1,6 +1,6 @@
 // engines: sqlite
 // builds: release
-// tools: git proxies
+// tools: proxies
 // load: long
 //
 // How soon a reader behind a proxy has its first byte, and each event. The figures are printed; since the machine may be

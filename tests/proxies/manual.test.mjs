@@ -1,6 +1,6 @@
 // engines: sqlite
 // builds: release
-// tools: git proxies traefik
+// tools: proxies traefik
 // load: long
 //
 // The configurations of docs/operations/proxies.md, with the real proxies and the gateway settings that the page gives.

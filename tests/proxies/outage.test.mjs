@@ -1,6 +1,6 @@
 // engines: sqlite
 // builds: release
-// tools: chromium git proxies traefik
+// tools: chromium proxies traefik
 // load: light
 //
 // A plain EventSource receives every event once through a restart and an outage of the gateway. The test covers the

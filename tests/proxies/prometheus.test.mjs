@@ -1,6 +1,6 @@
 // engines: sqlite
 // builds: release
-// tools: git prometheus proxies
+// tools: prometheus
 // load: long
 //
 // Prometheus with what stands in docker/monitoring/: its alerts, and the queries of the Grafana board.

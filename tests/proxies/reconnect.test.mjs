@@ -1,6 +1,6 @@
 // engines: sqlite
 // builds: release
-// tools: git proxies
+// tools: proxies
 // load: light
 //
 // Unmodified EventSources behind nginx, cut off a thousand times, and a gateway that dies and stays away for a while:

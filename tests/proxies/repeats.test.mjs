@@ -1,6 +1,6 @@
 // engines: sqlite
 // builds: release
-// tools: git proxies
+// tools: proxies
 // load: long
 //
 // What a proxy repeats by itself: a publish that may have been stored never, one that a draining gateway did not begin so that

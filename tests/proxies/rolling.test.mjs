@@ -1,6 +1,6 @@
 // engines: sqlite
 // builds: release
-// tools: git proxies
+// tools: proxies
 // load: long
 //
 // Two gateways on one log behind each proxy of docker/, restarted one after the other while clients publish and read: each

@@ -1,6 +1,6 @@
 // engines: sqlite
 // builds: release
-// tools: git proxies
+// tools: proxies
 // load: long
 //
 // An incomplete response with format=raw must not look complete behind nginx, which uses HTTP/1.0 upstream by default.

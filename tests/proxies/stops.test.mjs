@@ -1,6 +1,6 @@
 // engines: sqlite
 // builds: release
-// tools: git proxies
+// tools: proxies
 // load: long
 //
 // Somebody reads an event stream while its proxy is asked to end gently. A reader never leaves by itself, so the proxy has to

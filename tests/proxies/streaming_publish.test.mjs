@@ -1,6 +1,6 @@
 // engines: sqlite
 // builds: release
-// tools: git proxies
+// tools: proxies
 // load: long
 //
 // The configurations in docker/ forward a streaming publish as it arrives.

@@ -1,6 +1,6 @@
 // engines: sqlite
 // builds: release
-// tools: chromium git proxies
+// tools: chromium proxies
 // load: long
 //
 // Twenty tabs of one site in Chromium, each with an event stream of its own. Over HTTP/1.1 six would have one and the rest

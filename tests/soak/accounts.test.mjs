@@ -1,6 +1,5 @@
 // engines: sqlite
 // builds: release
-// tools: proxies
 //
 // Accounts find what they are there for: by themselves, and behind each kind of reader of a real gateway.
 

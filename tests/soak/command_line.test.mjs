@@ -1,6 +1,5 @@
 // engines: sqlite
 // builds: release
-// tools: proxies
 //
 // What the long form says before it starts anything.
 

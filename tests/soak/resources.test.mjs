@@ -1,6 +1,5 @@
 // engines: sqlite
 // builds: release
-// tools: proxies
 //
 // The verdicts on slopes and sizes, for hours that are made up, and the one on what a real gateway keeps.
 

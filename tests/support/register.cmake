@@ -118,11 +118,10 @@ function(streamld_node_test path)
       ENVIRONMENT STREAMLD_TEST_STORE=${engine} STREAMLD_TEST_HTTP_DEFAULT=${http} "STREAMLD_BIN=${STREAMLD_TESTED_PROGRAM}"
       ${ARGN}
     )
-    set_tests_properties(${name} PROPERTIES WORKING_DIRECTORY "${CMAKE_CURRENT_SOURCE_DIR}")
-    if(NOT "registry" IN_LIST tools)
-      # Node would parse these certificates at every start, and the test contacts only its own servers.
-      set_tests_properties(${name} PROPERTIES ENVIRONMENT_MODIFICATION NODE_EXTRA_CA_CERTS=unset:)
-    endif()
+    # Node would parse the extra certificates at every start, and the tests contact only their own servers.
+    set_tests_properties(
+      ${name} PROPERTIES WORKING_DIRECTORY "${CMAKE_CURRENT_SOURCE_DIR}" ENVIRONMENT_MODIFICATION NODE_EXTRA_CA_CERTS=unset:
+    )
   endforeach()
 endfunction()
 

@@ -1,6 +1,5 @@
 // engines: postgres
 // builds: release
-// tools: iproute
 //
 // The same operations over HTTP, one after the other, against both engines: the answers are the same. Only epochs and times
 // may differ, and those are of one form.
