@@ -101,7 +101,8 @@ class EventLoops(unittest.TestCase):
             asyncio.run(run())
 
     def test_the_client_does_not_keep_a_discarded_loop_alive(self) -> None:
-        with warnings.catch_warnings(action="ignore", category=ResourceWarning):
+        with warnings.catch_warnings():
+            warnings.simplefilter("ignore", ResourceWarning)
             port = asyncio.new_event_loop().run_until_complete(self.port())
             gc.collect()
         self.assert_closed(port)
