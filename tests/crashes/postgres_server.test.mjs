@@ -9,7 +9,7 @@ import { startGateway } from "../support/gateway.mjs";
 import { at, fill, publish, streamInfo, subscriptionCount } from "../support/http.mjs";
 import { withSql } from "../support/postgres.mjs";
 import { generator, seed } from "../support/random.mjs";
-import { subscriptions, transports } from "../support/transports.mjs";
+import { liveTransports, openReader, transports } from "../support/transports.mjs";
 import { until } from "../support/wait.mjs";
 import { report } from "./support/author.mjs";
 import { amounts } from "./support/choices.mjs";
@@ -18,8 +18,8 @@ import { Load } from "./support/load.mjs";
 import { assertWhole } from "./support/machine.mjs";
 import { killServer, startServer, startStandby } from "./support/servers.mjs";
 
-async function assertHearsGap({ inbox, close }) {
-  const heard = await inbox.take((item) => !item.epoch, "a gap").finally(close);
+async function assertHearsGap({ next, close }) {
+  const heard = await next().finally(close);
   assert.ok(heard.gap, JSON.stringify(heard));
 }
 
@@ -34,8 +34,8 @@ async function failOverWithLoss(t, args, meanwhile) {
   await standby.stop();
   for (const n of [9, 10]) await publish(gateway, "s", n);
   const { epoch } = await streamInfo(gateway, "s");
-  const place = { after: 10, epoch };
-  const readers = await Promise.all(Object.values(subscriptions).map((visit) => visit(gateway, "s", place)));
+  const request = { stream: "s", after: 10, epoch };
+  const readers = await Promise.all(liveTransports.map((transport) => openReader(gateway, transport, request)));
   await until(async () => (await subscriptionCount(gateway, "s")) === readers.length, "all readers");
 
   await killServer(server);
@@ -47,7 +47,7 @@ async function failOverWithLoss(t, args, meanwhile) {
 
   for (const reader of readers) await assertHearsGap(reader);
   await until(() => /restored to an earlier state.*reason="(an event that|the journal ends)/.test(gateway.stderr), "the log says so");
-  for (const visit of Object.values(transports)) await assertHearsGap(await visit(gateway, "s", place));
+  for (const transport of transports) await assertHearsGap(await openReader(gateway, transport, request));
   await gateway.stop();
 }
 

@@ -12,7 +12,7 @@ import { catchUp } from "./catch_up.mjs";
 import { Findings } from "./findings.mjs";
 import { Ledger } from "./ledger.mjs";
 import { emptyTally, Reader } from "./reader.mjs";
-import { kinds } from "./transports.mjs";
+import { kinds } from "./reader_kinds.mjs";
 
 /** Six events, of which the even ones have the key "red" and the others none. */
 function sixEvents(name, options) {

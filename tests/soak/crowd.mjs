@@ -3,8 +3,8 @@
 import { byShare, fork, pick } from "./choice.mjs";
 import { keys, Ledger } from "./ledger.mjs";
 import { Reader } from "./reader.mjs";
+import { kinds } from "./reader_kinds.mjs";
 import { eventsKept } from "./site.mjs";
-import { kinds } from "./transports.mjs";
 
 const readersPerGroup = 200;
 const streamsPerGroup = 4;

@@ -31,9 +31,9 @@ export const disturbances = {
   async "stalled readers"(run, round) {
     const { crowd, plan, random } = run;
     const stalled = [...crowd.stallers, ...crowd.restless.filter(() => random.chance(0.04))];
-    for (const { line } of stalled) line.stall();
+    for (const { connection } of stalled) connection.pause();
     await Promise.all([flood(run, plan.floodBytes), pause(plan.stallsMs[round % plan.stallsMs.length])]);
-    for (const { line } of stalled) line.resume();
+    for (const { connection } of stalled) connection.resume();
   },
 
   async "stalled gateway"({ site, plan }) {

@@ -8,10 +8,10 @@ import { catchUp } from "./catch_up.mjs";
 import { fork, pick, shuffled } from "./choice.mjs";
 import { Crowd } from "./crowd.mjs";
 import { disturbances } from "./disturbances.mjs";
-import { textOf } from "./line.mjs";
 import { MiB } from "./plan.mjs";
 import { Publisher, ways } from "./publisher.mjs";
 import { judgeResources, takeSample, untilDeserted } from "./resources.mjs";
+import { textOf } from "./retry.mjs";
 import { Routine } from "./routine.mjs";
 import { assertSound, startSite } from "./site.mjs";
 
@@ -139,7 +139,7 @@ export class EngineRun {
   #keepReadersMoving() {
     const { restless } = this.crowd;
     const random = fork(this.random);
-    const step = () => (random.chance(0.2) ? pick(random, restless).startOver() : pick(random, restless).line.cut());
+    const step = () => (random.chance(0.2) ? pick(random, restless).startOver() : pick(random, restless).connection.close());
     this.#repeat("restless readers", step, () => this.plan.stayMs / restless.length);
   }
 

@@ -1,7 +1,7 @@
 // One subscriber: it reads from the beginning, comes back whenever its connection ends, and has an account for each stream.
 
+import { Connection } from "../support/connection.mjs";
 import { Account } from "./account.mjs";
-import { Line } from "./line.mjs";
 import { patiently } from "./patience.mjs";
 import { Routine } from "./routine.mjs";
 
@@ -20,7 +20,7 @@ export class Reader {
   constructor({ name, kind, port, http2, ledgers, match, key, restMs, findings, tally }) {
     Object.assign(this, { name, kind, ledgers, match, key, restMs, tally });
     this.report = (finding, text) => findings.add(finding, `${name}: ${text}`);
-    this.line = new Line({ port, http2 }, tally);
+    this.connection = new Connection({ port, http2 }, { isDedicated: true, tally });
     tally.readers += 1;
     this.#openAccounts();
   }
@@ -41,7 +41,7 @@ export class Reader {
     const fail = (error) => {
       this.hasFailed = true;
       this.report("failure", error.message);
-      this.line.cut();
+      this.connection.close();
     };
     const restMs = () => (this.#hurries ? 0 : this.restMs());
     this.#routine = new Routine(() => this.#visit(), restMs, fail);
@@ -50,14 +50,14 @@ export class Reader {
   /** It keeps its place, and stays away until join(). */
   leave() {
     const ended = this.#routine?.stop();
-    this.line.cut();
+    this.connection.close();
     return patiently(ended, `the end of ${this.name}`);
   }
 
   /** It goes, and returns as a newcomer if nothing is owed to it then. */
   startOver() {
     this.#startsOver = true;
-    this.line.cut();
+    this.connection.close();
   }
 
   /** Behind a gap it does not rest: a rule would move the horizon meanwhile, and it might never get an event. */

@@ -3,8 +3,8 @@
 import assert from "node:assert/strict";
 import { parseMetrics, sum } from "../support/metrics.mjs";
 import { until } from "../support/wait.mjs";
-import { textOf } from "./line.mjs";
 import { MiB } from "./plan.mjs";
+import { textOf } from "./retry.mjs";
 import { walAimMiB } from "./site.mjs";
 import { judgeSlope } from "./slope.mjs";
 

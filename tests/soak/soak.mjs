@@ -5,7 +5,7 @@ import { fork } from "./choice.mjs";
 import { EngineRun } from "./engine_run.mjs";
 import { Findings } from "./findings.mjs";
 import { emptyTally } from "./reader.mjs";
-import { kinds } from "./transports.mjs";
+import { kinds } from "./reader_kinds.mjs";
 
 export class Soak {
   tallies = new Map(kinds.map((kind) => [kind, emptyTally()]));

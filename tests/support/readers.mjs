@@ -2,9 +2,9 @@
 
 import assert from "node:assert/strict";
 import { setTimeout as pause } from "node:timers/promises";
-import { at, call, readAll } from "./http.mjs";
+import { Connection } from "./connection.mjs";
 import { RawWebSocket } from "./raw.mjs";
-import { openPausableSse } from "./sse.mjs";
+import { openReader, readResponse } from "./transports.mjs";
 
 /** What one subscriber has seen of one stream; refuses a miss, a repeat and a reordering at once. */
 export class Account {
@@ -23,77 +23,62 @@ export class Account {
   }
 }
 
-// Each reads some of the stream after account.cursor and returns; the caller comes back until all is read. `enough()` says
-// that the whole stream was seen.
-
-async function byEventStream(gateway, stream, account, chance, enough) {
-  const inHeader = chance.chance(0.5);
-  const path = at(stream, inHeader ? "/events?after=0" : `/events?after=${account.cursor}`);
-  const events = await openPausableSse(gateway, path, inHeader ? { "Last-Event-ID": `${account.cursor}` } : {});
-  assert.equal(events.status, 200, account.whose);
-  try {
-    await readSome(account, chance, enough, events, async () => (await events.message()).frame.event);
-  } finally {
-    events.close();
+/** Uses RawWebSocket, which checks each frame more strictly than the `ws` package does. */
+class FrameCheckingConnection extends Connection {
+  async webSocket({ path, onOpen, onMessage }) {
+    const socket = await RawWebSocket.open(this.target, path);
+    this.attach(socket, () => socket.destroy());
+    onOpen();
+    for (;;) onMessage(await socket.message(), socket);
   }
 }
 
-async function byWebSocket(gateway, stream, account, chance, enough) {
-  const byQuery = chance.chance(0.5);
-  const socket = await RawWebSocket.open(
-    gateway,
-    byQuery ? `/replication?stream=${encodeURIComponent(stream)}&after=${account.cursor}` : "/replication",
-  );
-  try {
-    if (!byQuery) socket.send({ stream, after: account.cursor, ref: 1 });
-    const isFrame = (message) => message["@type"] === "ReplicationFrame";
-    await readSome(account, chance, enough, socket, async () => (await socket.message(isFrame)).event);
-  } finally {
-    socket.destroy();
-  }
-}
-
-/** Takes a random number of events, with random stalls between. */
-async function readSome(account, chance, enough, connection, next) {
+/** Subscribes in one of two ways, and takes a random number of events with random stalls between them. */
+async function subscribe(gateway, stream, transport, account, chance, last) {
+  const after = account.cursor;
+  const [one, other] = transport === "SSE" ? [{ after: 0, headers: { "Last-Event-ID": `${after}` } }, {}] : [{ inUrl: true }, { ref: 1 }];
+  const connection = new FrameCheckingConnection(gateway);
+  const reader = await openReader(connection, transport, { stream, after, signals: false, ...(chance.chance(0.5) ? one : other) });
   const count = chance.chance(0.3) ? Infinity : chance.between(1, 400);
-  for (let taken = 0; taken < count && !enough(); taken += 1) {
-    if (chance.chance(0.01)) {
-      connection.pause();
-      await pause(chance.between(1, 60)); // The stall itself, not a wait for something.
-      connection.resume();
+  try {
+    for (let taken = 0; taken < count && account.cursor < last; taken += 1) {
+      if (chance.chance(0.01)) {
+        connection.pause();
+        await pause(chance.between(1, 60)); // The stall itself, not a wait for something.
+        connection.resume();
+      }
+      const item = await reader.next();
+      if (item.message?.["@type"] !== "ReplicationFrame" || (item.sse && item.sse.name !== "message")) assert.fail(JSON.stringify(item));
+      account.take(item.event);
     }
-    try {
-      account.take(await next());
-    } catch (error) {
-      throw new Error(`${account.whose} after ${account.cursor}, event ${taken} of connection ${account.connections}: ${error.message}`, {
-        cause: error,
-      });
-    }
+  } finally {
+    reader.close();
   }
 }
 
-async function byLongPoll(gateway, stream, account, chance) {
-  const limit = chance.between(1, 300);
-  const answer = await call(gateway, "GET", at(stream, `/events?after=${account.cursor}&wait=2&limit=${limit}`));
-  assert.equal(answer.status, 200, `${account.whose}: ${answer.text.slice(0, 300)}`);
-  for (const event of answer.json.events) account.take(event);
-  assert.ok(answer.json.events.length <= limit);
-  if (answer.json.events.length) assert.equal(answer.json.next, account.cursor, account.whose);
+async function poll(gateway, stream, transport, account, chance) {
+  const after = account.cursor;
+  const options = transport === "long-poll" ? { wait: 2, limit: chance.between(1, 300) } : {};
+  const { items, response } = await readResponse(gateway, transport, { stream, after, ...options });
+  for (const item of items) if (item.type !== "position") account.take(item.event ?? assert.fail(JSON.stringify(item)));
+  if (transport === "NDJSON") {
+    assert.match(response.text.slice(-1), /^\n?$/, "the last line is incomplete");
+    await pause(20); // The polling interval.
+  } else if (account.cursor > after) {
+    assert.ok(account.cursor - after <= options.limit);
+    assert.equal(items.at(-1).cursor, account.cursor);
+  }
 }
 
-async function byNdjson(gateway, stream, account) {
-  for (const event of await readAll(gateway, stream, { after: account.cursor })) account.take(event);
-  await pause(20); // A reader that polls, at its own pace.
-}
+export const transports = { SSE: subscribe, WebSocket: subscribe, "long-poll": poll, NDJSON: poll };
 
-export const transports = { SSE: byEventStream, WebSocket: byWebSocket, "long-poll": byLongPoll, NDJSON: byNdjson };
-
-/** Reads by one transport, on as many connections as chance wants, until the account holds the number `last`. */
+/** Reads over one transport, and reconnects at random, until the account has the event `last`. */
 export async function readToEnd(gateway, stream, transport, account, chance, last) {
-  const enough = () => account.cursor >= last;
-  while (!enough()) {
+  while (account.cursor < last) {
     account.connections += 1;
-    await transports[transport](gateway, stream, account, chance, enough);
+    await transports[transport](gateway, stream, transport, account, chance, last).catch((cause) => {
+      throw new Error(`${account.whose} after ${account.cursor}, on connection ${account.connections}: ${cause.message}`, { cause });
+    });
   }
   return account;
 }

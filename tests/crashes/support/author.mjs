@@ -4,7 +4,7 @@
 import assert from "node:assert/strict";
 import { isDeepStrictEqual } from "node:util";
 import { at } from "../../support/http.mjs";
-import { subscriptions } from "../../support/transports.mjs";
+import { liveTransports } from "../../support/transports.mjs";
 import { until } from "../../support/wait.mjs";
 import { ask } from "./interruption.mjs";
 import { absent, horizonOf } from "./steps.mjs";
@@ -67,7 +67,7 @@ export class Author {
     if (this.state.exists && !this.#epoch) {
       this.#epoch = (await ask(gateway, [200], "GET", at(this.stream))).json.epoch;
       const place = { after: horizonOf(this.state), epoch: this.#epoch };
-      this.#subscribers = Object.keys(subscriptions).map((transport) => new Subscriber(transport, this.stream, place));
+      this.#subscribers = liveTransports.map((transport) => new Subscriber(transport, this.stream, place));
     }
     for (const subscriber of this.#subscribers) await subscriber.catchUp(gateway, this.state);
     if (this.state.exists) return;

@@ -2,7 +2,7 @@
 // the stream's deletion. Each `state` is the furthest that the stream can have come.
 
 import assert from "node:assert/strict";
-import { subscriptions } from "../../support/transports.mjs";
+import { openReader } from "../../support/transports.mjs";
 import { Interruption } from "./interruption.mjs";
 import { horizonOf } from "./steps.mjs";
 
@@ -56,7 +56,7 @@ export class Subscriber {
   }
 
   async #connect(gateway) {
-    this.#visit ??= await subscriptions[this.#transport](gateway, this.#stream, this.#place);
+    this.#visit ??= await openReader(gateway, this.#transport, { stream: this.#stream, ...this.#place });
     this.#visited = gateway;
   }
 
@@ -65,19 +65,19 @@ export class Subscriber {
   }
 
   async #takeNext(state, { bearsFault = false } = {}) {
-    const { event, end, gap, fault, over } = await this.#visit.inbox.next(`news for ${this}`);
+    const { type, event, cursor, gap, detail } = await this.#visit.inbox.next(`news for ${this}`);
     if (event) {
       assert.equal(event.sequence, this.#place.after + 1, `${this} got ${event.sequence}`);
       assert.ok(event.payload === state.events[event.sequence - horizonOf(state) - 1], `${this} got what was not published`);
       this.#place.after = event.sequence;
-    } else if (end !== undefined) {
-      assert.ok(state.closed && end === state.head, `${this} got an end at ${end}`);
+    } else if (type === "end") {
+      assert.ok(state.closed && cursor === state.head, `${this} got an end at ${cursor}`);
       this.#sawEnd = true;
     } else if (gap) {
       assert.ok(gap.deleted && !state.exists, `${this} got ${JSON.stringify(gap)}`);
       this.#sawDeletion = true;
     }
-    if (over || fault) this.leave();
-    if (fault && !bearsFault) throw new Interruption(`${this} got ${fault.message ?? JSON.stringify(fault)}`);
+    if (["gap", "end", "error", "close"].includes(type)) this.leave();
+    if (type === "error" && !bearsFault) throw new Interruption(`${this} got ${detail}`);
   }
 }

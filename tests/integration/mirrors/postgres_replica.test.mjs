@@ -12,7 +12,7 @@ import { metric } from "../../support/metrics.mjs";
 import { PostgresServer, psqlOk, withSql } from "../../support/postgres.mjs";
 import { openSse } from "../../support/sse.mjs";
 import { capturedTable } from "../../support/staleness.mjs";
-import { subscriptions, transports } from "../../support/transports.mjs";
+import { firstItem, liveTransports, transports } from "../../support/transports.mjs";
 import { until } from "../../support/wait.mjs";
 import { withWs } from "../../support/websocket.mjs";
 
@@ -27,13 +27,6 @@ const afterPattern = async (gateway, prefix) => {
   const { headers } = await call(gateway, "GET", `/events?prefix=${prefix}`, { headers: { accept: "application/x-ndjson" } });
   return `/events?prefix=${prefix}&${/after=[^&>]+/.exec(headers.link)[0]}`;
 };
-
-async function firstResult(opening) {
-  const reader = await opening;
-  const item = await reader.inbox.take((one) => !one.epoch, "an event or a signal");
-  reader.close();
-  return item;
-}
 
 describe("a read replica", () => {
   const cleanups = [];
@@ -141,8 +134,7 @@ describe("a read replica", () => {
       const cursor = await publish(writer, stream, 1);
       const { epoch } = await streamInfo(writer, stream);
       await publish(writer, stream, 2);
-      for (const [name, open] of Object.entries(transports))
-        readers.push({ name, cursor, result: firstResult(open(replica, stream, { after: cursor, epoch })) });
+      for (const name of transports) readers.push({ name, cursor, result: firstItem(replica, name, { stream, after: cursor, epoch }) });
     }
     const next = await afterPattern(writer, "new");
     const offset = (await get(writer, "/ds/new")).headers["stream-next-offset"];
@@ -159,7 +151,7 @@ describe("a read replica", () => {
     for (const { name, cursor, result } of readers) {
       const item = await result;
       // A page can be read between the replay of the two events, and is then empty.
-      if (name in subscriptions || !item.over) assert.equal(item.event?.sequence, cursor + 1, `${name}: ${JSON.stringify(item)}`);
+      if (liveTransports.includes(name) || item.type !== "close") assert.equal(item.event?.sequence, cursor + 1, `${name}: ${JSON.stringify(item)}`);
     }
     assert.equal(await metric(replica, "streamld_gaps_total"), gaps);
   });

@@ -8,13 +8,13 @@ import { describe, test } from "node:test";
 import { Gateway, sharedGateway } from "../../support/gateway.mjs";
 import { fill, publish, streamInfo, subscriptionCount } from "../../support/http.mjs";
 import { bySql, deleteStream, expired, ruleOf, setRule } from "../../support/retention.mjs";
-import { subscriptions, transports } from "../../support/transports.mjs";
+import { liveTransports, openReader, transports } from "../../support/transports.mjs";
 import { until } from "../../support/wait.mjs";
 
 /** The number of the first event, 404, or what the gap says. */
 async function firstNews(reader) {
-  const item = await reader.inbox.take((one) => !one.epoch, "the reader's first news").finally(reader.close);
-  if (!item.gap) return item.missing ? 404 : (item.event?.sequence ?? item);
+  const item = await reader.next().finally(reader.close);
+  if (!item.gap) return item.event?.sequence ?? item.status ?? item;
   const { "@type": _type, stream: _stream, ref: _ref, ...told } = item.gap;
   return told;
 }
@@ -42,13 +42,13 @@ describe("a reader and events that are gone", { concurrency: true }, () => {
   }
 
   async function expectOnReturn(stream, place, { read, subscription = read }) {
-    for (const [name, open] of Object.entries(transports)) {
-      const news = await firstNews(await open(gateway, stream, place));
-      assert.deepEqual({ name, place, news }, { name, place, news: name in subscriptions ? subscription : read });
+    for (const name of transports) {
+      const news = await firstNews(await openReader(gateway, name, { stream, ...place }));
+      assert.deepEqual({ name, place, news }, { name, place, news: liveTransports.includes(name) ? subscription : read });
     }
   }
 
-  const subscribeAll = (stream, place) => Promise.all(Object.values(subscriptions).map((open) => open(gateway, stream, place)));
+  const subscribeAll = (stream, place) => Promise.all(liveTransports.map((name) => openReader(gateway, name, { stream, ...place })));
 
   for (const [how, end] of Object.entries(endings)) {
     test(`away while the stream was deleted ${how}, and made again`, async () => {
@@ -84,7 +84,7 @@ describe("a reader and events that are gone", { concurrency: true }, () => {
   }
 
   test("away while a rule trimmed what another reader keeps in the gateway's memory", async (t) => {
-    const present = await transports.SSE(gateway, "trimmed", { after: 0 });
+    const present = await openReader(gateway, "SSE", { stream: "trimmed", after: 0 });
     t.after(present.close);
     const epoch = await filled("trimmed");
     await present.inbox.take((item) => item.event?.sequence === 5, "the last event");

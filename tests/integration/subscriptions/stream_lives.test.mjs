@@ -11,13 +11,20 @@ import { setTimeout as pause } from "node:timers/promises";
 import { Gateway, startGateway } from "../../support/gateway.mjs";
 import { assertDense, at, call, readAll } from "../../support/http.mjs";
 import { generator, seed } from "../../support/random.mjs";
-import { subscriptions } from "../../support/transports.mjs";
+import { liveTransports, openReader } from "../../support/transports.mjs";
 import { until } from "../../support/wait.mjs";
 
 const size =
   env.STREAMLD_FULL_SIZE === "1" ? { readers: 100, writers: 20, streams: 500, seconds: 120 } : { readers: 9, writers: 4, streams: 15, seconds: 3 };
 const streamsOfReader = 5;
 const stepsMin = 100; // Of each writer, however slow the machine is.
+
+// These readers use the explicit form of each request, where other tests rely on defaults and on `safe=true`.
+const explicitOptions = {
+  "long-poll": { headers: { accept: "application/json" } },
+  SSE: { signals: false, gap: "event", id: "epoch" },
+  WebSocket: { "@type": "SubscriptionRequest" },
+};
 
 const pick = (random, list) => list[random.between(0, list.length - 1)];
 
@@ -83,9 +90,10 @@ class Account {
     while (!this.#isStopped) {
       // Who returns to the very head without an epoch cannot be told of a deletion, and has lost nothing.
       if (!this.epoch) this.entries.push({ isBare: true });
-      this.#visit = await subscriptions[this.transport](pick(random, gateways), this.ledger.name, { after: this.after, epoch: this.epoch });
+      const request = { stream: this.ledger.name, after: this.after, epoch: this.epoch, ...explicitOptions[this.transport] };
+      this.#visit = await openReader(pick(random, gateways), this.transport, request);
       let item = {};
-      while (!this.#isStopped && !item.over && !(item.event && random.chance(0.1))) {
+      while (!this.#isStopped && !["gap", "end", "error", "close"].includes(item.type) && !(item.event && random.chance(0.1))) {
         item = await this.#visit.inbox.next("news", size.seconds + 300);
         this.#note(item);
       }
@@ -96,7 +104,7 @@ class Account {
 
   stop() {
     this.#isStopped = true;
-    this.#visit?.inbox.push({ over: true });
+    this.#visit?.inbox.push({ type: "close" });
   }
 
   #note(item) {
@@ -107,12 +115,12 @@ class Account {
       this.after = item.gap.oldestAvailable ? item.gap.oldestAvailable - 1 : item.gap.head;
       this.epoch = item.gap.epoch;
     }
-    if (!item.epoch && !item.over) this.entries.push({ ...item, from, to: this.after });
+    if (["event", "gap", "end", "error"].includes(item.type)) this.entries.push({ ...item, from, to: this.after });
   }
 
   assertTrue() {
     const { name, payloads, deletedAt, closedAt } = this.ledger;
-    this.entries.forEach(({ event, gap, end, isBare, from, to }, index) => {
+    this.entries.forEach(({ type, event, gap, cursor, isBare, from, to }, index) => {
       const before = this.entries[index - 1];
       const where = `${name} by ${this.transport}: ${JSON.stringify(this.entries.slice(Math.max(0, index - 3), index + 1))}`;
       if (event) {
@@ -121,7 +129,7 @@ class Account {
       } else if (gap) {
         assert.ok(gap.reason !== "ahead" && to >= from && deletedAt.has(to), `a gap without a deletion, ${where}`);
       } else {
-        assert.ok(isBare || (end === from && closedAt.has(end)), where);
+        assert.ok(isBare || (type === "end" && cursor === from && closedAt.has(cursor)), where);
       }
     });
   }
@@ -143,10 +151,9 @@ test("no reader is misled while streams are closed, deleted and made again", asy
   const first = await startGateway(t);
   const gateways = [first, await new Gateway({ store: first.store }).start()];
   const ledgers = Array.from({ length: size.streams }, (_, n) => new Ledger(`life.${n}`));
-  const ways = Object.keys(subscriptions);
   const accounts = Array.from(
     { length: size.readers * streamsOfReader },
-    (_, n) => new Account(ledgers[n % size.streams], ways[Math.floor(n / streamsOfReader) % ways.length]),
+    (_, n) => new Account(ledgers[n % size.streams], liveTransports[Math.floor(n / streamsOfReader) % liveTransports.length]),
   );
 
   const reading = Promise.all(accounts.map((account, n) => account.follow(gateways, generator(seed + size.writers + n))));
@@ -162,7 +169,7 @@ test("no reader is misled while streams are closed, deleted and made again", asy
   for (const ledger of ledgers) await ledger.assertStored(first);
   for (const account of accounts) account.assertTrue();
   const [events, gaps, ends] = ["event", "gap", "end"].map(
-    (kind) => accounts.flatMap(({ entries }) => entries.filter((entry) => entry[kind])).length,
+    (kind) => accounts.flatMap(({ entries }) => entries.filter((entry) => entry.type === kind)).length,
   );
   t.diagnostic(
     `${ledgers.reduce((sum, { deletedAt }) => sum + deletedAt.size, 0)} deletions; readers got ${events} events, ${gaps} gaps, ${ends} ends`,

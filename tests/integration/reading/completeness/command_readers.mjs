@@ -6,8 +6,8 @@ import { once } from "node:events";
 import { createInterface } from "node:readline";
 import { text } from "node:stream/consumers";
 import { program } from "../../../support/gateway.mjs";
+import { parameters } from "../../../support/transports.mjs";
 import { within } from "../../../support/wait.mjs";
-import { parameters } from "./readers.mjs";
 
 function recordWarning(line, { streams }, seen) {
   const reason = /^streamld: warning: .* \[([a-z-]+)\]$/.exec(line)?.[1];

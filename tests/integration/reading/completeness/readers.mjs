@@ -1,10 +1,8 @@
 // The readers that use HTTP and WebSocket directly, as the manual tells a program to.
 
 import assert from "node:assert/strict";
-import { at, call, tokens } from "../../../support/http.mjs";
-import { openRequest } from "../../../support/protocol.mjs";
-import { withSse } from "../../../support/sse.mjs";
-import { withWs } from "../../../support/websocket.mjs";
+import { tokens } from "../../../support/http.mjs";
+import { eventsPath, openReader, readResponse } from "../../../support/transports.mjs";
 import { keepsTable } from "./model.mjs";
 
 /**
@@ -29,18 +27,15 @@ import { keepsTable } from "./model.mjs";
 
 const limit = 7;
 
-/** @returns {[string, string][]} Options with the names that URLs and commands use. */
-export function parameters(options) {
-  const given = Object.entries(options).filter(([, value]) => value !== undefined);
-  return given.flatMap(([name, value]) => [value].flat().map((one) => [name.replace("keyPrefix", "key-prefix"), `${one}`]));
-}
-
-const query = (options) => `?${new URLSearchParams(parameters(options))}`;
 const subject = ({ match, streams }) => (match ? { match } : { stream: streams.length > 1 ? streams : streams[0] });
 const reasonsIn = ({ headers }) => headers["streamld-incomplete"] && tokens(headers["streamld-incomplete"]);
+const pathOf = (request, options) => eventsPath({ ...subject(request), ...options });
 
-function pathOf(request, options) {
-  return request.streams.length > 1 ? `/events${query({ ...subject(request), ...options })}` : at(request.streams[0], `/events${query(options)}`);
+function record(seen, { type, event, gap, message, detail }) {
+  assert.notEqual(type, "error", detail);
+  if (event) seen.event(event);
+  else if (gap) seen.gap(gap);
+  else if (message) seen.record(message);
 }
 
 function nextLink(answer, path) {
@@ -50,21 +45,13 @@ function nextLink(answer, path) {
 
 /** Records one page of JSON or CloudEvents. Returns nothing if the read has ended. */
 async function readPage(to, path, seen) {
-  const answer = await call(to, "GET", path);
-  const page = answer.json;
-  if (answer.status === 409) return seen.gap(page);
-  assert.equal(answer.status, 200, `${path}: ${page.detail}`);
-  seen.notice(reasonsIn(answer), answer.headers["streamld-search"]);
-  if (Array.isArray(page)) {
-    for (const { type, data, streamldstream, streamldsequence, subject: key } of page) {
-      if (type === "streamld.gap") seen.gap(data);
-      else seen.event({ stream: streamldstream, sequence: Number(streamldsequence), key, payload: data });
-    }
-  } else {
-    assert.deepEqual(page.incomplete, reasonsIn(answer), "the field and the header differ");
-    for (const message of [...(page.signals ?? []), ...page.events]) seen.record(message);
-  }
-  return seen.isDone ? undefined : { ...page, link: nextLink(answer, path) };
+  const { items, response } = await readResponse(to, "page", { path });
+  if (response?.status !== 200) return record(seen, items[0]);
+  seen.notice(reasonsIn(response), response.headers["streamld-search"]);
+  for (const item of items) record(seen, item);
+  const page = response.json;
+  if (!Array.isArray(page)) assert.deepEqual(page.incomplete, reasonsIn(response), "the field and the header differ");
+  return seen.isDone ? undefined : { ...page, link: nextLink(response, path) };
 }
 
 const byLinks = (format) => async (to, request, seen) => {
@@ -108,17 +95,11 @@ async function backwardPages(to, request, seen) {
 }
 
 async function range(to, request, seen) {
-  const path = pathOf(request, request.options);
-  const response = await openRequest(to, { method: "GET", path, headers: { accept: "application/x-ndjson" } }).response;
-  const parts = [];
-  response.on("data", (part) => parts.push(part)).on("error", () => {});
-  await new Promise((resolve) => response.on("close", resolve));
-  const text = Buffer.concat(parts).toString();
-  if (response.statusCode === 409) return seen.gap(JSON.parse(text));
-  assert.equal(response.statusCode, 200, text);
+  const { items, response } = await readResponse(to, "NDJSON", { ...subject(request), ...request.options });
+  if (response?.status !== 200) return record(seen, items[0]);
   seen.notice(reasonsIn(response), response.headers["streamld-search"]);
-  for (const line of text.split("\n").slice(0, -1)) seen.record(JSON.parse(line));
-  if (!response.complete) seen.gap();
+  // The gateway reports a loss during a range by aborting the response.
+  for (const item of items) record(seen, item.isTransient ? { gap: {} } : item);
 }
 
 const durableStreams = (live) => async (to, request, seen) => {
@@ -126,54 +107,51 @@ const durableStreams = (live) => async (to, request, seen) => {
   for (;;) {
     // The last request does not wait. It reports staleness that began during the previous one.
     const isLast = seen.isDone;
-    const answer = await call(to, "GET", `/ds/${request.streams[0]}${query({ offset, live: seen.hasStarted && !isLast ? live : undefined })}`);
-    if ([404, 410].includes(answer.status)) return seen.gap();
-    assert.ok(answer.status < 300, `status ${answer.status}`);
-    seen.notice(reasonsIn(answer));
-    if (answer.status === 200) for (const payload of answer.json) if (payload) seen.event({ payload });
-    if (isLast || (!live && answer.headers["stream-up-to-date"])) return;
-    offset = answer.headers["stream-next-offset"];
+    const options = { stream: request.streams[0], offset, live: seen.hasStarted && !isLast ? live : undefined };
+    const { items, response } = await readResponse(to, "Durable Streams", options);
+    const last = items.pop();
+    if (last.gap || last.status === 404) return seen.gap();
+    assert.equal(last.type, "position", last.detail);
+    seen.notice(reasonsIn(response));
+    for (const { event } of items) if (event.payload) seen.event(event);
+    if (isLast || (!live && last.caughtUp)) return;
+    offset = last.position;
   }
 };
 
-const sse = (safe) => (to, request, seen) =>
-  withSse(to, pathOf(request, { ...request.options, safe }), {}, async (response) => {
-    if (response.status !== 200) {
-      await response.ended;
-      assert.ok(response.status === 409 && !safe, response.text);
-      return seen.gap(response.json);
-    }
-    if (!safe) seen.notice();
+/** `inspect(item, seen, openItem)` sees each message before it is recorded, and returns true to end the read. */
+const subscriber = (transport, options, inspect) => async (to, request, seen) => {
+  const { inbox, close } = await openReader(to, transport, { ...subject(request), ...request.options, ...options });
+  try {
+    const first = await inbox.next();
+    if (first.gap) return seen.gap(first.gap);
+    assert.equal(first.type, "open", first.detail);
+    if (!options.signals) seen.notice();
     while (!seen.isDone) {
-      const { event = "message", data } = await response.next();
-      if (!data) continue;
-      const message = JSON.parse(data);
-      assert.ok(safe || ["message", "position", "gap"].includes(event), `the unrequested event ${event}`);
-      if (event === "position" && !seen.hasStarted) {
-        assert.deepEqual(message.incomplete, reasonsIn(response), "the field and the header differ");
-        seen.notice(message.incomplete, message.search);
-      }
-      seen.record(message);
+      const item = await inbox.next();
+      if (item.message && inspect(item, seen, first)) return;
+      record(seen, item);
     }
+  } finally {
+    close();
+  }
+};
+
+const sse = (safe = false) =>
+  subscriber("SSE", { signals: safe }, ({ message, sse: { name } }, seen, openItem) => {
+    assert.ok(safe || ["message", "position", "gap"].includes(name), `the unrequested event ${name}`);
+    if (name !== "position" || seen.hasStarted) return;
+    assert.deepEqual(message.incomplete, reasonsIn(openItem), "the field and the header differ");
+    seen.notice(message.incomplete, message.search);
   });
 
-function webSocket({ ref, isInUrl, endsAt }) {
-  return (to, request, seen) => {
-    const subscription = { ...subject(request), ...request.options, ref };
-    return withWs(to, isInUrl ? query(subscription) : "", async (socket) => {
-      if (!isInUrl) socket.send(subscription);
-      if (!ref) seen.notice();
-      while (!seen.isDone) {
-        const message = await socket.next();
-        const type = message["@type"];
-        assert.ok(ref || ["ReplicationFrame", "GapSignal"].includes(type), `the unrequested message ${type}`);
-        if (type === endsAt) return;
-        if (type === "Subscribed") seen.notice(message.incomplete, message.search);
-        seen.record(message);
-      }
-    });
-  };
-}
+const webSocket = ({ ref, isInUrl, endsAt }) =>
+  subscriber("WebSocket", { signals: Boolean(ref), ref, inUrl: isInUrl }, ({ message }, seen) => {
+    const type = message["@type"];
+    assert.ok(ref || ["ReplicationFrame", "GapSignal"].includes(type), `the unrequested message ${type}`);
+    if (type === "Subscribed") seen.notice(message.incomplete, message.search);
+    return type === endsAt;
+  });
 
 const withoutSignals = { follows: true, lacksSignals: true, continuesSearch: false };
 const durable = { lacksTombstones: true, accepts: ({ match, start, filter }) => !match && filter === "none" && ["oldest", "resume"].includes(start) };
