@@ -5,10 +5,7 @@
 #include "store/postgres/engine_loop.hpp"
 #include "store/postgres/libpq/pool.hpp"
 
-#include <algorithm>
-#include <chrono>
 #include <functional>
-#include <optional>
 #include <type_traits>
 #include <utility>
 
@@ -34,19 +31,12 @@ public:
     /// A read: idle connections that turn out to be dead are no reason to fail it.
     template <class T, class Work>
     boost::asio::awaitable<T> look_up(Work work, deadline_t deadline) {
-        auto on_loop = [this, work = std::move(work), deadline]() mutable {
-            return run_on<T>(callers_, std::move(work), deadline, read_tries);
-        };
-        return loop_.run<T>(std::move(on_loop));
+        return dispatch<T>(std::move(work), deadline, access::read);
     }
 
     template <class T, class Work>
     boost::asio::awaitable<T> write(Work work, deadline_t deadline) {
-        require_writable();
-        auto on_loop = [this, work = std::move(work), deadline]() mutable {
-            return run_on<T>(callers_, std::move(work), deadline, 1);
-        };
-        co_return co_await loop_.run<T>(std::move(on_loop));
+        return dispatch<T>(std::move(work), deadline, access::write);
     }
 
     /// Runs Operation(connection, arguments..., deadline) with look_up(). Each attempt gets a copy
@@ -72,46 +62,39 @@ public:
     /// where all were reset at once, connecting may fail for a moment, too, so the next one waits.
     template <class T, class Work>
     boost::asio::awaitable<T> run_on(pool& from, Work work, deadline_t deadline, int tries) {
-        std::optional<postgres_fault> fault;
-        for (int i = 0; i < tries && clock::now() < deadline; ++i) {
-            if (i > 0) co_await sleep_until(std::min(deadline, clock::now() + i * retry_pause));
-            fault.reset();
-            if (require_readable_) require_readable_();
-            lease db;
-            try {
-                db = co_await from.acquire(deadline);
-            } catch (const postgres_fault& caught) {
-                fault = caught; // The connections that there are may be good.
-            }
-            if (!db) continue;
-            try {
-                T value = co_await work(*db);
-                co_return value;
-            } catch (const postgres_fault& caught) {
-                fault = caught;
-            }
-            // A standby cancels a statement that conflicts with recovery.
-            if (fault->sqlstate() == "40001" || fault->sqlstate() == "40P01") continue;
-            if (!fault->ends_connection()) break;
-            db.give_back();
-            server_changed_();
-        }
-        if (fault) throw *fault;
-        throw error(errc::busy, "the deadline passed before the work began");
+        T value{};
+        const attempt once = [&](connection& db) { return assign(value, work(db)); };
+        co_await retry(from, once, deadline, tries);
+        co_return value;
     }
 
 private:
-    using clock = std::chrono::steady_clock;
+    enum class access { read, write };
+
+    /// Hides the type of the work, so that the thread switch and the retries are compiled once.
+    using attempt = std::function<boost::asio::awaitable<void>(connection&)>;
 
     template <class Work>
     using result_of = typename std::invoke_result_t<Work, connection&>::value_type;
 
-    static constexpr std::chrono::milliseconds retry_pause{80}; // Longer each time.
-
-    boost::asio::awaitable<void> sleep_until(deadline_t until) {
-        signal nobody(loop_.executor());
-        co_await nobody.wait(until);
+    template <class T>
+    static boost::asio::awaitable<void> assign(T& value, boost::asio::awaitable<T> operation) {
+        value = co_await std::move(operation);
     }
+
+    /// The loop's thread uses this frame, which stays suspended until that thread has answered.
+    template <class T, class Work>
+    boost::asio::awaitable<T> dispatch(Work work, deadline_t deadline, access kind) {
+        T value{};
+        const attempt once = [&](connection& db) { return assign(value, work(db)); };
+        co_await retry_on_loop(once, deadline, kind);
+        co_return value;
+    }
+
+    boost::asio::awaitable<nothing>
+    retry_on_loop(const attempt& once, deadline_t deadline, access kind);
+    boost::asio::awaitable<nothing>
+    retry(pool& from, const attempt& once, deadline_t deadline, int tries);
 
     engine_loop& loop_;
     pool& callers_;
