@@ -98,6 +98,24 @@ std::string read_flag(const std::string& text, bool& to); // Also accepts `true`
 // `field` is a generic lambda that returns the member, so that it serves reading and printing:
 //     [](auto& all) -> auto& { return all.api.heartbeat; }
 
+/// Holds such a lambda without its type, so that a kind of row is compiled only once.
+template <class Value>
+class config_field {
+public:
+    template <class Field>
+    config_field(Field /*field*/)
+        : writable_([](config& all) -> Value& { return Field{}(all); }),
+          readable_([](const config& all) -> const Value& { return Field{}(all); }) {}
+
+    Value& operator()(config& all) const { return writable_(all); }
+
+    const Value& operator()(const config& all) const { return readable_(all); }
+
+private:
+    Value& (*writable_)(config&);
+    const Value& (*readable_)(const config&);
+};
+
 /// `read`: text and member, returns what is wrong. `print`: the member's value as text. A member
 /// that prints as nothing is not set.
 template <class Field, class Read, class Print>
@@ -132,9 +150,12 @@ setting list_setting(option_syntax option, std::string help, Field field, Read r
     return row;
 }
 
-template <class Field>
-setting
-number_setting(std::string name, const std::string& help, bounds<std::size_t> within, Field field) {
+inline setting number_setting(
+    std::string name,
+    const std::string& help,
+    bounds<std::size_t> within,
+    config_field<std::size_t> field
+) {
     return one_value(
         {std::move(name), "N"},
         help + " Accepts values " + number_range(within) + ".",
@@ -147,9 +168,12 @@ number_setting(std::string name, const std::string& help, bounds<std::size_t> wi
 // `streamld check` prints sizes in bytes and durations in milliseconds, because scripts parse its
 // output. The help shows defaults in the largest unit.
 
-template <class Field>
-setting
-size_setting(std::string name, const std::string& help, bounds<std::size_t> within, Field field) {
+inline setting size_setting(
+    std::string name,
+    const std::string& help,
+    bounds<std::size_t> within,
+    config_field<std::size_t> field
+) {
     setting row = one_value(
         {std::move(name), "SIZE"},
         help + " Accepts values " + size_range(within) + ".",
@@ -161,9 +185,11 @@ size_setting(std::string name, const std::string& help, bounds<std::size_t> with
     return row;
 }
 
-template <class Field>
-setting duration_setting(
-    std::string name, const std::string& help, bounds<std::chrono::milliseconds> within, Field field
+inline setting duration_setting(
+    std::string name,
+    const std::string& help,
+    bounds<std::chrono::milliseconds> within,
+    config_field<std::chrono::milliseconds> field
 ) {
     using std::chrono::milliseconds;
     setting row = one_value(
@@ -177,8 +203,7 @@ setting duration_setting(
     return row;
 }
 
-template <class Field>
-setting on_off_setting(std::string name, std::string help, Field field) {
+inline setting on_off_setting(std::string name, std::string help, config_field<bool> field) {
     return one_value(
         {std::move(name), "on|off"},
         std::move(help),
@@ -189,8 +214,7 @@ setting on_off_setting(std::string name, std::string help, Field field) {
 }
 
 /// An option that needs no value on the command line.
-template <class Field>
-setting flag_setting(std::string name, const std::string& help, Field field) {
+inline setting flag_setting(std::string name, const std::string& help, config_field<bool> field) {
     setting row = on_off_setting(
         std::move(name), help + " In the config file or the environment, use the value `on`.", field
     );
@@ -241,8 +265,7 @@ setting text_setting(option_syntax option, std::string help, Field field, Read r
 
 /// The name of a file. One that is given as nothing, by a script whose variable is not set, is a
 /// fault: what the file would have forbidden must not be allowed by mistake.
-template <class Field>
-setting file_setting(std::string name, std::string help, Field field) {
+inline setting file_setting(std::string name, std::string help, config_field<std::string> field) {
     return text_setting(
         {std::move(name), "FILE"},
         std::move(help),
