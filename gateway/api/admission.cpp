@@ -178,7 +178,7 @@ auth::header_list cors_of_unread(std::string_view head, const settings& limits) 
     return auth::cors_headers(*origin, rules);
 }
 
-[[gnu::flatten, gnu::noinline]] admission admit(exchange& request) {
+[[gnu::noinline]] admission admit(exchange& request) {
     const auto& head = request.request();
     request.is_for_one_caller = is_for_one_caller(request);
     const auto verdict = guard(request);

@@ -11,6 +11,7 @@
 #include <boost/asio/use_awaitable.hpp>
 
 #include <algorithm>
+#include <array>
 
 namespace streamld::api {
 
@@ -19,6 +20,8 @@ namespace {
 using status_problems = std::vector<status_problem>;
 
 constexpr std::chrono::seconds status_store_timeout{2};
+constexpr std::array severities_worst_first{
+    status_severity::error, status_severity::warning, status_severity::info};
 constexpr std::size_t status_problems_max = 100;
 constexpr std::size_t status_consumers_per_turn = 1000;
 // A healthy mirror often has a smaller backlog for a moment.
@@ -258,14 +261,15 @@ boost::asio::awaitable<gateway_status> check_status(shared_services& shared, con
             found.begin(), is_available ? slow_store_problem() : store_problem(failure.which())
         );
     }
-    std::ranges::stable_sort(found, {}, &status_problem::severity);
 
     gateway_status status;
     status.store_state = replica ? "read-only" : "writable";
     if (!is_available) status.store_state = "unavailable";
     status.has_more_problems = found.size() > status_problems_max;
-    if (status.has_more_problems) found.resize(status_problems_max);
-    status.problems = std::move(found);
+    for (const status_severity severity : severities_worst_first)
+        for (const status_problem& each : found)
+            if (each.severity == severity && status.problems.size() < status_problems_max)
+                status.problems.push_back(each);
     co_return status;
 }
 

@@ -34,7 +34,7 @@ private:
 
 } // namespace
 
-std::string fingerprint_of(const append_request& request) {
+[[gnu::noinline]] std::string fingerprint_of(const append_request& request) {
     digest sum;
     // Attributes do not count: a sender may give each attempt a new time or trace.
     const auto content_of = [&request](const new_event& event) {

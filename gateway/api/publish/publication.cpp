@@ -243,7 +243,7 @@ void add_tombstone(
     request.events.emplace_back("null", std::move(key));
 }
 
-[[gnu::flatten]] void add_events(publication& wanted, std::string body, const settings& limits) {
+void add_events(publication& wanted, std::string body, const settings& limits) {
     if (wanted.body == body_kind::tombstone)
         return add_tombstone(wanted.request, wanted.key, !body.empty() || wanted.is_snapshot);
     if (body.empty() && wanted.request.closes) return check_close(wanted);
