@@ -8,6 +8,7 @@ option(STREAMLD_WERROR "Treat warnings as errors" OFF)
 option(STREAMLD_SYSTEM_SQLITE "Build the program with the system's SQLite" OFF)
 option(STREAMLD_PORTABLE "Link Boost, RE2 and liburing statically if their archives are installed" OFF)
 set(STREAMLD_UNITY_SIZE 1000 CACHE STRING "The most source files that a unity build compiles as one")
+set(STREAMLD_EDITED_SOURCES "" CACHE STRING "Sources to compile outside their unity groups; ./dev maintains this list")
 set(STREAMLD_SANITIZE "" CACHE STRING "Value for -fsanitize=, for example address,undefined")
 
 # ---------------------------------------------------------------- compiler
@@ -129,14 +130,31 @@ if(STREAMLD_PROGRAM)
   pkg_check_modules(pcre2 REQUIRED IMPORTED_TARGET libpcre2-32)
 endif()
 
+# streamld_take_edited(<variable> <list>) moves the sources of STREAMLD_EDITED_SOURCES from <list> to <variable>.
+function(streamld_take_edited variable list)
+  set(taken "")
+  foreach(source IN LISTS ${list})
+    string(REPLACE "${PROJECT_SOURCE_DIR}/" "" path "${source}")
+    cmake_path(NORMAL_PATH path)
+    if(path IN_LIST STREAMLD_EDITED_SOURCES)
+      list(APPEND taken "${source}")
+    endif()
+  endforeach()
+  list(REMOVE_ITEM ${list} ${taken})
+  set(${list} ${${list}} PARENT_SCOPE)
+  set(${variable} ${taken} PARENT_SCOPE)
+endfunction()
+
 # streamld_sources(<target> <optimization> <parent> <directory>...) adds the sources of directories in <parent> to
 # <target>. A unity build compiles them as one file. A release build uses the given optimization level: -O2 for the
-# path of an event, and lower levels, which compile faster, for the rest (see CONTRIBUTING.md).
+# path of an event, and lower levels, which compile faster, for the rest. -O2 for all sources would only lengthen the
+# build, and link-time optimization gives no consistent gain. SQLite needs -O2, because it inserts more slowly with -O1.
 function(streamld_sources target optimization parent)
   list(TRANSFORM ARGN REPLACE ".+" "${PROJECT_SOURCE_DIR}/${parent}/\\0/*.cpp" OUTPUT_VARIABLE patterns)
   file(GLOB sources CONFIGURE_DEPENDS RELATIVE "${PROJECT_SOURCE_DIR}" ${patterns})
   list(REMOVE_ITEM sources ${asio_source})
   if(is_grouped)
+    streamld_take_edited(edited sources)
     set(rest ${sources})
     set(sources "")
     set(number "")
@@ -150,6 +168,7 @@ function(streamld_sources target optimization parent)
       list(LENGTH sources number)
       string(PREPEND number -)
     endwhile()
+    list(APPEND sources ${edited})
   endif()
   set_source_files_properties(${sources} PROPERTIES COMPILE_OPTIONS $<$<CONFIG:Release>:${optimization}>)
   target_sources(${target} PRIVATE ${sources})
@@ -254,8 +273,7 @@ streamld_sources(streamld_gateway -O2 gateway base metrics net net/http2 encodin
 streamld_sources(streamld_gateway -O2 gateway/net websocket)
 streamld_sources(streamld_gateway -O2 gateway/api . http services exchange publish read live websocket)
 streamld_sources(streamld_gateway -O1 gateway api/streams api/durable auth mirror schemas schemas/checker)
-streamld_sources(streamld_gateway -Og gateway config server retention http_client api/site)
-streamld_sources(streamld_gateway -Og gateway/cli . common client doctor store)
+streamld_sources(streamld_gateway -Og gateway config server retention http_client api/site cli cli/common cli/client cli/doctor cli/store)
 if(STREAMLD_SANITIZE)
   # Sanitizers need minutes to instrument the functions that have gnu::flatten, so it becomes an attribute without effect.
   target_compile_definitions(streamld_gateway PRIVATE flatten=unused)

@@ -8,7 +8,7 @@ namespace streamld::app {
 namespace {
 
 constexpr std::size_t any_number = 10'000'000;
-constexpr bounds<std::chrono::milliseconds> patience{
+constexpr bounds<std::chrono::milliseconds> timeout_bounds{
     std::chrono::milliseconds{100}, std::chrono::minutes{10}};
 
 } // namespace
@@ -61,21 +61,21 @@ setting_group limit_settings() {
             reloadable(duration_setting(
                 "head-timeout",
                 "Time allowed for receiving the headers of a request, counted from the first byte.",
-                patience,
+                timeout_bounds,
                 [](auto& all) -> auto& { return all.connections.head_timeout; }
             )),
             reloadable(duration_setting(
                 "body-timeout",
                 "Maximum pause while receiving a request body. The complete body must arrive "
                 "within five times this duration.",
-                patience,
+                timeout_bounds,
                 [](auto& all) -> auto& { return all.connections.body_timeout; }
             )),
             reloadable(duration_setting(
                 "write-timeout",
                 "Time after which the gateway aborts a response or WebSocket whose client has "
                 "stopped reading.",
-                patience,
+                timeout_bounds,
                 [](auto& all) -> auto& { return all.connections.write_timeout; }
             )),
             reloadable(number_setting(

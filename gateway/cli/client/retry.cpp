@@ -15,7 +15,7 @@ constexpr std::chrono::milliseconds first_pause{200};
 constexpr std::chrono::milliseconds longest_pause{5'000};
 constexpr std::chrono::milliseconds between_looks{100}; // At whether the program shall end.
 
-void sleep_unless_stopped(std::chrono::milliseconds pause) {
+void sleep_unless_interrupted(std::chrono::milliseconds pause) {
     for (; pause > pause.zero() && !is_stop_wanted(); pause -= between_looks)
         std::this_thread::sleep_for(std::min(pause, between_looks));
 }
@@ -46,7 +46,7 @@ bool retry::waits_after(const std::exception& fault) {
         std::cerr << "streamld: retrying: " << fault.what() << "\n";
     }
     if (patience_ && now - *failing_since_ > *patience_) return false;
-    sleep_unless_stopped(pause_);
+    sleep_unless_interrupted(pause_);
     pause_ = std::min(2 * pause_, longest_pause);
     return !is_stop_wanted();
 }
