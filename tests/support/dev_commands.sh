@@ -127,7 +127,7 @@ select_tests() {
     labels=$(ctest --preset "$preset" --print-labels "$@") || return 1
     mapfile -t tools < <(sed -n 's/^ *tool://p' <<<"$labels")
     mapfile -t targets < <(sed -n 's/^ *target://p' <<<"$labels")
-    ((${#targets[@]})) || fail "no test matches; to list the tests, run: ctest --preset $preset --show-only"
+    ((${#targets[@]})) || fail "no test matches; to list the tests, run: ./dev test --list"
 }
 
 # prepare_tests <preset> [ctest's option...]
@@ -223,13 +223,31 @@ keep_busy() {
     trap 'kill "$busy_loop" 2>/dev/null' EXIT
 }
 
-# test_named [--repeat N] [--busy] [--stall] NAME... [-- ctest's option...]
+# A file passes even if no title in it matches, so this prints how many cases each file has run.
+report_cases() {
+    say "cases that match '$STREAMLD_CASE'"
+    awk '/^[0-9]+\/[0-9]+ Test: / { test = $3 } /^ℹ (pass|fail) [1-9]/ { print test ": " $3 " " $2 "ed"; found = 1 } END { exit !found }' \
+        build/release/Testing/Temporary/LastTest.log || failures+=("no Node test case has a matching title")
+}
+
+# list_tests [NAME...]
+list_tests() {
+    setup_build
+    configure release && ctest --preset release --show-only --fixture-exclude-any . --tests-regex "$(IFS='|' && echo "${*:-.}")" 2>/dev/null |
+        sed -n 's/^ *Test *#[0-9]*: //p'
+}
+
+# test_named [--case TITLE] [--repeat N] [--busy] [--stall] NAME... [-- ctest's option...]
 test_named() {
     local repeat=() names=() selection is_busy=false is_stalled=false
     while (($#)); do
         case $1 in
         --busy) is_busy=true ;;
         --stall) is_stalled=true ;;
+        --case)
+            export STREAMLD_CASE=${2:-}
+            shift
+            ;;
         --repeat)
             [[ ${2:-} =~ ^[1-9][0-9]*$ ]] || fail "--repeat takes a number: ./dev test --repeat 20 NAME"
             repeat=(--repeat "until-fail:$2")
@@ -250,6 +268,7 @@ test_named() {
     fi
     $is_busy && keep_busy
     stage "release: tests" run_tests release "${repeat[@]}" "${selection[@]}"
+    [[ -z ${STREAMLD_CASE:-} ]] || report_cases
     report_results
 }
 
@@ -299,6 +318,7 @@ test_quick() {
 command_test() {
     case ${1:-} in
     --all) test_all "${@:2}" ;;
+    --list) list_tests "${@:2}" ;;
     --help) usage | grep '^./dev test' ;;
     --again | '') test_quick "$@" ;;
     *) test_named "$@" ;;

@@ -113,7 +113,8 @@ function(streamld_node_test path)
     string(REPLACE "/" "." name "${name}")
     streamld_test(
       ${name}
-      COMMAND "${NODE}" --test-reporter=spec "${source}"
+      # `./dev test --case` sets STREAMLD_CASE.
+      COMMAND sh -c [[exec "$0" --test-reporter=spec ${STREAMLD_CASE:+"--test-name-pattern=$STREAMLD_CASE"} "$1"]] "${NODE}" "${source}"
       TARGETS streamld TIMEOUT 900 ENGINES ${engine} BUILDS ${engine_builds} TOOLS npm ${tools} LOAD ${load}
       ENVIRONMENT STREAMLD_TEST_STORE=${engine} STREAMLD_TEST_HTTP_DEFAULT=${http} "STREAMLD_BIN=${STREAMLD_TESTED_PROGRAM}"
       ${ARGN}
