@@ -2,7 +2,7 @@
 """Runs clang-tidy on the C++ files that were created after commit 3046d72.
 
 Older files are exempt, also after a move. Without --all, files that have not changed since commit
-eeaf5099 are left out too. Most of clang-tidy's time goes into Boost's headers, so the files that
+c1c006d6 are left out too. Most of clang-tidy's time goes into Boost's headers, so the files that
 the unity build compiles together are checked as one translation unit.
 """
 
@@ -19,7 +19,7 @@ from pathlib import Path
 from sources import ROOT, cpp_files, require_llvm_14
 
 BASELINE = "3046d72"
-LAST_FULL_CHECK = "eeaf5099"
+LAST_FULL_CHECK = "c1c006d6"  # Every file has passed in the form that it has in this commit.
 BUILD = ROOT / "build/dev"  # The only preset without GCC's precompiled headers, which clang cannot read.
 # As in tests/support/groups.cmake, a test source that adds to another namespace cannot be wrapped in its own.
 ADDS_TO_NAMESPACE = re.compile(r"^(namespace [a-z_:]+ \{|BOOST_TEST_DONT_PRINT_LOG_VALUE)", re.MULTILINE)
