@@ -230,18 +230,31 @@ report_cases() {
         build/release/Testing/Temporary/LastTest.log || failures+=("no Node test case has a matching title")
 }
 
-# list_tests [NAME...]
+# Prints the names of the tests that match a regular expression.
 list_tests() {
-    setup_build
-    configure release && ctest --preset release --show-only --fixture-exclude-any . --tests-regex "$(IFS='|' && echo "${*:-.}")" 2>/dev/null |
-        sed -n 's/^ *Test *#[0-9]*: //p'
+    ctest --preset release --show-only --fixture-exclude-any . --tests-regex "$1" 2>/dev/null | sed -n 's/^ *Test *#[0-9]*: //p'
 }
 
-# test_named [--case TITLE] [--repeat N] [--busy] [--stall] NAME... [-- ctest's option...]
+# Sets `pattern` to one regular expression for all arguments, each of which must match a test.
+# combine_names <regular expression or path>...
+combine_names() {
+    local name expression
+    pattern=
+    setup_build
+    configure release || exit 1
+    for name in "$@"; do
+        expression=$(sed -E 's,^(.*/)?tests/,^,; s,/,[.],g; s,(.*)[.](test[.]mjs|cpp)$,\1$|\1[.]postgres$,' <<<"$name")
+        [[ -n $(list_tests "$expression") ]] || fail "no test matches '$name'; to see all names, run: ./dev test --list"
+        pattern+=${pattern:+|}$expression
+    done
+}
+
+# test_named [--list] [--case TITLE] [--repeat N] [--busy] [--stall] NAME... [-- ctest's option...]
 test_named() {
-    local repeat=() names=() selection is_busy=false is_stalled=false
+    local repeat=() names=() pattern selection is_listing=false is_busy=false is_stalled=false
     while (($#)); do
         case $1 in
+        --list) is_listing=true ;;
         --busy) is_busy=true ;;
         --stall) is_stalled=true ;;
         --case)
@@ -259,8 +272,13 @@ test_named() {
         esac
         shift
     done
-    ((${#names[@]})) || fail "say which tests: ./dev test --repeat 20 --busy NAME"
-    selection=(--tests-regex "$(IFS='|' && echo "${names[*]}")" "$@")
+    ((${#names[@]})) || $is_listing || fail "say which tests: ./dev test --repeat 20 --busy NAME"
+    combine_names "${names[@]:-.}"
+    if $is_listing; then
+        list_tests "$pattern"
+        return
+    fi
+    selection=(--tests-regex "$pattern" "$@")
     { prepare_tests release "${selection[@]}" && build_targets release; } || exit 1
     if $is_stalled; then
         cmake --build --preset release --target stall_points || exit 1
@@ -318,7 +336,6 @@ test_quick() {
 command_test() {
     case ${1:-} in
     --all) test_all "${@:2}" ;;
-    --list) list_tests "${@:2}" ;;
     --help) usage | grep '^./dev test' ;;
     --again | '') test_quick "$@" ;;
     *) test_named "$@" ;;
