@@ -5,6 +5,7 @@
 #include <boost/beast/http/status.hpp>
 
 #include <ctime>
+#include <ostream> // Boost 1.81 uses it in status.hpp, but does not include it.
 #include <string_view>
 
 namespace streamld::net {
