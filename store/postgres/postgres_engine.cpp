@@ -78,10 +78,13 @@ public:
             one->join_group_of(writers_);
         for (pool* one : {&writers_, &waiters_, &callers_, &background_})
             one->on_outage([this] { watcher_.note_outage(); });
-        for (pool* one : {&writers_, &waiters_, &callers_})
+        for (pool* one : {&writers_, &waiters_})
             one->admit_by([this](deadline_t until, bool is_new) {
-                return watcher_.look_after_outage(until, is_new);
+                return admit_writer(until, is_new);
             });
+        callers_.admit_by([this](deadline_t until, bool is_new) {
+            return watcher_.look_after_outage(until, is_new);
+        });
         if (is_read_only()) lane_.make_read_only([this] { watcher_.restores().require_no_loss(); });
         loop_.post([this] { start(); });
     }
@@ -442,6 +445,14 @@ private:
         } catch (const error&) {
             // Whoever needs one tries again.
         }
+    }
+
+    /// A standby could be promoted between the check and the write, so it gets no write at all.
+    awaitable<void> admit_writer(deadline_t until, bool is_new) {
+        co_await watcher_.look_after_outage(until, is_new);
+        if (!watcher_.restores().awaits_promotion()) co_return;
+        renew_pools(); // The address may lead to a primary by now.
+        throw fault_of("25006", "the server is a standby");
     }
 
     void renew_pools() noexcept {

@@ -124,6 +124,7 @@ awaitable<std::optional<restore_cause>> restore_detector::check(connection& db, 
     database_state now = co_await read_state(db, until);
     // A connection pooler hides an outage, and a table rewrite causes none.
     if (is_verified() && now.instance != known_->instance) outages = ++outages_;
+    awaits_promotion_ = now.is_standby && !is_read_only_;
 
     if (!is_verified() && !now.is_standby) now.timeline = co_await read_timeline(db, until);
     auto loss = pending_loss_ ? pending_loss_ : find_rollback(now, journal_head);

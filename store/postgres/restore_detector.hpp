@@ -60,6 +60,10 @@ public:
     /// True while the server is a standby that lacks observed commits.
     [[nodiscard]] bool is_standby_behind() const noexcept { return awaited_loss_.has_value(); }
 
+    /// True if this engine may write, but the last check found a standby. A promotion keeps the
+    /// connections open, so only another check can detect it.
+    [[nodiscard]] bool awaits_promotion() const noexcept { return awaits_promotion_; }
+
     /// Throws error(errc::unavailable) while this engine cannot resolve a possible loss itself.
     void require_no_loss() const;
 
@@ -114,6 +118,7 @@ private:
     std::uint64_t verified_outages_ = 0;
     std::optional<restore_cause> pending_loss_; // Stays set until the epochs are renewed.
     std::optional<restore_cause> awaited_loss_; // Only the primary can resolve it.
+    bool awaits_promotion_ = false;
     bool has_warned_ = false;
 };
 

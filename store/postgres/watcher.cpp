@@ -165,13 +165,17 @@ void watcher::note_outage() noexcept {
 }
 
 boost::asio::awaitable<void> watcher::look_after_outage(deadline_t until, bool is_new_connection) {
-    if (restores_.is_verified()) co_return;
+    const auto is_checked = [this] {
+        return restores_.is_verified() && !restores_.awaits_promotion();
+    };
+    if (is_checked()) co_return;
     // An older connection still leads to the same server, but a standby is promoted in place.
-    if (!is_new_connection && !restores_.is_standby_behind()) co_return;
+    if (!is_new_connection && !restores_.is_standby_behind() && !restores_.awaits_promotion())
+        co_return;
     const std::uint64_t wanted = looks_begun_ + 1;
     looks_wanted_ = wanted;
     poke();
-    while (looks_ended_ < wanted && !restores_.is_verified() && !is_closing_) {
+    while (looks_ended_ < wanted && !is_checked() && !is_closing_) {
         if (clock::now() >= until)
             throw error(
                 errc::busy,
