@@ -166,7 +166,9 @@ void outbox::take_records(std::size_t bytes) {
 
 void outbox::tell_watchers(bool was_ready) noexcept {
     const bool is_empty = !is_closed_ && pending_bytes_ == 0;
-    if ((!was_ready && is_ready()) || (is_empty && awaits_empty_)) notify_watchers();
+    const bool has_new_room = !was_ready && is_ready();
+    if (has_new_room) reply_bytes_ = 0;
+    if (has_new_room || (is_empty && awaits_empty_)) notify_watchers();
 }
 
 void outbox::drop_sent(std::size_t bytes) noexcept {

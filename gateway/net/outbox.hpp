@@ -57,6 +57,14 @@ public:
 
     [[nodiscard]] bool is_socket_full() const noexcept { return waiting_ != nullptr; }
 
+    /// Counts output that the peer asked for. The count restarts whenever the outbox has room.
+    void count_reply(std::size_t bytes) noexcept { reply_bytes_ += is_ready() ? 0 : bytes; }
+
+    /// Events do not count, so this stays false for a peer that is only slow to read them.
+    [[nodiscard]] bool has_reply_backlog() const noexcept {
+        return reply_bytes_ >= high_water_ && !is_closed();
+    }
+
     void watch(wakeup& waiting) override;
     void unwatch(wakeup& waiting) noexcept override;
 
@@ -134,6 +142,7 @@ private:
     // Each event touches what stands above, in the memory of each reader. The rest is seldom
     // needed.
     std::vector<wakeup*> watchers_;
+    std::size_t reply_bytes_ = 0;
     // Of the chunk that is being pushed: the place that its size line will take in pieces_, and
     // pending_bytes_ without it. It is closed before anything is sent.
     std::size_t chunk_at_ = 0;

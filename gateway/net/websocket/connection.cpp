@@ -22,6 +22,9 @@ constexpr close_cause invalid_payload{websocket::close_code::bad_payload, ending
 constexpr close_cause message_too_big{websocket::close_code::too_big, ending::protocol_error};
 constexpr close_cause write_timeout{websocket::close_code::try_again_later, ending::stuck};
 
+constexpr const char* too_big_text = "the message exceeds the size limit; see --max-payload";
+constexpr const char* not_utf8_text = "the message is not valid UTF-8";
+
 // A connection waits with a buffer of about the size of its previous message, up to this limit.
 constexpr std::size_t idle_buffer_bytes_max = 512;
 
@@ -65,8 +68,10 @@ asio::awaitable<bool> websocket_connection::read() {
             co_return false;
         }
         size += bytes;
-        if (starts_message && stream_->got_binary() && !pop_compressed_text())
-            start_close(binary_message, "only text messages are supported");
+        if (starts_message && stream_->got_binary() && !pop_compressed_text()) {
+            rejection_ = "only text messages are supported";
+            start_close(binary_message, rejection_);
+        }
         if (is_closing_) size = 0; // Input is discarded until the closing handshake ends the read.
         if (is_closing_ || !stream_->is_message_done()) continue;
         message_.resize(std::exchange(size, 0));
@@ -92,13 +97,17 @@ bool websocket_connection::decode_message() {
         failure = inflate_message(message_, stream_->read_message_max());
         if (!failure && store::is_utf8(message_)) return true;
     }
-    start_close(failure == inflation_fault::too_large ? message_too_big : invalid_payload, {});
+    const bool is_too_big = failure == inflation_fault::too_large;
+    rejection_ = is_too_big ? too_big_text : not_utf8_text;
+    start_close(is_too_big ? message_too_big : invalid_payload, {});
     return false;
 }
 
 void websocket_connection::on_read_error(const boost::system::error_code& ec) {
     // The codes that Beast rejects include the valid 1014, whose sender must get its replies too.
     if (ec == websocket::error::closed || ec == websocket::error::bad_close_code) return;
+    if (ec == websocket::error::message_too_big) rejection_ = too_big_text;
+    if (ec == websocket::error::bad_frame_payload) rejection_ = not_utf8_text;
     if (transport_.holds_output())
         send_close_frame(ending::protocol_error);
     else if (!is_closing_ || transport_.connection().has_timed_out())
@@ -114,7 +123,7 @@ void websocket_connection::send_text(std::string_view text) {
 }
 
 void websocket_connection::send_reply(std::string_view text) {
-    transport_.count_reply(text.size());
+    out().count_reply(text.size());
     send_text(text);
 }
 

@@ -57,6 +57,9 @@ public:
         return transport_.received_at();
     }
 
+    /// Why a message that never reached message() closed the connection, or null. For the log.
+    [[nodiscard]] const char* rejection() const noexcept { return rejection_; }
+
     /// Queues a message. Does nothing after a close frame.
     void send_text(std::string_view text);
 
@@ -99,6 +102,7 @@ private:
     websocket_transport transport_;
     std::unique_ptr<websocket_stream> stream_;
     std::string message_;
+    const char* rejection_ = nullptr;
     clock::time_point silent_since_;
     std::chrono::milliseconds silence_max_ = std::chrono::milliseconds::max();
     int unanswered_pings_ = 0;

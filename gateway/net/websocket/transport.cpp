@@ -12,7 +12,7 @@ void websocket_transport::attach(std::unique_ptr<wire> connection, std::string e
 boost::system::error_code websocket_transport::receive() {
     idle_since_ = clock::time_point::max();
     if (connection_->has_timed_out()) return asio::error::timed_out;
-    if (has_reply_backlog()) return asio::error::would_block;
+    if (connection_->out.has_reply_backlog()) return asio::error::would_block;
     if (!input_.empty()) return {};
     const wire::arrival received = connection_->read_now();
     if (received.has_left) return asio::error::eof;
@@ -40,17 +40,6 @@ std::size_t websocket_transport::consume(std::size_t bytes) noexcept {
     return bytes;
 }
 
-void websocket_transport::count_reply(std::size_t bytes) noexcept {
-    reply_bytes_ = connection_->out.is_ready() ? 0 : reply_bytes_ + bytes;
-}
-
-// Events do not count, so a client that is only slow to read them can still send messages.
-bool websocket_transport::has_reply_backlog() const noexcept {
-    const outbox& out = connection_->out;
-    return reply_bytes_ >= connection_->context.limits.outbox_high_water && !out.is_ready() &&
-           !out.is_closed();
-}
-
 // After the handshake, each write is one whole control frame.
 void websocket_transport::write(std::string bytes) {
     constexpr char close_frame_start = '\x88';
@@ -58,7 +47,7 @@ void websocket_transport::write(std::string bytes) {
         held_output_ += bytes;
         return;
     }
-    count_reply(bytes.size());
+    connection_->out.count_reply(bytes.size());
     connection_->out.push(make_piece(std::move(bytes)));
 }
 

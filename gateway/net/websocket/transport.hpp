@@ -52,9 +52,6 @@ public:
         handler(error_code{}, size);
     }
 
-    /// Counts output that the client asked for. Reads pause while too much of it is queued.
-    void count_reply(std::size_t bytes) noexcept;
-
     /// The handshake response and the close frame are held back until release_output().
     [[nodiscard]] bool holds_output() const noexcept { return !held_output_.empty(); }
 
@@ -74,7 +71,7 @@ private:
     template <typename Handler>
     void async_wait(Handler handler) {
         using boost::asio::socket_base;
-        const bool is_paused = has_reply_backlog();
+        const bool is_paused = connection_->out.has_reply_backlog();
         if (connection_->has_timed_out() || (!is_paused && !input_.empty()))
             return boost::asio::post(executor_, std::move(handler));
         if (!is_paused) idle_since_ = clock::now();
@@ -87,7 +84,6 @@ private:
     void store_input(std::string input);
     [[nodiscard]] boost::asio::const_buffer unread_input() const noexcept;
     std::size_t consume(std::size_t bytes) noexcept;
-    [[nodiscard]] bool has_reply_backlog() const noexcept;
     void write(std::string bytes);
 
     executor_type executor_;
@@ -97,7 +93,6 @@ private:
     std::string input_;
     std::size_t consumed_bytes_ = 0;
     std::string held_output_;
-    std::size_t reply_bytes_ = 0; // Queued since the outbox last had room.
     clock::time_point received_at_;
     clock::time_point idle_since_ = clock::time_point::max();
 };
