@@ -52,7 +52,8 @@ bool is_publish_attempt(const exchange& request) {
         request.shard.counters.publishes_rejected.add();
     request.add_common_headers(answer);
     end_line(answer);
-    if (request.shared.is_draining) answer.must_close = true;
+    // A load balancer sends only new connections to another gateway.
+    if (request.shared.is_leaving) answer.must_close = true;
     request.http->respond(std::move(answer));
     return true;
 }
@@ -154,7 +155,7 @@ boost::asio::awaitable<void> serve_http2(
     shard.connections.add(*connection);
     if (shard.shared.is_draining) connection->drain_after_response();
     net::http2::connection::request_handler handler = [&](auto stream) {
-        if (shard.shared.is_draining) connection->drain_after_response();
+        if (shard.shared.is_leaving) connection->drain_after_response();
         connection_info own = info;
         if (stream->is_additional()) own.is_surplus = shard.shared.limits.gate.is_crowded();
         shard.sessions.spawn(

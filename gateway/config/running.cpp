@@ -97,7 +97,8 @@ setting_group running_settings() {
                 "drain-delay",
                 "How long the gateway continues to serve after SIGTERM or SIGINT before it starts "
                 "to disconnect clients. During this time /readyz returns 503, so that a load "
-                "balancer can stop sending new clients.",
+                "balancer can stop sending new clients, and keep-alive clients are asked to "
+                "reconnect.",
                 {milliseconds{0}, milliseconds{600'000}},
                 [](auto& all) -> auto& { return all.drain_delay; }
             )),

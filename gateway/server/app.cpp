@@ -146,20 +146,20 @@ private:
             if (!ec) std::_Exit(1); // Asked twice: now.
         });
         const std::chrono::milliseconds limit = reloader_.in_force().api.drain;
-        tell_stopping(reloader_.in_force().drain_delay + limit + end_time);
-        co_await be_left();
+        const std::chrono::milliseconds delay = reloader_.in_force().drain_delay;
+        tell_stopping(delay + limit + end_time);
+        co_await be_left(delay);
         log::write(
             log::level::info, "app", "draining", {{"signal", signal}, {"limit_ms", limit.count()}}
         );
-        co_await gateway_.end(addresses_, limit);
+        co_await gateway_.end(addresses_, limit, delay);
         log::write(log::level::info, "app", "ended");
     }
 
     /// Load balancers see that this gateway is not ready, and send nobody more. Until they do, it
     /// serves as before.
-    boost::asio::awaitable<void> be_left() {
+    boost::asio::awaitable<void> be_left(std::chrono::milliseconds delay) {
         gateway_.leave();
-        const std::chrono::milliseconds delay = reloader_.in_force().drain_delay;
         if (delay.count() == 0) co_return;
         log::write(
             log::level::info,

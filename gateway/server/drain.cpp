@@ -25,15 +25,20 @@ boost::asio::awaitable<void> on_each(
 
 } // namespace
 
-boost::asio::awaitable<void>
-drain(const shard_list& shards, open_addresses& addresses, std::chrono::milliseconds limit) {
+boost::asio::awaitable<void> drain(
+    const shard_list& shards,
+    open_addresses& addresses,
+    std::chrono::milliseconds limit,
+    std::chrono::milliseconds delay
+) {
     const auto begun = std::chrono::steady_clock::now();
     const auto deadline = begun + limit;
     for (const auto& one : shards)
         boost::asio::post(one->loop(), [leaving = one.get()] { leaving->dismiss_readers(); });
     // A proxy may just be sending a request on a connection that it keeps. It would not know
-    // whether a publish was stored, so it hears an answer before the idle ones close.
-    co_await on_each(shards, &shard::wait_for_sessions, begun + limit / 20);
+    // whether a publish was stored, so it hears an answer before the idle ones close. After a
+    // delay, the busy connections have left, and waiting would only refuse an occasional publisher.
+    co_await on_each(shards, &shard::wait_for_sessions, begun + limit / 20 - delay);
     co_await on_each(shards, &shard::close_idle_connections);
     co_await on_each(shards, &shard::wait_for_sessions, deadline);
     // Requests that came at the last moment are answered, too.

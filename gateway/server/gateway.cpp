@@ -158,11 +158,12 @@ void gateway::set_limits(const config& now) {
     services_.limits.waiting.most = now.waiting_publishes_max;
 }
 
-boost::asio::awaitable<void>
-gateway::end(open_addresses& addresses, std::chrono::milliseconds limit) {
+boost::asio::awaitable<void> gateway::end(
+    open_addresses& addresses, std::chrono::milliseconds limit, std::chrono::milliseconds delay
+) {
     services_.is_draining = true;
     background_.begin_drain();
-    co_await drain(shards_, addresses, limit);
+    co_await drain(shards_, addresses, limit, delay);
     background_.stop();
     co_await background_.join();
     fanout_.close();

@@ -47,11 +47,13 @@ public:
     /// After a reload. False: the certificate is still the old.
     bool take_settings(const config& changed);
 
-    /// /readyz says no from now on; everything is served as before.
+    /// From now on /readyz fails, and each response asks its client to reconnect.
     void leave() noexcept { services_.is_leaving = true; }
 
     /// The drain, and the end of the store.
-    boost::asio::awaitable<void> end(open_addresses& addresses, std::chrono::milliseconds limit);
+    boost::asio::awaitable<void>
+    end(open_addresses& addresses, std::chrono::milliseconds limit, std::chrono::milliseconds delay
+    );
     void join_threads();
 
     [[nodiscard]] bool is_draining() const noexcept { return services_.is_draining; }

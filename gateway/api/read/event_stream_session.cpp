@@ -131,7 +131,7 @@ boost::asio::awaitable<bool> event_stream_session::work() {
     }
     co_await boost::asio::this_coro::throw_if_cancelled(true);
     // During a shutdown, the client must reconnect to another gateway.
-    if (shard_.shared.is_draining) http_->close_after_response();
+    if (shard_.shared.is_leaving) http_->close_after_response();
     co_await finish_response(*ended_);
     if (!http_->is_streaming())
         shard_.sessions.spawn("session", serve_next_requests_(std::move(http_), shard_));
