@@ -4,6 +4,7 @@
 
 #include <boost/beast/http/basic_parser.hpp>
 
+#include <algorithm>
 #include <limits>
 
 namespace streamld::net {
@@ -66,6 +67,8 @@ explain_parse_error(const boost::beast::error_code& error, std::string_view head
         if (at + 1 < head.size() && is_space_or_tab(head[at + 1]))
             return {400, "Write each header on one line; folding is not allowed."};
     }
+    if (std::ranges::count(head.substr(0, head.find('\r')), ' ') > 2)
+        return {400, "The request line has an extra space; in a URL, write a space as %20."};
     if (error == http::error::bad_target) return {400, "Percent-encode the request target."};
     if (error == http::error::bad_version)
         return {400, "Only HTTP/1.1 and HTTP/1.0 are supported."};

@@ -53,6 +53,7 @@ constexpr sign words[] = {
     {"true", python},
     {"false", python},
     {"undefined", "JSON does not allow undefined: send null or omit the field"},
+    {"$", "the shell did not expand this variable, because it is inside single quotes"},
     {"'", "JSON requires double quotes; if your shell removes them, use curl --json @FILE"},
     {"\\", "a backslash in a string must be written as \\\\"},
     {"\n", "a line break in a string must be written as \\n"},
@@ -84,6 +85,32 @@ const char* cure_of_rest(std::string_view before, std::string_view rest) {
            "application/x-ndjson' --data-binary @FILE (curl -d removes line breaks)";
 }
 
+/// Names what shell commands print for a number: bc, printf in many locales, date, or a failure.
+const char* number_advice(std::string_view before, std::string_view rest) {
+    const auto is_digit = [](char c) { return c >= '0' && c <= '9'; };
+    const auto ends_in_digit = [&](std::string_view text) {
+        return !text.empty() && is_digit(text.back());
+    };
+    // Inside an object, the error is after a decimal comma. Otherwise it is at the comma.
+    const bool has_decimal_comma =
+        before.ends_with(',')
+            ? ends_in_digit(before.substr(0, before.size() - 1)) && is_digit(rest[0])
+            : ends_in_digit(before) && rest[0] == ',' && ends_in_digit(rest.substr(0, 2));
+    if (has_decimal_comma)
+        return "the number has a decimal comma: write 0.5 instead of 0,5 (in a shell, set "
+               "LC_ALL=C)";
+    if (rest[0] == '.' && !ends_in_digit(before) && ends_in_digit(rest.substr(0, 2)))
+        return "a number needs a digit before the decimal point: write 0.5 instead of .5";
+    if (before.ends_with('0') && is_digit(rest[0])) return "a number cannot have a leading zero";
+    if (rest[0] == '+' && !ends_in_digit(before)) return "a number cannot have a plus sign";
+    const auto previous = trimmed(before, white_space);
+    const bool expects_value =
+        previous.ends_with(':') || previous.ends_with('[') || previous.ends_with(',');
+    if ((expects_value && rest[0] == ',') || (previous.ends_with(':') && rest[0] == '}'))
+        return "a value is missing, perhaps because a shell variable is empty";
+    return nullptr;
+}
+
 const char* cure_of(std::string_view text, std::size_t at) {
     if (const char* const cure = find_sign(beginnings, text)) return cure;
     // Every other byte of most UTF-16 is zero, also where it has no mark.
@@ -96,10 +123,11 @@ const char* cure_of(std::string_view text, std::size_t at) {
     const auto rest = text.substr(at);
     if (rest.empty()) return nullptr;
     if (const char* const cure = find_sign(comments, rest)) return cure;
+    if (const char* const advice = number_advice(before, rest)) return advice;
     if (store::check_json(before, store::json_depth_max)) return cure_of_rest(before, rest);
     const bool is_end = rest.front() == '}' || rest.front() == ']';
     if (is_end && trimmed(before, white_space).ends_with(','))
-        return "there is a trailing comma: remove it";
+        return "there is a trailing comma: remove it, or add the missing value";
     if (const char* const cure = find_sign(words, lower_case(rest.substr(0, 16)))) return cure;
     if (is_letter_or_digit(rest.front()) && rest.front() > '9')
         return "field names and strings must be in double quotes; if your shell removes them, use "
