@@ -56,6 +56,7 @@ bool is_to_pass_on(const exchange& request, const problem& told) {
 net::response come_back_later(const problem& told) {
     auto answer = event_stream_head();
     answer.problem = told.slug();
+    answer.log_reason = told.log_reason();
     answer.body = retry_line(1000, 10'000) + "\n";
     answer.must_close = true;
     return answer;
@@ -100,8 +101,8 @@ void log_rejection(const exchange& request, net::response& answer) {
     const log::field path{"path", std::string{request.path().substr(0, path_bytes_max)}};
     const log::field client{"client", to_string(request.client())};
     const log::field found_by{"request_id", id};
-    const bool is_denied = !answer.log_reason.empty();
-    const std::string_view origin = is_denied ? request.header("Origin").value_or("") : "";
+    const bool is_denied = answer.status == 401 || answer.status == 403;
+    const std::string_view origin = request.header("Origin").value_or("");
     const auto& client_grant = request.rights.allowed();
     // With gap=event, an SSE response reports a gap with status 200.
     const std::string_view message =
@@ -118,7 +119,7 @@ void log_rejection(const exchange& request, net::response& answer) {
          found_by,
          log::optional_field("trace_id", trace_id_of(head)),
          log::optional_field("origin", origin.substr(0, path_bytes_max)),
-         log::optional_field("subject", is_denied && client_grant ? client_grant->subject : ""),
+         log::optional_field("subject", client_grant ? client_grant->subject : ""),
          log::optional_field("reason", answer.log_reason),
          log::optional_field("note", is_denied ? request.ignored_credential : "")}
     );

@@ -38,15 +38,14 @@ std::string format_of(std::string_view text) {
     return format == "cloudevents+json" ? "cloudevents" : format;
 }
 
-std::string unknown_name(std::string_view name, std::span<const std::string_view> known) {
-    std::string text = "unknown query parameter " + quote_input(name);
-    if (known.empty()) return text + "; this path accepts no parameters";
-    text += "; this path accepts:";
-    for (const auto one : known) {
-        text += ' ';
-        text += one;
-    }
-    return text;
+problem unknown_name(std::string_view name, std::span<const std::string_view> known) {
+    std::string advice =
+        known.empty() ? "; this path accepts no parameters" : "; this path accepts:";
+    for (const auto one : known)
+        advice.append(" ").append(one);
+    return problem_with_input(
+        kind::invalid_parameter, "unknown query parameter ", quote_input(name), advice
+    );
 }
 
 } // namespace
@@ -58,7 +57,7 @@ parameters::parameters(std::string_view query, std::span<const std::string_view>
         auto name = decode_or_refuse(pair.name, "name");
         if (is_ignored(name)) continue;
         if (std::find(known.begin(), known.end(), name) == known.end())
-            throw problem(kind::invalid_parameter, unknown_name(name, known));
+            throw unknown_name(name, known);
         // `key` can be repeated where it is a filter, but not in a publish.
         const bool is_repeatable = name == "stream" || name == "where" ||
                                    (name == "key" && std::ranges::count(known, "where") > 0);

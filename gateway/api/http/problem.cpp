@@ -137,6 +137,12 @@ problem::problem(const net::refusal& fault)
           fault.detail
       ) {}
 
+std::string problem::log_reason() const {
+    constexpr std::size_t reason_bytes_max = 1000;
+    return std::string(truncate_utf8(log_reason_.empty() ? detail_ : log_reason_, reason_bytes_max)
+    );
+}
+
 problem& problem::with_allow(std::string methods) {
     allow_ = std::move(methods);
     return *this;
@@ -180,7 +186,9 @@ problem& problem::with_results(std::string json) {
 }
 
 problem& problem::with_line(std::size_t line) {
-    detail_.insert(0, "line " + std::to_string(line) + ": ");
+    const std::string prefix = "line " + std::to_string(line) + ": ";
+    detail_.insert(0, prefix);
+    if (!log_reason_.empty()) log_reason_.insert(0, prefix);
     return *this;
 }
 
@@ -193,8 +201,7 @@ net::response problem::to_response() const {
     const auto& page = page_of(which_);
     net::response answer(status_);
     answer.problem = page.slug;
-    if (status_ == 401 || status_ == 403 || !log_reason_.empty())
-        answer.log_reason = log_reason_.empty() ? detail_ : log_reason_;
+    answer.log_reason = log_reason();
     json_object body(answer.body);
     body.text("type", "/problems/" + std::string(page.slug))
         .text("title", page.title)
@@ -226,6 +233,12 @@ std::string problem::to_message(std::string_view ref_json) const {
     if (!ref_json.empty()) body.raw("ref", ref_json);
     body.close();
     return message;
+}
+
+problem problem_with_input(
+    kind which, const std::string& before, const std::string& input, const std::string& after
+) {
+    return problem(which, before + input + after).with_log_reason(before + "..." + after);
 }
 
 problem line_problem(kind which, std::size_t line, std::string_view detail) {

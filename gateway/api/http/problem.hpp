@@ -64,7 +64,7 @@ struct problem_page {
 /// (websocket_session).
 class problem : public std::exception {
 public:
-    /// `detail` says what to do.
+    /// `detail` says what to do. It is also logged; see problem_with_input().
     [[gnu::cold, gnu::noinline]] problem(kind which, std::string detail);
     /// Another status than the usual one of its kind (408 for an invalid request that is late).
     problem(kind which, int status, std::string detail);
@@ -82,6 +82,9 @@ public:
     [[nodiscard]] int status() const noexcept { return status_; }
 
     [[nodiscard]] const std::string& detail() const noexcept { return detail_; }
+
+    /// The cause for the log, without any part of a payload, query or token.
+    [[nodiscard]] std::string log_reason() const;
 
     /// 405: the methods that the path knows.
     problem& with_allow(std::string methods);
@@ -122,6 +125,11 @@ private:
     std::string_view bearer_error_;
     bool has_anonymous_access_ = false;
 };
+
+/// An error whose detail repeats `input` from a body or query. The log has `...` in its place.
+[[nodiscard, gnu::cold, gnu::noinline]] problem problem_with_input(
+    kind which, const std::string& before, const std::string& input, const std::string& after = {}
+);
 
 /// An error in one line of a request body.
 [[nodiscard]] problem line_problem(kind which, std::size_t line, std::string_view detail);

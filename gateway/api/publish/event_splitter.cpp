@@ -154,13 +154,13 @@ std::optional<split_event> event_splitter::take_last_message() {
             "the input ends within a message, which was not stored; a message must end with a "
             "blank line"
         );
-    if (!has_messages_)
-        throw problem(
-            kind::invalid_payload,
-            "the input has no server-sent events; they are UTF-8 lines that start with `data:`" +
-                (first_line_.empty() ? "" : ", but it starts with: " + printable(first_line_))
-        );
-    return std::nullopt;
+    if (has_messages_) return std::nullopt;
+    const std::string detail =
+        "the input has no server-sent events; they are UTF-8 lines that start with `data:`";
+    if (first_line_.empty()) throw problem(kind::invalid_payload, detail);
+    throw problem_with_input(
+        kind::invalid_payload, detail + ", but it starts with: ", printable(first_line_)
+    );
 }
 
 } // namespace streamld::api

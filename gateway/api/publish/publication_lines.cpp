@@ -30,6 +30,11 @@ public:
         return fault(kind::invalid_payload, what);
     }
 
+    [[nodiscard]] problem unknown_field(std::string_view name) const {
+        return problem_with_input(kind::invalid_payload, "unknown field ", quote_input(name))
+            .with_line(number_);
+    }
+
     [[nodiscard]] std::string_view body() const noexcept { return body_; }
 
 private:
@@ -138,7 +143,7 @@ std::string_view read_envelope(
         else if (member.name == "stream")
             throw place.fault("unknown field `stream`; POST /events takes the name in `streamId`");
         else if (!is_of_the_log(member.name))
-            throw place.fault("unknown field " + quote_input(member.name));
+            throw place.unknown_field(member.name);
     }
     if (!payload) throw place.fault("`payload` is missing");
     check_size(*payload, limits, place);

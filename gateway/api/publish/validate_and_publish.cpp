@@ -2,6 +2,7 @@
 
 #include "api/exchange/answers.hpp"
 #include "base/json_string.hpp"
+#include "base/split.hpp"
 #include "schemas/schema_registry.hpp"
 
 #include <algorithm>
@@ -25,28 +26,44 @@ void check_ttl(const store::append_request& request) {
         );
 }
 
+/// The keys of an object can be data, so the log shows only the names that the schema contains.
+std::string redact_pointer(std::string_view pointer, std::string_view schema) {
+    std::string redacted;
+    for (take_part(pointer, '/'); !pointer.empty();) {
+        const std::string name(take_part(pointer, '/'));
+        redacted += schema.find('"' + name + '"') == schema.npos ? "/*" : '/' + name;
+    }
+    return redacted;
+}
+
+std::string describe_violation(std::string_view pointer, const std::string& detail) {
+    return "schema validation failed: " +
+           (pointer.empty() ? "the payload" : api::quote_input(pointer)) + ' ' + detail;
+}
+
 problem violation_of(
+    std::string_view schema,
     const schemas::validation_result& found,
     const store::append_request& publish,
     std::span<const std::size_t> last_lines
 ) {
     const bool has_lines = publish.is_batch || publish.events.size() > 1;
     const std::size_t unmoved = publish.events.size() - last_lines.size();
-    std::string detail;
+    const auto& first = found.first.front().second;
+    problem violation(kind::schema_violation, describe_violation(first.pointer, first.detail));
+    violation.with_log_reason(
+        describe_violation(redact_pointer(first.pointer, schema), first.detail)
+    );
     std::string errors;
     for (const auto& [event, fault] : found.first) {
         const std::size_t line = event < unmoved ? event + 1 : last_lines[event - unmoved];
+        if (has_lines && errors.empty()) violation.with_line(line);
         errors += errors.empty() ? '[' : ',';
         json_object error(errors);
         if (has_lines) error.number("line", static_cast<std::int64_t>(line));
         error.text("pointer", fault.pointer).text("detail", fault.detail).close();
-        if (!detail.empty()) continue;
-        if (has_lines) detail = "line " + std::to_string(line) + ": ";
-        detail += "schema validation failed: " +
-                  (fault.pointer.empty() ? "the payload" : api::quote_input(fault.pointer)) + ' ' +
-                  fault.detail;
     }
-    return problem(kind::schema_violation, detail).with_errors(errors + ']');
+    return violation.with_errors(errors + ']');
 }
 
 /// A retry of a publish that was stored before the schema changed must get its original outcome.
@@ -89,7 +106,9 @@ std::unique_ptr<problem> check_publish(
     if (!schema->rule.is_enforced) return nullptr;
     if (first_invalid != nullptr) *first_invalid = found.first.front().first;
     if (schema->validator)
-        return std::make_unique<problem>(violation_of(found, publish, last_lines));
+        return std::make_unique<problem>(
+            violation_of(schema->rule.schema, found, publish, last_lines)
+        );
     // The client is not at fault, so it gets an error that it can retry.
     return std::make_unique<problem>(
         kind::store_unavailable,

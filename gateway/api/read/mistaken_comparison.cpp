@@ -72,11 +72,11 @@ reject_comparisons(shard_services& shard, const access& rights, const subscribe_
     payload_matcher payload(newest.events.back());
     for (const payload_condition& condition : request.view.conditions)
         if (is_comparison(condition.pointer, payload))
-            throw problem(
+            throw problem_with_input(
                 kind::invalid_parameter,
                 "`where` supports only `=`, without spaces around it, as in /status=paid; the "
-                "newest event has no field " +
-                    quote_input(condition.pointer)
+                "newest event has no field ",
+                quote_input(condition.pointer)
             );
 }
 

@@ -59,13 +59,15 @@ bool client_log::may_log_rejection() {
     return log::is_wanted(log::level::info) && has_room(refusals_);
 }
 
-void client_log::refused_message(const std::string& address, const std::string& reason) {
+void client_log::refused_message(
+    const std::string& address, const std::string& reason, std::string_view stream
+) {
     if (!may_log_rejection()) return;
     log::write(
         log::level::info,
         "api",
         "WebSocket request refused",
-        {{"client", address}, {"reason", reason}}
+        {{"client", address}, log::optional_field("stream", stream), {"reason", reason}}
     );
 }
 
@@ -75,7 +77,10 @@ void client_log::refused(const std::string& address, const net::response& answer
         log::level::info,
         "api",
         "request refused",
-        {{"status", answer.status}, {"problem", std::string{answer.problem}}, {"client", address}}
+        {{"status", answer.status},
+         {"problem", std::string{answer.problem}},
+         {"client", address},
+         {"reason", answer.log_reason}}
     );
 }
 

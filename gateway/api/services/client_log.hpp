@@ -44,8 +44,10 @@ public:
     /// Counts a line about a rejected request, and returns false if it must be suppressed.
     [[nodiscard]] bool may_log_rejection();
 
-    /// The equivalent of a 401 or 403 on a WebSocket, where there is no HTTP response.
-    void refused_message(const std::string& address, const std::string& reason);
+    /// A refusal on a WebSocket, where there is no HTTP response.
+    void refused_message(
+        const std::string& address, const std::string& reason, std::string_view stream = {}
+    );
 
     /// Refused before there was a request.
     void refused(const std::string& address, const net::response& answer);

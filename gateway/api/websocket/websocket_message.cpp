@@ -207,9 +207,10 @@ void websocket_message::check_members() const {
         const bool is_known = one.name.starts_with('@') || one.name == "ref" ||
                               std::ranges::count(form->members, one.name) > 0;
         if (!is_known)
-            throw problem(
+            throw problem_with_input(
                 kind::invalid_parameter,
-                type_ + " does not accept the field " + quote_input(one.name)
+                type_ + " does not accept the field ",
+                quote_input(one.name)
             );
     }
 }

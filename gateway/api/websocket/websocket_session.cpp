@@ -98,6 +98,8 @@ boost::asio::awaitable<void> websocket_session::end(std::exception_ptr failure) 
     const ending why = connection_->out().why_closed();
     for (const auto* entry : subscriptions_.entries())
         last_positions_.push_back(entry->read.source().place());
+    if (const char* const reason = connection_->rejection())
+        shard_.client_log.refused_message(who_.address, reason);
     shard_.client_log.ended(who_, why, last_positions_);
     subscriptions_.stop_all(why);
     if (lease_) lease_->release(); // A blocked publish must not delay the other keys.
@@ -156,8 +158,9 @@ boost::asio::awaitable<void> websocket_session::take_message() {
     // A message that cannot be parsed has no type.
     if (is_publish.value_or(connection_->message().find("\"Publish\"") != std::string::npos))
         shard_.counters.publishes_rejected.add();
-    if (fault->status() == 401 || fault->status() == 403)
-        shard_.client_log.refused_message(who_.address, fault->detail());
+    // Some clients send a text ping every few seconds, which would crowd out the other lines.
+    if (fault->detail() != no_ping_needed)
+        shard_.client_log.refused_message(who_.address, fault->log_reason());
     send(fault->to_message(ref_json));
 }
 
@@ -166,6 +169,7 @@ boost::asio::awaitable<void> websocket_session::dispatch(const websocket_message
     const std::string& type = message.type();
     if (!rights_.is_known() && type != "Authenticate") {
         if (type == "Publish") shard_.counters.publishes_rejected.add();
+        shard_.client_log.refused_message(who_.address, "a token is required");
         connection_->start_close(token_wanted, "a token is required");
         co_return;
     }
@@ -187,7 +191,7 @@ boost::asio::awaitable<void> websocket_session::dispatch(const websocket_message
     } else if (type == "Authenticate") {
         co_await authenticate(message);
     } else {
-        throw problem(kind::invalid_request, "unknown @type " + quote_input(type));
+        throw problem_with_input(kind::invalid_request, "unknown @type ", quote_input(type));
     }
 }
 
@@ -368,6 +372,7 @@ websocket_session::publish(store::append_request request, std::string ref_json) 
     }
     if (fault) {
         shard_.counters.publishes_rejected.add();
+        shard_.client_log.refused_message(who_.address, fault->log_reason(), stream);
         send(fault->to_message(ref_json));
     }
     --publishes_under_way_;
