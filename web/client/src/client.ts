@@ -140,7 +140,7 @@ class StreamldClient implements Required<Client>, Carrier {
 
   async deleteStream(stream: string, options: DeleteOptions = {}): Promise<boolean> {
     const existed = await this.#ask((http) => deleteStream(http, stream, options));
-    this.#main.traffic.forgetPresence(stream);
+    this.#main.requests.forgetPresence(stream);
     return existed;
   }
 
@@ -166,14 +166,14 @@ class StreamldClient implements Required<Client>, Carrier {
   async saveOffset(stream: string, consumer: string, offset: number): Promise<OffsetSaved> {
     this.#requireUrl();
     const request = { "@type": "SaveOffset", stream, consumer, offset } as const;
-    const saved = (await this.#main.traffic.request(request)) as OffsetSaved;
+    const saved = (await this.#main.requests.send(request)) as OffsetSaved;
     return { offset: saved.offset, advanced: saved.advanced };
   }
 
   async savePosition(match: string, consumer: string, position: string): Promise<PositionSaved> {
     this.#requireUrl();
     const request = { "@type": "SaveOffset", match, consumer, position } as const;
-    const saved = (await this.#main.traffic.request(request)) as PositionSaved;
+    const saved = (await this.#main.requests.send(request)) as PositionSaved;
     return { position: saved.position, advanced: saved.advanced };
   }
 
@@ -244,7 +244,7 @@ class StreamldClient implements Required<Client>, Carrier {
     const end = close && { close };
     // A replayed publish would not tie the key to the new connection.
     const once = !rest.untilDisconnect && { idempotencyKey };
-    return this.#main.traffic.request(
+    return this.#main.requests.send(
       { "@type": "Publish", stream, payload, ...rest, ...end, ...once },
       signal,
     ) as Promise<Told<"Published">>;

@@ -7,7 +7,7 @@ import { presenceRenewalMs } from "./presence.js";
 import { Ranges } from "./ranges.js";
 import { openSharedLink } from "./shared_link.js";
 import { type Cancel, startRenewalTimer, startTimeout, startTimer } from "./timers.js";
-import { type Carriage, Traffic } from "./traffic.js";
+import { Traffic, type TrafficHost } from "./traffic.js";
 import type { ConnectionStatus } from "./types.js";
 import { openWebSocket, type SocketClass } from "./websocket_link.js";
 import type { Refusal, ServerMessage } from "./wire.js";
@@ -24,7 +24,7 @@ export interface Settings extends HttpAccess {
   readonly credentials: Credentials;
   /** Tells the shared worker that the gateway has rejected the credential, before any subscription fails. */
   readonly onRefused?: ((reason: string) => void) | undefined;
-  readonly retry: Carriage["retry"];
+  readonly retry: TrafficHost["retry"];
 }
 
 /** Milliseconds. The gateway writes to an event stream at least every 15 s; a WebSocket is asked for a sign of life. */
@@ -43,7 +43,9 @@ const proofs: readonly string[] = ["Subscribed", "Published", "OffsetSaved"];
 /** A way to the gateway that is kept up as long as there is something to do: one link after the other. */
 export class Connection {
   status: ConnectionStatus = { state: "idle" };
-  readonly traffic: Traffic;
+  readonly requests: Traffic["requests"];
+  readonly subscriptions: Traffic["subscriptions"];
+  readonly #traffic: Traffic;
   readonly #settings: Settings;
   readonly #onStatus: () => void;
   readonly #timers = new Map<string, Cancel>();
@@ -58,15 +60,17 @@ export class Connection {
   #wasAdmitted = false;
   #heardAt = 0;
 
-  constructor(settings: Settings, onStatus: () => void, onLive: Carriage["onLive"]) {
+  constructor(settings: Settings, onStatus: () => void, onLive: TrafficHost["onLive"]) {
     this.#settings = settings;
     this.#onStatus = onStatus;
-    this.traffic = new Traffic({
+    this.#traffic = new Traffic({
       retry: settings.retry,
       onLoad: (isIdle) => (isIdle ? this.#rest() : this.#start()),
       onFault: (reason) => this.#lose({ reason }),
       onLive,
     });
+    this.requests = this.#traffic.requests;
+    this.subscriptions = this.#traffic.subscriptions;
   }
 
   /** The page came back, or the network: what seems alive is asked, and what waits is tried now. */
@@ -81,17 +85,17 @@ export class Connection {
   close(error?: StreamldError): void {
     this.#shut();
     this.#tell({ state: "closed", ...(error && { reason: error.message }) });
-    this.traffic.end(error);
+    this.#traffic.end(error);
   }
 
   get #ways(): readonly Way[] {
-    return this.#settings.ways.filter((way) => way !== "shared" || this.traffic.canShare);
+    return this.#settings.ways.filter((way) => way !== "shared" || this.requests.canShare);
   }
 
   #start(): void {
     this.#cancel("rest");
     const { state } = this.status;
-    const mustLeaveWorker = this.#way === "shared" && !this.traffic.canShare && state !== "closed";
+    const mustLeaveWorker = this.#way === "shared" && !this.requests.canShare && state !== "closed";
     if (mustLeaveWorker || (!this.#link && state === "idle")) void this.#open();
   }
 
@@ -145,20 +149,20 @@ export class Connection {
     // A ticket authorizes no other request.
     this.#ranges = this.#way === "websocket" && !ticket ? new Ranges(addresses, fetch) : undefined;
     if (token !== undefined) this.#authenticate(token);
-    this.traffic.begin((message) => this.#link?.send(message), this.#ranges);
+    this.#traffic.begin((message) => this.#link?.send(message), this.#ranges);
     if (this.#way === "sse") this.#renewPresenceLater();
   }
 
   #renewPresenceLater(): void {
     const renew = () => {
       // A restart of the gateway can cause a needless fallback. Presence works better on a WebSocket, so try it once more.
-      if (!this.traffic.canShare && this.#hasWorked && this.#ways[0] === "websocket") {
+      if (!this.requests.canShare && this.#hasWorked && this.#ways[0] === "websocket") {
         this.#hasWorked = false;
         void this.#open();
         return;
       }
       this.#renewPresenceLater();
-      this.traffic.renewPresence();
+      this.requests.renewPresence();
     };
     this.#after("presence", presenceRenewalMs, renew, startRenewalTimer);
   }
@@ -223,12 +227,12 @@ export class Connection {
     else if (type === "TokenWanted") void this.#renewToken();
     else if (type === "Error" && this.#isRefusal(message))
       this.#lose({ reason: message.detail, isRefused: true });
-    else this.traffic.take(message, size);
+    else this.#traffic.take(message, size);
   }
 
   /** A request without a token fails alone: a ticket or anonymous access may be enough for the others. */
   #isRefusal({ type, ref, anonymous }: Refusal): boolean {
-    const isAlone = anonymous || (!this.#settings.credentials.exist && this.traffic.isRequest(ref));
+    const isAlone = anonymous || (!this.#settings.credentials.exist && this.requests.has(ref));
     return type === "unauthorized" && !isAlone;
   }
 
@@ -240,10 +244,10 @@ export class Connection {
     this.#shut();
     if (end.isRefused) this.#settings.onRefused?.(end.reason);
     if (this.status.state === "closed") return; // A callback has closed the client.
-    if (end.isTooLarge) this.traffic.refuseLargest();
+    if (end.isTooLarge) this.requests.refuseLargest();
     if (end.isRefused && !this.#dropCredential())
       this.close(new StreamldError("unauthorized", end.reason));
-    else if (this.traffic.isIdle) this.#tell({ state: "idle" });
+    else if (this.#traffic.isIdle) this.#tell({ state: "idle" });
     else if (next) void this.#open(next);
     else this.#wait(end);
   }
@@ -279,7 +283,7 @@ export class Connection {
     this.#link = undefined;
     for (const cancel of this.#timers.values()) cancel();
     this.#timers.clear();
-    this.traffic.interrupt();
+    this.#traffic.interrupt();
   }
 
   /** One timer for each purpose, and none outlives its link. */

@@ -36,22 +36,22 @@ export class ConnectionSet {
 
   leave(reader: Reader): void {
     this.#waiting.get(reader.topic)?.delete(reader);
-    for (const { traffic } of this.all) traffic.detach(reader);
+    for (const { subscriptions } of this.all) subscriptions.detach(reader);
     this.#admitWaiting(reader.topic);
   }
 
   /** Returns false if the reader has to wait. */
   #place(reader: Reader): boolean {
     const { topic } = reader;
-    if (this.all.some(({ traffic }) => traffic.include(reader))) return true;
+    if (this.all.some(({ subscriptions }) => subscriptions.include(reader))) return true;
     if (
       reader.canMerge &&
-      this.all.filter(({ traffic }) => traffic.isLoading(topic)).length >= loadingMax
+      this.all.filter(({ subscriptions }) => subscriptions.isLoading(topic)).length >= loadingMax
     )
       return false;
-    const free = this.all.find(({ traffic }) => traffic.hasRoomFor(topic));
+    const free = this.all.find(({ subscriptions }) => subscriptions.hasRoomFor(topic));
     if (free || !globalThis.location || this.all.length < browserConnectionsMax) {
-      (free ?? this.#connect()).traffic.attach(reader);
+      (free ?? this.#connect()).subscriptions.attach(reader);
     } else {
       const detail =
         "too many different views of one stream or pattern; subscribe once, and pass the data on";
@@ -79,7 +79,7 @@ export class ConnectionSet {
       this.#onStatus,
       (reader, hasCaughtUp) => {
         if (this.#join(reader, connection) || (hasCaughtUp && this.#merge(reader, connection)))
-          connection.traffic.detach(reader);
+          connection.subscriptions.detach(reader);
         if (hasCaughtUp) this.#admitWaiting(reader.topic);
       },
     );
@@ -88,18 +88,18 @@ export class ConnectionSet {
   }
 
   #join(reader: Reader, current: Connection): boolean {
-    if (current.traffic.isMerged(reader.topic)) return false;
+    if (current.subscriptions.isMerged(reader.topic)) return false;
     return this.all
       .slice(0, this.all.indexOf(current))
-      .some(({ traffic }) => traffic.adopt(reader));
+      .some(({ subscriptions }) => subscriptions.adopt(reader));
   }
 
   #merge(reader: Reader, current: Connection): boolean {
     const { topic } = reader;
-    if (current.traffic.isMerged(topic)) return false;
-    const others = this.all.filter((one) => one !== current && one.traffic.has(topic));
-    const mergeInto = ({ traffic }: Connection) => traffic.merge(reader);
-    const merged = others.filter(({ traffic }) => traffic.isMerged(topic));
+    if (current.subscriptions.isMerged(topic)) return false;
+    const others = this.all.filter((one) => one !== current && one.subscriptions.has(topic));
+    const mergeInto = ({ subscriptions }: Connection) => subscriptions.merge(reader);
+    const merged = others.filter(({ subscriptions }) => subscriptions.isMerged(topic));
     const threshold = mergeThresholds[current.status.transport ?? "websocket"];
     const hasManyViews = merged.length > 0 || others.length + 1 >= threshold;
     return merged.some(mergeInto) || (hasManyViews && others.some(mergeInto));

@@ -1,3 +1,4 @@
+import type { StreamldError } from "./errors.js";
 import type { ClientMessage, ServerMessage } from "./wire.js";
 
 /** One way to the gateway, from its opening to its end. It moves messages, and knows nothing of what they mean. */
@@ -30,4 +31,17 @@ export interface LinkEvents {
   onMessage(message: ServerMessage, size: number): void;
   /** At most once, and the last. */
   onEnd(end: LinkEnd): void;
+}
+
+/** A connection as its subscriptions and requests use it, across all of its links. */
+export interface Channel {
+  /** Defined while a link is ready. */
+  readonly send: Link["send"] | undefined;
+  /** Defined once the connection is closed permanently. */
+  readonly ended: StreamldError | undefined;
+  nextRef(): number;
+  /** Reports that a subscription or request was added or removed. */
+  onLoad(): void;
+  /** The end of the link cancels the retry, because the next link repeats everything. */
+  retryLater(failures: number, act: () => void): void;
 }

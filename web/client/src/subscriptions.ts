@@ -1,0 +1,327 @@
+// The subscriptions of one connection. Readers of the same stream or pattern share one subscription at the gateway.
+
+import { Backlog, suitsRange } from "./backlog.js";
+import { StreamldError, willPass } from "./errors.js";
+import type { Channel } from "./link.js";
+import { unionOf } from "./local_filter.js";
+import type { Ranges } from "./ranges.js";
+import type { Reader } from "./reader.js";
+import {
+  type GapSignal,
+  type News,
+  type Refusal,
+  type ServerMessage,
+  type Start,
+  type StreamEnded,
+  type Subject,
+  topicOf,
+} from "./wire.js";
+
+export interface SubscriptionsHost {
+  /** The link has skipped an event. */
+  onFault(reason: string): void;
+  /** A subscription is at the head. `hasCaughtUp` is true if it has just arrived there. */
+  onLive(reader: Reader, hasCaughtUp: boolean): void;
+}
+
+/** What the gateway takes on one connection. */
+const streamsMax = 1000;
+
+export class Subscriptions {
+  readonly #channel: Channel;
+  readonly #host: SubscriptionsHost;
+  /** The readers of each topic. */
+  readonly #groups = new Map<string, Set<Reader>>();
+  /** The groups whose readers have different views, and filter locally. */
+  readonly #merged = new WeakSet<ReadonlySet<Reader>>();
+  /** The topics whose widened subscription is catching up. True if further readers wait for the next request. */
+  readonly #widening = new Map<string, boolean>();
+  readonly #backlogs = new Map<string, Backlog>();
+  #ranges: Ranges | undefined;
+
+  constructor(channel: Channel, host: SubscriptionsHost) {
+    this.#channel = channel;
+    this.#host = host;
+  }
+
+  get isEmpty(): boolean {
+    return this.#groups.size === 0;
+  }
+
+  has(topic: string): boolean {
+    return this.#groups.has(topic);
+  }
+
+  isMerged(topic: string): boolean {
+    const group = this.#groups.get(topic);
+    return group !== undefined && this.#merged.has(group);
+  }
+
+  /** True if a reader of the topic is catching up, and may leave this connection afterwards. */
+  isLoading(topic: string): boolean {
+    const [reader] = this.#groups.get(topic) ?? [];
+    return reader?.canMerge === true && reader.state !== "live";
+  }
+
+  hasRoomFor(topic: string): boolean {
+    return !this.#groups.has(topic) && this.#groups.size < streamsMax;
+  }
+
+  /** Takes in who asks for what another one has just asked for, as the widgets of a page do. */
+  include(reader: Reader): boolean {
+    const group = this.#groups.get(reader.topic);
+    const [peer] = group ?? [];
+    if (!peer || !reader.askAlong(peer)) return false;
+    group?.add(reader);
+    return true;
+  }
+
+  attach(reader: Reader): void {
+    if (this.#channel.ended) {
+      reader.fail(this.#channel.ended);
+      return;
+    }
+    const group = new Set([reader]);
+    this.#groups.set(reader.topic, group);
+    if (this.#channel.send) this.#subscribe(group);
+    this.#channel.onLoad();
+  }
+
+  /** Takes over who stands where a subscription of this connection does; false where there is none. */
+  adopt(reader: Reader): boolean {
+    const group = this.#groups.get(reader.topic);
+    const [peer] = group ?? [];
+    if (!peer || peer === reader || this.isMerged(reader.topic) || !reader.join(peer)) return false;
+    group?.add(reader);
+    return true;
+  }
+
+  /** Adds a live reader with another view, and widens the subscription. Returns false if that is not possible. */
+  merge(reader: Reader): boolean {
+    const group = this.#groups.get(reader.topic);
+    const peers = this.#group(reader.topic);
+    if (!group || !peers.every((peer) => reader.canMergeWith(peer))) return false;
+    if (!unionOf([...peers, reader].map(({ view }) => view))) return false;
+    this.#merged.add(group.add(reader));
+    // A request for each reader would restart the subscription before it delivers anything.
+    const mustWait = this.#widening.has(reader.topic);
+    this.#widening.set(reader.topic, mustWait);
+    if (mustWait) reader.ask(this.#channel.nextRef());
+    else this.#subscribe(group);
+    return true;
+  }
+
+  /** Sends the next request once the previous one has caught up or ended. The gateway then repeats that outcome. */
+  #continueWidening(message: ServerMessage): void {
+    const type = message["@type"];
+    if (!["CaughtUp", "GapSignal", "StreamEnded", "Error"].includes(type)) return;
+    for (const [topic, isAwaited] of this.#widening) {
+      if (type !== "Error" && topic !== topicOf(message as Subject)) continue;
+      const group = this.#groups.get(topic);
+      if (group && isAwaited) {
+        this.#widening.set(topic, false);
+        this.#subscribe(group);
+      } else {
+        this.#widening.delete(topic);
+      }
+    }
+  }
+
+  detach(reader: Reader): void {
+    const { topic, subject } = reader;
+    const group = this.#groups.get(topic);
+    if (!group?.delete(reader) || group.size > 0) return;
+    this.#groups.delete(topic);
+    this.#widening.delete(topic);
+    this.#dropBacklog(topic);
+    this.#channel.send?.({ "@type": "Unsubscribe", ...subject });
+    this.#channel.onLoad();
+  }
+
+  begin(ranges: Ranges | undefined): void {
+    this.#ranges = ranges;
+    for (const group of this.#groups.values()) this.#subscribe(group);
+  }
+
+  interrupt(): void {
+    this.#widening.clear();
+    for (const topic of this.#backlogs.keys()) this.#dropBacklog(topic);
+    for (const reader of this.#readers()) reader.interrupt();
+  }
+
+  end(error: StreamldError | undefined): void {
+    for (const reader of this.#readers()) {
+      if (error) reader.fail(error);
+      else reader.close();
+    }
+  }
+
+  take(message: ServerMessage, size: number): void {
+    if (this.#isIntercepted(message)) return;
+    this.#continueWidening(message);
+    switch (message["@type"]) {
+      case "ReplicationFrame":
+        this.#hand("match" in message ? topicOf(message) : message.event.streamId, message, size);
+        break;
+      case "Subscribed":
+      case "Position":
+      case "CaughtUp":
+      case "Staleness":
+        this.#hand(topicOf(message), message, 0);
+        break;
+      case "GapSignal":
+      case "StreamEnded":
+        this.#signal(message);
+        break;
+      case "Interrupted":
+        for (const reader of this.#group(topicOf(message))) reader.stall();
+        break;
+      case "Error":
+        this.#refuse(message);
+        break;
+      case "Authenticated":
+        // The response tells a table over a pattern whether the new token may read other streams.
+        // A download must not continue with the permissions of the old token.
+        for (const [topic, group] of this.#groups)
+          if (
+            this.#backlogs.get(topic)?.isDownloading ||
+            [...group].some((one) => one.subject.match && one.view.removals && one.isAccepted)
+          )
+            this.#subscribe(group);
+    }
+  }
+
+  /** Replaces a subscription whose search has stopped early. Its readers were not accepted, so they ignore its events. */
+  #continueSearch(message: ServerMessage): boolean {
+    if (message["@type"] !== "Subscribed" || !message.search) return false;
+    const { search, ref } = message;
+    const group = this.#groups.get(topicOf(message));
+    if (group && [...group].some((reader) => reader.isAnswered(ref)))
+      this.#subscribe(group, true, { search, ...("epoch" in message && { epoch: message.epoch }) });
+    return true;
+  }
+
+  #isIntercepted(message: ServerMessage): boolean {
+    if (this.#continueSearch(message)) return true;
+    if (this.#backlogs.size === 0) return false;
+    if (message["@type"] === "Error")
+      return [...this.#backlogs.values()].some((backlog) => backlog.intercept(message));
+    const isFrame = message["@type"] === "ReplicationFrame" && !("match" in message);
+    const topic = isFrame ? message.event.streamId : topicOf(message as Subject);
+    return this.#backlogs.get(topic)?.intercept(message) === true;
+  }
+
+  #dropBacklog(topic: string): void {
+    this.#backlogs.get(topic)?.cancel();
+    this.#backlogs.delete(topic);
+  }
+
+  #hand(topic: string, news: News, size: number): void {
+    const group = this.#group(topic);
+    const mustFilter = news["@type"] === "ReplicationFrame" && this.isMerged(topic);
+    for (const reader of group) {
+      reader.trackCompleteness(news);
+      const filtered = (mustFilter && reader.filter?.apply(news, reader.view)) || news;
+      if (!reader.take(filtered, size) && "cursor" in news) {
+        this.#host.onFault(`an event before ${news.cursor} is missing from "${topic}"`);
+        return;
+      }
+      if (mustFilter || reader.state !== "live") continue;
+      this.#dropBacklog(topic);
+      this.#host.onLive(reader, news["@type"] === "CaughtUp");
+    }
+    // A stream that came into being under its subscription: asked again, the gateway says which log it is.
+    const shared = this.#groups.get(topic);
+    if (shared && group.some((reader) => reader.lacksEpoch)) this.#subscribe(shared);
+  }
+
+  /** With the `ref` of the gateway's subscription, that is over: those who had it are on their own. */
+  #signal(signal: GapSignal | StreamEnded): void {
+    const topic = topicOf(signal);
+    const readers = this.#group(topic).filter((reader) => reader.isAnswered(signal.ref));
+    if (readers.length === 0) {
+      this.#hand(topic, signal, 0);
+      return;
+    }
+    this.#groups.delete(topic);
+    this.#dropBacklog(topic);
+    this.#channel.onLoad();
+    for (const reader of readers) {
+      if (signal["@type"] === "StreamEnded") reader.end(signal.reason);
+      // The gateway judged the position of the slowest.
+      else if (readers.some((other) => other.isBehind(reader))) reader.enterAgain();
+      else reader.meetGap(signal);
+    }
+  }
+
+  #group(topic: string): readonly Reader[] {
+    return [...(this.#groups.get(topic) ?? [])];
+  }
+
+  #readers(): readonly Reader[] {
+    return [...this.#groups.values()].flatMap((group) => [...group]);
+  }
+
+  /** From where the slowest of them stands. */
+  #subscribe(group: ReadonlySet<Reader>, mayLoadInBulk = true, search?: Start): void {
+    const ref = this.#channel.nextRef();
+    let slowest: Reader | undefined;
+    for (const reader of group) {
+      reader.ask(ref);
+      if (!slowest || reader.isBehind(slowest)) slowest = reader;
+    }
+    if (!slowest) return;
+    const { topic, subject, nextStart } = slowest;
+    const view = this.#merged.has(group)
+      ? unionOf([...group].map((one) => one.view))
+      : slowest.view;
+    const request = {
+      "@type": "SubscriptionRequest",
+      ...subject,
+      ...nextStart,
+      ...search,
+      ...view,
+      ref,
+    } as const;
+    this.#dropBacklog(topic);
+    if (
+      !mayLoadInBulk ||
+      !slowest.mayLoadInBulk ||
+      !this.#ranges?.isAvailable ||
+      !suitsRange(request)
+    ) {
+      this.#channel.send?.(request);
+      return;
+    }
+    const backlog = new Backlog(request, this.#ranges, {
+      send: (message) => this.#channel.send?.(message),
+      deliver: (news, size) => this.#hand(topic, news, size),
+      resume: () => this.#subscribe(group, false),
+    });
+    this.#backlogs.set(topic, backlog);
+    backlog.start();
+  }
+
+  #refuse({ type, detail, errors, ref = 0 }: Refusal): void {
+    const readers = this.#readers().filter((reader) => reader.isAnswered(ref));
+    const error = new StreamldError(type, detail, errors);
+    for (const reader of readers) {
+      if (willPass(type) || type === "internal")
+        this.#channel.retryLater(reader.refuse(), () => this.#askAgain(reader, ref));
+      else if (this.isMerged(reader.topic) && /^(invalid|http)-/.test(type)) this.#separate(reader);
+      else reader.fail(error);
+    }
+  }
+
+  /** An earlier gateway can reject a list of keys, and a proxy can reject a long URL. */
+  #separate(reader: Reader): void {
+    reader.filter = undefined;
+    this.detach(reader);
+    reader.enterAgain();
+  }
+
+  #askAgain(reader: Reader, ref: number): void {
+    const group = this.#groups.get(reader.topic);
+    if (group?.has(reader) && reader.isAnswered(ref)) this.#subscribe(group);
+  }
+}
