@@ -27,4 +27,10 @@ std::size_t text_frame_header_bytes(std::size_t payload_bytes) noexcept {
     return payload_bytes <= 0xffff ? 4 : 10;
 }
 
+std::string_view text_frame_payload(std::string_view frame) noexcept {
+    // The lengths 126 and 127 announce a longer length field.
+    if (frame[1] == 127) return frame.substr(10);
+    return frame.substr(frame[1] == 126 ? 4 : 2);
+}
+
 } // namespace streamld

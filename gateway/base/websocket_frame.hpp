@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <string>
+#include <string_view>
 
 namespace streamld {
 
@@ -15,5 +16,8 @@ void append_text_frame_header(
 
 /// The size of that header.
 [[nodiscard]] std::size_t text_frame_header_bytes(std::size_t payload_bytes) noexcept;
+
+/// Returns a whole, uncompressed frame without that header.
+[[nodiscard]] std::string_view text_frame_payload(std::string_view frame) noexcept;
 
 } // namespace streamld

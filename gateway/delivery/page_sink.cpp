@@ -1,5 +1,7 @@
 #include "delivery/page_sink.hpp"
 
+#include "base/websocket_frame.hpp"
+
 namespace streamld {
 
 void page_sink::frames(const frame_slice& slice) {
@@ -34,7 +36,8 @@ pattern_page_sink::items(const feed_block_ptr& block, std::size_t from, std::siz
         omitted_.add(item.omitted);
         list& into = is_one_list_ || item.kind == item_kind::event ? events_ : signals_;
         if (into.size++ > 0) into.json += ',';
-        into.json += block->bytes(i, i + 1);
+        const std::string_view bytes = block->bytes(i, i + 1);
+        into.json += has_messages_ ? text_frame_payload(bytes) : bytes;
         is_full_ = into.size >= limit_ || into.json.size() >= bytes_max_;
     }
     return to;

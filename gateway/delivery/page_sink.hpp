@@ -63,9 +63,10 @@ private:
 /// stream, it ends before a gap in a stream of which it already has an item.
 class pattern_page_sink final : public sink {
 public:
-    /// `is_one_list`: the signals stand among the events.
-    pattern_page_sink(std::size_t limit, std::size_t bytes_max, bool is_one_list) noexcept
-        : limit_(limit), bytes_max_(bytes_max), is_one_list_(is_one_list) {}
+    /// CloudEvents and WebSocket messages have their signals among the events.
+    pattern_page_sink(std::size_t limit, std::size_t bytes_max, wire_format format) noexcept
+        : limit_(limit), bytes_max_(bytes_max), has_messages_(format.how == framing::websocket),
+          is_one_list_(has_messages_ || format.is_cloud_event()) {}
 
     [[nodiscard]] bool wants_more() const noexcept override { return !is_full_; }
 
@@ -100,6 +101,7 @@ private:
     list events_;
     list signals_;
     std::set<std::string> streams_;
+    bool has_messages_;
     bool is_one_list_;
     bool is_full_ = false;
     bool has_late_gap_ = false;

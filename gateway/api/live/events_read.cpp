@@ -103,10 +103,13 @@ representation require_form(const exchange& request) {
 answer_t read_by_pattern(exchange& request) {
     const representation wanted = require_form(request);
     if (wanted == representation::event_stream) return answer_event_stream(request, {});
-    if (wanted != representation::ndjson)
-        return compress_page(
-            request, answer_long_poll(request, page_format(request.query, wanted))
-        );
+    if (wanted != representation::ndjson) {
+        const auto* name = request.query.find("format");
+        const auto format = name != nullptr && *name == "messages"
+                                ? wire_format{framing::websocket}
+                                : page_format(request.query, wanted);
+        return compress_page(request, answer_long_poll(request, format));
+    }
     refuse_names(
         request.query,
         never_in_pattern_ranges,

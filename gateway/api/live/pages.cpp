@@ -114,21 +114,21 @@ answer_t poll_stream(exchange& request, opened_read opened, page_options options
 }
 
 answer_t poll_pattern(exchange& request, opened_read opened, page_options options) {
-    const journal_place start = opened.pattern.from.place;
+    const journal_position start = opened.pattern.from;
     read_notice notice = opened.notice();
-    pattern_page_sink page(options.limit, page_bytes_max, options.format.is_cloud_event());
+    pattern_page_sink page(options.limit, page_bytes_max, options.format);
     bounded_read read(request, transport::longpoll, std::move(opened), page);
     const auto& source = read.source<pattern_subscription>();
     const auto has_timed_out = [&](watchdog::clock::time_point now) {
         if (source.is_caught_up()) return now >= options.deadline;
         // A page always makes progress, however slow the store is.
-        return now >= options.deadline + page_reading_max && source.position().place > start;
+        return now >= options.deadline + page_reading_max && source.position().place > start.place;
     };
     co_await read.poll(has_timed_out);
 
     if (const auto& gap = page.told_gap()) co_return gap_response(*gap, options.format.is_jsonld());
     notice.add_if(source.reads_stale_stream(), omission::stale);
-    co_return pattern_page_response(request, source, page, notice, options.format);
+    co_return pattern_page_response(request, start, source, page, notice, options.format);
 }
 
 } // namespace

@@ -31,7 +31,7 @@ void add_page_headers(net::response& answer, wire_format format) {
         answer.set("Content-Type", "application/ld+json");
     } else {
         answer.set("Content-Type", "application/json");
-        answer.set("Link", context_link);
+        if (format.how == framing::item) answer.set("Link", context_link);
     }
     answer.set("Vary", read_varies_by);
     answer.set("Cache-Control", "no-cache");
@@ -164,12 +164,15 @@ next_pattern_link(const parameters& query, const journal_position& next, wire_fo
 
 net::response pattern_page_response(
     exchange& request,
+    const journal_position& start,
     const pattern_subscription& reader,
     const pattern_page_sink& page,
     read_notice notice,
     wire_format format
 ) {
-    notice.add(page.omitted());
+    // As on a WebSocket, the notice of a page of messages describes only the start of the read.
+    const bool has_messages = format.how == framing::websocket;
+    if (!has_messages) notice.add(page.omitted());
     const bool is_caught_up = reader.is_caught_up() && !page.has_late_gap();
     net::response answer;
     const std::string next = position_text(reader.position());
@@ -179,8 +182,15 @@ net::response pattern_page_response(
     } else {
         json_object body(answer.body);
         if (format.is_jsonld()) body.text("@context", jsonld_context_url());
-        body.text("@type", "PatternPage").text("match", reader.name());
-        body.raw("events", page.events()).raw("signals", page.signals());
+        if (has_messages) {
+            body.text("match", reader.name()).text("after", position_text(start));
+            const std::string fingerprint = request.rights.fingerprint_for(reader.name());
+            if (!fingerprint.empty()) body.text("access", fingerprint);
+            body.raw("messages", page.events());
+        } else {
+            body.text("@type", "PatternPage").text("match", reader.name());
+            body.raw("events", page.events()).raw("signals", page.signals());
+        }
         notice.add_fields(body);
         body.text("next", next).boolean("caughtUp", is_caught_up).close();
     }

@@ -56,6 +56,7 @@ next_pattern_link(const parameters& query, const journal_position& next, wire_fo
 
 [[nodiscard]] net::response pattern_page_response(
     exchange& request,
+    const journal_position& start,
     const pattern_subscription& reader,
     const pattern_page_sink& page,
     read_notice notice,
