@@ -1,5 +1,5 @@
 import { callOut } from "./callout.js";
-import type { Connection, Settings } from "./connection.js";
+import type { Connection } from "./connection.js";
 import { ConnectionSet } from "./connection_set.js";
 import { StreamldError } from "./errors.js";
 import { Http } from "./http.js";
@@ -10,6 +10,7 @@ import type { Carrier, Reader } from "./reader.js";
 import { settingsOf } from "./settings.js";
 import { StreamReader } from "./stream_reader.js";
 import { type PublishSource, publishEach } from "./streaming_publish.js";
+import type { Settings } from "./transports.js";
 import type {
   AddressedEvent,
   AnyStreams,
@@ -216,8 +217,8 @@ class StreamldClient implements Required<Client>, Carrier {
   /** By plain requests; once more with a new token where the old one is refused. */
   async #ask<Result>(work: (http: Http) => Promise<Result>, canRepeat = true): Promise<Result> {
     this.#throwIfUnusable();
-    const { addresses, fetch, credentials } = this.#settings;
-    const http = new Http(addresses, fetch);
+    const { credentials } = this.#settings;
+    const http = new Http(this.#settings);
     http.token = await credentials.current();
     try {
       return await work(http);

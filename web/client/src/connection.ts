@@ -1,39 +1,30 @@
 import { retryDelay } from "./backoff.js";
-import { type Credentials, renewalDelay } from "./credentials.js";
+import { renewalDelay } from "./credentials.js";
 import { explain, StreamldError } from "./errors.js";
-import { type HttpAccess, HttpLink } from "./http_link.js";
-import type { Link, LinkEnd, LinkEvents } from "./link.js";
+import type { Link, LinkEnd } from "./link.js";
 import { presenceRenewalMs } from "./presence.js";
 import { Ranges } from "./ranges.js";
-import { openSharedLink } from "./shared_link.js";
+import {
+  fallbackMs,
+  openingMs,
+  openingTimeout,
+  probeAfterMs,
+  silenceMs,
+  silenceTimeout,
+  TransferAllowance,
+} from "./timeouts.js";
 import { type Cancel, startRenewalTimer, startTimeout, startTimer } from "./timers.js";
 import { Traffic, type TrafficHost } from "./traffic.js";
+import { delivers, prepareLink, type Settings, type Transport, usesHttp } from "./transports.js";
 import type { ConnectionStatus } from "./types.js";
-import { openWebSocket, type SocketClass } from "./websocket_link.js";
 import type { Refusal, ServerMessage } from "./wire.js";
 
-/** What links go over. `shared`: a worker that has the connection of several tabs. */
-export type Way = "shared" | "websocket" | "sse";
-
-export interface Settings extends HttpAccess {
-  /** Tried one after the other, as long as nothing is heard on them. */
-  readonly ways: readonly Way[];
-  readonly Socket: SocketClass | undefined;
-  /** Tabs with the same one share. */
-  readonly workerName: string;
-  readonly credentials: Credentials;
-  /** Tells the shared worker that the gateway has rejected the credential, before any subscription fails. */
-  readonly onRefused?: ((reason: string) => void) | undefined;
-  readonly retry: TrafficHost["retry"];
-}
-
-/** Milliseconds. The gateway writes to an event stream at least every 15 s; a WebSocket is asked for a sign of life. */
-const openingMax = 10_000;
-const silenceProbed = 20_000;
-const probeTimeout = 16_000;
 const watchEvery = 5000;
-/** So often a way that worked before is tried alone: a gateway that starts again is no reason to change it. */
-const faithful = 3;
+/** The client keeps to a transport that has worked for this many failures, because the gateway may just be restarting. */
+const toleratedFailures = 3;
+/** The pauses before each test of the better transports. After these, it is `upgradeIntervalMs`. */
+const upgradeDelaysMs = [1000, 30_000, 120_000];
+const upgradeIntervalMs = 600_000;
 /** How long a connection without anything to do is kept. */
 const lingering = 5000;
 
@@ -46,6 +37,7 @@ export class Connection {
   readonly requests: Traffic["requests"];
   readonly subscriptions: Traffic["subscriptions"];
   readonly #traffic: Traffic;
+  readonly #allowance = new TransferAllowance(this);
   readonly #settings: Settings;
   readonly #onStatus: () => void;
   readonly #timers = new Map<string, Cancel>();
@@ -53,9 +45,11 @@ export class Connection {
   #ranges: Ranges | undefined;
   /** Counts links, so that what was begun for one is not done to the next. */
   #attempt = 0;
-  #way: Way = "sse";
+  #transport: Transport = "sse";
   #failures = 0;
-  #hasWorked = false;
+  #upgradeTests = 0;
+  /** This link has carried a message. A handshake proves nothing, because a proxy can block everything after it. */
+  #hasDelivered = false;
   /** The gateway has served a request on this link. */
   #wasAdmitted = false;
   #heardAt = 0;
@@ -77,8 +71,11 @@ export class Connection {
   wake(): void {
     const { state } = this.status;
     this.#link?.wake?.();
-    if (!this.#link && (state === "waiting" || state === "offline")) void this.#open();
-    else if (this.#link?.probe()) this.#expectResponse(watchEvery);
+    if (!this.#link && (state === "waiting" || state === "offline")) this.#connect();
+    else if (this.#link?.probe && this.#heardAt) {
+      this.#link.probe();
+      this.#expectResponse(watchEvery);
+    }
   }
 
   /** Without an error the user wanted it so. */
@@ -88,15 +85,25 @@ export class Connection {
     this.#traffic.end(error);
   }
 
-  get #ways(): readonly Way[] {
-    return this.#settings.ways.filter((way) => way !== "shared" || this.requests.canShare);
+  get #transports(): readonly Transport[] {
+    return this.#settings.transports.filter((one) => one !== "shared" || this.requests.canShare);
+  }
+
+  get #provenTransport(): Transport | undefined {
+    return this.#failures < toleratedFailures ? this.#settings.lastTransport : undefined;
+  }
+
+  get #nextTransport(): Transport | undefined {
+    const { transports } = this.#settings;
+    return transports[transports.indexOf(this.#transport) + 1];
   }
 
   #start(): void {
     this.#cancel("rest");
     const { state } = this.status;
-    const mustLeaveWorker = this.#way === "shared" && !this.requests.canShare && state !== "closed";
-    if (mustLeaveWorker || (!this.#link && state === "idle")) void this.#open();
+    const mustLeaveWorker =
+      this.#transport === "shared" && !this.requests.canShare && state !== "closed";
+    if (mustLeaveWorker || (!this.#link && state === "idle")) this.#connect();
   }
 
   #rest(): void {
@@ -109,58 +116,88 @@ export class Connection {
 
   // ---- links
 
-  async #open(way = this.#ways[0] ?? "sse"): Promise<void> {
+  #connect(): void {
+    const [best = "sse"] = this.#transports;
+    const proven = this.#provenTransport;
+    this.#upgradeTests = 0;
+    void this.#open(best !== "shared" && usesHttp(proven) ? proven : best);
+  }
+
+  async #open(transport: Transport): Promise<void> {
     this.#shut();
     const attempt = this.#attempt;
     this.#heardAt = 0;
-    this.#wasAdmitted = false;
-    this.#way = way;
-    const giveUp = () => this.#lose({ reason: "the connection attempt timed out" });
-    this.#after("watch", openingMax, giveUp, startTimeout);
-    this.#tell({ state: "connecting", ...(way !== "shared" && { transport: way }) });
+    this.#hasDelivered = this.#wasAdmitted = false;
+    this.#transport = transport;
+    // A failure of the token or ticket function says nothing about the transport.
+    let mayBeBlocked = false;
+    const limit = (timeout: number) =>
+      this.#after(
+        "watch",
+        timeout,
+        () => this.#lose({ ...openingTimeout, mayBeBlocked }),
+        startTimeout,
+      );
+    limit(openingMs);
+    this.#tellTransport("connecting");
     try {
-      const { credentials, ticket } = this.#settings;
-      const token = way === "shared" ? undefined : await credentials.current();
-      const seat =
-        way === "websocket" && ticket ? `?ticket=${encodeURIComponent(await ticket())}` : "";
+      const { token, open } = await prepareLink(transport, this.#settings);
       if (attempt !== this.#attempt) return;
-      this.#link = this.#openLink(seat, {
+      // An HTTP link itself reports whether SSE is blocked. Its writes are the same while it polls.
+      mayBeBlocked = !usesHttp(transport);
+      const firstBytesMs = this.#nextTransport ? fallbackMs : openingMs;
+      limit(transport === "websocket" ? firstBytesMs : openingMs + this.#allowance.forUpload());
+      this.#link = open({
+        firstBytesMs,
+        allowance: this.#allowance,
         onReady: () => this.#begin(token),
-        onAlive: () => this.#hear(),
+        onAlive: () => attempt === this.#attempt && this.#hear(),
         onMessage: (message, size) => this.#take(message, size),
-        onEnd: (end) => this.#lose(end),
+        onEnd: (end) => this.#lose({ mayBeBlocked: mayBeBlocked && !this.#hasDelivered, ...end }),
       });
     } catch (error) {
-      if (attempt === this.#attempt) this.#lose({ reason: String(error) });
+      if (attempt === this.#attempt) this.#lose({ reason: String(error), mayBeBlocked });
     }
   }
 
-  #openLink(seat: string, events: LinkEvents): Link {
-    const { addresses, Socket, workerName } = this.#settings;
-    if (this.#way === "shared")
-      return openSharedLink(`${addresses.base}streamld/worker.js`, workerName, events);
-    if (this.#way === "sse" || !Socket) return new HttpLink(this.#settings, events);
-    const url = addresses.find("websocket-replication").replace(/^http/, "ws");
-    return openWebSocket(url + seat, Socket, events);
+  #begin(token: string | undefined): void {
+    const isWebSocket = this.#transport === "websocket";
+    // A ticket authorizes no other request.
+    this.#ranges = isWebSocket && !this.#settings.ticket ? new Ranges(this.#settings) : undefined;
+    // The first response must not wait for a large publish or for the store.
+    if (token !== undefined) this.#authenticate(token);
+    else if (isWebSocket) this.#link?.probe?.();
+    this.#traffic.begin((message) => this.#link?.send(message), this.#ranges);
+    if (usesHttp(this.#transport)) this.#renewPresenceLater();
   }
 
-  #begin(token: string | undefined): void {
-    const { addresses, fetch, ticket } = this.#settings;
-    // A ticket authorizes no other request.
-    this.#ranges = this.#way === "websocket" && !ticket ? new Ranges(addresses, fetch) : undefined;
-    if (token !== undefined) this.#authenticate(token);
-    this.#traffic.begin((message) => this.#link?.send(message), this.#ranges);
-    if (this.#way === "sse") this.#renewPresenceLater();
+  /** An outage of the gateway looks like a blocked transport, so the better ones are tested again once it is serving. */
+  #upgradeLater(): void {
+    const transports = this.#transports;
+    const better = transports
+      .slice(0, transports.indexOf(this.#transport))
+      .filter((one) => one !== "shared");
+    if (better.length === 0) return;
+    const over = new AbortController();
+    this.#timers.set("trial", () => over.abort());
+    this.#after("upgrade", upgradeDelaysMs[this.#upgradeTests] ?? upgradeIntervalMs, async () => {
+      this.#upgradeTests += 1;
+      for (const transport of better) {
+        const trial = {
+          subject: this.subscriptions.anySubject,
+          allowance: this.#allowance,
+          signal: over.signal,
+        };
+        const works = await delivers(transport, this.#settings, trial).catch(() => false);
+        if (over.signal.aborted) return;
+        if (works) return this.#open(transport);
+      }
+      this.#upgradeLater();
+    });
   }
 
   #renewPresenceLater(): void {
     const renew = () => {
-      // A restart of the gateway can cause a needless fallback. Presence works better on a WebSocket, so try it once more.
-      if (!this.requests.canShare && this.#hasWorked && this.#ways[0] === "websocket") {
-        this.#hasWorked = false;
-        void this.#open();
-        return;
-      }
       this.#renewPresenceLater();
       this.requests.renewPresence();
     };
@@ -193,34 +230,45 @@ export class Connection {
     this.#heardAt = Date.now();
     this.#cancel("probe");
     if (!isFirst) return;
-    this.#hasWorked ||= this.#way === this.#ways[0];
-    this.#watch();
-    if (this.#way !== "shared") this.#tell({ state: "open", transport: this.#way });
+    if (this.#link?.probe) this.#watch();
+    else this.#cancel("watch");
   }
 
   /** Silence alone proves nothing, because this timer can be minutes late. Only an unanswered probe ends the link. */
   #watch(): void {
     this.#after("watch", watchEvery, () => {
       const silence = Math.abs(Date.now() - this.#heardAt); // A clock may be set back.
-      if (silence >= silenceProbed && !this.#timers.has("probe")) {
-        this.#link?.probe();
-        this.#expectResponse(probeTimeout);
+      if (silence >= probeAfterMs) {
+        // Repeated probes replace the pongs, because the gateway's pings can be queued behind a large event.
+        this.#link?.probe?.();
+        if (!this.#timers.has("probe")) this.#expectResponse(silenceMs - probeAfterMs);
       }
       this.#watch();
     });
   }
 
   #expectResponse(timeout: number): void {
-    const giveUp = () => this.#lose({ reason: "the gateway stopped responding" });
-    this.#after("probe", timeout, giveUp, startTimeout);
+    const giveUp = () => this.#lose(silenceTimeout);
+    this.#after("probe", timeout + this.#allowance.total(), giveUp, startTimeout);
   }
 
   #take(message: ServerMessage, size: number): void {
-    const { "@type": type } = message;
-    if (proofs.includes(type)) {
+    this.#hear();
+    if (proofs.includes(message["@type"])) {
+      if (!this.#wasAdmitted) {
+        this.#settings.lastTransport = this.#transport;
+        this.#upgradeLater();
+      }
       this.#failures = 0;
       this.#wasAdmitted = true;
     }
+    if (!this.#hasDelivered && this.#transport !== "shared") this.#tellTransport("open");
+    this.#hasDelivered = true;
+    if (this.#link) this.#dispatch(message, size); // A status listener may have closed the client.
+  }
+
+  #dispatch(message: ServerMessage, size: number): void {
+    const { "@type": type } = message;
     if (type === "Status") this.#tell(message.status);
     else if (type === "TokenWanted" && this.#settings.credentials.isOnly(message.refused))
       this.#lose({ reason: "the gateway refused the token", isRefused: true });
@@ -237,10 +285,8 @@ export class Connection {
   }
 
   #lose(end: LinkEnd): void {
-    const { ways } = this.#settings;
-    const isDeaf = this.#link && this.#heardAt === 0;
-    const isGivenUp = isDeaf && !(this.#hasWorked && this.#failures < faithful);
-    const next = isGivenUp && ways[ways.indexOf(this.#way) + 1];
+    const next = this.#shouldFallBack(end) && this.#nextTransport;
+    if (end.isTimeout && !next) this.#allowance.grow();
     this.#shut();
     if (end.isRefused) this.#settings.onRefused?.(end.reason);
     if (this.status.state === "closed") return; // A callback has closed the client.
@@ -250,6 +296,13 @@ export class Connection {
     else if (this.#traffic.isIdle) this.#tell({ state: "idle" });
     else if (next) void this.#open(next);
     else this.#wait(end);
+  }
+
+  #shouldFallBack({ mayBeBlocked = false, isRefused, retryAfter }: LinkEnd): boolean {
+    const hasReachedGateway = isRefused || retryAfter !== undefined;
+    // A successful publish can have proven an HTTP link whose event streams are blocked.
+    const isProven = this.#transport === this.#provenTransport && !usesHttp(this.#transport);
+    return mayBeBlocked && !hasReachedGateway && !isProven;
   }
 
   /** Forgets the credential that the gateway has refused. Returns false if the next attempt would have the same one. */
@@ -273,7 +326,7 @@ export class Connection {
           retryDelay(this.#failures, retry, Math.random()),
         );
     this.#failures += 1;
-    this.#after("retry", delay, () => this.#open());
+    this.#after("retry", delay, () => this.#connect());
     this.#tell({ state: isOffline ? "offline" : "waiting", retryAt: Date.now() + delay, reason });
   }
 
@@ -295,6 +348,12 @@ export class Connection {
   #cancel(purpose: string): void {
     this.#timers.get(purpose)?.();
     this.#timers.delete(purpose);
+  }
+
+  #tellTransport(state: "connecting" | "open"): void {
+    const transport = this.#transport;
+    if (transport === "polling") this.#tell({ state, transport: "sse", polling: true });
+    else this.#tell({ state, ...(transport !== "shared" && { transport }) });
   }
 
   /** Comes last: who is told may close the client. */

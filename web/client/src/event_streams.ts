@@ -3,11 +3,13 @@ import { type Block, eventStreamParser, type Place, readId } from "./event_strea
 import { type Followed, placeOf, positionOf, requestOf, shareOut } from "./event_stream_request.js";
 import { type Http, readRefusal } from "./http.js";
 import { hasLostRows } from "./incomplete.js";
+import type { LinkEvents } from "./link.js";
+import { openingTimeout, silenceMs, silenceTimeout } from "./timeouts.js";
+import { watchdog } from "./timers.js";
 import { viewOf } from "./view.js";
 import {
   type Frame,
   type GapSignal,
-  type ServerMessage,
   type Staleness,
   type StreamEnded,
   type Subscribed,
@@ -15,11 +17,10 @@ import {
   topicOf,
 } from "./wire.js";
 
-export interface EventStreamsHost {
+export interface EventStreamsHost extends Omit<LinkEvents, "onReady"> {
   readonly ticket: (() => string | Promise<string>) | undefined;
-  onAlive(): void;
-  onMessage(message: ServerMessage, size: number): void;
-  onEnd(reason: string, retryAfter?: number): void;
+  /** How long the first bytes may take. A proxy that buffers responses never forwards them. */
+  readonly firstBytesMs: number;
 }
 
 /** What the data of a position says besides its id. Heads come with the first one, and when compaction passes them. */
@@ -35,6 +36,7 @@ interface Feed {
   readonly names: readonly string[];
   readonly streams: Map<string, Followed>;
   readonly stop: AbortController;
+  hasReceived?: boolean;
   access?: string;
   retryAfter?: number | undefined;
 }
@@ -52,6 +54,10 @@ export class EventStreams {
   /** Asked for in this turn. */
   readonly #asked = new Map<string, Followed>();
   #gathering: ReturnType<typeof setTimeout> | undefined;
+  readonly #watch = watchdog(() =>
+    this.#host.onEnd(this.#isReceiving ? silenceTimeout : openingTimeout),
+  );
+  #timeoutMs = 0;
 
   constructor(http: Http, host: EventStreamsHost) {
     this.#http = http;
@@ -84,6 +90,17 @@ export class EventStreams {
 
   // ---- responses
 
+  get #isReceiving(): boolean {
+    return [...this.#feeds].some((feed) => feed.hasReceived);
+  }
+
+  /** All responses share one timeout, because a new one may have to wait for bandwidth or for a free connection. */
+  #updateTimeout(hasProgress = false): void {
+    const timeoutMs = this.#feeds.size && (this.#isReceiving ? silenceMs : this.#host.firstBytesMs);
+    if (hasProgress || timeoutMs !== this.#timeoutMs) this.#watch(timeoutMs);
+    this.#timeoutMs = timeoutMs;
+  }
+
   #openAll(streams: Iterable<Followed>): void {
     for (const group of shareOut(streams)) void this.#open(group);
   }
@@ -92,6 +109,7 @@ export class EventStreams {
     const streams = new Map(group.map((followed) => [topicOf(followed.asked), followed]));
     const feed: Feed = { names: [...streams.keys()], streams, stop: new AbortController() };
     this.#feeds.add(feed);
+    this.#updateTimeout();
     // A new response reports only streams that are still stale. For the others, staleness ends at its head.
     for (const followed of group.filter(({ stale }) => stale)) {
       followed.stale = false;
@@ -109,8 +127,10 @@ export class EventStreams {
       else if (response.ok) await this.#read(feed, response);
       else await this.#refuse(feed, response);
     } catch (error) {
-      if (!signal.aborted) this.#host.onEnd(reasonOf(error));
+      if (!signal.aborted)
+        this.#host.onEnd({ reason: reasonOf(error), mayBeBlocked: !this.#isReceiving });
     }
+    this.#updateTimeout();
   }
 
   #stop(feed: Feed): void {
@@ -135,10 +155,18 @@ export class EventStreams {
     for (;;) {
       const { done, value } = (await reader?.read()) ?? { done: true };
       if (done || feed.stop.signal.aborted) break;
+      const blocks = parse(value);
+      feed.hasReceived ||= blocks.some(({ data }) => data); // A proxy may respond with a page of its own.
+      this.#updateTimeout(true);
       this.#host.onAlive();
-      for (const block of parse(value)) this.#take(feed, block);
+      for (const block of blocks) this.#take(feed, block);
     }
-    if (this.#feeds.has(feed)) this.#host.onEnd("the SSE connection ended", feed.retryAfter);
+    if (this.#feeds.has(feed))
+      this.#host.onEnd({
+        reason: "the SSE connection ended",
+        retryAfter: feed.retryAfter,
+        mayBeBlocked: !this.#isReceiving,
+      });
   }
 
   #take(feed: Feed, block: Block): void {

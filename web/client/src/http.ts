@@ -1,17 +1,26 @@
 import type { Addresses } from "./addresses.js";
 import { GapError, reasonOf, StreamldError } from "./errors.js";
+import type { Parse } from "./link.js";
 import { withTimeout } from "./timers.js";
 import { type Refusal, toGap } from "./wire.js";
+
+export interface HttpSettings {
+  readonly addresses: Addresses;
+  readonly fetch: typeof fetch;
+  readonly parse: Parse;
+}
 
 /** The gateway over plain requests, with the token that is good at the time. */
 export class Http {
   token: string | undefined;
   readonly addresses: Addresses;
+  readonly parse: Parse;
   readonly #fetch: typeof fetch;
 
-  constructor(addresses: Addresses, request: typeof fetch) {
-    this.addresses = addresses;
-    this.#fetch = request;
+  constructor(settings: HttpSettings) {
+    this.addresses = settings.addresses;
+    this.parse = settings.parse;
+    this.#fetch = settings.fetch;
   }
 
   send(url: string, init: RequestInit & { readonly signal: AbortSignal }): Promise<Response> {
@@ -24,11 +33,18 @@ export class Http {
   }
 
   /** One try: the JSON of the answer, if it has a body. A refusal is thrown. */
-  async ask<Body = void>(url: string, signal?: AbortSignal, init: RequestInit = {}): Promise<Body> {
-    if (!signal) return withTimeout(30_000, (timeout) => this.ask(url, timeout, init));
+  async ask<Body = void>(
+    url: string,
+    signal?: AbortSignal,
+    init: RequestInit = {},
+    onProgress?: () => void,
+  ): Promise<Body> {
+    if (!signal)
+      return withTimeout(30_000, (timeout, restart) => this.ask(url, timeout, init, restart));
     try {
       const response = await this.send(url, { ...init, signal });
-      if (response.ok) return response.status === 204 ? (undefined as Body) : await response.json();
+      if (response.status === 204) return undefined as Body;
+      if (response.ok) return JSON.parse(await readText(response, onProgress));
       if (response.status === 409 && !init.method) throw new GapError(toGap(await response.json()));
       const { type, detail, errors, stored, results } = await readRefusal(response, 0);
       throw Object.assign(
@@ -40,6 +56,19 @@ export class Http {
       if (signal.aborted || error instanceof StreamldError) throw error;
       throw new StreamldError("unreachable", reasonOf(error));
     }
+  }
+}
+
+export async function readText(response: Response, onProgress?: () => void): Promise<string> {
+  // The responses of React Native and node-fetch have no web stream.
+  const reader = response.body?.getReader?.();
+  if (!reader) return response.text();
+  const decoder = new TextDecoder();
+  for (let text = ""; ; ) {
+    const { done, value } = await reader.read();
+    if (done) return text;
+    onProgress?.();
+    text += decoder.decode(value, { stream: true });
   }
 }
 

@@ -1,9 +1,11 @@
-import type { Addresses } from "./addresses.js";
 import { reasonOf } from "./errors.js";
 import { EventStreams, type EventStreamsHost } from "./event_streams.js";
-import { eachForOneEvent, Http, queryOf, readRefusal } from "./http.js";
-import type { Link, LinkEvents } from "./link.js";
+import { eachForOneEvent, type Http, queryOf, readRefusal } from "./http.js";
+import type { Link, LinkEnd, LinkEvents } from "./link.js";
+import { Polls, type PollsHost } from "./polls.js";
 import { presenceTtlSeconds } from "./presence.js";
+import { silenceMs, silenceTimeout } from "./timeouts.js";
+import { startTimeout } from "./timers.js";
 import {
   type ClientMessage,
   type Publish,
@@ -12,29 +14,33 @@ import {
   topicOf,
 } from "./wire.js";
 
-export interface HttpAccess {
-  readonly addresses: Addresses;
-  readonly fetch: typeof fetch;
-  readonly ticket: EventStreamsHost["ticket"];
-}
+export type HttpLinkHost = LinkEvents & EventStreamsHost & PollsHost;
 
-/** Speaks the messages of a WebSocket over plain HTTP: event streams for the subscriptions, a request for each of the rest. */
+/** Translates the messages of a WebSocket to HTTP: SSE or polls for the subscriptions, and a request for each write. */
 export class HttpLink implements Link {
   readonly #http: Http;
-  readonly #events: LinkEvents;
-  readonly #streams: EventStreams;
+  readonly #events: HttpLinkHost;
+  readonly #streams: EventStreams | Polls;
   readonly #over = new AbortController();
   #lastWrite: Promise<void> = Promise.resolve();
 
-  constructor({ addresses, fetch, ticket }: HttpAccess, events: LinkEvents) {
-    this.#http = new Http(addresses, fetch);
+  constructor(http: Http, polls: boolean, events: HttpLinkHost) {
+    this.#http = http;
     this.#events = events;
-    this.#streams = new EventStreams(this.#http, {
-      ticket,
-      onAlive: events.onAlive,
+    this.#streams = new (polls ? Polls : EventStreams)(http, {
+      ...events,
       onMessage: (message, size) => this.#tell(message, size),
-      onEnd: (reason, retryAfter) => this.#end(reason, retryAfter),
+      onEnd: (end) => this.#end(end),
     });
+    // A proxy can hold a large first page for longer than a link may take to open. Any small response ends that wait.
+    if (polls)
+      http
+        .send(`${http.addresses.base}healthz`, {
+          method: "HEAD",
+          mode: "no-cors",
+          signal: this.#over.signal,
+        })
+        .then(events.onAlive, () => {});
     queueMicrotask(() => {
       if (!this.#over.signal.aborted) events.onReady();
     });
@@ -43,7 +49,7 @@ export class HttpLink implements Link {
   send(message: ClientMessage): void {
     switch (message["@type"]) {
       case "SubscriptionRequest":
-        this.#streams.follow(message);
+        void this.#streams.follow(message);
         break;
       case "Unsubscribe":
         this.#streams.leave(topicOf(message));
@@ -57,11 +63,6 @@ export class HttpLink implements Link {
     }
   }
 
-  /** The gateway gives a sign of life by itself. */
-  probe(): boolean {
-    return false;
-  }
-
   close(): void {
     this.#over.abort();
     this.#streams.close();
@@ -71,10 +72,10 @@ export class HttpLink implements Link {
     if (!this.#over.signal.aborted) this.#events.onMessage(message, size);
   }
 
-  #end(reason: string, retryAfter?: number): void {
+  #end(end: LinkEnd): void {
     if (this.#over.signal.aborted) return;
     this.close();
-    this.#events.onEnd({ reason, retryAfter });
+    this.#events.onEnd(end);
   }
 
   async #write(message: (Publish | SaveOffset) & { readonly ref: number }): Promise<void> {
@@ -90,9 +91,11 @@ export class HttpLink implements Link {
       this.#tell({ "@type": "Error", type: "invalid-parameter", detail, ref }, 0);
       return;
     }
+    const cancel = startTimeout(silenceMs + this.#events.allowance.forUpload(), () =>
+      this.#end(silenceTimeout),
+    );
     try {
       const response = await answer;
-      this.#events.onAlive();
       if (!response.ok) {
         this.#tell(await readRefusal(response, ref), 0);
         return;
@@ -105,7 +108,9 @@ export class HttpLink implements Link {
       };
       this.#tell(told as ServerMessage, 0);
     } catch (error) {
-      this.#end(reasonOf(error));
+      this.#end({ reason: reasonOf(error) });
+    } finally {
+      cancel();
     }
   }
 

@@ -4,13 +4,16 @@ import type { ClientMessage, ServerMessage } from "./wire.js";
 /** One way to the gateway, from its opening to its end. It moves messages, and knows nothing of what they mean. */
 export interface Link {
   send(message: ClientMessage): void;
-  /** Asks for a sign of life; false where none can be asked for, since the gateway gives one by itself. */
-  probe(): boolean;
+  /** Asks for a response. A link without this method detects a dead connection itself. */
+  probe?(): void;
   /** Where somebody else keeps the connection: it should be tried now. */
   wake?(): void;
   /** Nothing is told any more. */
   close(): void;
 }
+
+/** Parses a message, a page or a line of a range. */
+export type Parse = (json: string) => unknown;
 
 export interface LinkEnd {
   readonly reason: string;
@@ -18,6 +21,9 @@ export interface LinkEnd {
   readonly isRefused?: boolean;
   /** A message was larger than the gateway takes. */
   readonly isTooLarge?: boolean;
+  readonly isTimeout?: boolean;
+  /** The transport has delivered nothing, although other requests of the link may have succeeded. */
+  readonly mayBeBlocked?: boolean;
   /** Milliseconds, where the gateway said when to come back. */
   readonly retryAfter?: number | undefined;
 }
@@ -25,7 +31,7 @@ export interface LinkEnd {
 export interface LinkEvents {
   /** Messages can be sent. */
   onReady(): void;
-  /** The gateway is there: bytes came. */
+  /** Something other than a whole message has arrived. */
   onAlive(): void;
   /** `size` is that of its text. */
   onMessage(message: ServerMessage, size: number): void;

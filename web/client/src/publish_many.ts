@@ -3,6 +3,7 @@
 import { type Backoff, retryDelay } from "./backoff.js";
 import { type StreamldError, willPass } from "./errors.js";
 import type { Http } from "./http.js";
+import { uploadMs } from "./timeouts.js";
 import type { AddressedEvent, PublishedBatch } from "./types.js";
 import { toJson } from "./wire.js";
 
@@ -32,7 +33,8 @@ export async function publishMany(
   });
   const post = { method: "POST", headers, body };
   for (let failures = 0; ; failures++) {
-    const answer = await limited(attemptTimeout, signals, (signal) =>
+    const timeout = attemptTimeout + uploadMs(body) * (failures + 1);
+    const answer = await limited(timeout, signals, (signal) =>
       ask((http) =>
         http.ask<{ results: PublishedBatch[] }>(`${http.addresses.base}events`, signal, post),
       ).catch((error: StreamldError) => {

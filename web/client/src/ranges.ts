@@ -46,7 +46,7 @@ export class Ranges extends Http {
     let characters = 0;
     for await (const lines of readLines(body)) {
       for (const line of lines) {
-        if (!onEvent(JSON.parse(line), line.length, headers)) return;
+        if (!onEvent(this.parse(line) as Envelope, line.length, headers)) return;
         characters += line.length;
         if (characters < charactersPerTask) continue;
         characters = 0;

@@ -4,7 +4,7 @@ import { type Deferred, deferred } from "./callout.js";
 import { StreamldError, willPass } from "./errors.js";
 import type { Channel } from "./link.js";
 import { isPresence, Presence } from "./presence.js";
-import type { Answer, Request } from "./wire.js";
+import type { Answer, Publish, Request } from "./wire.js";
 
 interface Pending extends Deferred<Answer> {
   readonly request: Request;
@@ -28,6 +28,12 @@ export class Requests {
 
   get isEmpty(): boolean {
     return this.#requests.size === 0 && this.#presence.isEmpty;
+  }
+
+  /** Requests are sent in order, so this is the one that a silent link may still be uploading. */
+  get oldestPayload(): string | undefined {
+    const [oldest] = this.#requests.values();
+    return (oldest?.request as Publish | undefined)?.payload;
   }
 
   has(ref = 0): boolean {

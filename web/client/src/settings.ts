@@ -1,12 +1,14 @@
 // From the options of a client, and from what its surroundings have, to the settings of its connections.
 
 import { Addresses } from "./addresses.js";
-import type { Settings, Way } from "./connection.js";
 import { Credentials } from "./credentials.js";
+import type { Settings, Transport } from "./transports.js";
 import type { ClientOptions } from "./types.js";
 import type { SocketClass } from "./websocket_link.js";
 
-export type InternalOptions = ClientOptions & Pick<Settings, "onRefused">;
+/** For the shared worker and the dashboard. `parse` does not apply to SSE or to a shared connection. */
+export type InternalOptions = ClientOptions &
+  Partial<Pick<Settings, "onRefused" | "transports" | "parse">>;
 
 export function backoffOf({ retry = {} }: ClientOptions): Settings["retry"] {
   const { minimum = 500, maximum = 30_000 } = retry;
@@ -18,7 +20,8 @@ export function settingsOf(options: InternalOptions): Settings {
   const { retry = {}, ticket, transport, token, onRefused } = options;
   return {
     addresses: new Addresses(base),
-    ways: base ? waysOf(options, base) : [],
+    transports: options.transports ?? (base ? transportsOf(options, base) : []),
+    parse: options.parse ?? JSON.parse,
     // `version` grows with the messages: an older tab's worker would not pass new ones on.
     workerName: JSON.stringify({ transport, retry, hasToken: token !== undefined, version: 6 }),
     Socket: socketOf(options),
@@ -48,19 +51,21 @@ function baseOf(url: string | URL = "/"): string {
 const socketOf = (options: ClientOptions) =>
   (options.WebSocket ?? globalThis.WebSocket) as SocketClass | undefined;
 
-function waysOf(options: ClientOptions, base: string): Way[] {
+function transportsOf(options: ClientOptions, base: string): Transport[] {
   const { transport = "auto", shared, ticket } = options;
   const isOurs = new URL(base).origin === globalThis.location?.origin; // A browser runs no worker of another origin.
   // These functions can add a credential, and the worker cannot call them.
   const needsPage = ticket || options.fetch || options.WebSocket;
   const canShare =
     shared && !needsPage && isOurs && "SharedWorker" in globalThis && navigator.locks;
-  const ways: Way[] = canShare ? ["shared"] : [];
-  if (transport !== "sse" && socketOf(options)) ways.push("websocket");
-  if (transport !== "websocket") ways.push("sse");
-  if (ways.length === 0)
+  const transports: Transport[] = canShare ? ["shared"] : [];
+  if (transport !== "sse" && socketOf(options)) transports.push("websocket");
+  if (transport !== "websocket") transports.push("sse");
+  // A ticket authorizes no poll.
+  if (transport === "auto" && !ticket) transports.push("polling");
+  if (transports.length === 0)
     throw new TypeError(
       "WebSocket is not available; set the WebSocket option to the class from the ws package",
     );
-  return ways;
+  return transports;
 }

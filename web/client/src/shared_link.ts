@@ -19,10 +19,7 @@ export function openSharedLink(script: string, name: string, events: LinkEvents)
       if (over.signal.aborted) release();
       else port.onmessage = takeGreeting;
     });
-  const take = ({ data }: MessageEvent) => {
-    events.onAlive();
-    events.onMessage(JSON.parse(data), data.length);
-  };
+  const take = ({ data }: MessageEvent) => events.onMessage(JSON.parse(data), data.length);
   const fail = () => events.onEnd({ reason: "the shared worker did not start" });
   // The worker of an earlier gateway uses one credential for all tabs, so it must not get any request or token.
   const takeGreeting = ({ data }: MessageEvent) => {
@@ -42,10 +39,7 @@ export function openSharedLink(script: string, name: string, events: LinkEvents)
   };
   return {
     send,
-    probe() {
-      send(probe);
-      return true;
-    },
+    probe: () => send(probe),
     wake: () => port.postMessage('{"@type":"Wake"}'),
     close() {
       worker.onerror = port.onmessage = null;

@@ -48,6 +48,14 @@ export class Subscriptions {
     return this.#groups.size === 0;
   }
 
+  get areLive(): boolean {
+    return this.#readers().every(({ state }) => state === "live");
+  }
+
+  get anySubject(): Subject | undefined {
+    return this.#readers()[0]?.subject;
+  }
+
   has(topic: string): boolean {
     return this.#groups.has(topic);
   }
@@ -176,6 +184,9 @@ export class Subscriptions {
       case "Interrupted":
         for (const reader of this.#group(topicOf(message))) reader.stall();
         break;
+      case "PollDue":
+        this.#subscribe(this.#groups.get(topicOf(message)));
+        break;
       case "Error":
         this.#refuse(message);
         break;
@@ -263,7 +274,7 @@ export class Subscriptions {
   }
 
   /** From where the slowest of them stands. */
-  #subscribe(group: ReadonlySet<Reader>, mayLoadInBulk = true, search?: Start): void {
+  #subscribe(group: ReadonlySet<Reader> = new Set(), mayLoadInBulk = true, search?: Start): void {
     const ref = this.#channel.nextRef();
     let slowest: Reader | undefined;
     for (const reader of group) {

@@ -54,9 +54,24 @@ export const startTimeout: Timer = (delayMs, act) => {
   return () => cancel();
 };
 
-/** Runs `work` with a signal like that of `AbortSignal.timeout`, but based on `startTimeout`. */
-export function withTimeout<T>(delayMs: number, work: (signal: AbortSignal) => Promise<T>) {
+/** Returns a function that starts a timeout in place of the previous one. Without a delay, it only stops it. */
+export function watchdog(act: () => void): (delayMs?: number) => void {
+  let cancel: Cancel | undefined;
+  return (delayMs) => {
+    cancel?.();
+    if (delayMs) cancel = startTimeout(delayMs, act);
+  };
+}
+
+/** Runs `work` with a signal that aborts after `delayMs` without a call of `onProgress`. */
+export function withTimeout<T>(
+  delayMs: number,
+  work: (signal: AbortSignal, onProgress: () => void) => Promise<T>,
+) {
   const timeout = new AbortController();
-  const abort = () => timeout.abort(new DOMException("the request timed out", "TimeoutError"));
-  return work(timeout.signal).finally(startTimeout(delayMs, abort));
+  const watch = watchdog(() =>
+    timeout.abort(new DOMException("the request timed out", "TimeoutError")),
+  );
+  watch(delayMs);
+  return work(timeout.signal, () => watch(delayMs)).finally(watch);
 }

@@ -304,6 +304,8 @@ export interface ConnectionStatus {
   readonly state: ConnectionState;
   /** The transport in use, or being tried. */
   readonly transport?: "websocket" | "sse";
+  /** True while the client polls, because neither a WebSocket nor SSE delivers. `transport` is then `sse`. */
+  readonly polling?: boolean;
   /** The time of the next connection attempt, in milliseconds since 1970. Set in the states `waiting` and `offline`. */
   readonly retryAt?: number;
   /** Why the last connection ended. The text is meant for people and may change. */
@@ -509,7 +511,7 @@ export interface ClientOptions {
    * The client calls the function for each connection.
    */
   readonly ticket?: () => string | Promise<string>;
-  /** `auto` (the default) uses a WebSocket, and falls back to SSE if the WebSocket cannot connect. */
+  /** `auto` (the default) uses the first of WebSocket, SSE and polling that delivers. */
   readonly transport?: "auto" | "websocket" | "sse";
   /**
    * The WebSocket class to use, such as that of the `ws` package. In Node before version 22, the client otherwise uses

@@ -1,5 +1,5 @@
 import { unreachable } from "./errors.js";
-import type { Link, LinkEvents } from "./link.js";
+import type { Link, LinkEvents, Parse } from "./link.js";
 import { encode, probe, type ServerMessage } from "./wire.js";
 
 /** What is used of a WebSocket: browsers, Node and the package `ws` have it alike. */
@@ -18,18 +18,17 @@ const broken = 1006;
 const tooLarge = 1009;
 const expired = 4401;
 
-export function openWebSocket(url: string, Socket: SocketClass, events: LinkEvents): Link {
+export function openWebSocket(
+  url: string,
+  Socket: SocketClass,
+  parse: Parse,
+  events: LinkEvents,
+): Link {
   const socket = new Socket(url);
-  let isOpen = false;
-  socket.onopen = () => {
-    isOpen = true;
-    events.onAlive();
-    events.onReady();
-  };
+  socket.onopen = events.onReady;
   socket.onmessage = ({ data }) => {
     const text = String(data);
-    events.onAlive();
-    events.onMessage(JSON.parse(text) as ServerMessage, text.length);
+    events.onMessage(parse(text) as ServerMessage, text.length);
   };
   socket.onclose = ({ code, reason }) => {
     events.onEnd({
@@ -42,10 +41,7 @@ export function openWebSocket(url: string, Socket: SocketClass, events: LinkEven
   const send: Link["send"] = (message) => socket.send(encode(message));
   return {
     send,
-    probe() {
-      if (isOpen) send(probe);
-      return isOpen;
-    },
+    probe: () => send(probe),
     close() {
       socket.onopen = socket.onmessage = socket.onclose = null;
       socket.close();

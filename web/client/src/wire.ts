@@ -124,6 +124,8 @@ export type ServerMessage =
   | News
   /** It goes on by itself, and says so with another `Subscribed`. Only the worker of several tabs says this. */
   | (Subject & { readonly "@type": "Interrupted" })
+  /** A poll serves a request with one page. This asks for the request that continues from there. */
+  | (Subject & { readonly "@type": "PollDue" })
   | Refusal
   | Answer
   /** What the worker of several tabs tells besides: the state of its connection, and that it needs another token. */

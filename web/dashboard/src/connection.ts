@@ -15,7 +15,6 @@ export function describeConnection(
   reach: Reach,
   live: ConnectionStatus,
   { isWanted }: Access,
-  isPolling: boolean,
 ): ConnectionWords {
   if (live.state === "offline")
     return { tone: "bad", words: "Offline", detail: "This device has no network connection." };
@@ -52,7 +51,7 @@ export function describeConnection(
       return {
         tone: "good",
         words: "Connected",
-        detail: isPolling
+        detail: live.polling
           ? "The WebSocket connection failed, so the dashboard polls the gateway every second."
           : "Receiving live events over WebSocket.",
       };

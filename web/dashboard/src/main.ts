@@ -1,6 +1,7 @@
 // Puts the page together: its header, and the view that the address names.
 
 import { createClient } from "@streamld/client";
+import type { InternalOptions } from "../../client/src/settings.js";
 import { showActivity } from "./activity/activity_view.js";
 import { noHistory, record } from "./activity/history.js";
 import { parseMetrics } from "./activity/metrics.js";
@@ -18,8 +19,7 @@ import {
   shareToken,
   signIn,
 } from "./gateway/access.js";
-import { isPolling, LiveSocket } from "./gateway/live_socket.js";
-import { quotingFetch } from "./gateway/quoting_fetch.js";
+import { parseKeepingPayloads } from "./gateway/event_text.js";
 import { reach, readText } from "./gateway/rest.js";
 import { showOverview } from "./overview/overview_view.js";
 import { showReaders } from "./readers/readers_view.js";
@@ -30,19 +30,17 @@ import { guardWithForm } from "./token_form.js";
 
 const page = new AbortController().signal; // Never aborted: what lives as long as the page.
 shareToken(page);
-const app: App = {
-  // Whoever looks at the page waits for it, so it tries more often than a program would. Each tab has a connection of its
-  // own: a browser allows many WebSockets, and a shared one would send every tail through a worker.
-  client: createClient({
-    url: new URL(".", document.baseURI),
-    retry: { maximum: 3000 },
-    token: currentToken,
-    transport: "websocket",
-    WebSocket: LiveSocket,
-    fetch: quotingFetch,
-  }),
-  history: new Observable(noHistory),
+// Somebody is waiting for the page, so it retries more often than a program would. Each tab has its own connection,
+// because a shared one would send every tail through a worker.
+const clientOptions: InternalOptions = {
+  url: new URL(".", document.baseURI),
+  retry: { maximum: 3000 },
+  token: currentToken,
+  // With SSE, six tabs would use all of a browser's HTTP/1.1 connections.
+  transports: ["websocket", "polling"],
+  parse: parseKeepingPayloads,
 };
+const app: App = { client: createClient(clientOptions), history: new Observable(noHistory) };
 const outlet = element("main", "page");
 const links: readonly (readonly [Route["view"], HTMLAnchorElement])[] = [
   ["overview", element("a", "top__link", { href: "#/overview" }, "Overview")],
@@ -130,7 +128,7 @@ function header(): HTMLElement {
   const detail = element("p", "connection__detail");
   const connection = element("div", "connection", { role: "status" }, words, detail);
   const tell = () => {
-    const said = describeConnection(reach.value, app.client.status, access.value, isPolling.value);
+    const said = describeConnection(reach.value, app.client.status, access.value);
     setAttribute(connection, "data-tone", said.tone);
     setText(words, said.words);
     // What is wrong stands there for all to see; the rest is for whoever points at it.

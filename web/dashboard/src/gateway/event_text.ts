@@ -51,6 +51,15 @@ export function readPage(page: string): PageText {
   return { ...rest, events: page.slice(begin + opening.length, end) };
 }
 
+/** Parses a WebSocket message, a page, or a line of a range for the client. */
+export function parseKeepingPayloads(json: string): unknown {
+  if (json.startsWith('{"streamId"')) return readEnvelope(json);
+  if (json.startsWith('{"@type":"ReplicationFrame"')) return JSON.parse(quotePayload(json, 2));
+  if (!json.startsWith('{"stream"')) return JSON.parse(json);
+  const page = readPage(json);
+  return { ...page, events: envelopesOf(page.events).map(readEnvelope) };
+}
+
 /** Parts what `readPage` has found. Only braces outside of strings count. */
 export function envelopesOf(events: string): readonly string[] {
   const found: string[] = [];

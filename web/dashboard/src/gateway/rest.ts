@@ -1,9 +1,11 @@
 // What the gateway answers to plain requests. Addresses are relative to the page, which may lie behind a proxy's prefix.
 
+import { uploadMs } from "../../../client/src/timeouts.js";
+import { watchdog } from "../../../client/src/timers.js";
 import { Observable } from "../dom/observable.js";
 import { currentToken, isRestricted, keepToken, refuseToken } from "./access.js";
 
-const patience = 10_000; // Milliseconds until an answer is given up.
+const patience = 10_000; // Milliseconds without progress until a request is aborted.
 
 /** Whether the gateway answered the last time that it was asked. */
 export type Reach =
@@ -87,24 +89,36 @@ async function send(
   { isEndless = false, ...request }: RequestInit & { readonly isEndless?: boolean } = {},
 ): Promise<Response> {
   const late = new AbortController();
-  const timer = setTimeout(() => late.abort(), patience);
+  const watch = watchdog(() => late.abort());
+  watch(patience + uploadMs(request.body?.toString()));
   const ending = signal ? AbortSignal.any([signal, late.signal]) : late.signal;
   const headers = new Headers(request.headers);
   if (token !== undefined) headers.set("Authorization", `Bearer ${token}`);
   try {
     const answer = await fetch(addressOf(path), { ...request, headers, signal: ending });
-    if (isEndless) clearTimeout(timer);
+    if (isEndless) watch();
     // A proxy answers 502 or 504 for a gateway that is away.
     if (answer.status === 502 || answer.status === 504)
       lose(`the proxy returned HTTP ${answer.status}`);
     else if (reach.value.state !== "reached") reach.set({ state: "reached" });
-    return answer;
+    return isEndless ? answer : reportProgress(answer, () => watch(patience));
   } catch (error) {
     if (signal?.aborted) throw error;
     const reason = late.signal.aborted ? "the request timed out" : "no connection";
     lose(reason);
     throw new GatewayError("unreachable", `The gateway cannot be reached: ${reason}.`);
   }
+}
+
+function reportProgress(response: Response, onProgress: () => void): Response {
+  if (response.status !== 200) return response;
+  const observer = new TransformStream<Uint8Array, Uint8Array>({
+    transform(chunk, output) {
+      onProgress();
+      output.enqueue(chunk);
+    },
+  });
+  return new Response(response.body?.pipeThrough(observer), response);
 }
 
 function lose(reason: string): void {

@@ -1,0 +1,87 @@
+// Opens a link on any transport, and tests in the background whether a transport delivers.
+
+import type { Backoff } from "./backoff.js";
+import type { Credentials } from "./credentials.js";
+import { Http, type HttpSettings } from "./http.js";
+import { HttpLink, type HttpLinkHost } from "./http_link.js";
+import type { Link } from "./link.js";
+import { openSharedLink } from "./shared_link.js";
+import { fallbackMs, openingMs, type TransferAllowance } from "./timeouts.js";
+import { startTimeout } from "./timers.js";
+import { openWebSocket, type SocketClass } from "./websocket_link.js";
+import type { Subject } from "./wire.js";
+
+/** `shared` is a worker that has the connection of several tabs. */
+export type Transport = "shared" | "websocket" | "sse" | "polling";
+
+export const usesHttp = (transport?: Transport): transport is "sse" | "polling" =>
+  transport === "sse" || transport === "polling";
+
+export interface Settings extends HttpSettings, Pick<HttpLinkHost, "ticket"> {
+  /** In the order of preference. */
+  readonly transports: readonly Transport[];
+  /** The transport that last worked for any connection of the client. */
+  lastTransport?: Transport;
+  readonly Socket: SocketClass | undefined;
+  /** Tabs with the same name share a worker. */
+  readonly workerName: string;
+  readonly credentials: Credentials;
+  /** Tells the shared worker that the gateway has rejected the credential, before any subscription fails. */
+  readonly onRefused?: ((reason: string) => void) | undefined;
+  readonly retry: Backoff;
+}
+
+/** Obtains the credentials of a link. The caller sends `token` when the link is ready. */
+export async function prepareLink(transport: Transport, settings: Settings) {
+  const { addresses, credentials, ticket, Socket } = settings;
+  const token = transport === "shared" ? undefined : await credentials.current();
+  const query =
+    transport === "websocket" && ticket ? `?ticket=${encodeURIComponent(await ticket())}` : "";
+  const open = (host: Omit<HttpLinkHost, "ticket">): Link => {
+    if (transport === "shared")
+      return openSharedLink(`${addresses.base}streamld/worker.js`, settings.workerName, host);
+    if (usesHttp(transport) || !Socket)
+      return new HttpLink(new Http(settings), transport === "polling", { ...host, ticket });
+    const url = addresses.find("websocket-replication").replace(/^http/, "ws");
+    return openWebSocket(url + query, Socket, settings.parse, host);
+  };
+  return { token, open };
+}
+
+interface Trial {
+  /** SSE can be tested only with a subscription. */
+  readonly subject: Subject | undefined;
+  readonly allowance: TransferAllowance;
+  readonly signal: AbortSignal;
+}
+
+/** Opens a separate link, and resolves to true if the gateway responds on it. */
+export async function delivers(
+  transport: Transport,
+  settings: Settings,
+  { subject, allowance, signal }: Trial,
+): Promise<boolean> {
+  const { token, open } = await prepareLink(transport, settings);
+  if (signal.aborted) return false;
+  return new Promise((resolve) => {
+    const link = open({
+      allowance,
+      firstBytesMs: fallbackMs,
+      onReady() {
+        if (token !== undefined) link.send({ "@type": "Authenticate", token, ref: 0 });
+        if (link.probe) link.probe();
+        else if (subject) link.send({ "@type": "SubscriptionRequest", ...subject, ref: 0 });
+      },
+      onAlive() {},
+      onMessage: (message) => finish(message["@type"] !== "Error"),
+      onEnd: () => finish(),
+    });
+    const finish = (hasDelivered = false) => {
+      cancel();
+      link.close();
+      resolve(hasDelivered);
+    };
+    const cancel = startTimeout(openingMs, finish);
+    signal.onabort = () => finish();
+  });
+}
