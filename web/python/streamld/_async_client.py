@@ -12,6 +12,7 @@ import httpx
 
 from . import _consumer, _publishing, _reader
 from ._async_publish_each import AsyncPublish
+from ._cancellation import CancellableRequest, run_cancellably
 from ._pools import isolate_connections
 from ._records import Event, StoredRange
 from ._session import POOL_LIMITS, Call, Operation, Session, Sleep, Step
@@ -20,8 +21,6 @@ from ._writer import EventKey, Writer, check_source
 P = ParamSpec("P")
 T = TypeVar("T")
 S = TypeVar("S", bound="AsyncSubscription")
-
-CANCEL_AGAIN_SECONDS = 0.1
 
 
 class AsyncSubscription(_reader.ReaderState):
@@ -77,24 +76,6 @@ def reader_method(
         return iterator(client, make_reader(client._session, *args, **kwargs))
 
     return method
-
-
-def cancel_until_done(task: asyncio.Future[T]) -> None:
-    if task.cancel():
-        task.get_loop().call_later(CANCEL_AGAIN_SECONDS, cancel_until_done, task)
-
-
-async def run_cancellably(awaitable: Awaitable[T]) -> T:
-    """Uses a separate task, because anyio, which httpx uses, drops a cancellation that coincides with its own."""
-    task = asyncio.ensure_future(awaitable)
-    outcome = asyncio.gather(task, return_exceptions=True)  # Keeps asyncio from logging an error after a cancellation.
-    try:
-        await asyncio.shield(outcome)
-    except asyncio.CancelledError:
-        cancel_until_done(task)
-        await asyncio.shield(outcome)
-        raise
-    return task.result()
 
 
 class AsyncClient:
@@ -167,4 +148,4 @@ class AsyncClient:
         if isinstance(step, Call):
             result = step.function()
             return await run_cancellably(result) if inspect.isawaitable(result) else result
-        return await run_cancellably(self._http.send(step))
+        return await CancellableRequest().send(self._http, step)

@@ -3,6 +3,7 @@
 import asyncio
 from collections.abc import AsyncIterable, AsyncIterator, Awaitable, Callable, Iterable, Sequence
 
+from ._cancellation import join
 from ._session import Operation
 from ._writer import LEASE_RENEWAL_SECONDS, Writer
 
@@ -39,7 +40,7 @@ class AsyncPublish:
             await self._run(self._writer.finish())
         except (Exception, asyncio.CancelledError, KeyboardInterrupt) as error:
             sender.cancel()
-            await asyncio.wait([sender])
+            await join(sender)
             await self._run(self._writer.fail(error))
             raise
 

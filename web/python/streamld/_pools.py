@@ -12,12 +12,14 @@ import asyncio
 import copy
 import os
 import threading
-from collections.abc import AsyncGenerator, Awaitable, Iterator
+from collections.abc import AsyncGenerator, Iterator
 from contextlib import suppress
 from typing import Any
 from weakref import WeakKeyDictionary
 
 import httpx
+
+from ._async_pool import AsyncPool
 
 # The lists and the lock of a pool, under their names in httpcore 0.16 and 1.0. The other attributes are settings.
 POOL_STATE = {"_connections", "_optional_thread_lock", "_pool", "_pool_lock", "_requests"}
@@ -71,7 +73,7 @@ class ProcessPools:
         self.close()
 
 
-async def close_when_finalized(pool: Any) -> AsyncGenerator[None, None]:
+async def close_when_finalized(pool: AsyncPool) -> AsyncGenerator[None, None]:
     """A loop finalizes a started generator when the loop shuts down, or when the generator loses its last reference."""
     pid = os.getpid()
     try:
@@ -81,21 +83,13 @@ async def close_when_finalized(pool: Any) -> AsyncGenerator[None, None]:
             await pool.aclose()
 
 
-async def discard_if_cancelled(pool: Any, request: object, step: Awaitable[Any]) -> Any:
-    """httpcore 0.16 and 1.0 can leak a cancelled request's socket. In 0.16, the request can also block later ones."""
-    try:
-        return await step
-    except asyncio.CancelledError:
-        pool._requests = [queued for queued in pool._requests if queued.request is not request]
-        unassigned = set(pool.connections) - {queued.connection for queued in pool._requests}
-        for connection in [each for each in unassigned if not (each.is_available() or each.is_closed())]:
-            await connection.aclose()
-        raise
+class PoolKey:
+    """The weak key of one client's pool in each loop."""
 
 
-def pools_of_running_loop() -> WeakKeyDictionary[object, tuple[Any, AsyncGenerator[None, None]]]:
+def pools_of_running_loop() -> WeakKeyDictionary[PoolKey, tuple[AsyncPool, AsyncGenerator[None, None]]]:
     """Connections refer to their loop, so storing them anywhere but in the loop would keep a discarded loop alive."""
-    attributes: dict[str, WeakKeyDictionary[object, Any]] = vars(asyncio.get_running_loop())
+    attributes: dict[str, WeakKeyDictionary[PoolKey, Any]] = vars(asyncio.get_running_loop())
     return attributes.setdefault(f"_streamld_pools_{os.getpid()}", WeakKeyDictionary())
 
 
@@ -105,18 +99,15 @@ class LoopPools:
     def __init__(self, original: Any) -> None:
         self._original = original
         self._original_pid = os.getpid()
-        self._template = empty_copy(original)  # Also the weak key of this client's pool in each loop.
+        self._key = PoolKey()
 
-    async def handle_async_request(self, request: object) -> Any:
+    async def handle_async_request(self, request: Any) -> Any:
         pool = await self._current_pool()
-        response = await discard_if_cancelled(pool, request, pool.handle_async_request(request))
-        if close := getattr(response.stream, "aclose", None):
-            response.stream.aclose = lambda: discard_if_cancelled(pool, request, close())
-        return response
+        return await pool.handle_async_request(request)
 
     async def aclose(self) -> None:
-        _, finalizer = pools_of_running_loop().pop(self._template, (None, None))
-        self._template = empty_copy(self._original)  # Dropping the key makes the other loops finalize their pools.
+        _, finalizer = pools_of_running_loop().pop(self._key, (None, None))
+        self._key = PoolKey()  # Dropping the key makes the other loops finalize their pools.
         if finalizer:
             await finalizer.aclose()
         if os.getpid() == self._original_pid:
@@ -129,14 +120,14 @@ class LoopPools:
     async def __aexit__(self, *exception: object) -> None:
         await self.aclose()
 
-    async def _current_pool(self) -> Any:
-        pools, template = pools_of_running_loop(), self._template
-        if template not in pools:
-            pool = empty_copy(template)
+    async def _current_pool(self) -> AsyncPool:
+        pools, key, original = pools_of_running_loop(), self._key, self._original
+        if key not in pools:
+            pool = AsyncPool(original.create_connection, original._max_connections, original._max_keepalive_connections)
             finalizer = close_when_finalized(pool)
-            pools[template] = pool, finalizer
+            pools[key] = pool, finalizer
             await anext(finalizer)
-        return pools[template][0]
+        return pools[key][0]
 
 
 def find_transports(candidates: list[object]) -> Iterator[Any]:
