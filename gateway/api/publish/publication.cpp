@@ -123,6 +123,23 @@ read_key(std::optional<std::string_view> header, const std::string* query) {
     return query.empty();
 }
 
+/// Accepts the content types under which a single JSON event is accepted.
+void choose_elements(const net::request& head, publication& wanted) {
+    if (wanted.body == body_kind::tombstone || wanted.wants_cloud_events ||
+        head.find("ce-specversion"))
+        throw problem(
+            kind::invalid_parameter, "`each=element` cannot be used for a tombstone or a CloudEvent"
+        );
+    if (wanted.body == body_kind::text) wanted.request.content_type = store::default_content_type;
+    if (wanted.request.is_batch || !store::is_json_type(wanted.request.content_type))
+        throw problem(
+            kind::unsupported_media_type,
+            "`each=element` requires a JSON array with the Content-Type application/json"
+        );
+    wanted.body = body_kind::elements;
+    wanted.request.is_batch = true;
+}
+
 void read_publish_options(const net::request& head, const parameters& query, publication& wanted) {
     wanted.request.closes = query.flag("close");
     const bool is_tombstone = query.flag("tombstone");
@@ -140,6 +157,8 @@ void read_publish_options(const net::request& head, const parameters& query, pub
     if (wanted.wants_cloud_events && wanted.request.content_type == cloud_batch_type)
         wanted.request.is_batch = true;
     if (is_tombstone) wanted.body = body_kind::tombstone;
+    if (const auto* each = query.find("each"); each != nullptr && *each == "element")
+        choose_elements(head, wanted);
     wanted.request.idempotency_key = read_idempotency_key(single_header(head, "Idempotency-Key"));
     wanted.condition = read_head_condition(head);
 }
@@ -248,7 +267,9 @@ void add_events(publication& wanted, std::string body, const settings& limits) {
         return add_tombstone(wanted.request, wanted.key, !body.empty() || wanted.is_snapshot);
     if (body.empty() && wanted.request.closes) return check_close(wanted);
     if (wanted.request.is_batch) {
-        wanted.request.events = read_lines(body, wanted, limits);
+        wanted.request.events = wanted.body == body_kind::elements
+                                    ? read_array(body, wanted, limits)
+                                    : read_lines(body, wanted, limits);
         return;
     }
     if (body.empty())

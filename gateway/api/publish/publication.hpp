@@ -23,6 +23,7 @@ enum class body_kind {
     form,           // What `curl -d` and webhooks send: JSON, or the field `payload` with it.
     lines,          // NDJSON, a payload a line.
     envelope_lines, // NDJSON, {"payload":...,"key"?,"isSnapshot"?} a line.
+    elements,       // A JSON array of payloads, for each=element.
     tombstone,      // None: the event says that its key is deleted.
 };
 
@@ -63,6 +64,10 @@ void add_tombstone(
 /// The events of an NDJSON body. Fills `wanted.last_lines`.
 [[nodiscard]] std::vector<store::new_event>
 read_lines(std::string_view body, publication& wanted, const settings& limits);
+
+/// The events of a JSON array, one for each element.
+[[nodiscard]] std::vector<store::new_event>
+read_array(std::string_view body, const publication& wanted, const settings& limits);
 
 /// The event of one NDJSON line that is not blank. `number` identifies the line in errors.
 [[nodiscard]] store::new_event read_line(

@@ -223,6 +223,40 @@ read_lines(std::string_view body, publication& wanted, const settings& limits) {
     return events;
 }
 
+std::vector<store::new_event>
+read_array(std::string_view body, const publication& wanted, const settings& limits) {
+    body = without_byte_order_mark(body);
+    if (const auto check = store::check_json(body, store::json_depth_max + 1); !check)
+        throw problem(
+            kind::invalid_payload, "the body is not valid JSON: " + describe_fault(body, check)
+        );
+    if (!trimmed(body, " \t\r\n").starts_with('['))
+        throw problem(
+            kind::invalid_payload,
+            "`each=element` requires a JSON array; if the array is in a field, extract it with jq "
+            ".FIELD"
+        );
+    const auto elements = read_elements(body, limits.batch_events_max + 1);
+    if (elements.empty()) throw problem(kind::invalid_payload, "the array contains no events");
+    if (elements.size() > limits.batch_events_max)
+        throw problem(
+            kind::payload_too_large,
+            "the array exceeds the limit of " + std::to_string(limits.batch_events_max) +
+                " events; publish it in parts with jq -c '.[]' | streamld publish STREAM --ndjson"
+        );
+    std::vector<store::new_event> events;
+    for (const std::string_view element : elements) {
+        if (element.size() > limits.payload_bytes_max)
+            throw problem(
+                kind::payload_too_large,
+                "element " + std::to_string(events.size() + 1) + " exceeds the limit of " +
+                    std::to_string(limits.payload_bytes_max) + " bytes"
+            );
+        events.emplace_back(std::string(element), wanted.key, wanted.is_snapshot).is_checked = true;
+    }
+    return events;
+}
+
 std::optional<addressed_event> addressed_event_reader::next() {
     if (rest_.empty()) refuse_empty_batch();
     const line_place place(++line_, "");

@@ -39,7 +39,7 @@ bool needs_whole_body(const exchange& request) {
 
 split_format choose_split_format(const exchange& request, const publication& wanted) {
     if (const auto* each = request.query.find("each"); each != nullptr && *each != "line")
-        throw problem(kind::invalid_parameter, "`each` must be `line` or `body`");
+        throw problem(kind::invalid_parameter, "`each` must be `line`, `element` or `body`");
     if (needs_whole_body(request))
         throw problem(
             kind::invalid_parameter,
@@ -156,7 +156,8 @@ private:
 } // namespace
 
 [[gnu::flatten]] bool is_streaming_publish(const exchange& request) {
-    if (const auto each = find_in_query(request.raw_query(), "each")) return *each != "body";
+    if (const auto each = find_in_query(request.raw_query(), "each"))
+        return *each != "body" && *each != "element";
     return has_event_stream_body(request) && request.request().has_body &&
            !needs_whole_body(request);
 }
