@@ -66,6 +66,21 @@ const auto follow_names = [] {
 }();
 const auto replication_names = with_read_options({"stream", "match", "heartbeat", "ref"});
 constexpr std::string_view activity_names[] = {"from", "until", "steps"};
+constexpr std::string_view pattern_bucket_names[] = {
+    "match",
+    "prefix",
+    "field",
+    "by",
+    "time",
+    "since",
+    "until",
+    "step",
+    "steps",
+    "limit",
+    "key",
+    "key-prefix",
+    "where"};
+constexpr auto bucket_names = std::span(pattern_bucket_names).subspan(2);
 constexpr std::string_view timed_names[] = {"events", "silence"};
 
 constexpr bool work = true;
@@ -110,6 +125,7 @@ const route table[] = {
      event_forms},
     {"PUT", "/streams/{s}/lease", right::publish, lease_names, lease_stream, work},
     {"GET", "/streams/{s}/activity", right::subscribe, activity_names, tell_activity},
+    {"GET", "/streams/{s}/buckets", right::subscribe, bucket_names, get_buckets, work},
     {"GET", "/streams/{s}/retention", right::subscribe, {}, get_rule},
     {"PUT", "/streams/{s}/retention", right::admin, rule_names, set_rule, work},
     {"DELETE", "/streams/{s}/retention", right::admin, rule_names, remove_rule, work},
@@ -126,6 +142,7 @@ const route table[] = {
     {"DELETE", "/consumers/{c}", right::admin, pattern_names, forget_pattern_consumer, work},
     {"GET", "/events", right::subscribe, follow_names, follow_streams, work, follow_forms},
     {"POST", "/events", right::publish, {}, publish_to_many, work},
+    {"GET", "/events/buckets", right::subscribe, pattern_bucket_names, get_buckets, work},
     {"GET", "/subscriptions", right::admin, subscription_names, list_subscriptions},
     {"GET", "/replication", right::by_handler, replication_names, answer_replication, work},
     {"GET", "/retention", right::admin, rule_list_names, list_rules},
@@ -143,6 +160,7 @@ const route table[] = {
     {"GET", "/streamld/status", right::monitor, {}, get_status},
     {"GET", "/streamld/client.js", right::public_, {}, get_client},
     {"GET", "/streamld/collection.js", right::public_, {}, get_collection},
+    {"GET", "/streamld/chart.js", right::public_, {}, get_chart},
     {"GET", "/streamld/worker.js", right::public_, {}, get_worker},
     {"GET", "/streamld/client.tgz", right::public_, {}, get_package},
     {"GET", "/streamld/context.jsonld", right::public_, {}, get_context},

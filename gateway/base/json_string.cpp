@@ -4,6 +4,7 @@
 
 #include <array>
 #include <charconv>
+#include <cmath>
 
 namespace streamld {
 
@@ -40,6 +41,14 @@ void append_on_one_line(std::string& out, std::string_view json) {
         for (std::size_t at = out.find(line_break, begin); at != std::string::npos;
              at = out.find(line_break, at + 1))
             out[at] = ' ';
+}
+
+std::string json_number(double value) {
+    // Without this choice, 100000 would become 1e+05.
+    const bool is_moderate = std::abs(value) >= 1e-6 && std::abs(value) < 1e21;
+    const auto format = is_moderate ? std::chars_format::fixed : std::chars_format::general;
+    std::array<char, 32> text{};
+    return {text.data(), std::to_chars(text.begin(), text.end(), value, format).ptr};
 }
 
 void append_integer(std::string& out, std::int64_t value) {

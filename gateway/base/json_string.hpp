@@ -26,6 +26,9 @@ void append_on_one_line(std::string& out, std::string_view json);
 
 void append_integer(std::string& out, std::int64_t value);
 
+/// The shortest text that parses to `value`, which must be finite.
+[[nodiscard]] std::string json_number(double value);
+
 /// `{"a":1,...}` one member at a time, in the order of the calls. close() ends the object.
 class json_object {
 public:

@@ -129,12 +129,18 @@ std::optional<std::int64_t> parse_moment(std::string_view text, std::int64_t now
     if (const auto moment = read_age(text.substr(is_age ? 1 : 0), now); moment || is_age)
         return moment;
     if (const auto number = read_number(text)) return *number;
+    const auto moment = parse_date_time(text);
+    if (!moment) return std::nullopt;
+    return std::max<std::int64_t>(*moment, 0);
+}
+
+std::optional<std::int64_t> parse_date_time(std::string_view text) noexcept {
     moment_reader from(text);
     std::int64_t moment = read_day(from);
     if (from.take_one_of("Tt ") != 0) moment += read_time(from);
     moment -= read_zone(from);
     if (from.has_failed() || !from.is_at_end()) return std::nullopt;
-    return std::max<std::int64_t>(moment, 0);
+    return moment;
 }
 
 } // namespace streamld

@@ -24,4 +24,7 @@ namespace streamld {
 [[nodiscard]] std::optional<std::int64_t>
 parse_moment(std::string_view text, std::int64_t now) noexcept;
 
+/// Only the first of those forms. A time before 1970 is negative.
+[[nodiscard]] std::optional<std::int64_t> parse_date_time(std::string_view text) noexcept;
+
 } // namespace streamld

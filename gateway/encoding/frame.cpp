@@ -139,12 +139,16 @@ std::string_view frame_block::bytes(std::size_t from, std::size_t to) const noex
 }
 
 store::event_view frame_block::event(std::size_t i) const noexcept {
-    const std::string_view frame = bytes(i, i + 1);
+    return decode_stored(bytes(i, i + 1));
+}
+
+store::event_view decode_stored(std::string_view frame) noexcept {
     store::event_view stored;
     std::memcpy(static_cast<void*>(&stored), frame.data(), sizeof stored);
-    stored.key = key(i);
-    stored.content_type = frame.substr(sizeof stored, stored.content_type.size());
-    stored.payload = frame.substr(sizeof stored + stored.content_type.size());
+    frame.remove_prefix(sizeof stored);
+    stored.key = frame.substr(0, stored.key.size());
+    stored.content_type = frame.substr(stored.key.size(), stored.content_type.size());
+    stored.payload = frame.substr(stored.key.size() + stored.content_type.size());
     return stored;
 }
 
@@ -195,9 +199,10 @@ void block_builder::encode(
         append_envelope(out, event, format_.is_jsonld());
         break;
     case framing::stored:
+    case framing::scanned:
         // The copied views supply only their lengths.
         out.append(reinterpret_cast<const char*>(&stored), sizeof stored);
-        out.append(stored.content_type).append(stored.payload);
+        out.append(stored.key).append(stored.content_type).append(stored.payload);
         break;
     case framing::payload:
         out += event.payload;

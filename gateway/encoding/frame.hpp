@@ -31,7 +31,8 @@ enum class framing : std::uint8_t {
     line,              // One EventEnvelope and a line feed (NDJSON).
     item,              // One EventEnvelope (the events of a page).
     payload,           // The bytes that were published, and nothing else.
-    stored, // Never sent. It carries events to the tails of views; see frame_block::event().
+    stored,            // Never sent. It carries events to the tails of views; see decode_stored().
+    scanned,           // The same bytes, for a sink that examines the events itself.
 };
 
 /// What a frame contains.
@@ -60,6 +61,9 @@ struct wire_format {
     friend constexpr auto operator<=>(const wire_format&, const wire_format&) = default;
 };
 
+/// For framing::stored and framing::scanned. The result refers to `frame`.
+[[nodiscard]] store::event_view decode_stored(std::string_view frame) noexcept;
+
 /// A view of frames. Behind a block_ptr, it shares one allocation with everything that it refers
 /// to, because memory that one thread allocates and another frees is expensive.
 class frame_block {
@@ -86,7 +90,7 @@ public:
         return keys_.substr(entries_[i].key_begin, entries_[i].key_bytes);
     }
 
-    /// Only for framing::stored. The result refers to this block.
+    /// See decode_stored().
     [[nodiscard]] store::event_view event(std::size_t i) const noexcept;
 
     /// Frames [from, to) as one piece.

@@ -91,6 +91,12 @@ std::optional<std::string> normalized_scalar(std::string_view text) {
 
 } // namespace
 
+bool is_json_pointer(std::string_view text) {
+    for (auto at = text.find('~'); at != std::string_view::npos; at = text.find('~', at + 1))
+        if (text.substr(at, 2) != "~0" && text.substr(at, 2) != "~1") return false;
+    return text.empty() || text.starts_with('/');
+}
+
 std::string_view value_at_pointer(std::string_view text, std::string_view pointer) {
     text = trimmed(text, white);
     for (std::size_t at = 0; at < pointer.size();) {

@@ -38,6 +38,8 @@ read_elements(std::string_view text, std::size_t count_max = SIZE_MAX);
 /// surrogate.
 [[nodiscard]] std::optional<std::string> string_value(std::string_view raw);
 
+[[nodiscard]] bool is_json_pointer(std::string_view text);
+
 /// The text of the value at a JSON Pointer in valid JSON, or an empty string if there is none.
 [[nodiscard]] std::string_view value_at_pointer(std::string_view text, std::string_view pointer);
 

@@ -11,7 +11,13 @@ std::string search_cursor::text() const {
 std::string read_notice::join(std::string_view separator) const {
     // In the order of store::omission.
     constexpr std::array names{
-        "trimmed", "compacted", "rows-lost", "snapshot-trimmed", "search-stopped", "stale"};
+        "trimmed",
+        "compacted",
+        "rows-lost",
+        "snapshot-trimmed",
+        "search-stopped",
+        "series-omitted",
+        "stale"};
     static_assert(names.size() == static_cast<std::size_t>(omission::stale) + 1);
     std::string text;
     for (std::size_t i = 0; i < names.size(); ++i)

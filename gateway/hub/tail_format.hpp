@@ -21,7 +21,8 @@ struct tail_format : wire_format {
     tail_format(wire_format format, const view_options& wanted) : wire_format(format) {
         // A long-poll or a range is too short-lived to fill a tail for its key, so it selects the
         // key's frames from the plain tail. A subscriber would be woken by every event there.
-        const bool is_short_lived = how == framing::item || how == framing::line;
+        const bool is_short_lived =
+            how == framing::item || how == framing::line || how == framing::scanned;
         if (!wanted.is_simple() || (wanted.is_filtered() && !is_short_lived))
             view = std::make_shared<const view_options>(wanted);
     }

@@ -8,6 +8,7 @@
 #include <boost/asio/post.hpp>
 
 #include <algorithm>
+#include <poll.h>
 #include <utility>
 
 namespace streamld::net {
@@ -410,6 +411,11 @@ void http_connection::discard_from_peer() {
         return;
     }
     watch_peer();
+}
+
+bool http_connection::has_client_left() {
+    pollfd peer{link_->socket.native_handle(), POLLRDHUP, 0};
+    return ::poll(&peer, 1, 0) > 0;
 }
 
 void http_connection::begin_drain() {

@@ -86,6 +86,8 @@ public:
     bool make_room(wire::clock::time_point now) noexcept override;
 
     /// Before the first request, it applies to that request, and shortens the wait for it.
+    [[nodiscard]] bool has_client_left() override;
+
     void close_after_response() noexcept override { outlook_ = outlook::last_request; }
 
     void turn_away() noexcept override { outlook_ = outlook::turned_away; }

@@ -30,6 +30,9 @@ public:
     virtual boost::asio::awaitable<body_part>
     read_body_part(std::string& into, std::chrono::milliseconds wait) = 0;
 
+    /// For a handler that works for long before it responds. It can cost a system call.
+    [[nodiscard]] virtual bool has_client_left() { return out().is_closed(); }
+
     /// Reserves memory for a whole response of up to `bytes`, so that the concurrent requests of
     /// one connection cannot fill the gateway's memory. If it returns false, await reserve().
     [[nodiscard]] virtual bool try_reserve(std::size_t /*bytes*/) { return true; }

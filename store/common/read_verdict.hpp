@@ -17,6 +17,7 @@ enum class omission : std::uint8_t {
     rows_lost,
     snapshot_trimmed,
     search_stopped,
+    series_omitted, // A read of buckets has more series than its limit.
     stale,
 };
 

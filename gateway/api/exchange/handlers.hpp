@@ -15,6 +15,7 @@ answer_t publish_events(exchange& request);  // POST   /streams/{s}/events
 answer_t publish_to_many(exchange& request); // POST   /events
 answer_t trim_events(exchange& request);     // DELETE /streams/{s}/events
 answer_t get_event(exchange& request);       // GET    /streams/{s}/events/{n}
+answer_t get_buckets(exchange& request);     // GET    /streams/{s}/buckets, /events/buckets
 answer_t tell_activity(exchange& request);   // GET    /streams/{s}/activity
 answer_t list_consumers(exchange& request);  // GET    /streams/{s}/consumers
 answer_t get_consumer(exchange& request);    // GET    /streams/{s}/consumers/{c}
@@ -51,6 +52,7 @@ answer_t get_asset(exchange& request);         // GET    /assets/{file}
 answer_t get_example(exchange& request);       // GET    /examples/{file}
 answer_t get_client(exchange& request);        // GET    /streamld/client.js
 answer_t get_collection(exchange& request);    // GET    /streamld/collection.js
+answer_t get_chart(exchange& request);         // GET    /streamld/chart.js
 answer_t get_worker(exchange& request);        // GET    /streamld/worker.js
 answer_t get_package(exchange& request);       // GET    /streamld/client.tgz
 answer_t explain_problem(exchange& request);   // GET    /problems/{slug}

@@ -59,7 +59,8 @@ parameters::parameters(std::string_view query, std::span<const std::string_view>
         if (std::find(known.begin(), known.end(), name) == known.end())
             throw unknown_name(name, known);
         // `key` can be repeated where it is a filter, but not in a publish.
-        const bool is_repeatable = name == "stream" || name == "where" ||
+        const bool is_repeatable = name == "stream" || name == "where" || name == "field" ||
+                                   name == "by" ||
                                    (name == "key" && std::ranges::count(known, "where") > 0);
         if (!is_repeatable && find(name) != nullptr)
             throw problem(

@@ -19,7 +19,7 @@ class parameters {
 public:
     /// Parses `a=1&b=%2F`. Names beginning with `_` or `utm_`, `access_token` and `ticket` are
     /// dropped. Throws problem (invalid-parameter) for bad percent-encoding, a parameter given
-    /// twice (except `stream` and filters), or an unknown one.
+    /// twice (except `stream`, `field`, `by` and filters), or an unknown one.
     parameters() = default;
     parameters(std::string_view query, std::span<const std::string_view> known);
 

@@ -5,9 +5,9 @@
 #include "api/exchange/handlers.hpp"
 #include "api/publish/publication.hpp"
 #include "api/publish/stream_batches.hpp"
-#include "api/publish/time_slice.hpp"
 #include "api/publish/validate_and_publish.hpp"
 #include "base/json_string.hpp"
+#include "base/time_slice.hpp"
 
 #include <algorithm>
 #include <unordered_map>

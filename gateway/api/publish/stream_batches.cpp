@@ -1,9 +1,9 @@
 #include "api/publish/stream_batches.hpp"
 
 #include "api/exchange/revocation_wait.hpp"
-#include "api/publish/time_slice.hpp"
 #include "base/job_log.hpp"
 #include "base/nursery.hpp"
+#include "base/time_slice.hpp"
 
 #include <boost/asio/this_coro.hpp>
 

@@ -9,7 +9,7 @@ bounded_read::bounded_read(exchange& request, transport by, opened_read opened, 
     : request_(request), client_(live_client_of(request, by)),
       read_(request.shard, client_, std::move(opened), output) {}
 
-boost::asio::awaitable<void> bounded_read::poll(timeout_check has_timed_out) {
+boost::asio::awaitable<ending> bounded_read::poll(timeout_check has_timed_out) {
     has_timed_out_ = std::move(has_timed_out);
     const ending why = co_await run();
     reauthorize(request_);
@@ -17,6 +17,21 @@ boost::asio::awaitable<void> bounded_read::poll(timeout_check has_timed_out) {
         throw problem(
             kind::store_unavailable, "the store cannot be read at the moment; retry later"
         );
+    co_return why;
+}
+
+boost::asio::awaitable<void> bounded_read::scan() {
+    const watchdog::member timer(request_.shard.watchdog, [this](watchdog::clock::time_point) {
+        if (request_.http->has_client_left()) read_.source().stop(ending::client_left);
+    });
+    const ending why = co_await poll(nullptr);
+    if (why == ending::finished || why == ending::gap) co_return;
+    if (why == ending::client_left)
+        throw problem(
+            kind::invalid_request, "the client closed the connection before the response"
+        );
+    if (why == ending::shutdown) throw store::error(store::errc::closed);
+    throw problem(kind::store_unavailable, "the read was interrupted; retry later");
 }
 
 boost::asio::awaitable<void> bounded_read::stream(net::response head, gzip_writer* gzip) {

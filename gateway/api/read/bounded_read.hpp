@@ -17,7 +17,10 @@ public:
 
     /// Fills the sink until the read ends or `has_timed_out`. Throws problem if the client may no
     /// longer read, or if the store has failed.
-    boost::asio::awaitable<void> poll(timeout_check has_timed_out);
+    boost::asio::awaitable<ending> poll(timeout_check has_timed_out);
+
+    /// Like poll(), but also throws if the sink has received neither the whole range nor a gap.
+    boost::asio::awaitable<void> scan();
 
     /// Streams the response. If the read is incomplete, it aborts the response, so the client can
     /// tell. `gzip` is the sink's writer, or null if the response is not compressed.

@@ -5,6 +5,7 @@
 #include "base/json_string.hpp"
 #include "base/split.hpp"
 #include "base/units.hpp"
+#include "encoding/json_members.hpp"
 #include "hub/pattern/pattern_start.hpp"
 #include "store/common/json_text.hpp"
 
@@ -86,12 +87,6 @@ void parse_key_prefix(const std::string& text, subscribe_request& into) {
     into.view.key_prefix = text;
 }
 
-bool is_where_pointer(std::string_view text) {
-    for (auto at = text.find('~'); at != std::string_view::npos; at = text.find('~', at + 1))
-        if (text.substr(at, 2) != "~0" && text.substr(at, 2) != "~1") return false;
-    return text.empty() || text.starts_with('/');
-}
-
 /// True for operators such as `==` and `=>`. mistaken_comparison.hpp covers `>=` and ` = `, whose
 /// first character can also belong to a field's name.
 bool is_other_operator(std::string_view pointer, std::string_view value) {
@@ -108,7 +103,7 @@ void parse_where(const std::string& text, subscribe_request& into) {
         throw problem(kind::invalid_parameter, "`where` must be at most 1024 bytes of UTF-8");
     const auto equals = text.find('=');
     payload_condition condition{.pointer = text.substr(0, equals)};
-    if (equals == std::string::npos || !is_where_pointer(condition.pointer))
+    if (equals == std::string::npos || !is_json_pointer(condition.pointer))
         throw problem(
             kind::invalid_parameter,
             "`where` must be a JSON Pointer, `=` and a value, such as /status=paid; there are no "

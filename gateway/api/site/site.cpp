@@ -120,6 +120,10 @@ answer_t get_collection(exchange& request) {
     co_return module_answer("collection.js", request);
 }
 
+answer_t get_chart(exchange& request) {
+    co_return module_answer("chart.js", request);
+}
+
 answer_t get_worker(exchange& request) {
     co_return module_answer("worker.js", request);
 }

@@ -9,7 +9,7 @@
 
 #include <chrono>
 
-namespace streamld::api {
+namespace streamld {
 
 class time_slice {
 public:
@@ -30,4 +30,4 @@ private:
     clock::time_point end_ = clock::now() + length;
 };
 
-} // namespace streamld::api
+} // namespace streamld
