@@ -222,6 +222,36 @@ describe("a failover between two polls", () => {
   });
 });
 
+describe("a gateway that starts on a standby with lost commits, which is promoted between two polls", () => {
+  async function startOnStandby(t) {
+    const d = await Deployment.start(t, ["--postgres-notify", "off", "--poll-interval", "1m"]);
+    const standby = d.server.standby(t);
+    await d.readTenEvents();
+    await d.stopGateway();
+    await d.replaceServer(standby);
+    await d.gateway.start();
+    assert.equal((await streamInfo(d.gateway, "s")).epoch, d.epoch);
+    return d;
+  }
+
+  test("renews the epochs before its first publish", async (t) => {
+    const d = await startOnStandby(t);
+    await d.server.promote();
+
+    await d.gatewayRecovers();
+
+    assert.match(await d.sql("SELECT key FROM streamld.meta;"), /epochs_renewed/);
+    assert.equal(await d.outcome(), "gap");
+  });
+
+  test("renews the epochs before its first read", async (t) => {
+    const d = await startOnStandby(t);
+    await d.server.promote();
+
+    assert.notEqual(await until(async () => (await call(d.gateway, "GET", at("s"))).json.epoch, "a read"), d.epoch);
+  });
+});
+
 test("an import into the oldest, empty stream keeps all epochs", async (t) => {
   const source = await startGateway(t, { engine: "sqlite" });
   await publish(source, "imported", 1);
