@@ -14,11 +14,11 @@ export async function holdDrain(t, gateway) {
   return () => unfinished.write("1");
 }
 
-/** SIGTERM; resolves once new work is refused. /readyz turns red a moment before that, but only a drain keeps no connection. */
+/** SIGTERM; resolves once new work is refused. /readyz fails and keep-alive ends a moment before that. */
 export async function beginDrain(gateway) {
   gateway.signal("SIGTERM");
-  const ask = () => call(gateway, "GET", "/healthz", { fresh: true, headers: { connection: "keep-alive" } });
-  await until(async () => (await ask()).headers.connection === "close", "the drain begins");
+  const ask = () => call(gateway, "GET", at("drain-probe", "/events?wait=0"), { fresh: true, headers: { connection: "close" } });
+  await until(async () => (await ask()).status === 503, "the drain begins");
 }
 
 /** For whoever expects an end in order: the second that tests usually allow is over at the first halt of a busy machine. */

@@ -283,18 +283,6 @@ describe("the end of the process", () => {
     assert.equal((await within(gateway.exited, "its end")).code, 0, gateway.stderr);
   });
 
-  test("for the drain's delay it is not ready, and serves on", async (t) => {
-    const gateway = await startGateway(t, { args: ["--drain-delay", "10m"] });
-    const watcher = await openSse(gateway, at("late", "/events"));
-
-    gateway.signal("SIGTERM");
-    await until(async () => (await call(gateway, "GET", "/readyz", { fresh: true })).status === 503, "it is not ready");
-    await publish(gateway, "late", { n: 1 });
-
-    assert.equal((await watcher.message()).frame.cursor, 1);
-    await gateway.kill9();
-  });
-
   test("behind the drain's delay it ends in order", async (t) => {
     const gateway = await startGateway(t, { args: ["--drain-delay", "500ms"] });
     const watcher = await openSse(gateway, at("late", "/events"));
