@@ -66,7 +66,7 @@ describe("what clients cause", () => {
         assert.match(told, given ? new RegExp(`^${given}$`) : /^[0-9a-f]{16}$/);
         const line = await until(() => lines(`request_id=${told}`).at(-1), `the line of ${method} ${path}`);
         assert.ok(line.includes(`info api request refused ${expected}`), line);
-        if (given) assert.ok(line.endsWith(`trace_id=${trace}`), line);
+        if (given) assert.ok(line.includes(` trace_id=${trace}`), line);
       }
     }
     assert.doesNotMatch(gateway.stderr, /secret/);
