@@ -124,7 +124,7 @@ awaitable<std::optional<restore_cause>> restore_detector::check(connection& db, 
     database_state now = co_await read_state(db, until);
     // A connection pooler hides an outage, and a table rewrite causes none.
     if (is_verified() && now.instance != known_->instance) outages = ++outages_;
-    awaits_promotion_ = now.is_standby && !is_read_only_;
+    if (now.is_standby && !is_read_only_) awaits_promotion_ = true;
 
     if (!is_verified() && !now.is_standby) now.timeline = co_await read_timeline(db, until);
     auto loss = pending_loss_ ? pending_loss_ : find_rollback(now, journal_head);
@@ -142,8 +142,10 @@ awaitable<std::optional<restore_cause>> restore_detector::check(connection& db, 
     if (loss && may_write) {
         pending_loss_ = loss;
         // A dump that is being loaded would bring its old epochs after the renewal.
-        if (!now.is_complete || (known_ && known_->has_streams && !now.has_streams))
+        if (!now.is_complete || (known_ && known_->has_streams && !now.has_streams)) {
+            awaits_promotion_ = false; // If all streams were lost, only a publish ends this state.
             co_return std::nullopt;
+        }
         co_await renew(db, now, until);
     }
     if (may_write && now.is_complete) {
@@ -152,6 +154,7 @@ awaitable<std::optional<restore_cause>> restore_detector::check(connection& db, 
         if (now.is_writable && !now.timeline.empty() && timeline != now.recorded_timeline)
             co_await record_timeline(db, timeline, until);
     }
+    if (may_write) awaits_promotion_ = false;
     verified_outages_ = outages;
     const bool has_new_epochs = accept(std::move(now));
     if (has_new_epochs && !loss) loss = restore_cause::epochs_changed;

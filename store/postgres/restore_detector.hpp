@@ -60,8 +60,8 @@ public:
     /// True while the server is a standby that lacks observed commits.
     [[nodiscard]] bool is_standby_behind() const noexcept { return awaited_loss_.has_value(); }
 
-    /// True if this engine may write, but the last check found a standby. A promotion keeps the
-    /// connections open, so only another check can detect it.
+    /// True if this engine may write, and has found a standby but not yet verified a primary. A
+    /// promotion keeps the connections open, so only another check can detect it.
     [[nodiscard]] bool awaits_promotion() const noexcept { return awaits_promotion_; }
 
     /// Throws error(errc::unavailable) while this engine cannot resolve a possible loss itself.

@@ -184,9 +184,13 @@ boost::asio::awaitable<void> watcher::look_after_outage(deadline_t until, bool i
             );
         co_await looked_.wait(until);
     }
-    if (!options_.postgres.is_read_only || restores_.is_verified()) co_return;
+    if (restores_.is_verified()) co_return;
+    constexpr const char* unchecked = "the database could not be checked for lost commits";
+    if (restores_.awaits_promotion() && !restores_.is_standby_behind())
+        throw postgres_fault(errc::unavailable, unchecked, "57P03", "it may have been promoted");
+    if (!options_.postgres.is_read_only) co_return;
     restores_.require_no_loss();
-    throw error(errc::unavailable, "the database could not be checked for lost commits");
+    throw error(errc::unavailable, unchecked);
 }
 
 boost::asio::awaitable<void> watcher::look() {

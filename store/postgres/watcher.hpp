@@ -54,8 +54,9 @@ public:
 
     /// At the start, after an outage and after a promotion, the database may lack events. This then
     /// waits for a look, so that the epochs are renewed before a number is assigned or read again.
-    /// A look that fails also ends the wait. Throws error(errc::busy) at the deadline. A read-only
-    /// engine also throws if the look has not verified the database.
+    /// A look that fails also ends the wait. Throws error(errc::busy) at the deadline. An engine
+    /// that is read-only or has found a standby also throws if the look has not verified the
+    /// database.
     boost::asio::awaitable<void> look_after_outage(deadline_t until, bool is_new_connection);
 
     [[nodiscard]] restore_detector& restores() noexcept { return restores_; }

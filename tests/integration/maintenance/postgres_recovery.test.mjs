@@ -244,6 +244,25 @@ describe("a gateway that starts on a standby with lost commits, which is promote
     assert.equal(await d.outcome(), "gap");
   });
 
+  test("neither publishes nor reads while the renewal fails", async (t) => {
+    const d = await startOnStandby(t);
+    // The trigger must exist when the gateway first sees the primary.
+    d.gateway.signal("SIGSTOP");
+    try {
+      await d.server.promote();
+      await d.sql(`CREATE FUNCTION fail() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN RAISE 'refused'; END $$;
+        CREATE TRIGGER fail BEFORE INSERT OR UPDATE ON streamld.meta EXECUTE FUNCTION fail();`);
+    } finally {
+      d.gateway.signal("SIGCONT");
+    }
+
+    assert.equal((await call(d.gateway, "POST", at("s", "/events"), { body: "9" })).status, 503);
+    assert.equal((await call(d.gateway, "GET", at("s"))).status, 503);
+
+    await d.sql("DROP FUNCTION fail CASCADE;");
+    assert.equal(await d.outcome(), "gap");
+  });
+
   test("renews the epochs before its first read", async (t) => {
     const d = await startOnStandby(t);
     await d.server.promote();
