@@ -97,8 +97,10 @@ void log_rejection(const exchange& request, net::response& answer) {
     const log::field status{"status", answer.status};
     const log::field problem{"problem", std::string{answer.problem}};
     const log::field method{"method", std::string{head.method}};
-    // The query is omitted, because it can contain a token.
-    const log::field path{"path", std::string{request.path().substr(0, path_bytes_max)}};
+    // The query is omitted, because it can contain a token. In a mistyped URL, it is part of the
+    // path.
+    const std::size_t path_bytes = std::min(request.path().find('='), path_bytes_max);
+    const log::field path{"path", std::string{request.path().substr(0, path_bytes)}};
     const log::field client{"client", to_string(request.client())};
     const log::field found_by{"request_id", id};
     const bool is_denied = answer.status == 401 || answer.status == 403;

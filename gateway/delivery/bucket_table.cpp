@@ -11,10 +11,11 @@ namespace {
 
 std::int64_t wider_step_ms(std::int64_t step_ms) noexcept {
     using namespace std::chrono_literals;
-    constexpr std::array<std::chrono::milliseconds, 15> steps{
+    constexpr std::array<std::chrono::milliseconds, 15> round_steps{
         5ms, 10ms, 50ms, 100ms, 500ms, 1s, 5s, 10s, 30s, 1min, 5min, 10min, 30min, 1h, 3h};
-    const auto* const wider = std::ranges::upper_bound(steps, std::chrono::milliseconds(step_ms));
-    return wider == steps.end() ? 2 * step_ms : wider->count();
+    const auto* const wider =
+        std::ranges::upper_bound(round_steps, std::chrono::milliseconds(step_ms));
+    return wider == round_steps.end() ? 2 * step_ms : wider->count();
 }
 
 } // namespace

@@ -69,7 +69,8 @@ wire_format page_format(const parameters& query, representation wanted) {
         );
     if (name != nullptr && *name != "ld+json" && *name != "cloudevents")
         throw problem(
-            kind::invalid_parameter, "for a page, `format` must be ld+json or cloudevents"
+            kind::invalid_parameter,
+            "for a page, `format` must be ld+json or cloudevents, or messages for a pattern"
         );
     if (name != nullptr)
         wanted = *name == "ld+json" ? representation::jsonld : representation::cloud_batch;

@@ -117,10 +117,12 @@ boost::asio::awaitable<void> websocket_session::end(std::exception_ptr failure) 
 // The handshake is answered, so a fault is told in a message.
 void websocket_session::begin(websocket_start start) {
     for (auto& result : start.subscriptions) {
-        if (const auto* rejection = std::get_if<problem>(&result))
+        if (const auto* rejection = std::get_if<problem>(&result)) {
+            shard_.client_log.refused_message(who_.address, rejection->log_reason());
             send(rejection->to_message(url_ref_json_));
-        else
+        } else {
             follow(std::get<opened_read>(std::move(result)), url_ref_json_);
+        }
     }
     if (start.has_store_failed) close_after_store_failure();
 }

@@ -50,6 +50,7 @@ const refusals = [
   ["an invalid filter", request("GET", `${events}?where=${marker}`), /`where`/],
   ["an unknown token", post(events, 1, bearer(marker)), /token rejected/],
   ["an unknown token in the URL", anonymous(request("GET", `${events}?access_token=${marker}`)), /token rejected/],
+  ["a query after & instead of ?", post(`${events}&access_token=${marker}`, 1), /path/],
   ["an unparsable header", raw(`POST ${events} HTTP/1.1\r\n${marker} ${marker}`), /header/],
   ["a space in the URL", raw(`POST ${events}?key=${marker} ${marker} HTTP/1.1`), /%20/],
   ["a line of a batch", post(events, `1\n${marker}\n`, ndjson), /line 2: unexpected text/],
