@@ -10,7 +10,7 @@ export interface Backoff {
 export function retryDelay(
   failures: number,
   { minimum, maximum }: Backoff,
-  random: number,
+  random = Math.random(),
 ): number {
   const most = Math.min(maximum, minimum * 2 ** failures);
   return Math.round(failures === 0 ? most * random : (most / 2) * (1 + random));

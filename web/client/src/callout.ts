@@ -7,8 +7,8 @@ export interface Deferred<Value> {
 }
 
 export function deferred<Value>(): Deferred<Value> {
-  let resolve: Deferred<Value>["resolve"] = () => {};
-  let reject: Deferred<Value>["reject"] = () => {};
+  let resolve!: Deferred<Value>["resolve"];
+  let reject!: Deferred<Value>["reject"];
   const promise = new Promise<Value>((onValue, onReason) => {
     resolve = onValue;
     reject = onReason;

@@ -40,7 +40,7 @@ export class Connection {
   readonly #allowance = new TransferAllowance(this);
   readonly #settings: Settings;
   readonly #onStatus: () => void;
-  readonly #timers = new Map<string, Cancel>();
+  readonly #timers = new Map<string | symbol, Cancel>();
   #link: Link | undefined;
   #ranges: Ranges | undefined;
   /** Counts links, so that what was begun for one is not done to the next. */
@@ -48,8 +48,6 @@ export class Connection {
   #transport: Transport = "sse";
   #failures = 0;
   #upgradeTests = 0;
-  /** This link has carried a message. A handshake proves nothing, because a proxy can block everything after it. */
-  #hasDelivered = false;
   /** The gateway has served a request on this link. */
   #wasAdmitted = false;
   #heardAt = 0;
@@ -58,7 +56,8 @@ export class Connection {
     this.#settings = settings;
     this.#onStatus = onStatus;
     this.#traffic = new Traffic({
-      retry: settings.retry,
+      retryLater: (failures, act) =>
+        this.#after(Symbol(), retryDelay(failures, settings.retry), act),
       onLoad: (isIdle) => (isIdle ? this.#rest() : this.#start()),
       onFault: (reason) => this.#lose({ reason }),
       onLive,
@@ -83,10 +82,6 @@ export class Connection {
     this.#shut();
     this.#tell({ state: "closed", ...(error && { reason: error.message }) });
     this.#traffic.end(error);
-  }
-
-  get #transports(): readonly Transport[] {
-    return this.#settings.transports.filter((one) => one !== "shared" || this.requests.canShare);
   }
 
   get #provenTransport(): Transport | undefined {
@@ -117,7 +112,8 @@ export class Connection {
   // ---- links
 
   #connect(): void {
-    const [best = "sse"] = this.#transports;
+    const best =
+      this.#settings.transports.find((one) => one !== "shared" || this.requests.canShare) ?? "sse";
     const proven = this.#provenTransport;
     this.#upgradeTests = 0;
     void this.#open(best !== "shared" && usesHttp(proven) ? proven : best);
@@ -127,7 +123,7 @@ export class Connection {
     this.#shut();
     const attempt = this.#attempt;
     this.#heardAt = 0;
-    this.#hasDelivered = this.#wasAdmitted = false;
+    this.#wasAdmitted = false;
     this.#transport = transport;
     // A failure of the token or ticket function says nothing about the transport.
     let mayBeBlocked = false;
@@ -152,8 +148,11 @@ export class Connection {
         allowance: this.#allowance,
         onReady: () => this.#begin(token),
         onAlive: () => attempt === this.#attempt && this.#hear(),
-        onMessage: (message, size) => this.#take(message, size),
-        onEnd: (end) => this.#lose({ mayBeBlocked: mayBeBlocked && !this.#hasDelivered, ...end }),
+        onMessage: (message, size) => {
+          mayBeBlocked = false;
+          this.#take(message, size);
+        },
+        onEnd: (end) => this.#lose({ mayBeBlocked, ...end }),
       });
     } catch (error) {
       if (attempt === this.#attempt) this.#lose({ reason: String(error), mayBeBlocked });
@@ -173,7 +172,7 @@ export class Connection {
 
   /** An outage of the gateway looks like a blocked transport, so the better ones are tested again once it is serving. */
   #upgradeLater(): void {
-    const transports = this.#transports;
+    const { transports } = this.#settings;
     const better = transports
       .slice(0, transports.indexOf(this.#transport))
       .filter((one) => one !== "shared");
@@ -183,14 +182,18 @@ export class Connection {
     this.#after("upgrade", upgradeDelaysMs[this.#upgradeTests] ?? upgradeIntervalMs, async () => {
       this.#upgradeTests += 1;
       for (const transport of better) {
-        const trial = {
-          subject: this.subscriptions.anySubject,
-          allowance: this.#allowance,
-          signal: over.signal,
-        };
-        const works = await delivers(transport, this.#settings, trial).catch(() => false);
+        const works = await delivers(
+          transport,
+          this.#settings,
+          this.subscriptions.anySubject,
+          this.#allowance,
+          over.signal,
+        ).catch(() => false);
         if (over.signal.aborted) return;
-        if (works) return this.#open(transport);
+        if (!works) continue;
+        this.#settings.lastTransport = transport;
+        void this.#open(transport);
+        return this.#traffic.onLoad(); // An idle connection must still end.
       }
       this.#upgradeLater();
     });
@@ -262,8 +265,10 @@ export class Connection {
       this.#failures = 0;
       this.#wasAdmitted = true;
     }
-    if (!this.#hasDelivered && this.#transport !== "shared") this.#tellTransport("open");
-    this.#hasDelivered = true;
+    const isFromProxy = message["@type"] === "Error" && message.type.startsWith("http-");
+    // Only a message opens a link, because a proxy can block everything after the handshake.
+    if (this.status.state === "connecting" && this.#transport !== "shared" && !isFromProxy)
+      this.#tellTransport("open");
     if (this.#link) this.#dispatch(message, size); // A status listener may have closed the client.
   }
 
@@ -276,6 +281,7 @@ export class Connection {
     else if (type === "Error" && this.#isRefusal(message))
       this.#lose({ reason: message.detail, isRefused: true });
     else this.#traffic.take(message, size);
+    if (type === "CaughtUp") this.#allowance.resetIfDone();
   }
 
   /** A request without a token fails alone: a ticket or anonymous access may be enough for the others. */
@@ -321,10 +327,7 @@ export class Connection {
     const isOffline = globalThis.navigator?.onLine === false;
     const delay = isOffline
       ? retry.maximum
-      : Math.max(
-          Math.min(retryAfter, retry.maximum),
-          retryDelay(this.#failures, retry, Math.random()),
-        );
+      : Math.max(Math.min(retryAfter, retry.maximum), retryDelay(this.#failures, retry));
     this.#failures += 1;
     this.#after("retry", delay, () => this.#connect());
     this.#tell({ state: isOffline ? "offline" : "waiting", retryAt: Date.now() + delay, reason });
@@ -340,12 +343,18 @@ export class Connection {
   }
 
   /** One timer for each purpose, and none outlives its link. */
-  #after(purpose: string, delay: number, act: () => void, start = startTimer): void {
+  #after(purpose: string | symbol, delay: number, act: () => void, start = startTimer): void {
     this.#cancel(purpose);
-    this.#timers.set(purpose, start(delay, act));
+    this.#timers.set(
+      purpose,
+      start(delay, () => {
+        this.#timers.delete(purpose);
+        act();
+      }),
+    );
   }
 
-  #cancel(purpose: string): void {
+  #cancel(purpose: string | symbol): void {
     this.#timers.get(purpose)?.();
     this.#timers.delete(purpose);
   }

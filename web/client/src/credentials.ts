@@ -1,20 +1,11 @@
-import { startTimeout } from "./timers.js";
+import { withTimeout } from "./timers.js";
 import type { ClientOptions } from "./types.js";
 
 const renewalMargin = 30_000;
+/** After this time, the client can call the token function again. */
 const tokenTimeout = 30_000;
 /** What setTimeout() can wait for. */
 const delayMax = 2 ** 31 - 1;
-
-/** Rejects if the token does not arrive in time, so that the client can call the token function again. */
-function withTimeout<T>(token: T | Promise<T>): Promise<T> {
-  return new Promise((resolve, reject) => {
-    const cancel = startTimeout(tokenTimeout, () =>
-      reject(new Error("the token function timed out")),
-    );
-    Promise.resolve(token).finally(cancel).then(resolve, reject);
-  });
-}
 
 /** The token in use, and where the next one comes from. */
 export class Credentials {
@@ -43,7 +34,11 @@ export class Credentials {
     const source = this.#source;
     // HTTP ignores the line break of a token that was read from a file, but a WebSocket message does not.
     if (typeof source !== "function") return source?.trim();
-    this.#token ??= withTimeout(source());
+    this.#token ??= withTimeout(
+      tokenTimeout,
+      async () => source(),
+      () => Promise.reject(new Error("the token function timed out")),
+    );
     try {
       return (await this.#token)?.trim(); // Some SDKs return null after a logout.
     } catch (error) {

@@ -1,9 +1,9 @@
 import { reasonOf } from "./errors.js";
 import { type Block, eventStreamParser, type Place, readId } from "./event_stream_parser.js";
 import { type Followed, placeOf, positionOf, requestOf, shareOut } from "./event_stream_request.js";
-import { type Http, readRefusal } from "./http.js";
+import { type Http, readChunks, readRefusal } from "./http.js";
 import { hasLostRows } from "./incomplete.js";
-import type { LinkEvents } from "./link.js";
+import type { LinkEnd, LinkEvents } from "./link.js";
 import { openingTimeout, silenceMs, silenceTimeout } from "./timeouts.js";
 import { watchdog } from "./timers.js";
 import { viewOf } from "./view.js";
@@ -54,9 +54,7 @@ export class EventStreams {
   /** Asked for in this turn. */
   readonly #asked = new Map<string, Followed>();
   #gathering: ReturnType<typeof setTimeout> | undefined;
-  readonly #watch = watchdog(() =>
-    this.#host.onEnd(this.#isReceiving ? silenceTimeout : openingTimeout),
-  );
+  readonly #watch = watchdog(() => this.#lose(this.#isReceiving ? silenceTimeout : openingTimeout));
   #timeoutMs = 0;
 
   constructor(http: Http, host: EventStreamsHost) {
@@ -84,6 +82,7 @@ export class EventStreams {
 
   close(): void {
     clearTimeout(this.#gathering);
+    this.#watch();
     this.#asked.clear();
     for (const feed of this.#feeds) this.#stop(feed);
   }
@@ -97,8 +96,12 @@ export class EventStreams {
   /** All responses share one timeout, because a new one may have to wait for bandwidth or for a free connection. */
   #updateTimeout(hasProgress = false): void {
     const timeoutMs = this.#feeds.size && (this.#isReceiving ? silenceMs : this.#host.firstBytesMs);
-    if (hasProgress || timeoutMs !== this.#timeoutMs) this.#watch(timeoutMs);
+    if (hasProgress || timeoutMs !== this.#timeoutMs) this.#watch(timeoutMs || undefined);
     this.#timeoutMs = timeoutMs;
+  }
+
+  #lose(end: LinkEnd): void {
+    this.#host.onEnd({ ...end, mayBeBlocked: !this.#isReceiving });
   }
 
   #openAll(streams: Iterable<Followed>): void {
@@ -127,8 +130,7 @@ export class EventStreams {
       else if (response.ok) await this.#read(feed, response);
       else await this.#refuse(feed, response);
     } catch (error) {
-      if (!signal.aborted)
-        this.#host.onEnd({ reason: reasonOf(error), mayBeBlocked: !this.#isReceiving });
+      if (!signal.aborted) this.#lose({ reason: reasonOf(error) });
     }
     this.#updateTimeout();
   }
@@ -151,22 +153,16 @@ export class EventStreams {
   async #read(feed: Feed, response: Response): Promise<void> {
     const parse = eventStreamParser();
     feed.access = response.headers.get("StreamLD-Access") ?? "";
-    const reader = response.body?.pipeThrough(new TextDecoderStream()).getReader();
-    for (;;) {
-      const { done, value } = (await reader?.read()) ?? { done: true };
-      if (done || feed.stop.signal.aborted) break;
-      const blocks = parse(value);
+    for await (const text of readChunks(response)) {
+      if (feed.stop.signal.aborted) break;
+      const blocks = parse(text);
       feed.hasReceived ||= blocks.some(({ data }) => data); // A proxy may respond with a page of its own.
       this.#updateTimeout(true);
       this.#host.onAlive();
       for (const block of blocks) this.#take(feed, block);
     }
     if (this.#feeds.has(feed))
-      this.#host.onEnd({
-        reason: "the SSE connection ended",
-        retryAfter: feed.retryAfter,
-        mayBeBlocked: !this.#isReceiving,
-      });
+      this.#lose({ reason: "the SSE connection ended", retryAfter: feed.retryAfter });
   }
 
   #take(feed: Feed, block: Block): void {

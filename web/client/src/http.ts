@@ -59,17 +59,26 @@ export class Http {
   }
 }
 
-export async function readText(response: Response, onProgress?: () => void): Promise<string> {
+/** Yields the text of a body as it arrives. */
+export async function* readChunks(response: Response): AsyncGenerator<string> {
   // The responses of React Native and node-fetch have no web stream.
   const reader = response.body?.getReader?.();
-  if (!reader) return response.text();
+  if (!reader) return yield response.text();
   const decoder = new TextDecoder();
-  for (let text = ""; ; ) {
+  for (;;) {
     const { done, value } = await reader.read();
-    if (done) return text;
-    onProgress?.();
-    text += decoder.decode(value, { stream: true });
+    if (done) return;
+    yield decoder.decode(value, { stream: true });
   }
+}
+
+export async function readText(response: Response, onProgress?: () => void): Promise<string> {
+  let text = "";
+  for await (const chunk of readChunks(response)) {
+    onProgress?.();
+    text += chunk;
+  }
+  return text;
 }
 
 /** Omits undefined values, and repeats a parameter for each element of an array. */

@@ -87,8 +87,7 @@ export class HttpLink implements Link {
       answer = isPublish ? this.#publish(message) : this.#saveOffset(message);
     } catch (error) {
       // No link could send it: a path or a header cannot have such characters.
-      const detail = `${error}`;
-      this.#tell({ "@type": "Error", type: "invalid-parameter", detail, ref }, 0);
+      this.#tell({ "@type": "Error", type: "invalid-parameter", detail: `${error}`, ref }, 0);
       return;
     }
     const cancel = startTimeout(silenceMs + this.#events.allowance.forUpload(), () =>

@@ -88,7 +88,14 @@ export class Polls {
     onProgress: () => void,
   ): Promise<[ServerMessage[], number]> {
     const { ref, match } = request;
-    const response = await this.#http.send(this.#urlOf(request), { signal });
+    let url: string;
+    try {
+      url = this.#urlOf(request);
+    } catch (error) {
+      // A name that no URL can contain must not end the other subscriptions.
+      return [[{ "@type": "Error", type: "invalid-parameter", detail: `${error}`, ref }], 0];
+    }
+    const response = await this.#http.send(url, { signal });
     if (response.status === 409) return [[{ ...(await response.json()), ref }], 0];
     if (!response.ok) {
       const refusal = await readRefusal(response, ref);

@@ -4,6 +4,7 @@ import { type Backoff, retryDelay } from "./backoff.js";
 import { type StreamldError, willPass } from "./errors.js";
 import type { Http } from "./http.js";
 import { uploadMs } from "./timeouts.js";
+import { withTimeout } from "./timers.js";
 import type { AddressedEvent, PublishedBatch } from "./types.js";
 import { toJson } from "./wire.js";
 
@@ -32,37 +33,17 @@ export async function publishMany(
     "Idempotency-Key": idempotencyKey,
   });
   const post = { method: "POST", headers, body };
+  const attempt = (signal: AbortSignal) =>
+    ask((http) =>
+      http.ask<{ results: PublishedBatch[] }>(`${http.addresses.base}events`, signal, post),
+    ).catch((error: StreamldError) => {
+      if (error.code !== "unreachable" && !willPass(error.code)) throw error;
+    });
+  const forever = () => new Promise<void>(() => {});
   for (let failures = 0; ; failures++) {
     const timeout = attemptTimeout + uploadMs(body) * (failures + 1);
-    const answer = await limited(timeout, signals, (signal) =>
-      ask((http) =>
-        http.ask<{ results: PublishedBatch[] }>(`${http.addresses.base}events`, signal, post),
-      ).catch((error: StreamldError) => {
-        if (error.code !== "unreachable" && !willPass(error.code)) throw error;
-      }),
-    );
+    const answer = await withTimeout(timeout, attempt, () => {}, signals);
     if (answer) return answer.results;
-    await limited(retryDelay(failures, retry, Math.random()), signals);
+    await withTimeout(retryDelay(failures, retry), forever, () => {}, signals);
   }
-}
-
-/** Waits for `work`, if there is any. Resolves to undefined after `delay`, and rejects if a signal aborts first. */
-function limited<Result>(
-  delay: number,
-  signals: Attempts["signals"],
-  work?: (signal: AbortSignal) => Promise<Result>,
-): Promise<Result | undefined> {
-  const over = new AbortController();
-  let timer: ReturnType<typeof setTimeout>;
-  return new Promise<Result | undefined>((resolve, reject) => {
-    for (const signal of signals) {
-      signal?.throwIfAborted();
-      signal?.addEventListener("abort", () => reject(signal.reason), { signal: over.signal });
-    }
-    timer = setTimeout(resolve, delay);
-    work?.(over.signal).then(resolve, reject);
-  }).finally(() => {
-    clearTimeout(timer);
-    over.abort();
-  });
 }

@@ -1,7 +1,7 @@
 // Downloads NDJSON ranges for the subscriptions of one WebSocket.
 
-import { Http, queryOf } from "./http.js";
-import { nextTask, startTimeout } from "./timers.js";
+import { Http, queryOf, readChunks } from "./http.js";
+import { nextTask, withTimeout } from "./timers.js";
 import type { Envelope } from "./wire.js";
 
 /** Browsers open six HTTP/1.1 connections to a host, and the page needs some of them. */
@@ -24,54 +24,46 @@ export class Ranges extends Http {
   async read(stream: string, query: object, signal: AbortSignal, onEvent: OnEvent): Promise<void> {
     if (++this.#downloads > downloadsMax)
       await new Promise<void>((resume) => this.#waiting.push(resume));
-    const request = new AbortController();
-    signal.addEventListener("abort", () => request.abort());
     try {
       const url = `${this.addresses.find("events", { stream })}?${queryOf(query)}`;
-      if (this.isAvailable && !signal.aborted)
-        await this.#download(url, request.signal, (...line) => !signal.aborted && onEvent(...line));
+      const download = (request: AbortSignal, onProgress: () => void) =>
+        this.#download(url, request, onProgress, (...line) => !signal.aborted && onEvent(...line));
+      if (this.isAvailable) await withTimeout(stallTimeoutMs, download, undefined, [signal]);
     } catch {
       if (!signal.aborted) this.isAvailable = false;
     }
-    request.abort();
     this.#downloads -= 1;
     this.#waiting.shift()?.();
   }
 
-  async #download(url: string, signal: AbortSignal, onEvent: OnEvent): Promise<void> {
-    const { ok, headers, body } = await rejectIfStalled(
-      this.send(url, { headers: { Accept: mediaType }, redirect: "error", signal }),
-    );
+  async #download(
+    url: string,
+    signal: AbortSignal,
+    onProgress: () => void,
+    onEvent: OnEvent,
+  ): Promise<void> {
+    const response = await this.send(url, {
+      headers: { Accept: mediaType },
+      redirect: "error",
+      signal,
+    });
+    const { ok, headers, body } = response;
     if (!ok || !body || !headers.get("Content-Type")?.startsWith(mediaType)) return;
     let characters = 0;
-    for await (const lines of readLines(body)) {
+    let partialLine = "";
+    for await (const text of readChunks(response)) {
+      const lines = text.split("\n");
+      lines[0] = partialLine + lines[0];
+      partialLine = lines.pop() ?? "";
+      onProgress();
       for (const line of lines) {
         if (!onEvent(this.parse(line) as Envelope, line.length, headers)) return;
         characters += line.length;
         if (characters < charactersPerTask) continue;
         characters = 0;
+        onProgress();
         await nextTask();
       }
     }
   }
-}
-
-/** Yields the complete lines of each chunk, and drops an incomplete last line. */
-async function* readLines(body: NonNullable<Response["body"]>): AsyncGenerator<string[]> {
-  const reader = body.pipeThrough(new TextDecoderStream()).getReader();
-  let partialLine = "";
-  for (;;) {
-    const { done, value } = await rejectIfStalled(reader.read());
-    if (done) return;
-    const lines = value.split("\n");
-    lines[0] = partialLine + lines[0];
-    partialLine = lines.pop() ?? "";
-    yield lines;
-  }
-}
-
-function rejectIfStalled<T>(step: Promise<T>): Promise<T> {
-  return new Promise((resolve, reject) => {
-    step.finally(startTimeout(stallTimeoutMs, reject)).then(resolve, reject);
-  });
 }

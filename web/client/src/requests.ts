@@ -4,7 +4,7 @@ import { type Deferred, deferred } from "./callout.js";
 import { StreamldError, willPass } from "./errors.js";
 import type { Channel } from "./link.js";
 import { isPresence, Presence } from "./presence.js";
-import type { Answer, Publish, Request } from "./wire.js";
+import type { Answer, Publish, Refusal, Request } from "./wire.js";
 
 interface Pending extends Deferred<Answer> {
   readonly request: Request;
@@ -110,11 +110,11 @@ export class Requests {
     this.#requests.get(answer.ref)?.resolve(answer);
   }
 
-  refuse(ref: number, error: StreamldError): void {
+  refuse({ type, detail, errors, ref = 0 }: Refusal): void {
     const request = this.#requests.get(ref);
-    if (request && willPass(error.code))
+    if (request && willPass(type))
       this.#channel.retryLater(request.tries++, () => this.#repeat(ref));
-    else request?.reject(error);
+    else request?.reject(new StreamldError(type, detail, errors));
   }
 
   /** A message too large ends the connection, and would end the next one, too. */

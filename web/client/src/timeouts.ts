@@ -14,7 +14,6 @@ export const probeAfterMs = 20_000;
 export const openingTimeout: LinkEnd = {
   reason: "the connection attempt timed out",
   isTimeout: true,
-  mayBeBlocked: true,
 };
 export const silenceTimeout: LinkEnd = {
   reason: "the gateway stopped responding",
@@ -42,12 +41,16 @@ export class TransferAllowance {
     this.#factor = Math.min(this.#factor * 3, 81);
   }
 
-  forUpload(): number {
+  /** Once whatever caused the timeouts has crossed, a dead connection must be noticed quickly again. */
+  resetIfDone(): void {
     const { requests, subscriptions } = this.#work;
-    const time = uploadMs(requests.oldestPayload);
-    // Whatever caused the timeouts has crossed, so a dead connection must be noticed quickly again.
-    if (this.#factor > 1 && time < 1000 && subscriptions.areLive) this.#factor = 1;
-    return time * this.#factor;
+    if (this.#factor > 1 && uploadMs(requests.oldestPayload) < 1000 && subscriptions.areLive)
+      this.#factor = 1;
+  }
+
+  forUpload(): number {
+    this.resetIfDone();
+    return uploadMs(this.#work.requests.oldestPayload) * this.#factor;
   }
 
   /** Also allows for a download, whose size is unknown. */

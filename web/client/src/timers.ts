@@ -59,19 +59,31 @@ export function watchdog(act: () => void): (delayMs?: number) => void {
   let cancel: Cancel | undefined;
   return (delayMs) => {
     cancel?.();
-    if (delayMs) cancel = startTimeout(delayMs, act);
+    if (delayMs !== undefined) cancel = startTimeout(delayMs, act);
   };
 }
 
-/** Runs `work` with a signal that aborts after `delayMs` without a call of `onProgress`. */
+/**
+ * Waits for `work`, but returns the result of `onTimeout` after `delayMs` without a call of `onProgress`. Rejects if one
+ * of `signals` aborts first. The signal of `work` aborts however the wait ends.
+ */
 export function withTimeout<T>(
   delayMs: number,
   work: (signal: AbortSignal, onProgress: () => void) => Promise<T>,
-) {
-  const timeout = new AbortController();
-  const watch = watchdog(() =>
-    timeout.abort(new DOMException("the request timed out", "TimeoutError")),
-  );
-  watch(delayMs);
-  return work(timeout.signal, () => watch(delayMs)).finally(watch);
+  onTimeout: () => T | Promise<T> = () =>
+    Promise.reject(new DOMException("the request timed out", "TimeoutError")),
+  signals: readonly (AbortSignal | undefined)[] = [],
+): Promise<T> {
+  const over = new AbortController();
+  const { signal } = over;
+  return new Promise<T>((resolve, reject) => {
+    for (const cause of signals) {
+      if (cause?.aborted) throw cause.reason;
+      cause?.addEventListener("abort", () => reject(cause.reason), { signal });
+    }
+    const watch = watchdog(() => resolve(onTimeout()));
+    watch(delayMs);
+    signal.addEventListener("abort", () => watch());
+    work(signal, () => signal.aborted || watch(delayMs)).then(resolve, reject);
+  }).finally(() => over.abort());
 }

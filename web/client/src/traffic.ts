@@ -1,6 +1,5 @@
 // The subscriptions and requests of one connection, and the state that they share. Both outlive the connection's links.
 
-import { type Backoff, retryDelay } from "./backoff.js";
 import { StreamldError } from "./errors.js";
 import type { Channel } from "./link.js";
 import type { Ranges } from "./ranges.js";
@@ -8,8 +7,7 @@ import { Requests } from "./requests.js";
 import { Subscriptions, type SubscriptionsHost } from "./subscriptions.js";
 import type { ServerMessage } from "./wire.js";
 
-export interface TrafficHost extends SubscriptionsHost {
-  readonly retry: Backoff;
+export interface TrafficHost extends SubscriptionsHost, Pick<Channel, "retryLater"> {
   /** A subscription or request was added or removed. */
   onLoad(isIdle: boolean): void;
 }
@@ -17,14 +15,15 @@ export interface TrafficHost extends SubscriptionsHost {
 export class Traffic implements Channel {
   readonly requests: Requests = new Requests(this);
   readonly subscriptions: Subscriptions;
+  readonly retryLater: Channel["retryLater"];
   send: Channel["send"];
   ended: StreamldError | undefined;
   readonly #host: TrafficHost;
-  readonly #retries = new Set<ReturnType<typeof setTimeout>>();
   #refs = 0;
 
   constructor(host: TrafficHost) {
     this.#host = host;
+    this.retryLater = host.retryLater;
     this.subscriptions = new Subscriptions(this, host);
   }
 
@@ -40,8 +39,6 @@ export class Traffic implements Channel {
 
   interrupt(): void {
     this.send = undefined;
-    for (const retry of this.#retries) clearTimeout(retry);
-    this.#retries.clear();
     this.subscriptions.interrupt();
   }
 
@@ -55,11 +52,7 @@ export class Traffic implements Channel {
 
   take(message: ServerMessage, size: number): void {
     const type = message["@type"];
-    if (type === "Error")
-      this.requests.refuse(
-        message.ref ?? 0,
-        new StreamldError(message.type, message.detail, message.errors),
-      );
+    if (type === "Error") this.requests.refuse(message);
     if (type === "Published" || type === "OffsetSaved") this.requests.resolve(message);
     else this.subscriptions.take(message, size);
   }
@@ -70,16 +63,5 @@ export class Traffic implements Channel {
 
   onLoad(): void {
     this.#host.onLoad(this.isIdle);
-  }
-
-  retryLater(failures: number, act: () => void): void {
-    const retry = setTimeout(
-      () => {
-        this.#retries.delete(retry);
-        act();
-      },
-      retryDelay(failures, this.#host.retry, Math.random()),
-    );
-    this.#retries.add(retry);
   }
 }

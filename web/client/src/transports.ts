@@ -7,7 +7,7 @@ import { HttpLink, type HttpLinkHost } from "./http_link.js";
 import type { Link } from "./link.js";
 import { openSharedLink } from "./shared_link.js";
 import { fallbackMs, openingMs, type TransferAllowance } from "./timeouts.js";
-import { startTimeout } from "./timers.js";
+import { withTimeout } from "./timers.js";
 import { openWebSocket, type SocketClass } from "./websocket_link.js";
 import type { Subject } from "./wire.js";
 
@@ -48,40 +48,33 @@ export async function prepareLink(transport: Transport, settings: Settings) {
   return { token, open };
 }
 
-interface Trial {
-  /** SSE can be tested only with a subscription. */
-  readonly subject: Subject | undefined;
-  readonly allowance: TransferAllowance;
-  readonly signal: AbortSignal;
-}
-
-/** Opens a separate link, and resolves to true if the gateway responds on it. */
+/**
+ * Opens a separate link, and resolves to true if the gateway serves it. Rejects if the link ends or stays silent. SSE can
+ * be tested only with a `subject`.
+ */
 export async function delivers(
   transport: Transport,
   settings: Settings,
-  { subject, allowance, signal }: Trial,
+  subject: Subject | undefined,
+  allowance: TransferAllowance,
+  signal: AbortSignal,
 ): Promise<boolean> {
   const { token, open } = await prepareLink(transport, settings);
-  if (signal.aborted) return false;
-  return new Promise((resolve) => {
-    const link = open({
-      allowance,
-      firstBytesMs: fallbackMs,
-      onReady() {
-        if (token !== undefined) link.send({ "@type": "Authenticate", token, ref: 0 });
-        if (link.probe) link.probe();
-        else if (subject) link.send({ "@type": "SubscriptionRequest", ...subject, ref: 0 });
-      },
-      onAlive() {},
-      onMessage: (message) => finish(message["@type"] !== "Error"),
-      onEnd: () => finish(),
+  const awaitMessage = (over: AbortSignal) =>
+    new Promise<boolean>((resolve, reject) => {
+      const link = open({
+        allowance,
+        firstBytesMs: fallbackMs,
+        onReady() {
+          if (token !== undefined) link.send({ "@type": "Authenticate", token, ref: 0 });
+          if (link.probe) link.probe();
+          else if (subject) link.send({ "@type": "SubscriptionRequest", ...subject, ref: 0 });
+        },
+        onAlive() {},
+        onMessage: (message) => resolve(message["@type"] !== "Error"),
+        onEnd: reject,
+      });
+      over.addEventListener("abort", () => link.close());
     });
-    const finish = (hasDelivered = false) => {
-      cancel();
-      link.close();
-      resolve(hasDelivered);
-    };
-    const cancel = startTimeout(openingMs, finish);
-    signal.onabort = () => finish();
-  });
+  return withTimeout(openingMs, awaitMessage, undefined, [signal]);
 }

@@ -121,7 +121,7 @@ export class Tab implements Member, Recipient {
   }
 
   #retryLater(reason: string): void {
-    const delay = retryDelay(this.#failures++, backoffOf(this.#pool.options), Math.random());
+    const delay = retryDelay(this.#failures++, backoffOf(this.#pool.options));
     this.#after(delay, () => this.#requestCredential());
     this.onStatus({ state: "waiting", retryAt: Date.now() + delay, reason });
   }
