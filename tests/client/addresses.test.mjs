@@ -9,6 +9,7 @@ import { once } from "node:events";
 import http from "node:http";
 import { describe, it } from "node:test";
 import { createProxyMiddleware } from "http-proxy-middleware";
+import WebSocket from "ws";
 import { sharedBrowser } from "../support/browser.mjs";
 import { connect, record, transports } from "../support/client.mjs";
 import { sharedGateway } from "../support/gateway.mjs";
@@ -50,7 +51,7 @@ async function movingProxy(t, gateway, moved) {
     cut();
   });
   await once(server.listen(0, "127.0.0.1"), "listening");
-  return { base: `http://127.0.0.1:${server.address().port}`, asked, cut };
+  return { base: `http://127.0.0.1:${server.address().port}`, asked };
 }
 
 describe("the client's addresses", () => {
@@ -60,7 +61,14 @@ describe("the client's addresses", () => {
   it("are those that the first answer links to", async (t) => {
     await fill(gateway, "a/b", 2);
     const proxy = await movingProxy(t, gateway, "/moved");
-    const client = connect(t, proxy);
+    // The client's trial of WebSocket must fail until the requests over HTTP are done.
+    let allowsSockets = false;
+    class Socket extends WebSocket {
+      constructor(url) {
+        super(allowsSockets ? url : url.replace("/moved", ""));
+      }
+    }
+    const client = connect(t, proxy, { WebSocket: Socket, transports: ["websocket", "sse"] });
     const reader = record(client, "a/b", { after: 0 });
     await reader.isIn("live");
 
@@ -68,20 +76,23 @@ describe("the client's addresses", () => {
     await client.saveOffset("a/b", "me", 1);
     const page = await client.read("a/b", { limit: 1 });
     assert.equal(page[0].sequence, 3);
-    proxy.cut();
+    allowsSockets = true;
     await until(() => client.status.transport === "websocket" && client.status.state === "open", "a WebSocket where it is now");
     await client.publish("a/b", { n: 4 });
     await reader.reached(4);
 
     assertDense(reader.numbers, 1, 4);
-    assert.deepEqual(proxy.asked, [
-      "GET /replication",
-      "GET /events",
-      "POST /moved/streams/a%2Fb/events",
-      "PUT /moved/streams/a%2Fb/consumers/me",
-      "GET /moved/streams/a%2Fb/events",
-      "GET /moved/replication",
-    ]);
+    assert.deepEqual(
+      [...new Set(proxy.asked)],
+      [
+        "GET /replication",
+        "GET /events",
+        "POST /moved/streams/a%2Fb/events",
+        "PUT /moved/streams/a%2Fb/consumers/me",
+        "GET /moved/streams/a%2Fb/events",
+        "GET /moved/replication",
+      ],
+    );
   });
 
   it("are never another origin's, which would get the token", async (t) => {

@@ -73,12 +73,14 @@ describe("a client whose WebSocket worked", () => {
 
 describe("behind a proxy without WebSockets", () => {
   const gateway = sharedGateway();
+  // A stall of the gateway could otherwise make the client poll.
+  const withoutPolling = { transports: ["websocket", "sse"] };
   const refuse = (socket) => socket.end("HTTP/1.1 403 Forbidden\r\nContent-Length: 0\r\nConnection: close\r\n\r\n");
 
   it("a client goes on with server-sent events, and publishes", async (t) => {
     await fill(gateway, "s", 3);
     const proxy = await officeProxy(t, gateway, refuse);
-    const client = connect(t, proxy);
+    const client = connect(t, proxy, withoutPolling);
     const reader = record(client, "s", { after: 0 });
 
     await reader.isIn("live");
@@ -88,12 +90,12 @@ describe("behind a proxy without WebSockets", () => {
     assertDense(reader.numbers, 1, 4);
     assert.deepEqual(reader.states, ["catching-up", "live"]);
     assert.deepEqual(client.status, { state: "open", transport: "sse" });
-    assert.equal(proxy.upgrades, 1);
+    assert.ok(proxy.upgrades >= 1);
   });
 
   it("many streams need few connections", async (t) => {
     const proxy = await officeProxy(t, gateway, refuse);
-    const client = connect(t, proxy);
+    const client = connect(t, proxy, withoutPolling);
     const names = Array.from({ length: 20 }, (_, i) => `many/${i} é&=`);
     for (const name of names) await fill(gateway, name, 2);
     const readers = names.map((name) => record(client, name, { after: 1 }));

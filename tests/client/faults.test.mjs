@@ -39,7 +39,7 @@ describe("the client", () => {
   it("drops what comes twice", async (t) => {
     await fill(gateway, "twice", 3);
     const { Socket, sockets } = openSockets();
-    const reader = record(connect(t, gateway, { WebSocket: Socket }), "twice", { after: 0 });
+    const reader = record(connect(t, gateway, { transport: "websocket", WebSocket: Socket }), "twice", { after: 0 });
     await reader.isIn("live");
 
     for (const sequence of [3, 1, 2]) sockets[0].bring(frame("twice", sequence));
@@ -54,7 +54,7 @@ describe("the client", () => {
   it("does not go on over a hole: it asks for the log again", async (t) => {
     await fill(gateway, "hole", 3);
     const { Socket, sockets } = openSockets();
-    const client = connect(t, gateway, { WebSocket: Socket });
+    const client = connect(t, gateway, { transport: "websocket", WebSocket: Socket });
     const reasons = [];
     client.onStatus(({ reason }) => reasons.push(reason));
     const reader = record(client, "hole", { after: 0 });

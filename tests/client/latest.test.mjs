@@ -5,13 +5,13 @@
 
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { connect, record, transports } from "../support/client.mjs";
+import { allTransports, connect, record } from "../support/client.mjs";
 import { sharedGateway } from "../support/gateway.mjs";
 import { at, call, publish } from "../support/http.mjs";
 import { until } from "../support/wait.mjs";
 import { connectWithAbsence } from "./support/absence.mjs";
 
-for (const transport of transports) {
+for (const transport of allTransports) {
   describe(`the newest event of each key, over ${transport}`, () => {
     const gateway = sharedGateway();
     /** A letter is a key, a dash an event without one. */

@@ -50,7 +50,7 @@ describe("presence", () => {
 
   it("a key keeps an otherwise idle client connected, and is deleted when the client closes", async (t) => {
     const clock = new Clock(t);
-    const client = connect(t, gateway);
+    const client = connect(t, gateway, { transport: "websocket" });
     await client.publish("idle", 1, { key: "a", untilDisconnect: true });
     clock.advance(10_000);
     assert.equal(client.status.state, "open");

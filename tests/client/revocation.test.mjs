@@ -3,12 +3,12 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { connect, record, transports } from "../support/client.mjs";
+import { allTransports, connect, record } from "../support/client.mjs";
 import { publish } from "../support/http.mjs";
 import { revoke, startRevokingGateway, tokenFor } from "../support/revocations.mjs";
 import { until } from "../support/wait.mjs";
 
-for (const transport of transports) {
+for (const transport of allTransports) {
   test(`over ${transport}, a revoked client resumes only when its token function returns a newer token`, async (t) => {
     const gateway = await startRevokingGateway(t);
     let issuedAt = 100;

@@ -63,7 +63,7 @@ describe("a silent connection", () => {
       }
     }
     const clock = new Clock(t);
-    const client = connect(t, gateway, { WebSocket: Counted });
+    const client = connect(t, gateway, { transport: "websocket", WebSocket: Counted });
     const reader = record(client, "quiet");
     await reader.isIn("live");
 
@@ -102,13 +102,15 @@ describe("a silent connection", () => {
     proxy.goSilent();
     const clock = new Clock(t);
     const client = connect(t, proxy);
+    const tried = [];
+    client.onStatus(({ state, transport }) => state === "connecting" && tried.push(transport));
     const reader = record(client, "hanging");
-    await until(() => proxy.accepted === 1, "the handshake");
+    await until(() => proxy.accepted >= 1, "the handshake");
 
     proxy.speakAgain();
     clock.advance(11_000);
     await reader.isIn("live");
 
-    assert.equal(client.status.transport, "sse", "as where a proxy swallows the handshake");
+    assert.deepEqual(tried.slice(0, 2), ["websocket", "sse"], "as where a proxy swallows the handshake");
   });
 });

@@ -6,7 +6,7 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { createStreamCollection, rowId } from "../../web/client/dist/collection.js";
-import { connect, record, transports } from "../support/client.mjs";
+import { allTransports, connect, record } from "../support/client.mjs";
 import { sharedGateway } from "../support/gateway.mjs";
 import { assertSequences, at, call, fill, publish } from "../support/http.mjs";
 import { until } from "../support/wait.mjs";
@@ -28,7 +28,7 @@ describe("live views", () => {
   const gateway = sharedGateway();
   const put = (stream, key, status) => publish(gateway, stream, { status }, { query: `?key=${key}` });
 
-  for (const transport of transports) {
+  for (const transport of allTransports) {
     it(`two filters of one stream keep their removals after a reconnect (${transport})`, async (t) => {
       const stream = `two-${transport}`;
       await put(stream, "a", "open");

@@ -5,10 +5,15 @@ import { createClient } from "../../web/client/dist/index.js";
 import { until } from "./wait.mjs";
 
 export const transports = ["websocket", "sse"];
+/** A live event takes up to a second by polling, so only some suites use these. */
+export const allTransports = ["websocket", "sse", "polling"];
+
+/** Only an internal option forces polling. */
+export const transportOptions = (transport) => (transport === "polling" ? { transports: [transport] } : { transport });
 
 /** A client that tries again soon, and is closed with the test. `to`: a gateway, or a proxy before one. */
-export function connect(t, to, options = {}) {
-  const client = createClient({ url: to.base, WebSocket, retry: { minimum: 20, maximum: 200 }, ...options });
+export function connect(t, to, { transport, ...options } = {}) {
+  const client = createClient({ url: to.base, WebSocket, retry: { minimum: 20, maximum: 200 }, ...options, ...transportOptions(transport) });
   t.after(() => client.close());
   return client;
 }

@@ -1,7 +1,10 @@
 // Time that a test can move on: what waits for a timer is called, and nothing else has to wait.
 
+import { setImmediate as nextTask } from "node:timers/promises";
+import { until } from "../../support/wait.mjs";
+
 /** Node's fetch uses the global setTimeout, too. Its connect timeout must not expire while a real connection is being made. */
-const isCalledByNode = (stack) => stack.split("\n")[2].includes("node:internal/");
+const isCalledByNode = (caller) => caller.includes("node:internal/");
 
 export class Clock {
   #ahead = 0;
@@ -11,8 +14,10 @@ export class Clock {
   /** From here to the end of the test. */
   constructor(t) {
     Date.now = () => this.#real.now() + this.#ahead;
-    globalThis.setTimeout = (act, delay = 0, ...given) =>
-      isCalledByNode(new Error().stack) ? this.#real.setTimeout(act, delay, ...given) : this.#set(() => act(...given), delay);
+    globalThis.setTimeout = (act, delay = 0, ...given) => {
+      const caller = new Error().stack.split("\n")[2];
+      return isCalledByNode(caller) ? this.#real.setTimeout(act, delay, ...given) : this.#set(() => act(...given), delay, caller);
+    };
     globalThis.clearTimeout = (id) => this.#clear(id);
     t.after(() => {
       Date.now = this.#real.now;
@@ -33,6 +38,22 @@ export class Clock {
     this.#ahead += Math.max(target - Date.now(), 0);
   }
 
+  /** Advances a second at a time, for at most an hour. While `mayAdvance` returns false, it waits in real time. */
+  async advanceUntil(condition, what, mayAdvance = () => true) {
+    for (let second = 0; second < 3600; second += 1) {
+      await until(() => condition() || mayAdvance(), what);
+      if (condition()) return;
+      this.advance(1000);
+      await nextTask();
+    }
+    throw new Error(`did not happen within an hour: ${what}`);
+  }
+
+  /** The number of pending timers that the client library has started. */
+  get clientTimers() {
+    return [...this.#timers.values()].filter(({ caller }) => caller.includes("/web/client/")).length;
+  }
+
   /** As a hidden tab does: the time passes first, and then the timers that are due run once. */
   pause(milliseconds) {
     this.#ahead += milliseconds;
@@ -46,12 +67,12 @@ export class Clock {
   }
 
   /** The timer itself is what names it: others than the client ask more of it than a number can do. */
-  #set(act, delay) {
+  #set(act, delay, caller) {
     const id = this.#real.setTimeout(() => {
       this.#timers.delete(id);
       act();
     }, delay);
-    this.#timers.set(id, { id, at: Date.now() + delay, act });
+    this.#timers.set(id, { id, at: Date.now() + delay, act, caller });
     return id;
   }
 

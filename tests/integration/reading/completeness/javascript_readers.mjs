@@ -4,11 +4,12 @@ import WebSocket from "ws";
 import { createStreamCollection } from "../../../../web/client/dist/collection.js";
 import { createClient } from "../../../../web/client/dist/index.js";
 import { createStreamStore } from "../../../../web/client/dist/store.js";
+import { transportOptions } from "../../../support/client.mjs";
 import { within } from "../../../support/wait.mjs";
 import { keepsTable } from "./model.mjs";
 
 const withClient = (read, transport) => async (to, request, seen) => {
-  const client = createClient({ url: to.base, WebSocket, transport, retry: { minimum: 20, maximum: 200 } });
+  const client = createClient({ url: to.base, WebSocket, ...transportOptions(transport), retry: { minimum: 20, maximum: 200 } });
   try {
     await within(read(client, request, seen), "the client's read");
   } catch (error) {
@@ -84,6 +85,7 @@ export const javaScriptReaders = [
   { name: "client.readMatching", read: withClient(readMatching), accepts: ({ match }) => Boolean(match) },
   { name: "client.subscribe over WebSocket", read: withClient(subscribe, "websocket"), follows: true },
   { name: "client.subscribe over SSE", read: withClient(subscribe, "sse"), follows: true },
+  { name: "client.subscribe by polling", read: withClient(subscribe, "polling"), follows: true },
   { name: "createStreamStore", read: withClient(list), follows: true, accepts: ({ match, start }) => !match && start !== "live" },
   { name: "createStreamCollection", read: withClient(table), follows: true, reloads: true, accepts: ({ start }) => start === "latest" },
 ].map((reader) => ({ ...reader, continuesSearch: true }));
