@@ -8,6 +8,7 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { sharedBrowser } from "../support/browser.mjs";
+import { startCompanyProxy } from "../support/company_proxy.mjs";
 import { eventNumbers, linkTo } from "../support/dashboard.mjs";
 import { startGateway } from "../support/gateway.mjs";
 import { assertDense, fill, publish, publishBatch } from "../support/http.mjs";
@@ -92,11 +93,13 @@ describe("the dashboard's connection", { concurrency: 2 }, () => {
     await live.getByRole("row", { name: /first.*again/ }).waitFor();
   });
 
-  test("eight tabs are live behind a proxy that passes no WebSocket on", async (t) => {
+  test("eight tabs stay live without SSE behind a proxy that refuses WebSockets", async (t) => {
     const gateway = await startGateway(t);
     await fill(gateway, "orders", 3);
     const base = await startPrefixProxy(t, gateway, "/streamld", { passesSockets: false });
     const first = await open(t, `${base}#/streams/orders`);
+    const contentTypes = new Set();
+    first.context().on("response", (response) => contentTypes.add(response.headers()["content-type"]?.split(";")[0]));
     const tabs = [first];
     for (let i = 1; i < 8; i += 1) {
       const tab = await first.context().newPage();
@@ -111,6 +114,22 @@ describe("the dashboard's connection", { concurrency: 2 }, () => {
       await tab.getByRole("row", { name: /big.*news/ }).waitFor();
       assertDense(await eventNumbers(tab), 1, 4);
     }
+    assert.ok(contentTypes.has("application/json") && !contentTypes.has("text/event-stream"), [...contentTypes].join());
+  });
+
+  test("a tail polls if a proxy swallows WebSocket frames, and shows the exact text of payloads", async (t) => {
+    const gateway = await startGateway(t);
+    await fill(gateway, "orders", 3);
+    const base = await startCompanyProxy(t, gateway, { websocket: "swallow", buffers: true });
+    const page = await open(t, linkTo({ base }, "orders"));
+    await exactly(page, "Live").waitFor();
+
+    const payload = '{"price":1.10,"id":12345678901234567890}';
+    await publish(gateway, "orders", payload);
+
+    await page.getByRole("row", { name: payload }).waitFor();
+    await page.getByTitle(/polls the gateway/).waitFor();
+    assertDense(await eventNumbers(page), 1, 4);
   });
 
   test("a stream's pace is told at once", async (t) => {

@@ -12,7 +12,7 @@ import { load } from "./support/sources.mjs";
 
 const { RowTable } = await load("rows/row_table.ts");
 const { Samples, samplesMax, fieldsMax, keysMax } = await load("chart/samples.ts");
-const { quotingFetch } = await load("gateway/quoting_fetch.ts");
+const { parseKeepingPayloads } = await load("gateway/event_text.ts");
 
 const row = (key, text) => ({ key, form: "json", text: text ?? "", isTombstone: text === undefined });
 const sample = (seconds, payload, key) => ({ createdAtMs: 1000 * seconds, payload: String(payload), key });
@@ -105,11 +105,11 @@ test("a range reaches the client with each payload as its text", async (t) => {
   const payloads = Array.from({ length: 3000 }, (_, i) => `{"payload":"€€€€€€€€€€","n":${i}.10}`);
   await publishBatch(gateway, "s", payloads);
 
-  const response = await quotingFetch(`${gateway.base}/streams/s/events`, { headers: { accept: "application/x-ndjson" } });
+  const response = await fetch(`${gateway.base}/streams/s/events`, { headers: { accept: "application/x-ndjson" } });
 
   const lines = (await response.text()).trimEnd().split("\n");
   assert.deepEqual(
-    lines.map((line) => JSON.parse(line).payload),
+    lines.map((line) => parseKeepingPayloads(line).payload),
     payloads,
   );
 });
