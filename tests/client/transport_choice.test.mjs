@@ -22,7 +22,7 @@ const uses = (client, transport) => client.status.state === "open" && transportO
 const heldResponse = (signal) =>
   new Response(new ReadableStream({ start: (body) => signal.addEventListener("abort", () => body.error(signal.reason)) }));
 
-/** The faults can change during a test: `refusesSockets`, `swallowsFrames`, `buffersSse` and `errorStatus`. */
+/** The faults can change during a test: `refusesSockets`, `swallowsFrames`, `buffersSse`, `refusesSse` and `errorStatus`. */
 function faultyNetwork(faults) {
   const network = { ...faults, sockets: [], eventStreams: [], requests: 0 };
   class Socket extends WebSocket {
@@ -40,6 +40,7 @@ function faultyNetwork(faults) {
     network.requests += 1;
     if (isSse) network.eventStreams.push(init.signal);
     if (network.errorStatus) return new Response("An error page", { status: network.errorStatus });
+    if (isSse && network.refusesSse) return new Response("Blocked", { status: 403 });
     return isSse && network.buffersSse ? heldResponse(init.signal) : fetch(url, init);
   };
   return Object.assign(network, { options: { WebSocket: Socket, fetch: request } });
@@ -117,6 +118,14 @@ describe("a client", () => {
     assert.equal(client.status.transport, "websocket");
   });
 
+  it("polls if a proxy refuses only event streams", async (t) => {
+    const { client } = connectThrough(t, { refusesSockets: true, refusesSse: true });
+
+    await record(client, "no-sse", { after: 0 }).reached(await publish(gateway, "no-sse", 1));
+
+    assert.equal(client.status.polling, true);
+  });
+
   it("with a ticket never polls", async (t) => {
     const { clock, network, client, statuses } = connectThrough(t, { refusesSockets: true, buffersSse: true }, { ticket: () => "unused" });
     client.subscribe("ticket");
@@ -172,7 +181,7 @@ describe("a client", () => {
   });
 
   it("that publishes continuously still leaves a buffered SSE", async (t) => {
-    const { clock, client } = connectThrough(t, { refusesSockets: true, buffersSse: true });
+    const { clock, client, statuses } = connectThrough(t, { refusesSockets: true, buffersSse: true });
     const reader = record(client, "busy", { after: 0 });
 
     for (let second = 0; second < 10; second += 1) {
@@ -181,6 +190,7 @@ describe("a client", () => {
     }
 
     assert.equal(client.status.polling, true);
+    assert.ok(!statuses.some(({ state, polling }) => state === "open" && !polling));
     await reader.reached(10);
   });
 

@@ -1,6 +1,7 @@
 import { retryDelay } from "./backoff.js";
 import { renewalDelay } from "./credentials.js";
 import { explain, StreamldError } from "./errors.js";
+import { isFromProxy } from "./http.js";
 import type { Link, LinkEnd } from "./link.js";
 import { presenceRenewalMs } from "./presence.js";
 import { Ranges } from "./ranges.js";
@@ -265,11 +266,17 @@ export class Connection {
       this.#failures = 0;
       this.#wasAdmitted = true;
     }
-    const isFromProxy = message["@type"] === "Error" && message.type.startsWith("http-");
-    // Only a message opens a link, because a proxy can block everything after the handshake.
-    if (this.status.state === "connecting" && this.#transport !== "shared" && !isFromProxy)
+    if (this.status.state === "connecting" && this.#provesTransport(message))
       this.#tellTransport("open");
     if (this.#link) this.#dispatch(message, size); // A status listener may have closed the client.
+  }
+
+  /** Only a message opens a link, because a proxy can block everything after the handshake. */
+  #provesTransport(message: ServerMessage): boolean {
+    if (this.#transport !== "sse" || this.subscriptions.isEmpty)
+      return this.#transport !== "shared" && !isFromProxy(message);
+    // Writes and errors are complete responses, which also pass a proxy that blocks event streams.
+    return message["@type"] === "Subscribed";
   }
 
   #dispatch(message: ServerMessage, size: number): void {

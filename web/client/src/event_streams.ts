@@ -1,10 +1,10 @@
 import { reasonOf } from "./errors.js";
 import { type Block, eventStreamParser, type Place, readId } from "./event_stream_parser.js";
 import { type Followed, placeOf, positionOf, requestOf, shareOut } from "./event_stream_request.js";
-import { type Http, readChunks, readRefusal } from "./http.js";
+import { type Http, isFromProxy, readChunks, readRefusal } from "./http.js";
 import { hasLostRows } from "./incomplete.js";
 import type { LinkEnd, LinkEvents } from "./link.js";
-import { openingTimeout, silenceMs, silenceTimeout } from "./timeouts.js";
+import { fallbackMs, openingTimeout, silenceMs, silenceTimeout } from "./timeouts.js";
 import { watchdog } from "./timers.js";
 import { viewOf } from "./view.js";
 import {
@@ -143,6 +143,10 @@ export class EventStreams {
   /** Of several streams one may be to blame, so each is asked for alone. */
   async #refuse(feed: Feed, response: Response): Promise<void> {
     const refusal = await readRefusal(response, 0);
+    const canFallBack = this.#host.firstBytesMs === fallbackMs && !this.#isReceiving;
+    // The proxy may forbid only event streams. If it also refuses a poll, the subscription fails then.
+    if (canFallBack && feed.names.length === 1 && isFromProxy(refusal))
+      throw new Error(refusal.detail);
     this.#feeds.delete(feed);
     for (const followed of feed.streams.values()) {
       if (feed.names.length > 1) void this.#open([followed]);

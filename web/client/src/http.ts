@@ -2,7 +2,7 @@ import type { Addresses } from "./addresses.js";
 import { GapError, reasonOf, StreamldError } from "./errors.js";
 import type { Parse } from "./link.js";
 import { withTimeout } from "./timers.js";
-import { type Refusal, toGap } from "./wire.js";
+import { type Refusal, type ServerMessage, toGap } from "./wire.js";
 
 export interface HttpSettings {
   readonly addresses: Addresses;
@@ -113,3 +113,6 @@ export async function readRefusal(
     ref,
   };
 }
+
+export const isFromProxy = (message: ServerMessage): boolean =>
+  message["@type"] === "Error" && message.type.startsWith("http-");
