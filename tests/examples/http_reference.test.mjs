@@ -51,7 +51,7 @@ test("http-publish.md and http.md", async (t) => {
     const filesByType = {
       "text/html": ["", "examples/eventsource.html"],
       "text/css": [styleSheet],
-      "text/javascript": ["streamld/client.js", "streamld/collection.js", "streamld/worker.js"],
+      "text/javascript": ["streamld/client.js", "streamld/collection.js", "streamld/chart.js", "streamld/worker.js"],
       "application/gzip": ["streamld/client.tgz"],
       "application/json": ["openapi.json", "asyncapi.json"],
       "application/ld+json": ["streamld/context.jsonld"],
@@ -77,6 +77,8 @@ test("http-read.md", async (t) => {
   await check("DELETE /streams/orders/events?through=3", 200);
   await check("GET /streams/orders/consumers/billing", 200, { fields: { offset: 0, lag: 4, lost: 3 } });
 });
+
+test("buckets.md", (t) => runPage(t, "buckets.md"));
 
 test("http-admin.md", async (t) => {
   const { check } = await runPage(t, "http-admin.md");

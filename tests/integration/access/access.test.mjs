@@ -64,6 +64,7 @@ describe("rights over HTTP", () => {
       ["POST", "/streams/orders.a/events", "publish", 201, "{}"],
       ["DELETE", "/streams/orders.a/events?through=0", "admin", 200],
       ["GET", "/streams/orders.a/events/1", "subscribe", 200],
+      ["GET", "/streams/orders.a/buckets", "subscribe", 200],
       ["PUT", "/streams/orders.a/lease?ttl=3600", "publish", 204],
       ["GET", "/streams/orders.a/consumers", "subscribe", 200],
       ["GET", "/streams/orders.a/consumers/c", "subscribe", 200],

@@ -44,7 +44,7 @@ describe("the embedded site", () => {
   });
 
   test("a browser that has it already is told so", async () => {
-    for (const path of ["/", "/streamld/client.js", "/streamld/worker.js", ...(await assets())]) {
+    for (const path of ["/", "/streamld/client.js", "/streamld/worker.js", "/streamld/chart.js", ...(await assets())]) {
       const { etag } = (await call(gateway, "GET", path, { headers: gzip })).headers;
       const again = await call(gateway, "GET", path, { headers: { ...gzip, "If-None-Match": `"other", W/${etag}` } });
       assert.equal(again.status, 304, path);

@@ -86,7 +86,7 @@ describe("a read replica", () => {
     const starts = ["after=0", "from=latest", "last=1", "since=1h", "key=a", "consumer=c"];
     const paths = [
       ...["/streams", "/overview", "/retention", "/schemas", "/consumers?prefix=t"],
-      ...["/activity", "/consumers", "/events/2"].map((rest) => at("table", rest)),
+      ...["/activity", "/buckets", "/consumers", "/events/2"].map((rest) => at("table", rest)),
       ...starts.flatMap((start) => [at("table", `/events?${start}`), `/events?prefix=t&${start}`]),
     ];
     for (const path of paths) assert.equal((await get(replica, path)).status, 200, path);

@@ -17,7 +17,7 @@ import { commandReaders } from "./completeness/command_readers.mjs";
 import { javaScriptReaders } from "./completeness/javascript_readers.mjs";
 import { filters, starts } from "./completeness/model.mjs";
 import { pythonReaders, stopPython } from "./completeness/python_readers.mjs";
-import { protocolReaders } from "./completeness/readers.mjs";
+import { bucketReader, protocolReaders } from "./completeness/readers.mjs";
 import { runScenario } from "./completeness/runner.mjs";
 import { scenarios } from "./completeness/scenarios.mjs";
 import { World } from "./completeness/world.mjs";
@@ -62,6 +62,16 @@ for (let round = seed; round < seed + rounds; round += 1) {
     }
   });
 }
+
+test("buckets count the model's events or report the losses before the read", async (t) => {
+  const gateway = await startGateway(t, { args, unixSocket: true });
+  for (const [index, scenario] of scenarios.filter(({ during, accepts }) => !during && !accepts).entries()) {
+    const world = new World([gateway], { name: `s${index}`, random: generator(seed * 1000 + index), payloadBytes: 0 });
+    const reads = await runScenario(world, { ...scenario, readsPerReader: 12 }, [bucketReader]);
+    const faulty = reads.filter((read) => faultsOf(read).length > 0);
+    assert.ok(reads.length > 0 && faulty.length === 0, [world.history.join("; "), ...faulty.map(describeFaults)].join("\n"));
+  }
+});
 
 // Another seed need not meet every combination.
 const coverage = { skip: seed !== 1 && "only the default seed guarantees this coverage" };

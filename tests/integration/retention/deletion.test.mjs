@@ -17,7 +17,7 @@ describe("deleting a stream", () => {
 
     await deleteStream(gateway, "gone");
 
-    for (const rest of ["", "/events", "/events/1", "/consumers", "/activity"])
+    for (const rest of ["", "/events", "/events/1", "/consumers", "/activity", "/buckets"])
       assertProblem(await call(gateway, "GET", at("gone", rest)), 404, "unknown-stream", rest);
     assertProblem(await call(gateway, "DELETE", at("gone")), 404, "unknown-stream");
     assert.deepEqual((await call(gateway, "GET", "/streams?prefix=gone")).json.streams, []);

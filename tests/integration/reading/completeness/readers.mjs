@@ -1,7 +1,7 @@
 // The readers that use HTTP and WebSocket directly, as the manual tells a program to.
 
 import assert from "node:assert/strict";
-import { tokens } from "../../../support/http.mjs";
+import { call, tokens } from "../../../support/http.mjs";
 import { eventsPath, openReader, readResponse } from "../../../support/transports.mjs";
 import { keepsTable } from "./model.mjs";
 
@@ -101,6 +101,27 @@ async function range(to, request, seen) {
   // The gateway reports a loss during a range by aborting the response.
   for (const item of items) record(seen, item.isTransient ? { gap: {} } : item);
 }
+
+/** Each event gets a series of its own, whose labels identify it. */
+async function buckets(to, request, seen) {
+  const path = pathOf(request, { ...request.options, by: ["stream", "key", "/sequence", "/id"], limit: 200 });
+  const response = await call(to, "GET", path.replace("/events?", request.match ? "/events/buckets?" : "/buckets?"));
+  assert.equal(response.status, 200, response.text);
+  assert.deepEqual(response.json.incomplete, reasonsIn(response), "the field and the header differ");
+  seen.notice(reasonsIn(response));
+  // A pattern has one gap for a trim and a later compaction of a stream, and buckets report that gap as `compacted`.
+  if (request.match && seen.reasons.includes("compacted")) seen.gaps.push({ reason: "trimmed" });
+  const events = response.json.series.map(({ labels }) => ({ ...labels, sequence: labels["/sequence"], payload: { id: labels["/id"] } }));
+  for (const event of events.sort((a, b) => a.sequence - b.sequence)) seen.event(event);
+}
+
+/** @type {Reader} The gateway finishes this read before it responds, so a valve cannot hold it. */
+export const bucketReader = {
+  name: "buckets",
+  read: buckets,
+  lacksTombstones: true,
+  accepts: (request) => ["oldest", "since"].includes(request.start) && !keepsTable(request),
+};
 
 const durableStreams = (live) => async (to, request, seen) => {
   let offset = request.start === "resume" ? request.offset : "-1";

@@ -1,0 +1,154 @@
+// engines: sqlite postgres
+// builds: quick asan
+//
+// Compares buckets with a plain computation, for seeded events and queries. STREAMLD_SEED chooses another seed.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { as, operatorFile, tokenLines } from "../../support/credentials.mjs";
+import { startGateway } from "../../support/gateway.mjs";
+import { at, call, publish, readAll } from "../../support/http.mjs";
+import { generator, seed } from "../../support/random.mjs";
+import { parameters } from "../../support/transports.mjs";
+
+const { between, chance } = generator();
+const pick = (...choices) => choices[between(0, choices.length - 1)];
+const some = (...choices) => choices.filter(() => chance(0.4));
+const iso = (ms) => new Date(ms).toISOString();
+const dayMs = 86_400_000;
+const streams = ["m.a", "m.b", "m.private", "other"];
+const grants = { owner: { publish: ["*"], subscribe: ["*"], admin: true }, guest: { subscribe: ["m.a", "m.b"] } };
+const filters = [
+  [{ key: "a1" }, ({ key }) => key === "a1"],
+  [{ key: ["a1", "b1"] }, ({ key }) => key === "a1" || key === "b1"],
+  [{ keyPrefix: "a" }, ({ key }) => key?.startsWith("a")],
+  [{ where: "/room=hall" }, ({ payload }) => payload.room === "hall"],
+];
+
+/** Returns a JSON value and its meaning. Sums of quarters are exact, so means can be compared exactly. */
+function randomValue() {
+  const number = between(-4000, 4000) / 4;
+  if (chance(0.7)) return [pick(number, `${number}`, number.toExponential()), number];
+  return chance(0.6) ? [pick(null, "", "n/a", "NaN", "5 kg", true), null] : [pick(undefined, {}, [1]), undefined];
+}
+
+/** Returns a JSON value and its meaning in milliseconds. */
+function randomTime() {
+  if (chance(0.05)) return [pick(undefined, null, "soon", "2026-02-30", 1e18, {}), undefined];
+  const ms = pick(Date.UTC(1931, 4, 5), 0, Date.UTC(2024, 1, 29)) + between(-50, 50) * pick(1, 1000, 3_600_007);
+  if (chance(0.1)) return [iso(ms).slice(0, 10), Math.floor(ms / dayMs) * dayMs];
+  const texts = [iso(ms), iso(ms + 19_800_000).replace("Z", "+05:30"), iso(ms).replace("T", " ").replace("Z", "")];
+  const numbers = Math.abs(ms) < 1e11 ? [ms / 1000] : [ms / 1000, ms];
+  return [pick(...texts, ...numbers, ...numbers.map(String)), ms];
+}
+
+function randomEvent(stream) {
+  const [v, w, t] = [randomValue(), randomValue(), randomTime()];
+  const payload = { v: v[0], "a/b": { w: w[0] }, t: t[0], room: pick("hall", "hall", 'é"', 7, "7", false, null, undefined) };
+  return { stream, key: pick("a1", "a2", "b1", undefined), payload, meanings: { "/v": v[1], "/a~1b/w": w[1], "/t": t[1] } };
+}
+
+async function publishEvents(gateway, stream) {
+  const events = Array.from({ length: between(1, 120) }, () => randomEvent(stream));
+  const { json } = await call(gateway, "POST", at(stream, "/events"), {
+    headers: { "content-type": "application/x-ndjson; profile=envelope" },
+    body: events.map(({ key, payload }) => JSON.stringify({ key, payload })).join("\n"),
+  });
+  const stored = await readAll(gateway, stream, { after: json.first - 1 });
+  await publish(gateway, stream, "", { query: "?key=a1&tombstone=true" });
+  return events.map((event, i) => ({ ...event, sequence: stored[i].sequence, createdAtMs: stored[i].createdAtMs }));
+}
+
+const timeOf = (event, time) => (time ? event.meanings[time] : event.createdAtMs);
+
+function randomQuery(events) {
+  const time = pick("/t", undefined);
+  const times = events.map((event) => timeOf(event, time)).filter(Number.isFinite);
+  times.sort((a, b) => a - b);
+  const first = between(0, times.length - 1);
+  const end = Math.max(times[first] + 1, pick(...times.slice(first, first + pick(100, times.length))));
+  const width = pick({}, { steps: pick(2, 7, 5000) }, { step: `${pick(1, 7, 1000, dayMs)}ms` });
+  const period = { since: pick(iso(times[first]), undefined), until: pick(iso(end), undefined) };
+  return { field: some("/v", "/a~1b/w"), by: some("key", "stream", "/room"), time, limit: 200, ...period, ...width };
+}
+
+function groupsOf(items, nameOf) {
+  const groups = new Map();
+  for (const item of items) {
+    if (!groups.has(nameOf(item))) groups.set(nameOf(item), []);
+    groups.get(nameOf(item)).push(item);
+  }
+  return [...groups];
+}
+
+function automaticStep(samples, steps = 100) {
+  const widths = [1, 5, 10, 50, 100, 500, 1000, 5000, 10_000, 30_000, 60_000, 300_000, 600_000, 1_800_000, 3_600_000, 10_800_000];
+  while (widths.length < 50) widths.push(2 * widths.at(-1));
+  return widths.find((ms) => samples.length === 0 || Math.floor(samples.at(-1).ms / ms) - Math.floor(samples[0].ms / ms) < steps);
+}
+
+function bucketOf([startMs, samples]) {
+  const start = iso(startMs).replace(".000", "");
+  const [first, last] = [samples[0], samples.at(-1)];
+  if (!first.field) return { start, count: samples.length };
+  const numbers = samples.map(({ value }) => value).filter((value) => value !== null);
+  const count = numbers.length;
+  const [min, max, mean] = count ? [Math.min(...numbers), Math.max(...numbers), numbers.reduce((a, b) => a + b) / count] : [null, null, null];
+  const ends = { first: first.value, firstAtMs: first.ms, last: last.value, lastAtMs: last.ms };
+  return { start, count, nulls: samples.length - count, min, max, mean, ...ends };
+}
+
+const seriesName = ({ field, labels }) => JSON.stringify([field, labels]);
+
+function compute(events, { field: fields, by, time, since, until, step, steps }) {
+  const all = events.flatMap((event) => {
+    const labels = Object.fromEntries(by.map((name) => [name, (name === "/room" ? event.payload.room : event[name]) ?? null]));
+    const values = fields.length > 0 ? fields.map((field) => ({ field, value: event.meanings[field] })) : [{ value: 1 }];
+    return values.filter(({ value }) => value !== undefined).map((one) => ({ ...one, event, labels, ms: timeOf(event, time) }));
+  });
+  const untimed = new Set(all.filter(({ ms }) => ms === undefined).map(({ event }) => event)).size || undefined;
+  const samples = all.filter(({ ms }) => ms >= (since ? Date.parse(since) : -Infinity) && ms < (until ? Date.parse(until) : Infinity));
+  samples.sort((a, b) => a.ms - b.ms);
+  const stepMs = step ? Number.parseInt(step, 10) : automaticStep(samples, steps);
+  const bucketsOf = (group) => groupsOf(group, ({ ms }) => Math.floor(ms / stepMs) * stepMs).map(bucketOf);
+  return { untimed, stepMs, series: Object.fromEntries(groupsOf(samples, seriesName).map(([name, group]) => [name, bucketsOf(group)])) };
+}
+
+async function compareRandomRead(gateway, events, trimmed) {
+  const [path, role, readable] = pick(
+    [at("m.a", "/buckets?"), "guest", ["m.a"]],
+    ["/events/buckets?match=m.*&", "guest", grants.guest.subscribe],
+    ["/events/buckets?prefix=m.&", "owner", streams.slice(0, 3)],
+  );
+  const [filter, passes] = chance(0.5) ? pick(...filters) : [{}, () => true];
+  const query = randomQuery(events);
+  const url = path + new URLSearchParams(parameters({ ...query, ...filter }));
+  const { status, json, text } = await call(gateway, "GET", url, { headers: as(role) });
+  try {
+    assert.equal(status, 200, text);
+    const series = Object.fromEntries(json.series.map((one) => [seriesName(one), one.buckets]));
+    const selected = events.filter((event) => readable.includes(event.stream) && passes(event));
+    assert.deepEqual({ untimed: json.untimed, stepMs: json.stepMs, series }, compute(selected, query));
+    if (!readable.some((stream) => trimmed.includes(stream))) assert.equal(json.incomplete, undefined);
+    else if (query.time || !query.since) assert.deepEqual(json.incomplete, ["trimmed"]);
+  } catch (error) {
+    assert.fail(`${url} as ${role}, after trims of [${trimmed}]: ${error.message}`);
+  }
+}
+
+test(`buckets equal a plain computation, with STREAMLD_SEED=${seed}`, async (t) => {
+  const gateway = await startGateway(t, { args: ["--tokens", operatorFile(tokenLines(grants), t)] });
+  gateway.headers = as("owner");
+  let events = [];
+  const trimmed = [];
+  for (const stream of [undefined, "m.private", "m.a"]) {
+    for (const name of [...streams, ...streams]) events.push(...(await publishEvents(gateway, name)));
+    if (stream) {
+      const { sequence } = pick(...events.filter((event) => event.stream === stream));
+      assert.equal((await call(gateway, "DELETE", at(stream, `/events?through=${sequence}`))).status, 200);
+      events = events.filter((event) => event.stream !== stream || event.sequence > sequence);
+      trimmed.push(stream);
+    }
+    for (let read = 0; read < 60; read += 1) await compareRandomRead(gateway, events, trimmed);
+  }
+});
