@@ -109,8 +109,10 @@ boost::asio::awaitable<std::optional<read_signal>> pattern_subscription::send_st
     const feed_page page = co_await std::move(reading);
     if (!may_send() || granted != granted_) co_return std::nullopt;
     if (page.verdict != store::verdict::resolvable) co_return pattern_gap(name(), page.verdict);
-    const journal_place& end = has_fixed_end(kind_) ? head_ : page.scanned;
-    may_have_late_gaps_ = position_.place < head_ && page.gaps_through > end.entry;
+    // On Postgres, a deletion or trim hides entries before its own entry has a position. A range
+    // would end without that signal, so it always checks.
+    may_have_late_gaps_ =
+        position_.place < head_ && (has_fixed_end(kind_) || page.gaps_through > page.scanned.entry);
     if (send_items(page.block, has_fixed_end(kind_) ? head_ : journal_place{store::offset_max})) {
         skip_to(page.scanned);
         may_join_feed_ = page.reaches_head && is_caught_up();
