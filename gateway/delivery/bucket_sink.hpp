@@ -80,8 +80,8 @@ private:
     const sample_query& query_;
     bucket_summary& result_;
     std::string labels_; // A buffer.
-    std::shared_ptr<pace> pace_ =
-        std::make_shared<pace>(); // A posted handler can outlive the sink.
+    // A posted handler can outlive the sink.
+    std::shared_ptr<pace> pace_ = std::make_shared<pace>();
 };
 
 } // namespace streamld

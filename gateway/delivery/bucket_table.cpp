@@ -52,7 +52,12 @@ std::int64_t bucket_table::start_of(std::int64_t time_ms) const noexcept {
 }
 
 bool bucket_table::merge_into(series& target, const bucket& added) {
-    const auto [entry, is_new] = target.try_emplace(start_of(added.first.time_ms), added);
+    const std::int64_t start = start_of(added.first.time_ms);
+    const std::size_t size = target.size();
+    // Most samples arrive in the order of time.
+    const auto hint = size == 0 ? target.end() : std::prev(target.end());
+    const auto entry = target.try_emplace(hint, start, added);
+    const bool is_new = target.size() > size;
     if (is_new)
         ++size_;
     else

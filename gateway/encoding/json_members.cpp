@@ -14,6 +14,17 @@ namespace {
 
 constexpr std::string_view white = " \t\r\n";
 
+/// Between the tokens of valid JSON, no other byte is this low.
+bool is_json_space(char c) noexcept {
+    return static_cast<unsigned char>(c) <= ' ';
+}
+
+std::size_t skip_json_space(std::string_view text, std::size_t at) noexcept {
+    while (at < text.size() && is_json_space(text[at]))
+        ++at;
+    return at;
+}
+
 /// One past the end of the value that begins at `at`.
 std::size_t end_of_value(std::string_view text, std::size_t at) {
     int depth = 0;
@@ -28,7 +39,7 @@ std::size_t end_of_value(std::string_view text, std::size_t at) {
             if (depth == 0) return at; // A number or word that ends with the object.
             --depth;
             ++at;
-        } else if (depth == 0 && (c == ',' || white.find(c) != std::string_view::npos)) {
+        } else if (depth == 0 && (c == ',' || is_json_space(c))) {
             return at;
         } else {
             ++at;
@@ -43,13 +54,16 @@ std::size_t end_of_value(std::string_view text, std::size_t at) {
 std::string_view json_child(std::string_view text, const std::string& name) {
     const bool is_object = text.starts_with('{');
     if (!is_object && !text.starts_with('[')) return {};
-    const auto skip = [text](std::size_t from) { return text.find_first_not_of(white, from); };
+    const auto skip = [text](std::size_t from) { return skip_json_space(text, from); };
     std::string_view found;
     for (std::size_t at = skip(1), index = 0; text[at] != '}' && text[at] != ']'; ++index) {
         bool is_wanted = !is_object && std::to_string(index) == name;
         if (is_object) {
             const auto name_end = end_of_json_string(text, at);
-            is_wanted = string_value(text.substr(at, name_end - at)) == name;
+            const auto literal = text.substr(at, name_end - at);
+            const bool has_escape = std::ranges::find(literal, '\\') != literal.end();
+            is_wanted = has_escape ? string_value(literal) == name
+                                   : literal.substr(1, literal.size() - 2) == name;
             at = skip(skip(name_end) + 1);
         }
         const auto end = end_of_value(text, at);
@@ -130,7 +144,7 @@ std::optional<std::string> string_value(std::string_view raw) {
 
 std::optional<std::vector<json_member>> read_members(std::string_view text, std::size_t count_max) {
     std::vector<json_member> members;
-    const auto skip = [text](std::size_t from) { return text.find_first_not_of(white, from); };
+    const auto skip = [text](std::size_t from) { return skip_json_space(text, from); };
     std::size_t at = skip(text.find('{') + 1);
     while (text[at] != '}' && members.size() < count_max) {
         const std::size_t name_end = end_of_json_string(text, at);
@@ -166,7 +180,7 @@ bool has_duplicate(const std::vector<json_member>& members) {
 
 std::vector<std::string_view> read_elements(std::string_view text, std::size_t count_max) {
     std::vector<std::string_view> elements;
-    const auto skip = [text](std::size_t from) { return text.find_first_not_of(white, from); };
+    const auto skip = [text](std::size_t from) { return skip_json_space(text, from); };
     std::size_t at = skip(text.find('[') + 1);
     while (text[at] != ']' && elements.size() < count_max) {
         const std::size_t end = end_of_value(text, at);

@@ -85,9 +85,9 @@ public:
     void begin_drain() override;
     bool make_room(wire::clock::time_point now) noexcept override;
 
-    /// Before the first request, it applies to that request, and shortens the wait for it.
     [[nodiscard]] bool has_client_left() override;
 
+    /// Before the first request, it applies to that request, and shortens the wait for it.
     void close_after_response() noexcept override { outlook_ = outlook::last_request; }
 
     void turn_away() noexcept override { outlook_ = outlook::turned_away; }

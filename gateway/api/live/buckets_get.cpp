@@ -63,6 +63,9 @@ std::optional<std::int64_t> read_period_bound(const parameters& query, std::stri
     const std::string* const text = query.find(name);
     if (text == nullptr) return std::nullopt;
     if (const auto time_ms = parse_date_time(*text)) return time_ms;
+    if (const auto age = parse_duration(text->substr(text->starts_with('-') ? 1 : 0));
+        age && age->count() > 0)
+        return present_moment() - age->count();
     return read_moment(name, *text);
 }
 
@@ -131,6 +134,8 @@ void add_continuation(json_object& body, const opened_read& opened) {
 std::string bucket_start_text(std::int64_t start_ms) {
     const std::int64_t fraction = (start_ms % 1000 + 1000) % 1000;
     std::string text = utc_time((start_ms - fraction) / 1000);
+    if (const auto digits = text.find('-'); digits > 0 && digits < 4)
+        text.insert(0, 4 - digits, '0');
     if (fraction != 0)
         text.insert(text.size() - 1, '.' + std::to_string(1000 + fraction).substr(1));
     return text;
@@ -146,11 +151,10 @@ void append_bucket(std::string& out, std::int64_t start_ms, const bucket& one, b
     const auto value_of = [](const sample& end) {
         return end.value ? json_number(*end.value) : "null";
     };
+    // The sum is rounded, so the quotient can lie slightly outside the extremes.
     const auto mean = static_cast<double>(one.sum / std::max<std::int64_t>(one.count, 1));
     object.number("nulls", one.nulls).raw("min", statistic(one.min)).raw("max", statistic(one.max));
-    object.raw(
-        "mean", statistic(std::min(std::max(mean, one.min), one.max))
-    ); // The sum is rounded.
+    object.raw("mean", statistic(std::min(std::max(mean, one.min), one.max)));
     object.raw("first", value_of(one.first)).number("firstAtMs", one.first.time_ms);
     object.raw("last", value_of(one.last)).number("lastAtMs", one.last.time_ms).close();
 }

@@ -47,7 +47,8 @@ private:
     throw problem(
         kind::invalid_payload,
         "the body is a single JSON value, but NDJSON requires one value per line; split an array "
-        "with jq -c '.[]', or put one event on one line with jq -c ."
+        "with jq -c '.[]' or send it as JSON with each=element, or put one event on one line with "
+        "jq -c ."
     );
 }
 

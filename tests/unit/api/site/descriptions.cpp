@@ -29,6 +29,7 @@ constexpr std::string_view not_described[] = {
     "/assets/{}",
     "/examples/{}",
     "/streamld/client.js",
+    "/streamld/chart.js",
     "/streamld/collection.js",
     "/streamld/worker.js",
     "/streamld/client.tgz",
