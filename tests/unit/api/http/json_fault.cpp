@@ -83,7 +83,7 @@ BOOST_AUTO_TEST_CASE(each_usual_way_to_spoil_json_is_named) {
 BOOST_AUTO_TEST_CASE(what_has_no_usual_cause_is_told_by_its_place_alone) {
     BOOST_TEST(fault_of("{\"a\" 1}") == "expected a colon at byte 5");
     BOOST_TEST(fault_of("[1,2") == "unterminated object or array at byte 4");
-    BOOST_TEST(fault_of("01") == "unexpected text after the value at byte 1");
+    BOOST_TEST(fault_of("0x") == "unexpected text after the value at byte 1");
 }
 
 BOOST_AUTO_TEST_SUITE_END()
