@@ -1,6 +1,6 @@
 // Builds what browsers get: the client package, then the dashboard, which is built on it. What the
 // gateway is to serve is gathered in dist/, where its own build takes it from: index.html, assets/,
-// client.js, collection.js, worker.js and examples/, each with a compressed twin, and the npm
+// client.js, collection.js, chart.js, worker.js and examples/, each with a compressed twin, and the npm
 // package as client.tgz.
 
 import { execFileSync } from "node:child_process";
@@ -19,6 +19,7 @@ const pages = join(folder, "dashboard/dist/site");
 const site = new Map([
   ["client.js", readModule("index.js")],
   ["collection.js", readModule("served/collection.js")],
+  ["chart.js", readModule("served/chart.js")],
   ["worker.js", readModule("worker.js")],
 ]);
 for (const file of filesIn(pages)) site.set(relative(pages, file), readFileSync(file));

@@ -58,8 +58,12 @@ try {
   proxy.server.on("connection", (socket) => sockets.push(socket));
   const pause = "await new Promise((resume) => setTimeout(resume, 1500));"; // Excludes the browser's startup.
   const guide = await openChartGuide(scope, {
-    "const client = ": `${pause} console.log("start"); ${pause} const client = createClient({ url: "${proxy.base}" }); //`,
-    "onState: draw": "onState(state) { draw(); requestAnimationFrame(() => console.log(state)); }",
+    "<streamld-chart ": `<template><streamld-chart url="${proxy.base}" `,
+    "</streamld-chart>": `</streamld-chart></template><script type="module">
+      ${pause} console.log("start"); ${pause}
+      document.body.append(document.querySelector("template").content);
+      setInterval(() => document.querySelector("[data-state=live]") && console.log("live"), 50);
+    </script>`,
   });
   gateway.port = new URL(guide.url()).port;
   const results = [];

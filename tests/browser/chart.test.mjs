@@ -16,6 +16,25 @@ import { assertAccessible } from "./support/accessibility.mjs";
 
 const showsChart = (page, name, hasText) => page.getByRole("figure", { name, exact: true }).filter({ hasText }).locator("canvas").waitFor();
 
+const selectSecondHalf = {
+  async mouse({ mouse }, from, to) {
+    await mouse.move(from.x, from.y);
+    await mouse.down();
+    await mouse.move(to.x, to.y);
+    await mouse.up();
+  },
+  async touch(page, from, to) {
+    const session = await page.context().newCDPSession(page);
+    const steps = Object.entries({ touchStart: [from], touchMove: [to], touchEnd: [] });
+    // Sent together, so that a stall cannot turn the drag into a long press.
+    await Promise.all(steps.map(([type, touchPoints]) => session.send("Input.dispatchTouchEvent", { type, touchPoints })));
+  },
+  async keyboard(page) {
+    await page.getByRole("slider").focus();
+    for (const key of [...Array(25).fill("Shift+ArrowLeft"), "Enter"]) await page.keyboard.press(key);
+  },
+};
+
 describe("the chart view", () => {
   const open = sharedBrowser();
 
@@ -32,29 +51,31 @@ describe("the chart view", () => {
     await publish(gateway, "host", { load: 0.4 });
 
     await page.getByRole("link", { name: "Chart" }).click();
-    await showsChart(page, "load", /Value0\.4$/);
+    await showsChart(page, "load", "max 0.4");
     await publish(gateway, "host", { load: -2 });
     await showsChart(page, "load", "min -2 · max 0.4");
-    await assertFillsPhone(page, page.getByRole("figure"));
+    await assertFillsPhone(page, page.locator("streamld-chart"));
   });
 
   test("keeps the fields, the period and the key in the address", async (t) => {
     const gateway = await startGateway(t);
     await publishRows(gateway, "s", Object.entries({ web: { n: 1, "<b>/,&?": { id: 5 } }, db: { n: 2, "<b>/,&?": { id: 6 } } }));
     const page = await open(t, linkTo(gateway, "s", "/chart"), { bypassCSP: true });
-    await showsChart(page, "n", "db2web1");
+    await showsChart(page, "n", /db.*web/);
     await assertAccessible(page, "the chart");
     await page.emulateMedia({ colorScheme: "dark" });
     await assertAccessible(page, "the chart in dark mode", ["color-contrast"]);
 
-    for (const name of ["n", "<b>/,&?.id"]) await page.getByRole("checkbox", { name, exact: true }).press("Space");
+    for (const name of ["<b>/,&?.id", "n"])
+      await page.getByRole("group", { name: "Fields" }).getByRole("checkbox", { name, exact: true }).press("Space");
     await page.getByLabel("Period").selectOption("Last day");
-    await page.getByLabel("Key").fill("db");
+    await page.getByRole("button", { name: "Filters" }).click();
+    await page.getByLabel("Key", { exact: true }).fill("db");
     await page.keyboard.press("Enter");
-    await showsChart(page, "<b>/,&?.id", /db6$/);
+    await showsChart(page, "<b>/,&?.id", "min 6 · max 6");
     await page.reload();
 
-    await showsChart(page, "<b>/,&?.id", /db6$/);
+    await showsChart(page, "<b>/,&?.id", "min 6 · max 6");
     assert.equal(await page.getByRole("figure").count(), 1);
     assert.equal(await page.getByLabel("Period").inputValue(), "1d");
   });
@@ -67,40 +88,94 @@ describe("the chart view", () => {
     await page.getByText("earlier events are no longer stored").waitFor();
 
     await duringOutage(t, gateway, page, (other) => fill(other, "s", 3, 5002));
-    await page.getByText("The chart has a gap").waitFor();
-    await page.getByText("4,991 samples").waitFor();
+    await showsChart(page, "n", /min (\S+) · max \1/);
+    await page.getByText("1 sample", { exact: true }).waitFor();
     await call(gateway, "DELETE", at("s"));
-    await page.getByText("This stream was deleted").waitFor();
+    await page.getByText("Waiting for the stream").waitFor();
     await publish(gateway, "s", { n: 7 });
     await showsChart(page, "n", "min 7 · max 7");
   });
 
-  test("says when its limit cuts the period short", async (t) => {
+  test("draws a line per stream of a pattern, and offers the chart on screen as HTML", async (t) => {
     const gateway = await startGateway(t);
-    await publishRows(gateway, "s", [["a", 1]]);
-    await fill(gateway, "s", 99_999);
-    await publishRows(gateway, "s", [["a", 2]]);
-    const page = await open(t, linkTo(gateway, "s", "/chart?key=a"));
+    for (const [n, stream] of ["host.a", "host.b", "other"].entries()) await publish(gateway, stream, { n });
+    const page = await open(t, `${gateway.base}/#/streams`);
+    await page.getByLabel("Search streams").fill("host.*");
+    await page.getByText("2 of 3 streams").waitFor();
+    await page.keyboard.press("Enter");
+    await showsChart(page, "n", "min 0 · max 1");
+    await publish(gateway, "host.c", { n: 5 });
+    await showsChart(page, "n", /max 5host.a.*host.b.*host.c/);
 
-    await showsChart(page, "Payload", "min 2 · max 2");
-    await page.getByText(/The data starts at .* newest 100,000 events/).waitFor();
+    await page.getByRole("button", { name: "host.a", pressed: true }).press("Space");
+    await page.reload();
+
+    await showsChart(page, "n", "min 1 · max 5");
+    await page.getByRole("button", { name: "Embed" }).click();
+    assert.deepEqual((await page.locator(".plots code").innerText()).split("\n"), [
+      `<script type="module" src="${gateway.base}/streamld/chart.js"></script>`,
+      '<streamld-chart match="host.*" field="/n" by="stream" time="stored" since="-1h" hide="host.a"></streamld-chart>',
+    ]);
+  });
+
+  for (const [device, select] of Object.entries(selectSecondHalf))
+    test(`zooms by ${device}, keeps the zoom in the address, and resets it`, async (t) => {
+      const gateway = await startGateway(t);
+      await publishBatch(
+        gateway,
+        "s",
+        [1, 2, 3, 4].map((n) => ({ date: `2020-01-0${n}`, n })),
+      );
+      const page = await open(t, linkTo(gateway, "s", "/chart"), device === "touch" ? phone : {});
+      await showsChart(page, "n", "min 1 · max 4");
+      await page.waitForFunction(() => document.querySelector("canvas").clientWidth > 300);
+      const { x, y, width } = await page.getByRole("slider").boundingBox();
+
+      await select(page, { x: x + width / 2, y: y + 50 }, { x: x + width + 5, y: y + 50 });
+
+      await page.getByText("2 samples").waitFor();
+      await page.reload();
+      await page.getByText("2 samples").waitFor();
+      if (device === "keyboard") await page.getByRole("slider").press("Escape");
+      else await page.getByRole("button", { name: "Reset zoom" }).click();
+      await page.getByText("4 samples").waitFor();
+      assert.equal(await page.getByLabel("Period").inputValue(), "all");
+    });
+
+  test("keeps the series and the time in the address", async (t) => {
+    const gateway = await startGateway(t);
+    await publishBatch(
+      gateway,
+      "s",
+      [1, 2].map((n) => ({ date: `2020-01-0${n}`, sky: `sky${n}`, n })),
+    );
+    const page = await open(t, linkTo(gateway, "s", "/chart?period=1d"));
+    await page.getByText("No numbers in this period").waitFor();
+
+    await page.getByLabel("Time field").selectOption("Time of storage");
+    await page.getByRole("checkbox", { name: "sky" }).check();
+    await page.reload();
+
+    await showsChart(page, "n", /sky1.*sky2/);
   });
 
   test("waits for a new stream behind a proxy that blocks WebSockets", async (t) => {
     const gateway = await startGateway(t);
     const proxy = await startPrefixProxy(t, gateway, "/live", { passesSockets: false });
     const page = await open(t, `${proxy}#/streams/s/chart`);
-    await page.getByText("No numbers in this period").waitFor();
+    await page.getByText("Waiting for the stream").waitFor();
 
     await fill(gateway, "s", 2500);
 
     await showsChart(page, "n", "min 1 · max 2,500");
+    await publish(gateway, "s", { n: -1 });
+    await showsChart(page, "n", "min -1");
   });
 
   test("draws extreme values", async (t) => {
     const gateway = await startGateway(t);
     const page = await open(t, linkTo(gateway, "s", "/chart?field=/a&field=/b&field=/c&field=/d&field=/none&period=x"));
-    await page.getByText("No numbers in this period").waitFor();
+    await page.getByText("Waiting for the stream").waitFor();
 
     await publishBatch(gateway, "s", [
       '{"a":9007199254740993,"b":1.7e308,"c":1e-300,"d":0.3}',

@@ -6,7 +6,7 @@
 
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
-import { cp, mkdtemp, readFile, rm, symlink, writeFile } from "node:fs/promises";
+import { cp, mkdir, mkdtemp, readFile, rm, symlink, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
 import { after, before, describe, it } from "node:test";
@@ -83,6 +83,30 @@ describe("the README and the reference of the client", () => {
     await assert.doesNotReject(
       run(process.execPath, [compiler, ...options, "typed.ts", "typed.cts", "all.ts", "all.cts", "compatible.ts"], { cwd: folder }),
     );
+  });
+
+  it("has a chart element that a server can import, and that a bundler keeps", async () => {
+    await writeFile(join(folder, "chart.js"), 'import "@streamld/client/chart";');
+
+    await run(process.execPath, ["chart.js"], { cwd: folder });
+    const { stdout } = await run(join(web, "node_modules/.bin/esbuild"), ["--bundle", "--format=esm", "chart.js"], { cwd: folder });
+
+    for (const text of ["customElements.define", "Leon Sorokin"]) assert.ok(stdout.includes(text), text);
+  });
+
+  it("has types for the chart element, also in JSX", async () => {
+    const code = `import "@streamld/client/chart";
+      document.createElement("streamld-chart").token = async () => "a";
+      export const good = <p><streamld-chart stream="s" className="wide" token={() => "a"} /></p>;
+      // @ts-expect-error: not a string
+      export const bad = <streamld-chart stream={1} />;`;
+    const app = join(folder, "app");
+    await mkdir(join(app, "node_modules"), { recursive: true });
+    await symlink(join(web, "node_modules/@types"), join(app, "node_modules/@types"));
+    await writeFile(join(app, "chart.tsx"), code);
+    const options = ["--noEmit", "--strict", "--skipLibCheck", "--module", "nodenext", "--jsx", "react-jsx"];
+
+    await run(process.execPath, [join(web, "node_modules/typescript/bin/tsc"), ...options, "chart.tsx"], { cwd: app });
   });
 
   it("has a collection whose types TanStack DB takes", async () => {

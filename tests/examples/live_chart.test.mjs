@@ -9,7 +9,6 @@ import { describe, it } from "node:test";
 import { sharedBrowser } from "../support/browser.mjs";
 import { makeCertificate } from "../support/certificate.mjs";
 import { openChartGuide } from "../support/live_chart.mjs";
-import { configuration } from "../support/manual_site.mjs";
 import { namedBlock } from "../support/named_block.mjs";
 import { freePort } from "../support/port.mjs";
 import { changed, runPastedBlock, startServer } from "../support/proxies.mjs";
@@ -18,41 +17,14 @@ import { shows } from "../support/web_page.mjs";
 describe("the guide to a live chart", () => {
   const open = sharedBrowser();
 
-  it("draws every sample once after kill -9 during the load, and stays live", async (t) => {
-    // A dialog holds the page in the middle of the load.
-    const guide = await openChartGuide(t, {
-      "loads.push(payload.load);": "if (loads.push(payload.load) === 5000) alert(); window.chart = chart;",
-    });
-    const page = await open(t, "about:blank");
-    const paused = page.waitForEvent("dialog");
-    const range = page.waitForRequest((request) => request.headers().accept === "application/x-ndjson");
-    await page.goto(guide.url(3000), { waitUntil: "commit" });
-    const [dialog] = await Promise.all([paused, range]);
-    await guide.stop("gateway", "SIGKILL");
-    await dialog.dismiss();
-    await page.getByText(/^connecting, \d+/).waitFor();
-    await guide.start("gateway", `streamld serve --allow-origin ${guide.url(3000)}`);
-    await page.getByText(/^live/).waitFor();
-    await guide.shell(`streamld publish load '{"load":9}'`);
-
-    const stored = await fetch(`${guide.url()}/streams/load/events?format=payload`, { headers: { accept: "application/x-ndjson" } });
-    const loads = (await stored.text())
-      .trim()
-      .split("\n")
-      .map((line) => JSON.parse(line).load);
-    await shows(page, "[role=status]", `live, ${loads.length} samples`);
-    assert.ok((await page.evaluate(() => `${window.chart.data[1]}`)) === `${loads}`, "the chart has the stored samples");
-    assert.ok(await page.evaluate(() => window.chart.scales.y.max >= 9), "the new sample is drawn");
-  });
-
-  it("stays live behind nginx, where visitors can only read the samples", async (t) => {
+  it("draws the samples from another origin, and then behind nginx, where visitors can only read them", async (t) => {
     const gatewayPort = await freePort();
-    const location = namedBlock("docs/guides/live-chart.md", "chart-location");
     const proxy = await startServer(t, {}, async (server) => {
-      const block = changed(configuration("nginx", "path"), [
+      const block = changed(namedBlock("docs/guides/live-chart.md", "chart-site"), [
+        ["app.example", "localhost"],
         ["127.0.0.1:8080", `127.0.0.1:${gatewayPort}`],
-        // Debian's nginx.conf includes these types.
-        ["server {", `server { include /etc/nginx/mime.types; ${changed(location, [["/var/www", server.folder]])}`],
+        ["/var/www", server.folder],
+        ["server {", "server { access_log /var/log/nginx/access.log;"], // As in Debian's nginx.conf.
       ]);
       return runPastedBlock.nginx(server, block, await makeCertificate(server.folder));
     });
@@ -63,13 +35,22 @@ describe("the guide to a live chart", () => {
       "sudo ": "",
       "--trusted-proxy": `--listen 127.0.0.1:${gatewayPort} --trusted-proxy`,
     });
+    const page = await open(t, guide.url(3000), { ignoreHTTPSErrors: true });
+    await shows(page, ".streamld-state", "Live");
+    await guide.shell(`streamld publish load '{"load":9999}'`);
+    await page.getByText("max 9,999").waitFor();
+    await page.goto("about:blank");
+
     await guide.stop("web");
     await guide.shell(`sed -i 's|${guide.url()}|http://127.0.0.1:${gatewayPort}|' sample.sh`);
     await guide.run();
 
-    const page = await open(t, site, { ignoreHTTPSErrors: true });
-    const status = await page.getByText(/^live, \d{5} samples/).textContent();
-    await page.getByText(/^live/).filter({ hasNotText: status }).waitFor();
+    await page.goto(site);
+    await shows(page, ".streamld-state", "Live");
+    const count = page.getByText(/^\d\d,\d{3} samples/);
+    await count.filter({ hasNotText: await count.textContent() }).waitFor();
+    const connect = (url) => new Promise((onopen, onerror) => Object.assign(new WebSocket(url), { onopen, onerror }));
+    await page.evaluate(connect, `wss://localhost:${proxy.port}/live/replication`);
 
     const statusOf = (path, options) => page.evaluate(async (args) => (await fetch(...args)).status, [`/live/streams/${path}`, options ?? {}]);
     assert.equal(await statusOf("load/events", { method: "POST", body: "1" }), 401);

@@ -1,14 +1,11 @@
 // Prepares docs/guides/live-chart.md with a day of samples, for its test and its benchmark.
 
-import { fileURLToPath } from "node:url";
 import { openManualPage } from "./manual_page.mjs";
 
 export const samples = 86_400;
-const uplot = fileURLToPath(new URL("../../web/node_modules/uplot", import.meta.url));
 
 export async function openChartGuide(t, replace = {}) {
-  const install = `mkdir -p public/node_modules && cp -rL '${uplot}' public/node_modules`;
-  const guide = await openManualPage(t, "docs/guides/live-chart.md", { replace: { "npm install --prefix public uplot": install, ...replace } });
+  const guide = await openManualPage(t, "docs/guides/live-chart.md", { replace });
   await guide.run({ until: "Put it behind nginx" });
   await guide.shell(`curl -f '${guide.url()}/streams/load/events?after=0&wait=60' | grep '"load":[0-9]'`);
   await guide.stop("sampler");

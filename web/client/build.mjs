@@ -4,6 +4,7 @@
 
 import { fileURLToPath } from "node:url";
 import { build } from "esbuild";
+import { uplotPlugin } from "./uplot_plugin.mjs";
 
 const folder = fileURLToPath(new URL(".", import.meta.url));
 const settings = {
@@ -19,6 +20,8 @@ export async function buildClient() {
   await build({ ...settings, entryPoints: ["src/index.ts", "src/worker.ts"], format: "esm" });
   await buildExtras("esm", ".js");
   await buildServedCollection();
+  await buildChart("chart", "./index.js");
+  await buildChart("served/chart", "./client.js");
 }
 
 /** The same for programs that load it by require(). Only the npm package has it. */
@@ -38,6 +41,24 @@ async function buildServedCollection() {
   };
   const entryPoints = { "served/collection": "src/collection.ts" };
   await build({ ...settings, entryPoints, format: "esm", plugins: [served] });
+}
+
+/** The chart contains uPlot, and imports the client from `clientPath`. A source map would mostly repeat uPlot. */
+async function buildChart(output, clientPath) {
+  const client = {
+    name: "client",
+    setup({ onResolve }) {
+      onResolve({ filter: /^\.\.\/index\.js$/ }, () => ({ path: clientPath, external: true }));
+    },
+  };
+  const entryPoints = { [output]: "src/chart/index.ts" };
+  await build({
+    ...settings,
+    entryPoints,
+    format: "esm",
+    sourcemap: false,
+    plugins: [client, uplotPlugin],
+  });
 }
 
 /** They load the client, and do not have it in them: a page has one, whichever of its entry points it uses. */

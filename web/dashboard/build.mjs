@@ -4,20 +4,10 @@ import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { build } from "esbuild";
+import { uplotPlugin } from "../client/uplot_plugin.mjs";
 
 const folder = fileURLToPath(new URL(".", import.meta.url));
 const site = join(folder, "dist/site");
-
-// uPlot 1.6.32 passes navigator.language to Intl when it is imported. That throws if the language is not a valid tag, such
-// as "C" in WebKitGTK. Remove this plugin when uPlot handles that itself.
-const fixedPlotLocale = {
-  name: "fixed-plot-locale",
-  setup(bundler) {
-    bundler.onLoad({ filter: /uPlot\.esm\.js$/ }, ({ path }) => ({
-      contents: readFileSync(path, "utf8").replaceAll("nav.language", '"en"'),
-    }));
-  },
-};
 
 export async function buildDashboard() {
   rmSync(site, { recursive: true, force: true });
@@ -31,7 +21,9 @@ export async function buildDashboard() {
     target: "es2022",
     minify: true,
     metafile: true,
-    plugins: [fixedPlotLocale],
+    // The chart is bundled from its source, and must share the client and uPlot with the other views.
+    alias: { "@streamld/client": "../client/src/index.ts" },
+    plugins: [uplotPlugin],
   });
 
   const assets = Object.entries(metafile.outputs);

@@ -23,6 +23,7 @@ export const shopViews = {
   event: { hash: `${orders}?at=18421`, shows: "Stored at" },
   "events-not-found": { hash: "#/streams/shipments?find=refunded", shows: "No payload contains" },
   rows: { hash: `${orders}/rows`, shows: "Live" },
+  "pattern-chart": { hash: "#/streams/*/chart?field=none&by=stream", shows: "· max" },
   chart: { hash: `${orders}/chart`, shows: "· max" },
   publish: { hash: orders, open: (page) => press(page, "Publish"), shows: "Payload (JSON)" },
   consumers: { hash: `${orders}/consumers`, shows: "Stalled" },

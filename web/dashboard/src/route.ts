@@ -15,10 +15,16 @@ export interface RowsRoute extends RowOrder {
 export interface ChartRoute {
   readonly view: "chart";
   readonly stream: string;
-  /** JSON Pointers. If undefined, the view chooses. */
+  /** JSON Pointers, or none to count events. If this or one of the next three is undefined, the chart chooses. */
   readonly fields?: readonly string[] | undefined;
+  readonly by?: readonly string[] | undefined;
+  readonly time?: string | undefined;
   readonly period?: string | undefined;
+  readonly zoom?: string | undefined;
+  readonly hide?: readonly string[] | undefined;
   readonly key?: string | undefined;
+  readonly keyPrefix?: string | undefined;
+  readonly where?: readonly string[] | undefined;
 }
 
 export type Route =
@@ -53,6 +59,9 @@ export type Route =
     }
   | { readonly view: "activity" };
 
+/** The chart view treats such a name as a pattern. */
+export const isPattern = (name: string): boolean => name.includes("*");
+
 export function parseRoute(hash: string): Route {
   const [path = "", query = ""] = hash.replace(/^#/, "").split("?", 2);
   const [, view, name, part] = path.split("/");
@@ -72,14 +81,31 @@ function streamViewOf(stream: string, part: string | undefined, options: URLSear
     const order = { sort: get("sort"), descending: get("order") === "desc" };
     return { view: part, stream, find: get("find"), keyPrefix: get("key-prefix"), ...order };
   }
-  if (part === "chart") {
-    const fields = options.has("field") ? [...new Set(options.getAll("field"))] : undefined;
-    return { view: part, stream, fields, period: get("period"), key: get("key") };
-  }
+  if (part === "chart") return chartOf(stream, options);
   if (part === "readers") return readersOf(stream, options);
   if (part === "consumers" || part === "range" || part === "retention" || part === "schema")
     return { view: part, stream };
   return { ...eventsOf(stream, options), ...(part === "events" && { isExplicit: true }) };
+}
+
+function chartOf(stream: string, options: URLSearchParams): ChartRoute {
+  const get = (name: string) => options.get(name) || undefined;
+  const list = (name: string) =>
+    options.has(name) ? [...new Set(options.getAll(name))] : undefined;
+  const selectors = (name: string) => (get(name) === "none" ? [] : list(name));
+  return {
+    view: "chart",
+    stream,
+    fields: selectors("field"),
+    by: selectors("by"),
+    time: get("time"),
+    period: get("period"),
+    zoom: get("zoom"),
+    hide: list("hide"),
+    key: get("key"),
+    keyPrefix: get("key-prefix"),
+    where: list("where"),
+  };
 }
 
 function streamsOf(options: URLSearchParams): Route {
@@ -119,8 +145,12 @@ export function formatRoute(route: Route): string {
     case "rows":
       // The array keeps an empty `sort`, which names the payload's column.
       return `#/streams/${encodeURIComponent(route.stream)}/rows${query({ keyPrefix: route.keyPrefix, find: route.find, sort: [route.sort], order: route.descending && "desc" })}`;
-    case "chart":
-      return `#/streams/${encodeURIComponent(route.stream)}/chart${query({ field: route.fields, period: route.period, key: route.key })}`;
+    case "chart": {
+      const { view, stream, fields, by, ...rest } = route;
+      const orNone = (selectors?: readonly string[]) =>
+        selectors?.length === 0 ? "none" : selectors;
+      return `#/streams/${encodeURIComponent(stream)}/${view}${query({ field: orNone(fields), by: orNone(by), ...rest })}`;
+    }
     case "consumers":
     case "range":
     case "retention":

@@ -1,131 +1,117 @@
-// Live charts of a stream's numeric fields. The address holds the fields, the period and the key.
+// A <streamld-chart> with controls. The address holds every choice.
 
-import type { Client } from "@streamld/client";
-import { element, setText } from "../dom/element.js";
-import { searchField } from "../dom/form_parts.js";
-import { dateAndTime, plural } from "../dom/format.js";
-import { atMostEvery, oncePerFrame } from "../dom/schedule.js";
-import type { WatchedFacts } from "../gateway/stream_info.js";
+import "../../../client/src/chart/index.js";
+import type { StreamEvent } from "@streamld/client";
+import { parseList } from "../../../client/src/chart/settings.js";
+import { fieldName } from "../../../client/src/chart/text.js";
+import type { ChartClient } from "../../../client/src/chart/types.js";
+import { copyButton } from "../dom/copy_button.js";
+import { element, setAttribute, setText } from "../dom/element.js";
+import { currentToken } from "../gateway/access.js";
+import { addressOf } from "../gateway/rest.js";
 import { type ChartRoute, replaceRoute } from "../route.js";
-import { type Explanation, emptyState } from "../streams/empty_state.js";
-import { fieldPicker, periodOf, periodSelect } from "./controls.js";
-import { FieldChart } from "./field_chart.js";
-import { defaultFields } from "./fields.js";
-import { SampleFeed } from "./sample_feed.js";
+import { attributesOf, snippetOf } from "./attributes.js";
+import { disclosure, filterForm, picker, select } from "./controls.js";
+
+const periods = new Map([
+  ["5m", "Last 5 minutes"],
+  ["15m", "Last 15 minutes"],
+  ["1h", "Last hour"],
+  ["6h", "Last 6 hours"],
+  ["1d", "Last day"],
+  ["7d", "Last 7 days"],
+  ["30d", "Last 30 days"],
+  ["all", "All data"],
+]);
+const embedHint =
+  "Paste this into your page. A page on another origin needs --allow-origin. If the gateway requires a token, add a token attribute, or use a cookie or --anonymous-grant.";
 
 export class ChartView {
-  readonly elements: readonly HTMLElement[];
-  readonly #client: Client;
-  readonly #facts: WatchedFacts;
-  readonly #update: () => void;
-  readonly #state = element("span", "bar__summary");
-  readonly #count = element("span", "bar__newer");
-  readonly #notice = element("p", "notice notice--view", { role: "status" });
-  readonly #plots = element("section", "plots", { "aria-label": "Charts", tabindex: 0 });
-  readonly #empty = emptyState();
-  readonly #picker = fieldPicker((fields) => this.#change({ fields }));
-  readonly #charts = new Map<string, FieldChart>();
+  readonly element: HTMLElement;
+  readonly #chart = element("streamld-chart", "", { url: addressOf(".") });
+  readonly #snippet = element("code");
+  readonly #fields = picker("Fields", (fields) => this.#change({ fields }));
+  readonly #series = picker("Series", (by) => this.#change({ by, hide: undefined }));
+  readonly #period = select(
+    "Period",
+    (period) => periods.get(period) ?? (period ? `Last ${period}` : "Selected period"),
+    (period) => this.#change({ period, zoom: undefined }),
+  );
+  readonly #time = select(
+    "Time field",
+    (time) => (time === "stored" ? "Time of storage" : `Time in ${fieldName(time)}`),
+    (time) => this.#change({ time, zoom: undefined }),
+  );
   #route: ChartRoute;
-  #feed: SampleFeed;
-  #feeding = new AbortController();
 
-  constructor(route: ChartRoute, client: Client, facts: WatchedFacts, signal: AbortSignal) {
+  constructor(route: ChartRoute, client: ChartClient) {
     this.#route = route;
-    this.#client = client;
-    this.#facts = facts;
-    this.#update = atMostEvery(
-      500,
-      oncePerFrame(() => this.#show(), signal),
-      signal,
-    );
-    this.#feed = this.#load();
-    const period = periodSelect(periodOf(route.period).text, (period) => this.#change({ period }));
-    const key = searchField("Key", route.key, (key) => this.#change({ key }));
-    this.elements = [
-      element("div", "bar", {}, period, key.form, this.#state, this.#picker.element),
-      this.#notice,
-      element("div", "split", {}, this.#empty.element, this.#plots),
-    ];
-    facts.watch(this.#update, signal); // This also advances the time axis of a quiet stream.
-    signal.addEventListener("abort", () => {
-      this.#feeding.abort();
-      this.#showCharts([]);
+    const chart = Object.assign(this.#chart, {
+      token: currentToken,
+      client: withParsedPayloads(client),
     });
-  }
-
-  #load(): SampleFeed {
-    this.#feeding.abort();
-    this.#feeding = new AbortController();
-    const { signal } = this.#feeding;
-    const feed = new SampleFeed(this.#route, periodOf(this.#route.period).seconds, signal);
-    feed.start(this.#client, this.#update, signal);
-    this.#state.replaceChildren(feed.status.element, this.#count);
-    return feed;
+    chart.addEventListener("choices", () => this.#show());
+    chart.addEventListener("change", () =>
+      this.#change({
+        zoom: chart.getAttribute("zoom") ?? undefined,
+        hide: parseList(chart.getAttribute("hide") ?? undefined),
+      }),
+    );
+    const filters = filterForm(route, (change) => this.#change(change));
+    const copy = copyButton("button", () => this.#snippet.textContent ?? "");
+    const embed = element(
+      "div",
+      "bar plots__embed",
+      { hidden: true },
+      this.#snippet,
+      copy,
+      element("p", "hint", {}, embedHint),
+    );
+    const toggles = [disclosure("Filters", filters), disclosure("Embed", embed)];
+    const bar = element("div", "bar", {}, this.#period.element, this.#time.element, ...toggles);
+    const pickers = element(
+      "div",
+      "plots__pickers",
+      {},
+      this.#fields.element,
+      this.#series.element,
+    );
+    this.element = element("div", "plots", {}, bar, filters, embed, pickers, chart);
+    this.#show();
   }
 
   #change(change: Partial<ChartRoute>): void {
     this.#route = { ...this.#route, ...change };
     replaceRoute(this.#route);
-    if (!change.fields) this.#feed = this.#load();
     this.#show();
   }
 
   #show(): void {
-    const { samples, status, hasLoaded, periodStart } = this.#feed;
-    samples.dropBefore(periodStart);
-    status.update();
-    setText(this.#count, samples.size > 0 ? plural(samples.size, "sample") : "");
-    this.#plots.setAttribute("aria-busy", String(!hasLoaded));
-    if (!hasLoaded) return;
-    setText(this.#notice, this.#feed.notices.join(" "));
-    const available = [...samples.fields.keys()];
-    const selected = this.#route.fields ?? defaultFields(available);
-    const isEmpty = samples.size === 0 || selected.length === 0;
-    this.#picker.show(available, selected);
-    this.#empty.show(isEmpty ? this.#explainEmpty() : undefined);
-    this.#plots.hidden = isEmpty;
-    this.#showCharts(isEmpty ? [] : selected);
+    const route = this.#route;
+    const attributes = attributesOf(route);
+    for (const [name, value] of Object.entries(attributes)) setAttribute(this.#chart, name, value);
+    const { choices } = this.#chart;
+    const { fields = [], by = [], time = [] } = choices?.available ?? {};
+    const since = attributes.since ?? (choices?.since === "all" ? "all" : "1h");
+    this.#period.show([...periods.keys()], route.zoom ? "" : since.replace(/^-/, ""));
+    this.#time.show(["stored", ...time], route.time ?? choices?.time ?? "stored");
+    this.#time.element.hidden = this.#time.element.length === 1;
+    this.#fields.show(fields, route.fields ?? choices?.fields ?? []);
+    this.#series.show(by, route.by ?? choices?.by ?? []);
+    setText(this.#snippet, snippetOf(route, choices, addressOf("./streamld/chart.js")));
   }
+}
 
-  #showCharts(fields: readonly string[]): void {
-    for (const [field, chart] of this.#charts) {
-      if (fields.includes(field)) continue;
-      chart.remove();
-      this.#charts.delete(field);
-    }
-    // The axis starts with the data, so that the first samples of a new stream do not crowd into a corner.
-    const { samples, now, periodStart } = this.#feed;
-    const from = Math.max(periodStart, Math.min(samples.firstAt ?? now, now - 60));
-    // A power of two keeps the buckets in place from one update to the next.
-    const bucketSeconds = 2 ** Math.ceil(Math.log2((now - from) / innerWidth));
-    for (const [index, field] of fields.entries()) {
-      const chart = this.#charts.get(field) ?? new FieldChart(field);
-      const place = this.#plots.children[index] ?? null;
-      if (place !== chart.element) this.#plots.insertBefore(chart.element, place);
-      this.#charts.set(field, chart);
-      chart.show(samples.linesOf(field, bucketSeconds), [from, now]);
-    }
-  }
-
-  #explainEmpty(): Explanation {
-    const { stream, key = "" } = this.#route;
-    const { samples, wasDeleted, periodStart } = this.#feed;
-    const { capture, closed, lastEventAt } = this.#facts.value?.info ?? {};
-    if (samples.size > 0) return { title: "No fields are selected", hint: "Select a field above." };
-    if (wasDeleted)
-      return {
-        title: "This stream was deleted",
-        hint: "The chart will resume if it is created again.",
-      };
-    const title = `No numbers${key && ` with the key “${key}”`} in this period`;
-    if (lastEventAt && lastEventAt < periodStart)
-      return {
-        title,
-        hint: `The last event is from ${dateAndTime(lastEventAt)}. Choose a longer period.`,
-      };
-    if (this.#feed.startsAfterTrim) return { title, hint: "Earlier events are no longer stored." };
-    const hint = "This view draws the numeric fields of the stream's events.";
-    const example = { stream, payload: '{"load":0.4}', key };
-    return { title, hint, ...(!capture && !closed && { example }) };
-  }
+/** The dashboard's client delivers each payload as JSON text, and the chart needs its value. */
+function withParsedPayloads(client: ChartClient): ChartClient {
+  type Options = { readonly onEvent?: (event: StreamEvent) => void };
+  const parsing = (options: Options): Options => ({
+    ...options,
+    onEvent: (event) => options.onEvent?.({ ...event, payload: JSON.parse(`${event.payload}`) }),
+  });
+  return {
+    subscribe: (stream: string, options: Options) => client.subscribe(stream, parsing(options)),
+    subscribeMatching: (match: string, options: Options) =>
+      client.subscribeMatching(match, parsing(options)),
+  } as ChartClient;
 }

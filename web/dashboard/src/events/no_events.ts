@@ -2,7 +2,7 @@
 
 import { element } from "../dom/element.js";
 import type { WatchedFacts } from "../gateway/stream_info.js";
-import { formatRoute, linkToEvents } from "../route.js";
+import { formatRoute, isPattern, linkToEvents } from "../route.js";
 import type { EventList } from "./event_list.js";
 import { firstSteps } from "./first_steps.js";
 import type { EventsRoute } from "./tail_bar.js";
@@ -29,7 +29,7 @@ export function emptiness(
     list.grid.element.hidden = !place.hidden;
     if (isSearch) place.replaceChildren(nothingFound(words, stream));
     else if (table || compacted) place.replaceChildren(noChanges(stream, table));
-    else place.replaceChildren(firstSteps(words, stream, key));
+    else place.replaceChildren(noEvents(words, route));
   };
   return { element: place, show };
 }
@@ -39,6 +39,18 @@ function whyEmpty({ key, keyPrefix, where, find }: EventsRoute, head: number): s
   if (find) return `No payload contains “${find}”${key && ` among events with the key “${key}”`}`;
   if (key) return `No events with the key “${key}” yet`;
   return head > 0 ? "All events have been trimmed" : "No events yet";
+}
+
+function noEvents(words: string, { stream, key }: EventsRoute): HTMLElement {
+  if (!isPattern(stream)) return firstSteps(words, stream, key);
+  const chart = element(
+    "a",
+    "",
+    { href: formatRoute({ view: "chart", stream }) },
+    "Chart the matching streams",
+  );
+  const hint = element("p", "", {}, "This name looks like a pattern. ", chart);
+  return element("section", "first", {}, element("h2", "first__title", {}, words), hint);
 }
 
 function noChanges(stream: string, table: string): HTMLElement {

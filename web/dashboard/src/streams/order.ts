@@ -13,6 +13,16 @@ const measures: Readonly<Record<Exclude<Order, "name">, (entry: CatalogueEntry) 
   recent: ({ info }) => info.lastEventAt ?? 0,
 };
 
+/** `*` in the search matches any text. */
+function contains(name: string, search: string): boolean {
+  let from = 0;
+  return search.split("*").every((text) => {
+    const at = name.indexOf(text, from);
+    from = at + text.length;
+    return at >= 0;
+  });
+}
+
 export function listed(
   entries: readonly CatalogueEntry[],
   search: string,
@@ -20,7 +30,7 @@ export function listed(
 ): readonly CatalogueEntry[] {
   const wanted = search.trim().toLowerCase();
   const found = wanted
-    ? entries.filter(({ info }) => info.stream.toLowerCase().includes(wanted))
+    ? entries.filter(({ info }) => contains(info.stream.toLowerCase(), wanted))
     : entries;
   if (order === "name") return found;
   const measure = measures[order];

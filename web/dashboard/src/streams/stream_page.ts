@@ -10,7 +10,14 @@ import { type StreamFacts, type WatchedFacts, watchStream } from "../gateway/str
 import { showRange } from "../range/range_view.js";
 import { showReaders } from "../readers/readers_view.js";
 import { showRetention } from "../retention/retention_view.js";
-import { formatRoute, linkToEvents, linkToStream, type Route } from "../route.js";
+import {
+  type ChartRoute,
+  formatRoute,
+  isPattern,
+  linkToEvents,
+  linkToStream,
+  type Route,
+} from "../route.js";
 import { RowsView } from "../rows/rows_view.js";
 import { showSchema } from "../schema/schema_view.js";
 import { captureSummary } from "./capture_summary.js";
@@ -18,6 +25,12 @@ import { pastActivity } from "./past_activity.js";
 import { retainedRange } from "./stream_line.js";
 
 export type StreamRoute = Extract<Route, { readonly stream: string }>;
+
+/** A pattern has only one view. */
+function showPattern(outlet: HTMLElement, route: ChartRoute, app: App): void {
+  const title = element("h1", "bar__title", {}, `Streams that match ${route.stream}`);
+  outlet.append(element("header", "bar", {}, title), new ChartView(route, app.client).element);
+}
 
 /** Calls `ready` if the view is added later. */
 export function showStream(
@@ -28,6 +41,10 @@ export function showStream(
   signal: AbortSignal,
 ): void {
   const { stream } = route;
+  if (route.view === "chart" && isPattern(stream)) {
+    showPattern(outlet, route, app);
+    return;
+  }
   const address = location.hash;
   const show = (chosen: StreamRoute) => {
     if (chosen.view !== route.view) tabs.replaceChildren(...tabLinks(chosen));
@@ -82,8 +99,7 @@ function showView(
   const { stream, view } = route;
   if (view !== "rows" && view !== "chart") outlet.append(pastActivity(stream, signal));
   if (view === "rows") outlet.append(...new RowsView(route, app.client, facts, signal).elements);
-  else if (view === "chart")
-    outlet.append(...new ChartView(route, app.client, facts, signal).elements);
+  else if (view === "chart") outlet.append(new ChartView(route, app.client).element);
   else if (view === "events") showEvents(outlet, route, app, facts, signal);
   else if (view === "consumers") showConsumers(outlet, stream, facts, signal);
   else if (view === "readers") showReaders(outlet, route, signal);

@@ -8,7 +8,7 @@ import { VirtualGrid } from "../dom/virtual_grid.js";
 import { noStreams } from "../events/first_steps.js";
 import { publishButton } from "../events/publish_form.js";
 import { complaintOf } from "../gateway/rest.js";
-import { formatRoute, linkToStream, type Route } from "../route.js";
+import { formatRoute, isPattern, linkToStream, type Route } from "../route.js";
 import { Catalogue, type CatalogueEntry } from "./catalogue.js";
 import { listed, type Order } from "./order.js";
 import { streamLine } from "./stream_line.js";
@@ -42,6 +42,7 @@ class StreamsView {
   readonly elements: readonly HTMLElement[];
   readonly #grid: VirtualGrid<CatalogueEntry>;
   readonly #total = element("span", "bar__status", { role: "status" });
+  readonly #chartLink = element("a", "", {}, "Chart the matching streams");
   readonly #none = element("div", "split__empty");
   readonly #signal: AbortSignal;
   #route: StreamsRoute;
@@ -75,7 +76,7 @@ class StreamsView {
     const title = element("h1", "bar__title", {}, "Streams");
     const publish = publishButton(side, "");
     this.elements = [
-      element("div", "bar", {}, title, this.#searchField(), this.#total, publish),
+      element("div", "bar", {}, title, this.#searchField(), this.#total, this.#chartLink, publish),
       element("div", "split", {}, this.#none, this.#grid.element, side.element),
     ];
     this.#show();
@@ -119,6 +120,8 @@ class StreamsView {
   #show(): void {
     const { search, order } = this.#route;
     this.#listed = listed(catalogue.entries, search, order);
+    this.#chartLink.hidden = !isPattern(search);
+    this.#chartLink.href = formatRoute({ view: "chart", stream: search.trim() });
     this.#grid.setRows(this.#listed);
     const sorted = columns.findIndex((column) => column.order === order);
     this.#grid.setSorted(sorted, order === "name" ? "ascending" : "descending");
@@ -146,6 +149,7 @@ class StreamsView {
     input.addEventListener("keydown", (event) => {
       if (event.key !== "ArrowDown" && event.key !== "Enter") return;
       event.preventDefault();
+      if (event.key === "Enter" && !this.#chartLink.hidden) return this.#chartLink.click();
       this.#grid.setActive(this.#listed[0]?.info.stream);
       this.#grid.element.focus();
     });

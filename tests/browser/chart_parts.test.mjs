@@ -1,0 +1,180 @@
+// engines: sqlite
+// builds: release
+//
+// The parts of the chart element that need no browser.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { startGateway } from "../support/gateway.mjs";
+import { at, call, publish } from "../support/http.mjs";
+import { generator } from "../support/random.mjs";
+import { load } from "./support/sources.mjs";
+
+const modules = await Promise.all(
+  ["table", "line", "scene", "sample", "defaults", "settings"].map((name) => load(`../../client/src/chart/${name}.ts`)),
+);
+const { Table, bucketOf, Line, sceneOf, Sample, choose, settingsOf, formatList, selectorSeparator } = Object.assign({}, ...modules);
+
+const [start, day] = [1.8e9, 86_400];
+const times = (length, make) => Array.from({ length }, (_, index) => make(index)).flat();
+const event = (seconds, payload, key) => ({ stream: "s", createdAtMs: 1000 * (start + seconds), payload, key });
+const lineAt = (seconds) =>
+  new Line(
+    seconds.map((one) => bucketOf(1000 * one, 1)),
+    1,
+  );
+
+function tableOf(events, fields = [""]) {
+  const table = new Table({ fields, by: [], time: "stored", steps: 100 }, { stepMs: 10_000, series: [] });
+  for (const one of events) table.add(one);
+  return table;
+}
+
+test("buckets that live events continue equal those of the gateway", async (t) => {
+  const gateway = await startGateway(t);
+  const random = generator();
+  const pick = (...values) => values[random.between(0, values.length - 1)];
+  const value = () =>
+    pick(
+      random.real(),
+      random.between(-9, 9),
+      pick("2.5", ".5", "5.", "-1E3", "007", "+1", " 1", "0x1", "", "1e999", "nan", null, true, [1], undefined),
+    );
+  const clocks = ["", "Z", "-02", " 02", "T10:00", " 10:00:60", "t10:00:01,23456z", "T10:00+0530", "T10:00 01:00", "T24:00", "T10"];
+  const time = (n) => pick(1.583e9 + random.real() * n ** 3, `${1.583e12 - n}`, `2020-02-${pick(28, 29, 30)}${pick(...clocks)}`, pick(null, 1e18));
+  const get = async (path) => (await fetch(gateway.base + at("s", path))).json();
+  const grow = async (from) => {
+    for (let n = from; n < from + 200; n += 1) {
+      const payload = JSON.stringify({ a: value(), "b/": [value()], t: time(n), l: pick("é", 1, "1", 1.5, false, null, {}, undefined), n });
+      const [type, body] = pick(["application/json", payload], ["text/plain", pick(payload, payload, "3\n", "text")]);
+      await publish(gateway, "s", body, { query: pick("", "?key=a", "?key=b"), headers: { "content-type": type } });
+    }
+    assert.ok((await call(gateway, "POST", at("s", "/events?key=a&tombstone=true"))).status < 300);
+  };
+  const queries = [
+    { fields: ["/a", "/b~1/0"], by: ["key", "/l"], time: "/t", steps: 50 },
+    { fields: ["/a", ""], by: ["stream"], time: "stored", steps: 7 },
+    { fields: ["/a"], by: ["/n"], time: "/t", steps: 5000 },
+    { fields: [], by: ["key"], time: "/t", steps: 20 },
+  ];
+  const read = ({ fields, by, time, steps }) =>
+    get(
+      `/buckets?${[`steps=${steps}`, ...fields.map((one) => `field=${one}`), ...by.map((one) => `by=${one}`), ...(time === "stored" ? [] : [`time=${time}`])].join("&")}`,
+    );
+  const countsOf = ({ groups }) =>
+    new Set([...groups].flatMap(([id, { series }]) => [...series[0]].map(([from, { count }]) => `${id} ${from} ${count}`)));
+  await grow(0);
+  const responses = await Promise.all(queries.map(read));
+  await grow(200);
+  const { events } = await get(`/events?after=${responses[0].next}&limit=1000`);
+
+  for (const [index, query] of queries.entries()) {
+    const [live, fresh] = [new Table(query, responses[index]), new Table(query, await read(query))];
+    for (const one of events) live.add({ ...one, stream: one.streamId });
+    assert.deepEqual(countsOf(live), countsOf(fresh));
+    if (query.fields.length > 0) assert.deepEqual(live, fresh);
+  }
+});
+
+test("a line has the extremes of each bucket, and breaks at nulls", () => {
+  const buckets = [[1, 90, 2, -5, 3], [4], [null], [5], [6, null, 7], [8]];
+  const table = tableOf(buckets.flatMap((values, index) => values.map((value, place) => event(10 * index + place, value))));
+
+  const [{ line }] = sceneOf(table, { now: 0, since: -Infinity, until: Infinity }).figures[0].lines;
+
+  assert.deepEqual(
+    line.segments().map((points) => points.map(([, value]) => value).join(" ")),
+    ["1 -5 90 3 4", "5 6", "7 8"],
+  );
+});
+
+for (const [name, segments, seconds] of [
+  ["an outage among few samples", 2, [1, 2, 600, 601]],
+  ["an outage between bursts", 2, times(100, (i) => (i > 30 && i < 70 ? [] : [60 * i, 60 * i + 0.02, 60 * i + 0.04]))],
+  ["many outages", 10, times(60, (i) => 10 * i + 3600 * Math.floor(i / 6))],
+  ["a lone sample in an outage", 3, [...times(9, (i) => i), 500, ...times(9, (i) => 1000 + i)]],
+  ["weekends and a holiday", 1, times(100, (i) => (i % 7 > 4 || i === 14 ? [] : i * day))],
+  ["monthly samples", 1, times(30, (i) => Date.UTC(2000, i) / 1000)],
+  ["a publisher that slows down", 1, [...times(500, (i) => i), ...times(20, (i) => 500 + 60 * i)]],
+])
+  test(`a line with ${name} has ${segments} part(s)`, () => assert.equal(lineAt(seconds).segments().length, segments));
+
+test("a series has no value during an outage, or after it has fallen silent", () => {
+  const line = lineAt([0, 60, 120, 6000, 6060]);
+
+  assert.deepEqual(
+    [30e3, 3000e3, 9000e3].map((time) => line.bucketAt(time, 1000)?.last),
+    [1, undefined, undefined],
+  );
+  assert.deepEqual([line.current(6150e3), line.current(9000e3)], [1, null]);
+});
+
+test("a sliding period keeps its step, and counts the samples on its axis", () => {
+  const table = tableOf([]);
+  for (let second = 0; second < 3000; second += 1) {
+    table.add(event(second, second));
+    const now = 1000 * (start + second);
+    table.dropBefore(now - 100_000);
+    const { range, samples } = sceneOf(table, { now, since: now - 100_000, until: Infinity });
+    if (second > 100) assert.ok(samples === 1 + (range[1] - range[0]) / 1000 && samples > 100 && samples <= 110);
+  }
+});
+
+test("a count is 0 for a step without events", () => {
+  const table = tableOf(
+    [0, 1, 25].map((second) => event(second, "text")),
+    [],
+  );
+
+  const [{ title, lines }] = sceneOf(table, { now: 1000 * (start + 35), since: 0, until: Infinity }).figures;
+
+  assert.deepEqual([title, ...lines[0].line.buckets.map(({ last }) => last)], ["Events per 10 seconds", 2, 0, 1, 0]);
+});
+
+const dice = generator(1);
+const word = () => "abc"[dice.between(0, 2)];
+const dateOf = (days) => new Date(1000 * day * days).toISOString().slice(0, 10);
+const collectd = (time, plugin_instance) => ({
+  values: [1],
+  dsnames: ["value"],
+  time,
+  interval: 10,
+  host: "h",
+  plugin: "cpu",
+  plugin_instance,
+  type: "cpu",
+  type_instance: "idle",
+});
+
+for (const [name, expected, make] of [
+  ["sensors with keys", "/n by key at stored", (i) => times(30, (k) => event(i, { n: 1 }, `k${k}`))],
+  ["records with keys", "/n by  at stored", (i) => event(i, { id: i, name: `n${i}`, n: "1.5" }, `k${i >> 1}`)],
+  ["sources that take turns", "/n by /x at stored", (i) => event(i, { x: "abc"[i % 3], n: 1 })],
+  [
+    "sources in random order",
+    "/n by /x at stored",
+    (i) => times(3, (k) => event(30 * i + dice.real(), { mood: word(), x: `x${k}`, n: 1 })).sort((a, b) => a.createdAtMs - b.createdAtMs),
+  ],
+  ["numbered sensors", "/n by /sensorId at stored", (i) => event(i, { sensorId: i % 3, n: 1 })],
+  ["daily weather", "/n by  at /date", (i) => event(0, { date: dateOf(i), weather: word(), n: 1 })],
+  ["a data set sorted by series", "/n by /x at /date", (i) => event(0, { date: dateOf(i % 50), x: `x${i < 50}`, n: 1 })],
+  ["a timestamp that is current", "/n by  at stored", (i) => event(i, { ts: start + i - 1, n: 1 })],
+  ["a duration and a boot time", "/time by  at stored", (i) => event(i, { time: i, booted_at: 1.7e9 + (i >> 6) })],
+  ["arrays of objects", " by  at stored", (i) => event(i, [{ n: 1 }])],
+  [
+    "collectd",
+    "/values/0 by /host,/plugin,/plugin_instance,/type,/type_instance at /time",
+    (i) => times(2, (core) => event(10 * i + 20, collectd(start + 10 * i, `${core}`))),
+  ],
+])
+  test(`the defaults fit ${name}`, () => {
+    const { fields, by, time } = choose({}, new Sample(times(100, make)));
+    assert.equal(`${fields} by ${by} at ${time}`, expected);
+  });
+
+test("an attribute holds any list of fields", () => {
+  for (const fields of [[""], ["/a", "/Max Temp"], ["/a /b"], ["/api key", "/x "]]) {
+    const attributes = { field: formatList(fields, selectorSeparator) };
+    assert.deepEqual(settingsOf((name) => attributes[name]).fields, fields);
+  }
+});

@@ -1,0 +1,211 @@
+// Loads the buckets of a chart and keeps them current. After a gap, an error or a change of the defaults, it loads again.
+
+import { retryDelay } from "../backoff.js";
+import type { StreamldError } from "../index.js";
+import type { EventPage } from "../records.js";
+import { watchdog } from "../timers.js";
+import type { StreamEvent, SubscriptionState } from "../types.js";
+import { borrowClient } from "./clients.js";
+import { choose } from "./defaults.js";
+import { type Access, Requests } from "./requests.js";
+import { Sample } from "./sample.js";
+import { resolveTime, type Settings } from "./settings.js";
+import { followStream } from "./shared_stream.js";
+import { type BucketsResponse, groupsMax, Table } from "./table.js";
+import type { ChartChoices } from "./types.js";
+
+/** A stream with fewer events is young, and its defaults can still change. */
+const sampleSize = 500;
+/** This many buckets compress to less than 200 KB, even if all values have full precision. */
+const bucketsWanted = 3400;
+const connectingMaxMs = 3000;
+const feedStates = {
+  "catching-up": "loading",
+  recovering: "loading",
+  live: "live",
+  closed: "ended",
+} as const;
+const permanentError = /^(invalid-|forbidden$|closed$)/;
+
+export class Feed {
+  state: "loading" | "missing" | "live" | "ended" | "disconnected" | "retrying" | "stopped" =
+    "loading";
+  /** The cause of the states `retrying` and `stopped`. */
+  error = "";
+  table: Table | undefined;
+  choices: ChartChoices | undefined;
+  hasObjectArrays = false;
+  readonly #access: Access;
+  readonly #settings: Settings;
+  readonly #requests: Requests;
+  readonly #width: number;
+  readonly #changed: () => void;
+  /** Ends one load and its subscription. */
+  #attempt = new AbortController();
+  #failures = 0;
+  #received = 0;
+  #loadedAt = 0;
+  /** How many milliseconds the gateway's clock is ahead of the browser's. */
+  #clockOffset = 0;
+
+  constructor(access: Access, settings: Settings, width: number, changed: () => void) {
+    this.#access = access;
+    this.#settings = settings;
+    this.#requests = new Requests(access, settings);
+    this.#width = width;
+    this.#changed = changed;
+    if (!settings.stream !== !settings.match) this.#start(0);
+    else [this.state, this.error] = ["stopped", "set either the attribute stream or match"];
+  }
+
+  /** A period without an end slides with the gateway's clock. A missing bound is infinite. */
+  get period() {
+    const now = Date.now() + this.#clockOffset;
+    const { until } = this.#settings;
+    const since = resolveTime(this.choices?.since, until ? this.#loadedAt : now) ?? -Infinity;
+    return { now, since, until: resolveTime(until, this.#loadedAt) ?? Infinity };
+  }
+
+  close(): void {
+    this.#attempt.abort();
+  }
+
+  #start(delayMs: number): void {
+    this.close();
+    this.#attempt = new AbortController();
+    this.#received = 0;
+    const { signal } = this.#attempt;
+    const run = async () => {
+      await pause(delayMs, signal);
+      const sample = await this.#readSample(signal);
+      await this.#load(sample, choose(this.#settings, sample), signal);
+      await this.#watchDefaults(sample, signal);
+    };
+    run().catch((error) => this.#fail(error, signal));
+  }
+
+  async #readSample(signal: AbortSignal): Promise<Sample> {
+    const read = (search?: string) =>
+      this.#requests.get<EventPage>(
+        "events",
+        { last: sampleSize, limit: sampleSize, search },
+        signal,
+      );
+    let { events, search } = await read();
+    while (search && events.length === 0) ({ events, search } = await read(search));
+    return new Sample(events.map((event) => ({ ...event, stream: event.streamId })));
+  }
+
+  async #load(sample: Sample, choices: ChartChoices, signal: AbortSignal): Promise<void> {
+    const { fields, by, time, since } = choices;
+    const affordable = Math.floor(bucketsWanted / (fields.length * sample.groups(by).length || 1));
+    const steps = fields.length > 0 ? Math.max(300, Math.min(this.#width, affordable)) : 150;
+    const query = {
+      field: fields,
+      by,
+      time: time === "stored" ? undefined : time,
+      since: since === "all" ? undefined : since,
+      until: this.#settings.until,
+      steps,
+      limit: groupsMax,
+    };
+    const response = await this.#requests.get<BucketsResponse>("buckets", query, signal);
+    if (
+      response.series.length === 0 &&
+      sample.storedAt.length > 0 &&
+      query.since &&
+      !this.#settings.since
+    )
+      return this.#load(sample, { ...choices, since: "all" }, signal);
+    signal.throwIfAborted();
+    this.#loadedAt = response.nowMs;
+    this.#clockOffset = response.nowMs - Date.now();
+    this.choices = choices;
+    this.hasObjectArrays = sample.hasObjectArrays && !this.#settings.fields;
+    this.table = new Table({ fields, by, time, steps }, response);
+    this.#setState("loading");
+    this.#follow(this.table, response, signal);
+  }
+
+  #follow(table: Table, { next, epoch = "" }: BucketsResponse, signal: AbortSignal): void {
+    const { stream, match, filter } = this.#settings;
+    const client = borrowClient(this.#access, signal);
+    const onError = (error: unknown) => this.#fail(error, signal);
+    const listeners = {
+      signal,
+      onEvent: (event: StreamEvent) => {
+        const { since, until } = this.period;
+        table.add(event, since, until);
+        this.#received += 1;
+        this.#changed();
+      },
+      onState: this.#watchState(signal),
+      onStale: (isStale: boolean) => table.incomplete[isStale ? "add" : "delete"]("stale"),
+    };
+    table.incomplete.delete("stale"); // The subscription reports it again if it still applies.
+    if (match)
+      client
+        .subscribeMatching(match, { ...listeners, ...filter, after: `${next}`, gap: "stop" })
+        .closed.catch(onError);
+    else
+      followStream(client, stream, epoch, { ...listeners, filter, after: Number(next), onError });
+  }
+
+  /** Returns the listener for a new subscription. Connecting counts as a lost connection only if it lasts. */
+  #watchState(signal: AbortSignal): (state: SubscriptionState) => void {
+    const watch = watchdog(() => signal.aborted || this.#setState("disconnected"));
+    watch(connectingMaxMs);
+    return (state) => {
+      watch(state === "connecting" ? connectingMaxMs : 0);
+      if (signal.aborted || state === "connecting") return;
+      if (state === "live") this.#failures = 0;
+      this.#setState(feedStates[state]);
+    };
+  }
+
+  /** Reads the sample again after the load, and then whenever a young stream has grown by a quarter. */
+  async #watchDefaults(first: Sample, signal: AbortSignal): Promise<void> {
+    const outcomeOf = (sample: Sample) =>
+      JSON.stringify([
+        choose(this.#settings, sample),
+        sample.hasObjectArrays,
+        sample.storedAt.length > 0,
+      ]);
+    let size = first.storedAt.length;
+    for (let due = 0; size < sampleSize && due < sampleSize; ) {
+      await pause(250, signal);
+      if (this.#received < due) continue;
+      const received = this.#received;
+      const sample = await this.#readSample(signal);
+      if (outcomeOf(sample) !== outcomeOf(first)) return this.#start(0);
+      size = sample.storedAt.length;
+      due = received + Math.max(1, size / 4, received / 4);
+    }
+  }
+
+  #fail(error: unknown, signal: AbortSignal): void {
+    if (signal.aborted) return;
+    this.close();
+    const { code = "", message = `${error}` } = Object(error) as Partial<StreamldError>;
+    this.error = message;
+    if (code === "unknown-stream") {
+      this.table = undefined;
+      this.#setState("missing");
+    } else if (code === "gap") this.#setState("loading");
+    else if (error instanceof TypeError) this.#setState("disconnected");
+    else this.#setState(permanentError.test(code) ? "stopped" : "retrying");
+    const maximum = this.state === "missing" ? 3000 : 15_000;
+    if (this.state !== "stopped")
+      this.#start(retryDelay(this.#failures++, { minimum: 500, maximum }, Math.random()));
+  }
+
+  #setState(state: Feed["state"]): void {
+    this.state = state;
+    this.#changed();
+  }
+}
+
+async function pause(delayMs: number, signal: AbortSignal): Promise<void> {
+  await new Promise((resume) => setTimeout(resume, delayMs));
+  signal.throwIfAborted();
+}

@@ -1,0 +1,102 @@
+// The plot of one field, with its extremes and its legend. Each field has its own, because fields rarely share a unit.
+
+import { Cursor } from "./cursor.js";
+import { part, setText } from "./dom.js";
+import { Legend } from "./legend.js";
+import type { Line } from "./line.js";
+import { Plot } from "./plot.js";
+import type { NamedLine, Range } from "./scene.js";
+import { formatTime, formatValue } from "./text.js";
+
+export interface Actions {
+  toggle(id: string): void;
+  /** Without a range, it restores the original period. */
+  zoom(range?: Range): void;
+}
+
+interface Content {
+  readonly title: string;
+  readonly lines: readonly NamedLine[];
+  readonly hidden: readonly string[];
+  readonly range: Range;
+  /** The time of the legend's values while the user points at none. */
+  readonly now: number;
+}
+
+export class Figure {
+  readonly element: HTMLElement;
+  readonly #title = part("span", "title");
+  readonly #summary = part("span", "summary");
+  readonly #legend: Legend;
+  readonly #cursor: Cursor;
+  readonly #plot: Plot;
+  #content: Content = { title: "", lines: [], hidden: [], range: [0, 1], now: 0 };
+  #extremes = "";
+
+  constructor({ toggle, zoom }: Actions) {
+    this.#legend = new Legend(toggle);
+    this.#cursor = new Cursor(
+      () => this.#showValues(),
+      (range) => zoom(range && [this.#timeAt(range[0]), this.#timeAt(range[1])]),
+    );
+    this.#plot = new Plot(this.#cursor.element);
+    const header = part("div", "row", this.#title, this.#summary);
+    this.element = part("div", "figure", header, this.#plot.element, this.#legend.element);
+    this.element.setAttribute("role", "figure");
+  }
+
+  show(content: Content): void {
+    this.#content = content;
+    const visible = content.lines.filter(({ id }) => !content.hidden.includes(id));
+    const buckets = visible.flatMap(({ line }) => line.buckets);
+    const low = buckets.reduce((least, { min }) => Math.min(least, min), Infinity);
+    const high = buckets.reduce((most, { max }) => Math.max(most, max), -Infinity);
+    this.#extremes =
+      low > high
+        ? "No values in this period"
+        : `min ${formatValue(low)} · max ${formatValue(high)}`;
+    this.element.setAttribute("aria-label", content.title);
+    setText(this.#title, content.title);
+    this.#plot.show(visible, content.range, [low, high]);
+    this.#showValues();
+  }
+
+  remove(): void {
+    this.#plot.destroy();
+    this.element.remove();
+  }
+
+  #timeAt(position: number): number {
+    const [from, to] = this.#content.range;
+    return from + position * (to - from);
+  }
+
+  #showValues(): void {
+    const { lines, hidden } = this.#content;
+    const { position, element } = this.#cursor;
+    const values = lines.map(
+      ({ line }) =>
+        this.#valuesOf(line)
+          .map((value) => formatValue(value))
+          .join(" to ") || "–",
+    );
+    const time = position === undefined ? undefined : formatTime(this.#timeAt(position));
+    this.#legend.show(lines, hidden, values);
+    setText(this.#summary, time ?? this.#extremes);
+    const readings = lines.map(({ name }, index) => `${name} ${values[index]}`);
+    element.setAttribute("aria-valuenow", `${Math.round(100 * (position ?? 1))}`);
+    element.setAttribute(
+      "aria-valuetext",
+      time ? [time, ...readings].join(", ") : "End of the period",
+    );
+  }
+
+  /** Returns the current value, or the extremes of the bucket under the cursor. */
+  #valuesOf(line: Line): number[] {
+    const { position } = this.#cursor;
+    if (position === undefined)
+      return [line.current(this.#content.now)].filter((value) => value !== null);
+    const bucket = line.bucketAt(this.#timeAt(position), this.#timeAt(0.01) - this.#timeAt(0));
+    return bucket?.count ? [...new Set([bucket.min, bucket.max])] : [];
+  }
+}

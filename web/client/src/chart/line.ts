@@ -1,0 +1,96 @@
+// Decides which samples of a series are connected, and where the series has a value.
+
+import type { Bucket } from "./table.js";
+
+export type Point = readonly [time: number, value: number];
+
+/** A silence of more usual intervals than this is an outage. Daily data stays connected over a long weekend. */
+const intervalsMax = 5;
+/** Shorter pauses are common on a busy machine. */
+const outageMinMs = 2000;
+/** How many intervals on either side show the rate of a publisher that has slowed down. */
+const neighbours = 10;
+
+/** The upper quartile ignores both the short intervals within bursts and the few long ones of outages. */
+const usualOf = (intervals: readonly number[]): number =>
+  [...intervals].sort((a, b) => a - b)[Math.floor(0.75 * (intervals.length - 1))] ?? 0;
+
+export class Line {
+  readonly buckets: readonly Bucket[];
+  /** The time from each bucket's last sample to the next bucket's first. */
+  readonly #intervals: readonly number[];
+  readonly #usual: number;
+  readonly #stepMs: number;
+
+  constructor(buckets: Iterable<Bucket>, stepMs: number) {
+    this.buckets = [...buckets].sort((a, b) => a.firstAtMs - b.firstAtMs);
+    this.#intervals = this.buckets
+      .slice(1)
+      .map(({ firstAtMs }, index) => firstAtMs - (this.buckets[index] as Bucket).lastAtMs);
+    this.#usual = usualOf(this.#intervals);
+    this.#stepMs = stepMs;
+  }
+
+  /** Returns the runs of connected points. */
+  segments(): Point[][] {
+    const segments: Point[][] = [];
+    this.buckets.forEach((bucket, index) => {
+      pointsOf(bucket).forEach((point, place) => {
+        // The position of a null within its bucket is unknown, so no points of that bucket are connected.
+        const isJoined = place === 0 ? this.#joinsNext(index - 1) : bucket.nulls === 0;
+        if (isJoined) segments.at(-1)?.push(point);
+        else segments.push([point]);
+      });
+    });
+    return segments;
+  }
+
+  /** Returns the last value, unless the series has fallen silent. */
+  current(now: number): number | null {
+    const index = this.buckets.filter(({ firstAtMs }) => firstAtMs <= now + 60_000).length - 1; // Skips forecasts.
+    const newest = this.buckets[index];
+    if (!newest) return null;
+    const silence = now - newest.lastAtMs;
+    // Samples take time to arrive, and the first few say little about the interval.
+    const graceMs = index < neighbours ? 60_000 : 15_000;
+    return silence > graceMs && this.#isOutage(silence, index) ? null : newest.last;
+  }
+
+  /** Returns the nearest bucket if the line passes through this time, or comes within `toleranceMs` of it. */
+  bucketAt(time: number, toleranceMs: number): Bucket | undefined {
+    const index = this.buckets.filter(({ firstAtMs }) => firstAtMs <= time).length - 1;
+    const [before, after] = [this.buckets[index], this.buckets[index + 1]];
+    const back = time - (before?.lastAtMs ?? -Infinity);
+    const ahead = (after?.firstAtMs ?? Infinity) - time;
+    if (Math.min(back, ahead) > toleranceMs && !this.#joinsNext(index)) return undefined;
+    return back <= ahead ? before : after;
+  }
+
+  #joinsNext(index: number): boolean {
+    const interval = this.#intervals[index];
+    if (
+      interval === undefined ||
+      this.buckets[index]?.last === null ||
+      this.buckets[index + 1]?.first === null
+    )
+      return false;
+    return interval <= this.#stepMs || !this.#isOutage(interval, index);
+  }
+
+  #isOutage(silence: number, index: number): boolean {
+    if (silence <= Math.max(outageMinMs, intervalsMax * this.#usual)) return false;
+    const nearby = this.#intervals.slice(Math.max(0, index - neighbours), index + neighbours + 1);
+    return silence > intervalsMax * usualOf(nearby);
+  }
+}
+
+function pointsOf({ count, min, max, first, firstAtMs, last, lastAtMs }: Bucket): Point[] {
+  if (count === 0) return [];
+  const extremes = (first ?? min) <= (last ?? max) ? [min, max] : [max, min];
+  const points = [...new Set(extremes)]
+    .filter((value) => value !== first && value !== last)
+    .map((value): Point => [(firstAtMs + lastAtMs) / 2, value]);
+  if (first !== null) points.unshift([firstAtMs, first]);
+  if (last !== null && (count > 1 || first === null)) points.push([lastAtMs, last]);
+  return points;
+}

@@ -1,0 +1,93 @@
+// The chart's HTTP requests.
+
+import { queryOf, readText } from "../http.js";
+import { StreamldError } from "../index.js";
+import { watchdog } from "../timers.js";
+import type { ClientOptions } from "../types.js";
+import type { Settings } from "./settings.js";
+import type { ChartClient } from "./types.js";
+
+export interface Access {
+  /** Ends with a slash. */
+  readonly url: string;
+  readonly token: ClientOptions["token"];
+  readonly client: ChartClient | undefined;
+}
+
+/** The origins that forbid cookies, as a gateway with `--allow-origin '*'` does. */
+const cookieless = new Set<string>();
+
+/** Unless the request has a token, it sends cookies also to another origin, as a WebSocket does. */
+export const fetchWithCookies: typeof fetch = async (url, init) => {
+  const { origin } = new URL(`${url}`);
+  if (origin === location.origin || new Headers(init?.headers).has("Authorization"))
+    return fetch(url, init);
+  try {
+    if (!cookieless.has(origin)) return await fetch(url, { ...init, credentials: "include" });
+  } catch {
+    // A refusal of cookies looks like a network error. The next request tells them apart.
+  }
+  const response = await fetch(url, init);
+  cookieless[response.status === 401 ? "delete" : "add"](origin);
+  return response;
+};
+
+export class Requests {
+  readonly #access: Access;
+  readonly #settings: Settings;
+  /** How long a request can make no progress. It doubles with each timeout, so that even a long scan succeeds. */
+  #timeoutMs = 60_000;
+
+  constructor(access: Access, settings: Settings) {
+    this.#access = access;
+    this.#settings = settings;
+  }
+
+  async get<Body>(
+    resource: "events" | "buckets",
+    query: object,
+    signal: AbortSignal,
+  ): Promise<Body> {
+    const { url, token } = this.#access;
+    const { stream, match, filter } = this.#settings;
+    const patternPath = resource === "events" ? "events" : "events/buckets";
+    const path = match ? patternPath : `streams/${encodeURIComponent(stream)}/${resource}`;
+    const bearer = typeof token === "function" ? await token() : token;
+    const headers = {
+      Accept: "application/json",
+      ...(bearer && { Authorization: `Bearer ${bearer}` }),
+    };
+    signal.throwIfAborted();
+    const request = new AbortController();
+    signal.addEventListener("abort", () => request.abort(), { signal: request.signal });
+    const watch = watchdog(() => {
+      this.#timeoutMs *= 2;
+      request.abort(new Error("the request timed out"));
+    });
+    try {
+      watch(this.#timeoutMs);
+      const init = { headers, cache: "no-store", signal: request.signal } as const;
+      const response = await fetchWithCookies(
+        `${url}${path}?${queryOf({ match, ...filter, ...query })}`,
+        init,
+      );
+      const text = await readText(response, () => watch(this.#timeoutMs));
+      signal.throwIfAborted();
+      return bodyOf(response, text) as Body;
+    } finally {
+      watch();
+      request.abort();
+    }
+  }
+}
+
+function bodyOf({ ok, status, headers }: Response, text: string): unknown {
+  if (!headers.get("Content-Type")?.includes("json"))
+    throw new Error(`a server other than the gateway responded with HTTP status ${status}`);
+  const body = JSON.parse(text);
+  if (ok) return body;
+  throw new StreamldError(
+    body.type?.replace("/problems/", ""),
+    body.detail ?? `HTTP status ${status}`,
+  );
+}

@@ -1,0 +1,77 @@
+// The content of the element: its state, its notices and a figure for each field.
+
+import { part, setText } from "./dom.js";
+import type { Feed } from "./feed.js";
+import { type Actions, Figure } from "./figure.js";
+import { sceneOf } from "./scene.js";
+import { describeOmissions, describeState, formatTime, plural } from "./text.js";
+
+export class View {
+  readonly #host: HTMLElement;
+  readonly #actions: Actions;
+  readonly #state = part("span", "state");
+  readonly #count = part("span", "count");
+  readonly #dates = part("span", "dates");
+  readonly #reset = part("button", "reset", "Reset zoom");
+  readonly #notice = part("div", "notice");
+  readonly #empty = part("div", "empty", "No numbers in this period");
+  readonly #figures: Figure[] = [];
+
+  constructor(host: HTMLElement, actions: Actions) {
+    this.#host = host;
+    this.#actions = actions;
+    for (const one of [this.#state, this.#notice]) one.setAttribute("role", "status");
+    this.#reset.onclick = () => {
+      host.querySelector<HTMLElement>("[role=slider]")?.focus(); // The button is about to disappear.
+      actions.zoom();
+    };
+    host.replaceChildren(
+      part("div", "row", this.#state, this.#count, this.#dates, this.#reset),
+      this.#notice,
+      this.#empty,
+    );
+  }
+
+  show(feed: Feed, hidden: readonly string[], isZoomed: boolean): void {
+    const { table, state, period } = feed;
+    const isLoading = !table && state === "loading";
+    this.#host.setAttribute("aria-busy", `${isLoading}`);
+    this.#state.dataset.state = state;
+    setText(this.#state, describeState(feed));
+    this.#reset.hidden = !isZoomed;
+    this.#empty.hidden = table?.groups.size !== 0;
+    if (isLoading) return; // The previous figures remain, and keep the focus.
+    const scene = table && sceneOf(table, period);
+    const isPast = scene && scene.range[1] < period.now - 86_400_000;
+    setText(this.#notice, describeOmissions(feed));
+    setText(this.#count, scene?.samples ? plural(scene.samples, "sample") : "");
+    setText(
+      this.#dates,
+      scene && (isZoomed || isPast) ? scene.range.map(formatTime).join(" to ") : "",
+    );
+    this.#keepFigures(scene?.figures.length ?? 0);
+    scene?.figures.forEach((content, index) => {
+      this.#figures[index] ??= new Figure(this.#actions);
+      const figure = this.#figures[index];
+      if (!figure.element.parentNode) this.#host.append(figure.element);
+      figure.show({
+        ...content,
+        hidden,
+        range: scene.range,
+        now: Math.min(period.now, period.until),
+      });
+    });
+  }
+
+  remove(): void {
+    this.#keepFigures(0);
+    this.#host.replaceChildren();
+  }
+
+  #keepFigures(count: number): void {
+    for (const figure of this.#figures.splice(count)) {
+      if (figure.element.matches(":focus-within")) this.#reset.focus();
+      figure.remove();
+    }
+  }
+}
