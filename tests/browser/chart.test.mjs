@@ -64,7 +64,6 @@ describe("the chart view", () => {
     await showsChart(page, "n", /db.*web/);
     await assertAccessible(page, "the chart");
     await page.emulateMedia({ colorScheme: "dark" });
-    await assertAccessible(page, "the chart in dark mode", ["color-contrast"]);
 
     for (const name of ["<b>/,&?.id", "n"])
       await page.getByRole("group", { name: "Fields" }).getByRole("checkbox", { name, exact: true }).press("Space");
@@ -78,6 +77,7 @@ describe("the chart view", () => {
     await showsChart(page, "<b>/,&?.id", "min 6 · max 6");
     assert.equal(await page.getByRole("figure").count(), 1);
     assert.equal(await page.getByLabel("Period").inputValue(), "1d");
+    await assertAccessible(page, "the chart in dark mode");
   });
 
   test("reports trimmed events, a gap and a deletion", async (t) => {

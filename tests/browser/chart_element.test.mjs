@@ -22,7 +22,7 @@ import { shows } from "../support/web_page.mjs";
 import { assertAccessible } from "./support/accessibility.mjs";
 
 const grants = { user: { subscribe: ["s"] } };
-const addScript = (page, base, query = "") => page.addScriptTag({ type: "module", url: `${base}/streamld/chart.js${query}` });
+const addScript = (page, base, suffix = "") => page.addScriptTag({ type: "module", url: `${base}/streamld/chart.js${suffix}` });
 const addChart = (page, attributes) =>
   page.locator("main").evaluate((main, html) => main.insertAdjacentHTML("beforeend", html), `<streamld-chart ${attributes}></streamld-chart>`);
 
@@ -91,7 +91,7 @@ describe("the chart element", () => {
     await addChart(page, 'stream="s"');
     const chart = page.locator("streamld-chart");
     await chart.evaluate((one, token) => Object.assign(one, { token: async () => token }), tokenOf("user"));
-    for (const query of ["", "?again"]) await addScript(page, gateway.base, query);
+    for (const suffix of ["", "#again"]) await addScript(page, gateway.base, suffix);
     await page.getByText("3 samples").waitFor();
 
     await chart.evaluate((one) => document.body.append(one));

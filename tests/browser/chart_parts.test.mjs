@@ -99,6 +99,13 @@ for (const [name, segments, seconds] of [
 ])
   test(`a line with ${name} has ${segments} part(s)`, () => assert.equal(lineAt(seconds).segments().length, segments));
 
+test("a line breaks between runs that each fit into one bucket", () => {
+  const table = tableOf(times(3, (run) => times(60, (second) => event(run * day + second, 1))));
+  const [{ series }] = table.groups.values();
+
+  assert.equal(new Line(series[0].values(), table.stepMs).segments().length, 3);
+});
+
 test("a series has no value during an outage, or after it has fallen silent", () => {
   const line = lineAt([0, 60, 120, 6000, 6060]);
 
@@ -160,6 +167,7 @@ for (const [name, expected, make] of [
   ["a data set sorted by series", "/n by /x at /date", (i) => event(0, { date: dateOf(i % 50), x: `x${i < 50}`, n: 1 })],
   ["a timestamp that is current", "/n by  at stored", (i) => event(i, { ts: start + i - 1, n: 1 })],
   ["a duration and a boot time", "/time by  at stored", (i) => event(i, { time: i, booted_at: 1.7e9 + (i >> 6) })],
+  ["a failing probe", "/ms by  at stored", (i) => event(i, { ms: null })],
   ["arrays of objects", " by  at stored", (i) => event(i, [{ n: 1 }])],
   [
     "collectd",

@@ -149,7 +149,8 @@ export function formatRoute(route: Route): string {
       const { view, stream, fields, by, ...rest } = route;
       const orNone = (selectors?: readonly string[]) =>
         selectors?.length === 0 ? "none" : selectors;
-      return `#/streams/${encodeURIComponent(stream)}/${view}${query({ field: orNone(fields), by: orNone(by), ...rest })}`;
+      const options = query({ field: orNone(fields), by: orNone(by), ...rest });
+return `#/streams/${encodeURIComponent(stream)}/${view}${options}`;
     }
     case "consumers":
     case "range":

@@ -31,7 +31,11 @@ export function choose(settings: Settings, sample: Sample): ChartChoices {
       name !== settings.time &&
       !bookkeepingName.test(wordsOf(name)),
   );
-  const fields = settings.fields ?? measures.slice(0, 3);
+  // A probe that has been failing for a while has only nulls in the sample.
+  const failing = others.filter(
+    (name) => sample.values(name).length === 0 && !labels.includes(name),
+  );
+  const fields = settings.fields ?? (measures.length > 0 ? measures : failing).slice(0, 3);
   const time = settings.time ?? chooseTime(sample, times);
   const payloadTimes =
     time === "stored" ? undefined : sample.column(time).map((value) => timeOf(value) ?? NaN);
@@ -47,6 +51,7 @@ export function choose(settings: Settings, sample: Sample): ChartChoices {
   // A small integer, such as the number of a core, can name a series if the user says so.
   const codes = measures.filter(
     (name) =>
+      !fields.includes(name) &&
       sample.values(name).every(Number.isInteger) &&
       distinct(sample.values(name)) <= sample.values(name).length / 4,
   );

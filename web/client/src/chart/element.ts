@@ -9,7 +9,7 @@ import type { ChartChoices, StreamldChartElement } from "./types.js";
 import { View } from "./view.js";
 
 /** If a gateway has served this module, it is the default. Otherwise, the page's origin is. */
-const defaultUrl = /^(http.*\/)streamld\/chart\.js(\?|$)/.exec(import.meta.url)?.[1] ?? "/";
+const defaultUrl = /^(http.*\/)streamld\/chart\.js([?#]|$)/.exec(import.meta.url)?.[1] ?? "/";
 /** A server has no HTMLElement. */
 const Base = globalThis.HTMLElement ?? Object;
 const drawIntervalMs = 250;

@@ -1,4 +1,4 @@
-// Loads the buckets of a chart and keeps them current. After a gap, an error or a change of the defaults, it loads again.
+// Loads the buckets of a chart and keeps them current. After a gap, an error or a change of the defaults, it reloads.
 
 import { retryDelay } from "../backoff.js";
 import type { StreamldError } from "../index.js";

@@ -15,6 +15,10 @@ const neighbours = 10;
 const usualOf = (intervals: readonly number[]): number =>
   [...intervals].sort((a, b) => a - b)[Math.floor(0.75 * (intervals.length - 1))] ?? 0;
 
+/** A run lasts longer than a burst. */
+const holdsRun = ({ count, firstAtMs, lastAtMs }: Bucket) =>
+  count > 3 && lastAtMs - firstAtMs > 10_000;
+
 export class Line {
   readonly buckets: readonly Bucket[];
   /** The time from each bucket's last sample to the next bucket's first. */
@@ -78,6 +82,12 @@ export class Line {
   }
 
   #isOutage(silence: number, index: number): boolean {
+    // A bucket can hold a whole run of a publisher, whose usual interval is then shorter than the step.
+    if (
+      silence > intervalsMax * this.#stepMs &&
+      this.buckets.slice(index, index + 2).some(holdsRun)
+    )
+      return true;
     if (silence <= Math.max(outageMinMs, intervalsMax * this.#usual)) return false;
     const nearby = this.#intervals.slice(Math.max(0, index - neighbours), index + neighbours + 1);
     return silence > intervalsMax * usualOf(nearby);

@@ -9,8 +9,9 @@ export type ChartEvent = Pick<
 >;
 
 const numeral = /^-?(\d+(\.\d*)?|\.\d+)(e[+-]?\d+)?$/i;
-const dateTime =
-  /^(\d{4}-\d\d-\d\d)(?:[T ]([01]\d|2[0-3]):([0-5]\d)(?::([0-5]\d|60)(?:[.,](\d+))?)?|(?! ))(?:Z|([-+ ])([01]\d|2[0-3]):?([0-5]\d)?)?$/i;
+const clock = /([01]\d|2[0-3]):([0-5]\d)(?::([0-5]\d|60)(?:[.,](\d+))?)?/.source;
+const offset = /([-+ ])([01]\d|2[0-3]):?([0-5]\d)?/.source;
+const dateTime = new RegExp(`^(\\d{4}-\\d\\d-\\d\\d)(?:[T ]${clock}|(?! ))(?:Z|${offset})?$`, "i");
 const [year0Ms, year10000Ms] = [-62_167_219_200_000, 253_402_300_800_000];
 
 export const isContainer = (value: unknown): value is Record<string, unknown> =>

@@ -11,7 +11,7 @@ const css = `
 .streamld-state:is([data-state=disconnected], [data-state=retrying], [data-state=stopped])::before {
   border-color: #e5484d }
 .streamld-notice { padding: .4em .75em; border-radius: .3em; background: ${tint(7)}; overflow-wrap: anywhere }
-.streamld-notice:empty { display: none }
+.streamld-notice:empty, .streamld-empty:empty { display: none }
 .streamld-empty { margin: auto; padding: 3em 0 }
 .streamld-figure { display: flex; flex: 1 0 auto; flex-direction: column }
 .streamld-title { margin-inline-end: auto; font-weight: 600 }
@@ -31,8 +31,8 @@ streamld-chart :is(button, [tabindex]):focus-visible { outline: 2px solid; outli
 .streamld-plot :is(.u-over, .u-under, .u-axis) { position: absolute }
 .streamld-plot canvas { display: block; width: 100%; height: 100% }
 .streamld-cursor { position: absolute; inset: 0; cursor: crosshair; touch-action: pan-y pinch-zoom }
-.streamld-cursor:focus-visible::after { content: attr(aria-description); position: absolute; inset: .3em .5em auto;
-  font-size: .85em }
+.streamld-cursor:focus-visible::after { content: attr(aria-description); position: absolute; top: 2px; left: 2px;
+  padding: 0 .4em; background: Canvas; color: CanvasText; font-size: .85em }
 .streamld-selection { position: absolute; height: 100%; border-left: 1px solid ${tint(60)}; background: ${tint(15)} }
 `;
 

@@ -66,7 +66,7 @@ const omissions: Readonly<Record<string, string>> = {
   trimmed: "Earlier events are no longer stored.",
   compacted: "Earlier events have been compacted, and are not included.",
   stale: "The stream is stale: it may differ from its source.",
-  "series-omitted": `Some series are omitted, because a chart has at most ${groupsMax}. Use a filter to see the others.`,
+  "series-omitted": `Some series are omitted, because a chart has at most ${groupsMax}. Use a filter to see them.`,
 };
 
 export function describeOmissions({ table, hasObjectArrays }: Feed): string {

@@ -14,7 +14,7 @@ export class View {
   readonly #dates = part("span", "dates");
   readonly #reset = part("button", "reset", "Reset zoom");
   readonly #notice = part("div", "notice");
-  readonly #empty = part("div", "empty", "No numbers in this period");
+  readonly #empty = part("div", "empty");
   readonly #figures: Figure[] = [];
 
   constructor(host: HTMLElement, actions: Actions) {
@@ -39,7 +39,7 @@ export class View {
     this.#state.dataset.state = state;
     setText(this.#state, describeState(feed));
     this.#reset.hidden = !isZoomed;
-    this.#empty.hidden = table?.groups.size !== 0;
+    setText(this.#empty, table?.groups.size === 0 ? "No numbers in this period" : "");
     if (isLoading) return; // The previous figures remain, and keep the focus.
     const scene = table && sceneOf(table, period);
     const isPast = scene && scene.range[1] < period.now - 86_400_000;

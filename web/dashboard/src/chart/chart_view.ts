@@ -24,7 +24,7 @@ const periods = new Map([
   ["all", "All data"],
 ]);
 const embedHint =
-  "Paste this into your page. A page on another origin needs --allow-origin. If the gateway requires a token, add a token attribute, or use a cookie or --anonymous-grant.";
+  "Paste this into your page. A page on another origin needs --allow-origin. " + "If the gateway requires a token, add a token attribute, or use a cookie or --anonymous-grant.";
 
 export class ChartView {
   readonly element: HTMLElement;
@@ -39,7 +39,7 @@ export class ChartView {
   );
   readonly #time = select(
     "Time field",
-    (time) => (time === "stored" ? "Time of storage" : `Time in ${fieldName(time)}`),
+    (time) => (time === "stored" ? "Time of storage" : `Time field: ${fieldName(time)}`),
     (time) => this.#change({ time, zoom: undefined }),
   );
   #route: ChartRoute;
@@ -68,13 +68,14 @@ export class ChartView {
       element("p", "hint", {}, embedHint),
     );
     const toggles = [disclosure("Filters", filters), disclosure("Embed", embed)];
-    const bar = element("div", "bar", {}, this.#period.element, this.#time.element, ...toggles);
+    const bar = element("div", "bar", {}, this.#period.element, ...toggles);
     const pickers = element(
       "div",
       "plots__pickers",
       {},
       this.#fields.element,
       this.#series.element,
+      this.#time.element,
     );
     this.element = element("div", "plots", {}, bar, filters, embed, pickers, chart);
     this.#show();

@@ -14,7 +14,7 @@ export function emptiness(
   facts: WatchedFacts,
 ): { readonly element: HTMLElement; readonly show: () => void } {
   const place = element("div", "split__empty", { hidden: true });
-  const { stream, key, keyPrefix, where, find } = route;
+  const { stream, keyPrefix, where, find } = route;
   const isSearch = Boolean(find || keyPrefix || where);
   let said = "";
   let table = "";

@@ -28,7 +28,7 @@ export type StreamRoute = Extract<Route, { readonly stream: string }>;
 
 /** A pattern has only one view. */
 function showPattern(outlet: HTMLElement, route: ChartRoute, app: App): void {
-  const title = element("h1", "bar__title", {}, `Streams that match ${route.stream}`);
+  const title = element("h1", "stream__name", {}, `Streams that match ${route.stream}`);
   outlet.append(element("header", "bar", {}, title), new ChartView(route, app.client).element);
 }
 
