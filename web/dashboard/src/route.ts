@@ -150,7 +150,7 @@ export function formatRoute(route: Route): string {
       const orNone = (selectors?: readonly string[]) =>
         selectors?.length === 0 ? "none" : selectors;
       const options = query({ field: orNone(fields), by: orNone(by), ...rest });
-return `#/streams/${encodeURIComponent(stream)}/${view}${options}`;
+      return `#/streams/${encodeURIComponent(stream)}/${view}${options}`;
     }
     case "consumers":
     case "range":

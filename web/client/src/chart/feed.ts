@@ -156,7 +156,7 @@ export class Feed {
     const watch = watchdog(() => signal.aborted || this.#setState("disconnected"));
     watch(connectingMaxMs);
     return (state) => {
-      watch(state === "connecting" ? connectingMaxMs : 0);
+      watch(state === "connecting" ? connectingMaxMs : undefined);
       if (signal.aborted || state === "connecting") return;
       if (state === "live") this.#failures = 0;
       this.#setState(feedStates[state]);

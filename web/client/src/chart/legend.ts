@@ -28,8 +28,8 @@ export class Legend {
       setText(label, name);
       setText(value, values[index] ?? "");
       // A value never gives up width, so that the legend does not rewrap and resize the plot with each sample.
-const width = Number.parseInt(value.style.minWidth || "0", 10);
-value.style.minWidth = `${Math.max(width, values[index]?.length ?? 0)}ch`;
+      const width = Number.parseInt(value.style.minWidth || "0", 10);
+      value.style.minWidth = `${Math.max(width, values[index]?.length ?? 0)}ch`;
     });
   }
 }

@@ -2,7 +2,9 @@
 
 import { type Column, distinct, type Sample, shareOf, wordsOf } from "./sample.js";
 
-const sourceWords = "key|host|hostname|server|node|instance|service|plugin|sensor|device|" + "station|room|location|city|country|symbol|series|metric";
+const sourceWords =
+  "key|host|hostname|server|node|instance|service|plugin|sensor|device|" +
+  "station|room|location|city|country|symbol|series|metric";
 const sourceName = new RegExp(`\\b(${sourceWords})( id| name)?$|^(name|type)$`);
 const labelsMax = 8;
 /** Every combination of this many labels is tried. */

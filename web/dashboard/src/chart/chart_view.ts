@@ -24,7 +24,8 @@ const periods = new Map([
   ["all", "All data"],
 ]);
 const embedHint =
-  "Paste this into your page. A page on another origin needs --allow-origin. " + "If the gateway requires a token, add a token attribute, or use a cookie or --anonymous-grant.";
+  "Paste this into your page. A page on another origin needs --allow-origin. " +
+  "If the gateway requires a token, add a token attribute, or use a cookie or --anonymous-grant.";
 
 export class ChartView {
   readonly element: HTMLElement;
