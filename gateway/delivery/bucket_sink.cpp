@@ -1,5 +1,6 @@
 #include "delivery/bucket_sink.hpp"
 
+#include "base/ascii.hpp"
 #include "base/json_string.hpp"
 #include "base/moment.hpp"
 #include "encoding/json_members.hpp"
@@ -9,6 +10,7 @@
 
 #include <boost/asio/post.hpp>
 
+#include <algorithm>
 #include <charconv>
 #include <cmath>
 
@@ -38,12 +40,23 @@ std::optional<double> numeric_value_of(std::string_view json) noexcept {
     return value;
 }
 
-std::optional<std::int64_t> time_ms_of(std::string_view json) {
+/// Data sets also write 2026/01/31, or only a month.
+std::optional<std::int64_t> parse_payload_date(std::string text) {
+    std::ranges::replace(text, '/', '-');
+    if (text.size() == std::string_view("2026-01").size()) text += "-01";
+    return parse_date_time(text);
+}
+
+std::optional<std::int64_t> time_ms_of(std::string_view payload, std::string_view pointer) {
     constexpr double seconds_max = 1e11; // As milliseconds, this is in 1973.
     constexpr double year_0_ms = -62'167'219'200'000;
     constexpr double year_10000_ms = 253'402'300'800'000;
+    const std::string_view json = value_at_pointer(payload, pointer);
     const auto number = numeric_value_of(json);
-    if (!number) return parse_date_time(string_value(json).value_or(""));
+    if (!number) return parse_payload_date(string_value(json).value_or(""));
+    // Only the field's name can tell a year from a small number of seconds.
+    if (equals_ignoring_case(pointer.substr(pointer.rfind('/') + 1), "year"))
+        return parse_date_time(json_number(*number) + "-01-01");
     const double time_ms = std::abs(*number) < seconds_max ? *number * 1000 : *number;
     if (time_ms < year_0_ms || time_ms >= year_10000_ms) return std::nullopt;
     return static_cast<std::int64_t>(std::floor(time_ms + 0.5));
@@ -81,8 +94,8 @@ std::size_t bucket_sink::items(const feed_block_ptr& block, std::size_t from, st
 void bucket_sink::add(std::string_view stream, const store::event_view& event) {
     if (event.content_type == store::tombstone_content_type) return;
     const std::string_view json = json_payload_of(event);
-    const auto time_ms = query_.time_field ? time_ms_of(value_at_pointer(json, *query_.time_field))
-                                           : event.created_at_ms();
+    const auto time_ms =
+        query_.time_field ? time_ms_of(json, *query_.time_field) : event.created_at_ms();
     if (time_ms && (*time_ms < query_.since_ms || *time_ms >= query_.until_ms)) return;
     std::optional<std::size_t> first_series;
     for (std::size_t i = 0; i < query_.series_per_group(); ++i) {

@@ -173,6 +173,45 @@ describe("the chart element", () => {
     await assertEqualsFresh();
   });
 
+  for (const [field, first, second] of [
+    ["date", "1955/01/01", "1960-01"],
+    ["Year", 1955, "1960"],
+  ])
+    test(`finds the time in "${field}", and shows a value with its own date in any zone`, async (t) => {
+      const { gateway, page } = await start(t, { timezoneId: "America/New_York" });
+      await publishBatch(
+        gateway,
+        "s",
+        [first, second].map((time, n) => ({ [field]: time, n })),
+      );
+      await addChart(page, 'stream="s"');
+      await shows(page, ".streamld-dates", "1 Jan 1955 to 1 Jan 1960 (UTC)");
+
+      await page.getByRole("slider").press("ArrowLeft");
+
+      await shows(page, ".streamld-summary, .streamld-value", "1 Jan 1960 (UTC)", "1");
+    });
+
+  test("hides the only line of one plot, and keeps the other plot", async (t) => {
+    const { gateway, page } = await start(t);
+    await publish(gateway, "s", { a: 1, b: 2 });
+    await addChart(page, 'stream="s"');
+
+    await page.getByRole("button", { name: "Value" }).first().press("Space");
+
+    await shows(page, ".streamld-summary", "The values are hidden", "min 2 · max 2");
+  });
+
+  test("does not download the events after a past period", async (t) => {
+    const { gateway, page } = await start(t);
+    await fill(gateway, "s", 3);
+
+    await addChart(page, 'stream="s" since="-2h" until="-1h"');
+
+    await shows(page, ".streamld-state", "Past period");
+    assert.equal(await subscriptionCount(gateway, "s"), 0);
+  });
+
   test("revises its defaults while the stream is young", async (t) => {
     const { gateway, page } = await start(t);
     await publish(gateway, "s", [{ n: 1 }]);

@@ -8,8 +8,9 @@ import type { ChartChoices } from "./types.js";
 
 const timeName = /\b(t|ts|dt|time|timestamp|date|datetime|epoch|at|when|created|updated)\b/;
 const eventTimeName = /^(t|ts|time|timestamp|date|datetime)$/;
-const bookkeepingName = /^(seq|sequence|interval|version|year|ts|timestamp)$/;
-const delayMaxMs = 5000;
+const bookkeepingName = /^(seq|sequence|interval|version|year|month|day|hour|ts|timestamp)$/;
+/** A time in whole seconds differs from the time of storage by up to one second. */
+const delayMaxMs = 1500;
 const hourMs = 3_600_000;
 
 export function choose(settings: Settings, sample: Sample): ChartChoices {
@@ -38,7 +39,7 @@ export function choose(settings: Settings, sample: Sample): ChartChoices {
   const fields = settings.fields ?? (measures.length > 0 ? measures : failing).slice(0, 3);
   const time = settings.time ?? chooseTime(sample, times);
   const payloadTimes =
-    time === "stored" ? undefined : sample.column(time).map((value) => timeOf(value) ?? NaN);
+    time === "stored" ? undefined : sample.column(time).map((value) => timeOf(value, time) ?? NaN);
   const by =
     settings.by ??
     findSources(
@@ -69,8 +70,10 @@ function isTime(sample: Sample, name: string): boolean {
   const hasTimeName = timeName.test(wordsOf(name));
   const fits = (value: unknown) => {
     const number = numberOf(value);
+    const isUnixTime = hasTimeName && Math.abs(number ?? 0) >= 1e8;
     return (
-      timeOf(value) !== undefined && (number === null || (hasTimeName && Math.abs(number) >= 1e8))
+      timeOf(value, name) !== undefined &&
+      (number === null || isUnixTime || wordsOf(name) === "year")
     );
   };
   return shareOf(sample.values(name), fits) > 0.5;
@@ -90,7 +93,8 @@ function chooseTime(sample: Sample, times: readonly string[]): string {
   const differs = (name: string) =>
     shareOf(
       sample.column(name),
-      (value, row) => Math.abs((timeOf(value) ?? NaN) - (sample.storedAt[row] ?? 0)) > delayMaxMs,
+      (value, row) =>
+        Math.abs((timeOf(value, name) ?? NaN) - (sample.storedAt[row] ?? 0)) > delayMaxMs,
     ) > 0.05;
   const varying = times.filter((name) => distinct(sample.values(name)) > 1);
   const named = varying.filter((name) => eventTimeName.test(wordsOf(name)));

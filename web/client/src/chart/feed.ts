@@ -19,6 +19,8 @@ const sampleSize = 500;
 /** This many buckets compress to less than 200 KB, even if all values have full precision. */
 const bucketsWanted = 3400;
 const connectingMaxMs = 3000;
+/** The events of a transaction appear later than their time of storage. */
+const commitDelayMaxMs = 60_000;
 const feedStates = {
   "catching-up": "loading",
   recovering: "loading",
@@ -123,8 +125,10 @@ export class Feed {
     this.choices = choices;
     this.hasObjectArrays = sample.hasObjectArrays && !this.#settings.fields;
     this.table = new Table({ fields, by, time, steps }, response);
-    this.#setState("loading");
-    this.#follow(this.table, response, signal);
+    // The cursor of a past period is at its end, so a subscription would download all later events.
+    const isPast = time === "stored" && this.period.until < response.nowMs - commitDelayMaxMs;
+    this.#setState(isPast ? "live" : "loading");
+    if (!isPast) this.#follow(this.table, response, signal);
   }
 
   #follow(table: Table, { next, epoch = "" }: BucketsResponse, signal: AbortSignal): void {

@@ -6,7 +6,8 @@ import { Legend } from "./legend.js";
 import type { Line } from "./line.js";
 import { Plot } from "./plot.js";
 import type { NamedLine, Range } from "./scene.js";
-import { formatTime, formatValue } from "./text.js";
+import type { Bucket } from "./table.js";
+import { formatPeriod, formatValue } from "./text.js";
 
 export interface Actions {
   toggle(id: string): void;
@@ -51,10 +52,9 @@ export class Figure {
     const buckets = visible.flatMap(({ line }) => line.buckets);
     const low = buckets.reduce((least, { min }) => Math.min(least, min), Infinity);
     const high = buckets.reduce((most, { max }) => Math.max(most, max), -Infinity);
-    this.#extremes =
-      low > high
-        ? "No values in this period"
-        : `min ${formatValue(low)} · max ${formatValue(high)}`;
+    const absence =
+      visible.length < content.lines.length ? "The values are hidden" : "No values in this period";
+    this.#extremes = low > high ? absence : `min ${formatValue(low)} · max ${formatValue(high)}`;
     this.element.setAttribute("aria-label", content.title);
     setText(this.#title, content.title);
     this.#plot.show(visible, content.range, [low, high]);
@@ -72,15 +72,23 @@ export class Figure {
   }
 
   #showValues(): void {
-    const { lines, hidden } = this.#content;
+    const { lines, hidden, now } = this.#content;
     const { position, element } = this.#cursor;
-    const values = lines.map(
-      ({ line }) =>
-        this.#valuesOf(line)
-          .map((value) => formatValue(value))
-          .join(" to ") || "–",
-    );
-    const time = position === undefined ? undefined : formatTime(this.#timeAt(position));
+    const buckets = lines.map(({ line }) => this.#bucketOf(line));
+    const values = lines.map(({ line }, index) => {
+      const shown =
+        position === undefined ? [line.current(now)] : [buckets[index]?.min, buckets[index]?.max];
+      return (
+        [...new Set(shown)]
+          .flatMap((value) => (typeof value === "number" ? formatValue(value) : []))
+          .join(" to ") || "–"
+      );
+    });
+    // The values belong to the times of their samples, not to that of the cursor.
+    const times = buckets.flatMap((bucket) => (bucket ? [bucket.firstAtMs, bucket.lastAtMs] : []));
+    if (times.length === 0) times.push(this.#timeAt(position ?? 1));
+    const time =
+      position === undefined ? undefined : formatPeriod([Math.min(...times), Math.max(...times)]);
     this.#legend.show(lines, hidden, values);
     setText(this.#summary, time ?? this.#extremes);
     const readings = lines.map(({ name }, index) => `${name} ${values[index]}`);
@@ -91,12 +99,11 @@ export class Figure {
     );
   }
 
-  /** Returns the current value, or the extremes of the bucket under the cursor. */
-  #valuesOf(line: Line): number[] {
+  /** Returns the bucket under the cursor if it has a number. */
+  #bucketOf(line: Line): Bucket | undefined {
     const { position } = this.#cursor;
-    if (position === undefined)
-      return [line.current(this.#content.now)].filter((value) => value !== null);
+    if (position === undefined) return undefined;
     const bucket = line.bucketAt(this.#timeAt(position), this.#timeAt(0.01) - this.#timeAt(0));
-    return bucket?.count ? [...new Set([bucket.min, bucket.max])] : [];
+    return bucket?.count ? bucket : undefined;
   }
 }

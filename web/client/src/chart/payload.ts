@@ -48,9 +48,10 @@ export function numberOf(value: unknown): number | null {
 }
 
 /** Returns milliseconds since 1970. A time without a zone is in UTC. */
-export function timeOf(value: unknown): number | undefined {
+export function timeOf(value: unknown, pointer = ""): number | undefined {
   const number = numberOf(value);
   if (number === null) return typeof value === "string" ? parseDateTime(value) : undefined;
+  if (/\/year$/i.test(pointer)) return parseDateTime(`${number}-01-01`);
   const ms = Math.abs(number) < 1e11 ? number * 1000 : number;
   return ms >= year0Ms && ms < year10000Ms ? Math.floor(ms + 0.5) : undefined;
 }
@@ -66,7 +67,7 @@ function parseDateTime(text: string): number | undefined {
     sign,
     zoneHour = 0,
     zoneMinute = 0,
-  ] = dateTime.exec(text) ?? [];
+  ] = dateTime.exec(text.replaceAll("/", "-").replace(/^\d{4}-\d\d$/, "$&-01")) ?? [];
   if (!date) return undefined;
   const day = new Date(date);
   if (day.getUTCDate() !== Number(date.slice(8))) return undefined;

@@ -34,7 +34,7 @@ export function sceneOf(table: Table, period: Period) {
   const titles = isCount ? [`Events per ${formatStep(stepMs)}`] : fields.map(fieldName);
   const countedUntil = Math.min(range[1], period.until - 1, Math.max(period.now, table.extent[1]));
   const figures = titles.map((title, field) => ({
-    title,
+    title: [...commonLabels(groups), title].join(" "),
     lines: groups.flatMap((group, style): NamedLine[] => {
       const series = group.series[field];
       if (!series?.size) return [];
@@ -42,7 +42,9 @@ export function sceneOf(table: Table, period: Period) {
         isCount ? countsOf(series, stepMs, countedUntil) : series.values(),
         stepMs,
       );
-      return [{ id: idOf(group), name: nameOf(group, groups), style, line }];
+      // Without labels, the plots have no series in common.
+      const id = group.labels.length > 0 ? idOf(group) : title;
+      return [{ id, name: nameOf(group, groups), style, line }];
     }),
   }));
   // An event with several fields is one sample.
@@ -56,6 +58,13 @@ function rangeOf([first, last]: Range, { now, since, until }: Period): Range {
   if (Number.isFinite(until - since)) return [since, until];
   const to = since === -Infinity && first <= last ? last : Math.max(now, last);
   return [Math.min(first, Math.max(since, to - 60_000)), to];
+}
+
+/** The labels that the names of several lines omit. */
+function commonLabels([first, ...others]: readonly Group[]): Set<unknown> {
+  const isCommon = (label: unknown, index: number) =>
+    others.every(({ labels }) => labels[index] === label);
+  return new Set(others.length > 0 ? first?.labels.filter(isCommon).filter(Boolean) : []);
 }
 
 function nameOf({ labels }: Group, groups: readonly Group[]): string {

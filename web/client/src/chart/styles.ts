@@ -17,7 +17,7 @@ const css = `
 .streamld-title { margin-inline-end: auto; font-weight: 600 }
 .streamld-summary, .streamld-value { font-variant-numeric: tabular-nums }
 .streamld-value { flex: none; min-width: 3ch; font-weight: 600 }
-.streamld-legend { display: flex; flex-wrap: wrap; gap: 0 1em; max-height: 126px; overflow: auto }
+.streamld-legend { display: flex; flex-wrap: wrap; gap: 0 1em; margin-bottom: .75em }
 .streamld-entry, .streamld-reset:not([hidden]) { all: unset; display: flex; align-items: center; gap: .4em;
   min-height: 28px; overflow-wrap: anywhere; cursor: pointer }
 .streamld-reset:not([hidden]) { padding: 0 .6em; border: 1px solid ${tint(50)}; border-radius: .3em }

@@ -98,7 +98,7 @@ export class Table {
     const values = fields.length > 0 ? fields.map((field) => scalarAt(json, field)) : [1];
     if (values.every((value) => value === undefined)) return;
     const at: number | undefined =
-      time === "stored" ? event.createdAtMs : timeOf(scalarAt(json, time));
+      time === "stored" ? event.createdAtMs : timeOf(scalarAt(json, time), time);
     if (at === undefined) this.untimed += 1;
     if (at === undefined || at < since || at >= until) return;
     const group = this.#groupOf(

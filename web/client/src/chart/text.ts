@@ -15,7 +15,15 @@ const second = dateFormat({ timeStyle: "medium" });
 const fraction = dateFormat({ minute: "2-digit", second: "2-digit", fractionalSecondDigits: 3 });
 const dayMs = 86_400_000;
 
-export const formatTime = dateFormat({ dateStyle: "medium", timeStyle: "medium" });
+const dateAndTime = dateFormat({ dateStyle: "medium", timeStyle: "medium" });
+const utcDate = dateFormat({ dateStyle: "medium", timeZone: "UTC" });
+
+/** A date is stored as midnight in UTC, which is the previous day in a zone to the west. */
+export function formatPeriod(ends: readonly number[]): string {
+  const areDates = ends.every((at) => at % dayMs === 0);
+  const text = [...new Set(ends.map(areDates ? utcDate : dateAndTime))].join(" to ");
+  return areDates ? `${text} (UTC)` : text;
+}
 
 export function formatTick(at: number, stepMs: number): string {
   if (stepMs >= 365 * dayMs) return `${new Date(at).getFullYear()}`;
@@ -69,7 +77,7 @@ const omissions: Readonly<Record<string, string>> = {
   "series-omitted": `Some series are omitted, because a chart has at most ${groupsMax}. Use a filter to see them.`,
 };
 
-export function describeOmissions({ table, hasObjectArrays }: Feed): string {
+export function describeOmissions({ table, hasObjectArrays, choices }: Feed): string {
   if (!table) return "";
   const sentences = [...table.incomplete].map(
     (reason) => omissions[reason] ?? `Events may be missing (${reason}).`,
@@ -77,6 +85,13 @@ export function describeOmissions({ table, hasObjectArrays }: Feed): string {
   if (table.untimed > 0)
     sentences.push(
       `The chart omits ${plural(table.untimed, "event")} without a valid time in ${fieldName(table.query.time)}.`,
+      "Write it as 2026-01-31, as 2026-01-31T08:00:00Z, or as a Unix time.",
+    );
+  const numeric = choices?.available.fields ?? [];
+  const unknown = table.query.fields.filter((field) => !numeric.includes(field));
+  if (table.groups.size === 0 && numeric.length > 0 && unknown.length > 0)
+    sentences.push(
+      `Recent events have no number in ${unknown.join(", ")}, but in ${numeric.slice(0, 8).join(", ")}.`,
     );
   if (hasObjectArrays)
     sentences.push(

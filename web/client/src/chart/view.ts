@@ -4,7 +4,7 @@ import { part, setText } from "./dom.js";
 import type { Feed } from "./feed.js";
 import { type Actions, Figure } from "./figure.js";
 import { sceneOf } from "./scene.js";
-import { describeOmissions, describeState, formatTime, plural } from "./text.js";
+import { describeOmissions, describeState, formatPeriod, plural } from "./text.js";
 
 export class View {
   readonly #host: HTMLElement;
@@ -47,7 +47,7 @@ export class View {
     setText(this.#count, scene?.samples ? plural(scene.samples, "sample") : "");
     setText(
       this.#dates,
-      scene && (isZoomed || isPast) ? scene.range.map(formatTime).join(" to ") : "",
+      scene && (period.until < Infinity || isPast) ? formatPeriod(scene.range) : "",
     );
     this.#keepFigures(scene?.figures.length ?? 0);
     scene?.figures.forEach((content, index) => {
