@@ -172,6 +172,18 @@ describe("the chart view", () => {
     await showsChart(page, "n", "min -1");
   });
 
+  test("follows a pattern behind a proxy that blocks WebSockets", async (t) => {
+    const gateway = await startGateway(t);
+    await fill(gateway, "host.a", 600);
+    const proxy = await startPrefixProxy(t, gateway, "/live", { passesSockets: false });
+    const page = await open(t, `${proxy}#/streams/host.*/chart`);
+    await showsChart(page, "n", "min 1 · max 600");
+
+    await publish(gateway, "host.b", { n: -1 });
+
+    await showsChart(page, "n", "min -1");
+  });
+
   test("draws extreme values", async (t) => {
     const gateway = await startGateway(t);
     const page = await open(t, linkTo(gateway, "s", "/chart?field=/a&field=/b&field=/c&field=/d&field=/none&period=x"));

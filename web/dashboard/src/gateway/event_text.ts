@@ -55,6 +55,11 @@ export function readPage(page: string): PageText {
 export function parseKeepingPayloads(json: string): unknown {
   if (json.startsWith('{"streamId"')) return readEnvelope(json);
   if (json.startsWith('{"@type":"ReplicationFrame"')) return JSON.parse(quotePayload(json, 2));
+  if (json.startsWith('{"match"')) {
+    // The messages are the only objects within the page of a pattern.
+    const messages = envelopesOf(json.trim().slice(1, -1)).map(parseKeepingPayloads);
+    return { ...JSON.parse(json), messages };
+  }
   if (!json.startsWith('{"stream"')) return JSON.parse(json);
   const page = readPage(json);
   return { ...page, events: envelopesOf(page.events).map(readEnvelope) };
