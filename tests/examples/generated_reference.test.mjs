@@ -27,6 +27,7 @@ const foreignOptions = Object.values({
   alembic: ["--autogenerate"],
   jq: ["--arg", "--argjson"],
   curl: ["--compressed", "--data-binary", "--fail-with-body", "--retry"],
+  CSS: ["--streamld-plot-height"],
   docker: ["--network", "--scale"],
   pg_restore: ["--single-transaction"],
   "./dev bench": ["--only"],
