@@ -53,7 +53,7 @@ local_gateway::local_gateway(std::string_view tokens)
 
 local_gateway::~local_gateway() {
     const auto ended = [](std::exception_ptr fault) { require(!fault, "the gateway ends well"); };
-    boost::asio::co_spawn(main_loop_, gateway_.end(addresses_, settings_.api.drain), ended);
+    boost::asio::co_spawn(main_loop_, gateway_.end(addresses_, settings_.api.drain, {}), ended);
     work_.reset();
     main_thread_.join();
     gateway_.join_threads();

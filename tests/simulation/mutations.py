@@ -29,7 +29,7 @@ MUTATIONS = [
     Mutation("rows-lost-without-gap", "stream_subscription.cpp",
              "reported_.has(omission::rows_lost)", "true"),
     Mutation("range-lacks-late-gap", "pattern/pattern_subscription.cpp",
-             "page.gaps_through > end.entry", "false"),
+             "has_fixed_end(kind_) || page.gaps_through > page.scanned.entry", "false"),
     Mutation("table-range-ends-early", "cursor.cpp",
              "through_ = std::max(through_, bounds.horizon);", ""),
     Mutation("tail-takes-hole", "stream_tail.cpp",
