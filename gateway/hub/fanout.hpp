@@ -7,8 +7,8 @@
 #include "base/name_set.hpp"
 #include "encoding/frame.hpp"
 #include "hub/capture_registry.hpp"
-#include "hub/commit_encoder.hpp"
 #include "hub/name_map.hpp"
+#include "hub/stream/commit_encoder.hpp"
 #include "store/engine.hpp"
 
 #include <boost/container/small_vector.hpp>

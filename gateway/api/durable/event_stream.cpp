@@ -7,7 +7,7 @@
 #include "api/read/gap_answer.hpp"
 #include "base/ascii.hpp"
 #include "delivery/writer_sink.hpp"
-#include "hub/stream_subscription.hpp"
+#include "hub/stream/stream_subscription.hpp"
 
 #include <algorithm>
 

@@ -2,7 +2,7 @@
 
 #include "api/durable/reading.hpp"
 #include "api/read/bounded_read.hpp"
-#include "hub/stream_subscription.hpp"
+#include "hub/stream/stream_subscription.hpp"
 
 #include <algorithm>
 

@@ -9,7 +9,7 @@
 #include "api/read/page.hpp"
 #include "api/read/replica_wait.hpp"
 #include "delivery/page_sink.hpp"
-#include "hub/stream_subscription.hpp"
+#include "hub/stream/stream_subscription.hpp"
 
 namespace streamld::api {
 

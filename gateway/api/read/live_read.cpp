@@ -5,11 +5,11 @@
 #include "api/read/filtered_reads.hpp"
 #include "api/read/mistaken_comparison.hpp"
 #include "api/read/replica_wait.hpp"
+#include "api/read/saved_positions.hpp"
 #include "auth/policy.hpp"
 #include "hub/pattern/pattern_subscription.hpp"
-#include "hub/pattern/saved_positions.hpp"
-#include "hub/pattern/stale_streams.hpp"
-#include "hub/stream_subscription.hpp"
+#include "hub/stale_streams.hpp"
+#include "hub/stream/stream_subscription.hpp"
 
 namespace streamld::api {
 

@@ -7,7 +7,7 @@
 #include "hub/next_step.hpp"
 #include "hub/pattern/journal_position.hpp"
 #include "hub/read_notice.hpp"
-#include "hub/shared_reads.hpp"
+#include "hub/reads/shared_reads.hpp"
 #include "hub/view.hpp"
 #include "store/engine.hpp"
 

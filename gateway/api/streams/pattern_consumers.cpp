@@ -4,11 +4,11 @@
 #include "api/exchange/conditions.hpp"
 #include "api/exchange/handlers.hpp"
 #include "api/http/problem.hpp"
+#include "api/read/saved_positions.hpp"
 #include "api/read/subscribe_request.hpp"
 #include "base/json_string.hpp"
 #include "base/text_file.hpp"
 #include "encoding/json_members.hpp"
-#include "hub/pattern/saved_positions.hpp"
 #include "store/common/json_text.hpp"
 
 namespace streamld::api {

@@ -7,11 +7,11 @@
 #include "api/http/problem.hpp"
 #include "api/publish/publication.hpp"
 #include "api/publish/validate_and_publish.hpp"
+#include "api/read/saved_positions.hpp"
 #include "api/websocket/websocket_answers.hpp"
 #include "auth/policy.hpp"
 #include "base/job_log.hpp"
 #include "delivery/websocket_sink.hpp"
-#include "hub/pattern/saved_positions.hpp"
 #include "retention/rule_registry.hpp"
 
 #include <boost/asio/this_coro.hpp>

@@ -2,8 +2,8 @@
 // Reads the journal for a conflated reader. An event is omitted only if a newer event of its stream
 // and key follows, so every position in the result is a valid place to resume.
 
-#include "hub/latest_reads.hpp"
 #include "hub/pattern/journal_slice.hpp"
+#include "hub/reads/latest_reads.hpp"
 
 namespace streamld {
 

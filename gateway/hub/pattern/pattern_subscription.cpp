@@ -1,6 +1,6 @@
 #include "hub/pattern/pattern_subscription.hpp"
 
-#include "hub/pattern/stale_streams.hpp"
+#include "hub/stale_streams.hpp"
 
 #include <algorithm>
 #include <utility>

@@ -2,7 +2,7 @@
 // A reader of one stream. It opens subscriptions in the ways of gateway/api/read/, and hands what
 // they say to its account.
 
-#include "hub/stream_subscription.hpp"
+#include "hub/stream/stream_subscription.hpp"
 #include "simulation/world/reader.hpp"
 #include "simulation/world/stream_account.hpp"
 

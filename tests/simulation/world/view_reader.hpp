@@ -3,7 +3,7 @@
 // disconnect, and load the table again only after a gap.
 
 #include "hub/pattern/pattern_subscription.hpp"
-#include "hub/stream_subscription.hpp"
+#include "hub/stream/stream_subscription.hpp"
 #include "simulation/world/ledger.hpp"
 #include "simulation/world/reader.hpp"
 

@@ -3,7 +3,7 @@
 // it is given.
 
 #include "hub/fanout.hpp"
-#include "hub/stream_subscription.hpp"
+#include "hub/stream/stream_subscription.hpp"
 #include "support/gateway/scripted_engine.hpp"
 #include "support/gateway/shard_loop.hpp"
 

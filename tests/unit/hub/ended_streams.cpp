@@ -1,6 +1,6 @@
 // Readers of a stream that is closed: each has the last event, and then is told of the end.
 
-#include "hub/stream_subscription.hpp"
+#include "hub/stream/stream_subscription.hpp"
 #include "support/gateway/subscription_fixture.hpp"
 
 #include <boost/test/unit_test.hpp>

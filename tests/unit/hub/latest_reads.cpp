@@ -1,4 +1,4 @@
-#include "hub/latest_reads.hpp"
+#include "hub/reads/latest_reads.hpp"
 
 #include "store/open_store.hpp"
 #include "support/gateway/shard_loop.hpp"

@@ -1,4 +1,4 @@
-#include "hub/shared_reads.hpp"
+#include "hub/reads/shared_reads.hpp"
 
 #include "support/gateway/scripted_engine.hpp"
 #include "support/gateway/shard_loop.hpp"

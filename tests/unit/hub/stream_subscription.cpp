@@ -1,4 +1,4 @@
-#include "hub/stream_subscription.hpp"
+#include "hub/stream/stream_subscription.hpp"
 
 #include "support/gateway/subscription_fixture.hpp"
 

@@ -1,6 +1,6 @@
 // What a subscription does while the store cannot be read.
 
-#include "hub/stream_subscription.hpp"
+#include "hub/stream/stream_subscription.hpp"
 #include "support/gateway/subscription_fixture.hpp"
 
 #include <boost/test/unit_test.hpp>

@@ -1,4 +1,4 @@
-#include "hub/stream_tail.hpp"
+#include "hub/stream/stream_tail.hpp"
 
 #include <boost/assert.hpp>
 

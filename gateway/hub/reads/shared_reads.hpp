@@ -6,10 +6,10 @@
 #include "base/nursery.hpp"
 #include "encoding/frame.hpp"
 #include "hub/hub_limits.hpp"
-#include "hub/latest_reads.hpp"
-#include "hub/read_queue.hpp"
+#include "hub/reads/latest_reads.hpp"
+#include "hub/reads/read_queue.hpp"
+#include "hub/stream/tail_format.hpp"
 #include "hub/table_start.hpp"
-#include "hub/tail_format.hpp"
 #include "metrics/probes.hpp"
 #include "store/engine.hpp"
 

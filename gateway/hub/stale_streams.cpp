@@ -1,4 +1,4 @@
-#include "hub/pattern/stale_streams.hpp"
+#include "hub/stale_streams.hpp"
 
 #include "base/covered_names.hpp"
 

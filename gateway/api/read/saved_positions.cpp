@@ -1,4 +1,4 @@
-#include "hub/pattern/saved_positions.hpp"
+#include "api/read/saved_positions.hpp"
 
 #include "hub/pattern/journal_slice.hpp"
 

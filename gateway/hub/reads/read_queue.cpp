@@ -1,4 +1,4 @@
-#include "hub/read_queue.hpp"
+#include "hub/reads/read_queue.hpp"
 
 #include "base/job_log.hpp"
 

@@ -1,4 +1,4 @@
-#include "hub/offset_set.hpp"
+#include "hub/reads/offset_set.hpp"
 
 #include <algorithm>
 #include <iterator>

@@ -7,10 +7,10 @@
 
 #include "encoding/frame.hpp"
 #include "hub/conflation.hpp"
-#include "hub/cursor.hpp"
 #include "hub/event_filter.hpp"
+#include "hub/stream/cursor.hpp"
+#include "hub/stream/tail_format.hpp"
 #include "hub/subscriber_list.hpp"
-#include "hub/tail_format.hpp"
 #include "store/cursor_verdict.hpp"
 
 #include <boost/container/deque.hpp>

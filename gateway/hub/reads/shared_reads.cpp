@@ -1,4 +1,4 @@
-#include "hub/shared_reads.hpp"
+#include "hub/reads/shared_reads.hpp"
 
 #include "base/job_log.hpp"
 #include "hub/event_filter.hpp"

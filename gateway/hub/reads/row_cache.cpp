@@ -1,4 +1,4 @@
-#include "hub/row_cache.hpp"
+#include "hub/reads/row_cache.hpp"
 
 #include <algorithm>
 #include <iterator>

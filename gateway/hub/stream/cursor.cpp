@@ -1,4 +1,4 @@
-#include "hub/cursor.hpp"
+#include "hub/stream/cursor.hpp"
 
 #include <algorithm>
 

@@ -1,4 +1,4 @@
-#include "hub/commit_encoder.hpp"
+#include "hub/stream/commit_encoder.hpp"
 
 #include <utility>
 

@@ -3,8 +3,8 @@
 // them. An index stays valid for as long as its epoch does, because a read omits the events that
 // have been trimmed since. Single thread.
 
-#include "hub/offset_set.hpp"
-#include "hub/read_queue.hpp"
+#include "hub/reads/offset_set.hpp"
+#include "hub/reads/read_queue.hpp"
 #include "store/engine.hpp"
 
 #include <map>

@@ -4,10 +4,10 @@
 // cursor. These indexes and the cached rows take at most 8 MiB together. Owned by shared_reads.
 // Single thread.
 
-#include "hub/read_queue.hpp"
-#include "hub/row_cache.hpp"
+#include "hub/reads/read_queue.hpp"
+#include "hub/reads/row_cache.hpp"
+#include "hub/reads/table_index.hpp"
 #include "hub/running_reads.hpp"
-#include "hub/table_index.hpp"
 #include "store/engine.hpp"
 
 #include <boost/asio/awaitable.hpp>

@@ -1,4 +1,4 @@
-#include "hub/loss_lookup.hpp"
+#include "hub/reads/loss_lookup.hpp"
 
 #include <algorithm>
 #include <map>

@@ -3,7 +3,7 @@
 // so every read still fetches the stream's bounds, and uses cached rows only if there has been no
 // trim and no new epoch. Owned by latest_reads. Single thread.
 
-#include "hub/read_queue.hpp"
+#include "hub/reads/read_queue.hpp"
 #include "hub/running_reads.hpp"
 #include "store/engine.hpp"
 

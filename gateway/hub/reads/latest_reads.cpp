@@ -1,4 +1,4 @@
-#include "hub/latest_reads.hpp"
+#include "hub/reads/latest_reads.hpp"
 
 #include <algorithm>
 #include <utility>

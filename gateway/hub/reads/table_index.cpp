@@ -1,4 +1,4 @@
-#include "hub/table_index.hpp"
+#include "hub/reads/table_index.hpp"
 
 #include <algorithm>
 #include <optional>
