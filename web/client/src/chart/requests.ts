@@ -2,7 +2,7 @@
 
 import { queryOf, readText } from "../http.js";
 import { StreamldError } from "../index.js";
-import { watchdog } from "../timers.js";
+import { withTimeout } from "../timers.js";
 import type { ClientOptions } from "../types.js";
 import type { Settings } from "./settings.js";
 import type { ChartClient } from "./types.js";
@@ -57,27 +57,18 @@ export class Requests {
       Accept: "application/json",
       ...(bearer && { Authorization: `Bearer ${bearer}` }),
     };
-    signal.throwIfAborted();
-    const request = new AbortController();
-    signal.addEventListener("abort", () => request.abort(), { signal: request.signal });
-    const watch = watchdog(() => {
-      this.#timeoutMs *= 2;
-      request.abort(new Error("the request timed out"));
-    });
-    try {
-      watch(this.#timeoutMs);
-      const init = { headers, cache: "no-store", signal: request.signal } as const;
+    const read = async (over: AbortSignal, onProgress: () => void) => {
       const response = await fetchWithCookies(
         `${url}${path}?${queryOf({ match, ...filter, ...query })}`,
-        init,
+        { headers, cache: "no-store", signal: over },
       );
-      const text = await readText(response, () => watch(this.#timeoutMs));
-      signal.throwIfAborted();
-      return bodyOf(response, text) as Body;
-    } finally {
-      watch();
-      request.abort();
-    }
+      return bodyOf(response, await readText(response, onProgress)) as Body;
+    };
+    const onTimeout = () => {
+      this.#timeoutMs *= 2;
+      return Promise.reject(new Error("the request timed out"));
+    };
+    return withTimeout(this.#timeoutMs, read, onTimeout, [signal]);
   }
 }
 
