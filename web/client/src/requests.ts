@@ -20,7 +20,8 @@ export class Requests {
   });
   readonly #channel: Channel;
   readonly #requests = new Map<number, Pending>();
-  readonly #closes = new Map<string | undefined, Promise<void>>(); // The newest of each stream, until it is answered.
+  /** The newest unanswered close request of each stream. */
+  readonly #closes = new Map<string | undefined, Promise<void>>();
 
   constructor(channel: Channel) {
     this.#channel = channel;
@@ -74,8 +75,8 @@ export class Requests {
   }
 
   /**
-   * What a request waits for, if anything. A close comes last: an event that must be tried again would be too late behind
-   * it, and one that was published after it must not overtake it.
+   * Returns what the request must wait for, if anything. A close waits for the stream's earlier requests, because their
+   * retries would fail after it. Later requests wait for the close, so that they cannot overtake it.
    */
   #turnOf(request: Request): Promise<unknown> | undefined {
     const close = this.#closes.get(request.stream);
@@ -117,7 +118,7 @@ export class Requests {
     else request?.reject(new StreamldError(type, detail, errors));
   }
 
-  /** A message too large ends the connection, and would end the next one, too. */
+  /** Rejects the largest request. An oversized message ends the connection, and would also end the next one. */
   refuseLargest(): void {
     const sizeOf = ({ request }: Pending) =>
       "payload" in request ? new Blob([`${request.payload}`]).size : 0;

@@ -24,7 +24,7 @@ export interface SubscriptionsHost {
   onLive(reader: Reader, hasCaughtUp: boolean): void;
 }
 
-/** What the gateway takes on one connection. */
+/** The gateway's limit for the subscriptions of one connection. */
 const streamsMax = 1000;
 
 export class Subscriptions {
@@ -75,7 +75,7 @@ export class Subscriptions {
     return !this.#groups.has(topic) && this.#groups.size < streamsMax;
   }
 
-  /** Takes in who asks for what another one has just asked for, as the widgets of a page do. */
+  /** Adds a reader to a pending request with the same start and view. Returns false if there is none. */
   include(reader: Reader): boolean {
     const group = this.#groups.get(reader.topic);
     const [peer] = group ?? [];
@@ -95,7 +95,7 @@ export class Subscriptions {
     this.#channel.onLoad();
   }
 
-  /** Takes over who stands where a subscription of this connection does; false where there is none. */
+  /** Adds a reader to a subscription with the same view. Returns false if there is none, or if it would miss events. */
   adopt(reader: Reader): boolean {
     const group = this.#groups.get(reader.topic);
     const [peer] = group ?? [];
@@ -241,12 +241,12 @@ export class Subscriptions {
       this.#dropBacklog(topic);
       this.#host.onLive(reader, news["@type"] === "CaughtUp");
     }
-    // A stream that came into being under its subscription: asked again, the gateway says which log it is.
+    // If the stream was created after the subscription began, only a new request returns its epoch.
     const shared = this.#groups.get(topic);
     if (shared && group.some((reader) => reader.lacksEpoch)) this.#subscribe(shared);
   }
 
-  /** With the `ref` of the gateway's subscription, that is over: those who had it are on their own. */
+  /** A signal with the subscription's `ref` ends the subscription. Each reader then ends or recovers separately. */
   #signal(signal: GapSignal | StreamEnded): void {
     const topic = topicOf(signal);
     const readers = this.#group(topic).filter((reader) => reader.isAnswered(signal.ref));
@@ -259,7 +259,7 @@ export class Subscriptions {
     this.#channel.onLoad();
     for (const reader of readers) {
       if (signal["@type"] === "StreamEnded") reader.end(signal.reason);
-      // The gateway judged the position of the slowest.
+      // The gap applies to the slowest reader's cursor, so a reader that is ahead subscribes again.
       else if (readers.some((other) => other.isBehind(reader))) reader.enterAgain();
       else reader.meetGap(signal);
     }
@@ -273,7 +273,7 @@ export class Subscriptions {
     return [...this.#groups.values()].flatMap((group) => [...group]);
   }
 
-  /** From where the slowest of them stands. */
+  /** Subscribes from the cursor of the group's slowest reader. */
   #subscribe(group: ReadonlySet<Reader> = new Set(), mayLoadInBulk = true, search?: Start): void {
     const ref = this.#channel.nextRef();
     let slowest: Reader | undefined;
