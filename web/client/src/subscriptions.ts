@@ -165,27 +165,29 @@ export class Subscriptions {
   }
 
   take(message: ServerMessage, size: number): void {
-    if (this.#isIntercepted(message)) return;
+    const isFrame = message["@type"] === "ReplicationFrame" && !("match" in message);
+    const topic = isFrame ? message.event.streamId : topicOf(message as Subject);
+    if (this.#isIntercepted(topic, message)) return;
     this.#continueWidening(message);
     switch (message["@type"]) {
       case "ReplicationFrame":
-        this.#hand("match" in message ? topicOf(message) : message.event.streamId, message, size);
+        this.#hand(topic, message, size);
         break;
       case "Subscribed":
       case "Position":
       case "CaughtUp":
       case "Staleness":
-        this.#hand(topicOf(message), message, 0);
+        this.#hand(topic, message, 0);
         break;
       case "GapSignal":
       case "StreamEnded":
-        this.#signal(message);
+        this.#signal(topic, message);
         break;
       case "Interrupted":
-        for (const reader of this.#group(topicOf(message))) reader.stall();
+        for (const reader of this.#group(topic)) reader.stall();
         break;
       case "PollDue":
-        this.#subscribe(this.#groups.get(topicOf(message)));
+        this.#subscribe(this.#groups.get(topic));
         break;
       case "Error":
         this.#refuse(message);
@@ -203,22 +205,19 @@ export class Subscriptions {
   }
 
   /** Replaces a subscription whose search has stopped early. Its readers were not accepted, so they ignore its events. */
-  #continueSearch(message: ServerMessage): boolean {
+  #continueSearch(topic: string, message: ServerMessage): boolean {
     if (message["@type"] !== "Subscribed" || !message.search) return false;
     const { search, ref } = message;
-    const group = this.#groups.get(topicOf(message));
+    const group = this.#groups.get(topic);
     if (group && [...group].some((reader) => reader.isAnswered(ref)))
       this.#subscribe(group, true, { search, ...("epoch" in message && { epoch: message.epoch }) });
     return true;
   }
 
-  #isIntercepted(message: ServerMessage): boolean {
-    if (this.#continueSearch(message)) return true;
-    if (this.#backlogs.size === 0) return false;
+  #isIntercepted(topic: string, message: ServerMessage): boolean {
+    if (this.#continueSearch(topic, message)) return true;
     if (message["@type"] === "Error")
       return [...this.#backlogs.values()].some((backlog) => backlog.intercept(message));
-    const isFrame = message["@type"] === "ReplicationFrame" && !("match" in message);
-    const topic = isFrame ? message.event.streamId : topicOf(message as Subject);
     return this.#backlogs.get(topic)?.intercept(message) === true;
   }
 
@@ -242,13 +241,11 @@ export class Subscriptions {
       this.#host.onLive(reader, news["@type"] === "CaughtUp");
     }
     // If the stream was created after the subscription began, only a new request returns its epoch.
-    const shared = this.#groups.get(topic);
-    if (shared && group.some((reader) => reader.lacksEpoch)) this.#subscribe(shared);
+    if (group.some((reader) => reader.lacksEpoch)) this.#subscribe(this.#groups.get(topic));
   }
 
   /** A signal with the subscription's `ref` ends the subscription. Each reader then ends or recovers separately. */
-  #signal(signal: GapSignal | StreamEnded): void {
-    const topic = topicOf(signal);
+  #signal(topic: string, signal: GapSignal | StreamEnded): void {
     const readers = this.#group(topic).filter((reader) => reader.isAnswered(signal.ref));
     if (readers.length === 0) {
       this.#hand(topic, signal, 0);
