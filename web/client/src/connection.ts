@@ -142,10 +142,11 @@ export class Connection {
       if (attempt !== this.#attempt) return;
       // An HTTP link itself reports whether SSE is blocked. Its writes are the same while it polls.
       mayBeBlocked = !usesHttp(transport);
-      const firstBytesMs = this.#nextTransport ? fallbackMs : openingMs;
-      limit(transport === "websocket" ? firstBytesMs : openingMs + this.#allowance.forUpload());
+      const canFallBack = !!this.#nextTransport;
+      if (transport === "websocket") limit(canFallBack ? fallbackMs : openingMs);
+      else limit(openingMs + this.#allowance.forUpload());
       this.#link = open({
-        firstBytesMs,
+        canFallBack,
         allowance: this.#allowance,
         onReady: () => this.#begin(token),
         onAlive: () => attempt === this.#attempt && this.#hear(),

@@ -4,7 +4,7 @@ import { type Followed, placeOf, positionOf, requestOf, shareOut } from "./event
 import { type Http, isFromProxy, readChunks, readRefusal } from "./http.js";
 import { hasLostRows } from "./incomplete.js";
 import type { LinkEnd, LinkEvents } from "./link.js";
-import { fallbackMs, openingTimeout, silenceMs, silenceTimeout } from "./timeouts.js";
+import { fallbackMs, openingMs, openingTimeout, silenceMs, silenceTimeout } from "./timeouts.js";
 import { watchdog } from "./timers.js";
 import { viewOf } from "./view.js";
 import {
@@ -19,8 +19,8 @@ import {
 
 export interface EventStreamsHost extends Omit<LinkEvents, "onReady"> {
   readonly ticket: (() => string | Promise<string>) | undefined;
-  /** How long the first bytes may take. A proxy that buffers responses never forwards them. */
-  readonly firstBytesMs: number;
+  /** True if another transport can take over. The first bytes, which a buffering proxy withholds, are then due sooner. */
+  readonly canFallBack: boolean;
 }
 
 /** What the data of a position says besides its id. Heads come with the first one, and when compaction passes them. */
@@ -95,7 +95,8 @@ export class EventStreams {
 
   /** All responses share one timeout, because a new one may have to wait for bandwidth or for a free connection. */
   #updateTimeout(hasProgress = false): void {
-    const timeoutMs = this.#feeds.size && (this.#isReceiving ? silenceMs : this.#host.firstBytesMs);
+    const firstBytesMs = this.#host.canFallBack ? fallbackMs : openingMs;
+    const timeoutMs = this.#feeds.size && (this.#isReceiving ? silenceMs : firstBytesMs);
     if (hasProgress || timeoutMs !== this.#timeoutMs) this.#watch(timeoutMs || undefined);
     this.#timeoutMs = timeoutMs;
   }
@@ -143,9 +144,13 @@ export class EventStreams {
   /** Of several streams one may be to blame, so each is asked for alone. */
   async #refuse(feed: Feed, response: Response): Promise<void> {
     const refusal = await readRefusal(response, 0);
-    const canFallBack = this.#host.firstBytesMs === fallbackMs && !this.#isReceiving;
     // The proxy may forbid only event streams. If it also refuses a poll, the subscription fails then.
-    if (canFallBack && feed.names.length === 1 && isFromProxy(refusal))
+    if (
+      this.#host.canFallBack &&
+      !this.#isReceiving &&
+      feed.names.length === 1 &&
+      isFromProxy(refusal)
+    )
       throw new Error(refusal.detail);
     this.#feeds.delete(feed);
     for (const followed of feed.streams.values()) {

@@ -6,7 +6,7 @@ import { Http, type HttpSettings } from "./http.js";
 import { HttpLink, type HttpLinkHost } from "./http_link.js";
 import type { Link } from "./link.js";
 import { openSharedLink } from "./shared_link.js";
-import { fallbackMs, openingMs, type TransferAllowance } from "./timeouts.js";
+import { openingMs, type TransferAllowance } from "./timeouts.js";
 import { withTimeout } from "./timers.js";
 import { openWebSocket, type SocketClass } from "./websocket_link.js";
 import type { Subject } from "./wire.js";
@@ -64,7 +64,7 @@ export async function delivers(
     new Promise<boolean>((resolve, reject) => {
       const link = open({
         allowance,
-        firstBytesMs: fallbackMs,
+        canFallBack: true,
         onReady() {
           if (token !== undefined) link.send({ "@type": "Authenticate", token, ref: 0 });
           if (link.probe) link.probe();
