@@ -1,9 +1,9 @@
-// engines: sqlite
+// engines: postgres
 // builds: release
 // tools: chromium
 // load: long
 //
-// <streamld-chart> in a page on another origin.
+// <streamld-chart> in a page on another origin. It uses Postgres, because only there can a test hold a read of buckets.
 
 import assert from "node:assert/strict";
 import { once } from "node:events";
@@ -15,9 +15,11 @@ import { startClosedGateway } from "../support/closed_gateway.mjs";
 import { tokenOf } from "../support/credentials.mjs";
 import { duringOutage, publishRows } from "../support/dashboard.mjs";
 import { startGateway } from "../support/gateway.mjs";
+import { startHoldingGateway } from "../support/held_read.mjs";
 import { fill, publish, publishBatch, subscriptionCount } from "../support/http.mjs";
+import { freshDatabase } from "../support/postgres.mjs";
 import { startPrefixProxy } from "../support/prefix_proxy.mjs";
-import { Inbox, until } from "../support/wait.mjs";
+import { until } from "../support/wait.mjs";
 import { shows } from "../support/web_page.mjs";
 import { assertAccessible } from "./support/accessibility.mjs";
 
@@ -130,7 +132,12 @@ describe("the chart element", () => {
   });
 
   test("equals a fresh chart after kill -9 during the load, and after another while live", async (t) => {
-    const { gateway, page } = await start(t);
+    const database = await freshDatabase();
+    // Only the request for buckets reads the first event, because the sample has the newest 500.
+    const { gateway, untilHeld, release } = await startHoldingGateway(t, database.url, '"time":1600000000', { args: ["--allow-origin", origin] });
+    t.after(database.drop);
+    const page = await open(t, origin);
+    await addScript(page, gateway.base);
     let count = 0;
     const grow = (target) =>
       publishBatch(
@@ -155,15 +162,12 @@ describe("the chart element", () => {
         .evaluate((chart) => chart.remove());
     };
     await grow(gateway);
-    const loads = new Inbox();
-    await page.route(/\/buckets/, (route) => loads.push(route));
     await addChart(page, 'stream="s"');
 
-    const load = await loads.take(() => true, "the request for buckets");
+    await untilHeld();
     await shows(page, ".streamld-state", "Loading…");
     await gateway.kill9();
-    await page.route(/\/buckets/, (route) => route.continue());
-    await load.continue();
+    release();
     await page.getByText("No connection").waitFor();
     await gateway.start("--listen", `127.0.0.1:${gateway.port}`);
     await assertEqualsFresh();

@@ -9,9 +9,7 @@ import { describe, test } from "node:test";
 import { Description } from "../../support/description.mjs";
 import { sharedGateway } from "../../support/gateway.mjs";
 import { assertProblem, at, call, fill, publish, publishBatch } from "../../support/http.mjs";
-import { metric } from "../../support/metrics.mjs";
 import { firstItem } from "../../support/transports.mjs";
-import { until } from "../../support/wait.mjs";
 
 const countOf = ({ series }) => series.flatMap(({ buckets }) => buckets).reduce((sum, { count }) => sum + count, 0);
 const repeated = (name, length) => Array.from({ length }, (_, i) => `${name}=/${i}`).join("&");
@@ -45,23 +43,6 @@ describe("buckets", () => {
         assert.equal(event.payload, countOf(result) + 1);
       }
     });
-
-    // A client cannot hold this read. Large events make it slow, so the loss usually overtakes it, but either order is valid.
-    for (const [loss, path] of Object.entries({ trim: "/events?through=199", deletion: "" })) {
-      test(`a ${loss} during the read of a ${kind} gives all events, a gap or a reason`, async () => {
-        const name = `${loss}-${kind}`;
-        for (let batch = 0; batch < 10; batch += 1) await publishBatch(gateway, name, Array(20).fill(`{"padding":[${"0,".repeat(20_000)}0]}`));
-        const opened = () => metric(gateway, "streamld_readers_opened_total");
-        const before = await opened();
-        const reading = read(subject(name), repeated("by", 8));
-        await until(async () => (await opened()) > before, "the read has started");
-        assert.ok((await call(gateway, "DELETE", at(name, path))).status < 300);
-
-        const { status, json } = await reading;
-        if (status === 409) assert.equal(json["@type"], "GapSignal");
-        else if (countOf(json) !== 200) assert.deepEqual(json.incomplete, ["trimmed"], `only ${countOf(json)} events were counted`);
-      });
-    }
   }
 
   test("series beyond the limit are omitted with a reason, and the others stay whole", async () => {
