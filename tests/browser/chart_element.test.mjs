@@ -131,6 +131,18 @@ describe("the chart element", () => {
     await until(() => sockets.filter((socket) => !socket.isClosed()).length === 1, "a single WebSocket");
   });
 
+  test("distinguishes long IDs in a filter beside another chart of the stream", async (t) => {
+    const { gateway, page } = await start(t);
+    await publish(gateway, "s", '{"id":9007199254740993,"n":1}');
+    for (const filter of ['where="/id=9007199254740993"', ""]) await addChart(page, `stream="s" field="/n" by="none" ${filter}`);
+    await shows(page, ".streamld-state", "Live", "Live");
+    await page.route(/\/buckets/, () => {}); // A reload would hide a wrong live event.
+
+    await publishBatch(gateway, "s", ['{"id":9007199254740992,"n":9}', '{"id":9007199254740993,"n":2}']);
+
+    await shows(page, ".streamld-summary", "min 1 · max 2", "min 1 · max 9");
+  });
+
   test("equals a fresh chart after kill -9 during the load, and after another while live", async (t) => {
     const database = await freshDatabase();
     // Only the request for buckets reads the first event, because the sample has the newest 500.

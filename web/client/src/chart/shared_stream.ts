@@ -1,5 +1,6 @@
 // One subscription for all charts of a stream. The gateway allows one subscription to a stream per connection, so the
-// client would open another connection for each chart that has its own cursor or filter.
+// client would open another connection for each chart that has its own cursor or filter. The client merges only live
+// readers, and only once a stream uses many connections. Patterns cannot share in this way, because positions are opaque.
 
 import { LocalFilter, unionOf } from "../local_filter.js";
 import type { StreamEvent, SubscribeOptions, Subscription } from "../types.js";
@@ -18,6 +19,8 @@ interface SharedStream {
   readonly client: ChartClient;
   readonly stream: string;
   readonly epoch: string;
+  /** The filter of all followers as JSON if only the gateway can apply it exactly, and otherwise empty. */
+  readonly fixedFilter: string;
   readonly followers: Set<Follower>;
   subscription?: Subscription;
   /** Ends `subscription` without a report to the followers. */
@@ -32,10 +35,22 @@ export function followStream(
   epoch: string,
   follower: Follower,
 ): void {
+  const { filter } = follower;
+  const fixedFilter = new LocalFilter(filter, false).isExact ? "" : JSON.stringify(filter);
   const found = [...streams].find(
-    (one) => one.client === client && one.stream === stream && one.epoch === epoch,
+    (one) =>
+      one.client === client &&
+      one.stream === stream &&
+      one.epoch === epoch &&
+      one.fixedFilter === fixedFilter,
   );
-  const shared: SharedStream = found ?? { client, stream, epoch, followers: new Set() };
+  const shared: SharedStream = found ?? {
+    client,
+    stream,
+    epoch,
+    fixedFilter,
+    followers: new Set(),
+  };
   streams.add(shared);
   // A filtered subscription also advances over the events that it skips.
   for (const one of shared.followers)
