@@ -143,6 +143,21 @@ describe("the chart element", () => {
     await shows(page, ".streamld-summary", "min 1 · max 2", "min 1 · max 9");
   });
 
+  test("loads again without an error if a gap interrupts the load", async (t) => {
+    const { gateway, page } = await start(t);
+    await fill(gateway, "s", 3);
+    const loads = [];
+    await page.route(/\/buckets/, (route) => loads.push(route));
+    await addChart(page, 'stream="s"');
+    await until(() => loads.length === 1, "the request for buckets");
+
+    await loads[0].fulfill({ status: 409, json: { "@type": "GapSignal", stream: "s" } });
+
+    await until(() => loads.length === 2, "the second request");
+    await page.locator("streamld-chart").evaluate((chart) => chart.setAttribute("hide", "other")); // This redraws at once.
+    await shows(page, ".streamld-state", "Loading…");
+  });
+
   test("equals a fresh chart after kill -9 during the load, and after another while live", async (t) => {
     const database = await freshDatabase();
     // Only the request for buckets reads the first event, because the sample has the newest 500.

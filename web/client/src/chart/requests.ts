@@ -77,6 +77,7 @@ function bodyOf({ ok, status, headers }: Response, text: string): unknown {
     throw new Error(`a server other than the gateway responded with HTTP status ${status}`);
   const body = JSON.parse(text);
   if (ok) return body;
+  if (body["@type"] === "GapSignal") throw new StreamldError("gap", "a gap interrupted the read");
   throw new StreamldError(
     body.type?.replace("/problems/", ""),
     body.detail ?? `HTTP status ${status}`,
