@@ -48,7 +48,7 @@ refusal find_contradiction(const held_stream& held, const stream_news& news) {
     if (!std::ranges::all_of(news.events, store::can_be_stored) ||
         !std::ranges::all_of(news.kept.events, store::can_be_stored))
         return refusal::bad_event;
-    if (held.is_own && ours.head > 0) return refusal::own_stream;
+    if (held.is_own && (ours.head > 0 || ours.is_closed)) return refusal::own_stream;
     if (reuses_numbers(held, theirs))
         return theirs.exists || held.is_absence_certain ? refusal::none : refusal::missing;
     if (!theirs.exists || (ours.exists && ours.epoch != theirs.epoch)) return refusal::none;

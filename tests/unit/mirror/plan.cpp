@@ -205,6 +205,11 @@ BOOST_AUTO_TEST_CASE(a_stream_that_cannot_be_continued_safely_is_refused_and_not
     const auto damaged_kept = upstream(compacted(3, 3), {}, {.kept = {2, 3, damaged.events}});
     check_plans({
         {"a local stream", local(recreated(1), {.is_own = true}), upstream(at(2)), "", own_stream},
+        {"an empty local stream that is closed",
+         local(closed(recreated(0)), {.is_own = true}),
+         upstream(at(2)),
+         "",
+         own_stream},
         {"perhaps the wrong upstream", local(at(2)), upstream({}), "", missing},
         {"fewer events in the same epoch", local(at(2)), upstream(at(1)), "", lower_head},
         {"a different last event", local(at(2)), different, "", other_event},
