@@ -83,7 +83,7 @@ net::response stale_absence(exchange& request) {
         find_in_query(request.raw_query(), "format") != "raw")
         return come_back_later(told);
     if (told.which() == kind::unknown_stream && !request.names.empty() &&
-        request.shard.hub.is_stale(request.names[0]))
+        request.shard.hub.stale.has(request.names[0]))
         return stale_absence(request);
     return told.to_response();
 }

@@ -54,6 +54,13 @@ void fanout::set_journal_observer(journal_observer* observer) {
     journal_ = observer;
 }
 
+template <class Call>
+void fanout::post_to_shards(Call call) {
+    const std::lock_guard lock{mutex_}; // A shard's loop lives as long as it is in the list.
+    for (hub* const shard : shards_)
+        boost::asio::post(shard->shard_turn().loop(), [shard, call] { call(*shard); });
+}
+
 template <class Change>
 void fanout::wake_feeds(std::span<const Change> changes) {
     const std::lock_guard lock{mutex_};
@@ -100,7 +107,7 @@ void fanout::committed(std::span<const committed_append> appends) noexcept {
             shards_[i]->shard_turn().loop(),
             [shard = shards_[i], blocks = std::move(by_shard[i])] {
                 for (const block_ptr& block : blocks)
-                    shard->take_block(block);
+                    shard->follower.on_commit(block);
             }
         );
     }
@@ -115,21 +122,16 @@ void fanout::grown(std::vector<grown_stream> streams) noexcept {
     wake_feeds<grown_stream>(streams);
     std::erase_if(streams, [this](const grown_stream& one) { return !is_followed(one.stream); });
     if (streams.empty()) return;
-    const auto hints = std::make_shared<const std::vector<grown_stream>>(std::move(streams));
-    const std::lock_guard lock{mutex_}; // A shard's loop lives as long as it is in the list.
-    for (hub* const shard : shards_) {
-        boost::asio::post(shard->shard_turn().loop(), [shard, hints] {
-            for (const grown_stream& one : *hints)
-                shard->take_hint(one);
-        });
-    }
+    const auto followed = std::make_shared<const std::vector<grown_stream>>(std::move(streams));
+    post_to_shards([followed](hub& shard) {
+        for (const grown_stream& one : *followed)
+            shard.follower.on_notification(one);
+    });
 }
 
 void fanout::look_at_all() noexcept {
     journal_advanced();
-    const std::lock_guard lock{mutex_};
-    for (hub* const shard : shards_)
-        boost::asio::post(shard->shard_turn().loop(), [shard] { shard->look_at_all(); });
+    post_to_shards([](hub& shard) { shard.follower.on_lost_notifications(); });
 }
 
 void fanout::journal_advanced() noexcept {
@@ -139,18 +141,14 @@ void fanout::journal_advanced() noexcept {
 
 void fanout::restored() noexcept {
     journal_advanced();
-    const std::lock_guard lock{mutex_};
-    for (hub* const shard : shards_)
-        boost::asio::post(shard->shard_turn().loop(), [shard] { shard->restored(); });
+    post_to_shards([](hub& shard) {
+        shard.stale.on_restore();
+        shard.follower.on_restore();
+    });
 }
 
 void fanout::trimmed(const std::string& stream, offset_t horizon) {
-    const std::lock_guard lock{mutex_};
-    for (hub* const shard : shards_) {
-        boost::asio::post(shard->shard_turn().loop(), [shard, stream, horizon] {
-            shard->take_horizon(stream, horizon);
-        });
-    }
+    post_to_shards([stream, horizon](hub& shard) { shard.follower.on_trim(stream, horizon); });
 }
 
 void fanout::trouble(boost::system::error_code code, std::string_view what) noexcept {
@@ -158,10 +156,8 @@ void fanout::trouble(boost::system::error_code code, std::string_view what) noex
 }
 
 void fanout::captures_inspected(const store::capture_list& captures) noexcept {
-    if (!captures_.update(captures)) return;
-    const std::lock_guard lock{mutex_};
-    for (hub* const shard : shards_)
-        boost::asio::post(shard->shard_turn().loop(), [shard] { shard->refresh_captures(); });
+    if (captures_.update(captures))
+        post_to_shards([](hub& shard) { shard.stale.on_captures_changed(); });
 }
 
 name_set_ptr fanout::stale_copies() {
@@ -176,7 +172,7 @@ void fanout::set_stale_copies(std::vector<std::string> patterns) {
     const auto previous = std::exchange(stale_copies_, current);
     for (hub* const shard : shards_)
         boost::asio::post(shard->shard_turn().loop(), [shard, previous, current] {
-            shard->take_stale_copies(*previous, *current);
+            shard->stale.on_copies_changed(*previous, *current);
         });
 }
 

@@ -78,6 +78,8 @@ private:
 
     [[nodiscard]] std::optional<commit_encoder>
     select_followed(std::span<const committed_append> appends);
+    template <class Call>
+    void post_to_shards(Call call);
     template <class Change>
     void wake_feeds(std::span<const Change> changes);
 

@@ -7,8 +7,9 @@ namespace streamld {
 row_number
 row_numbers::find_or_add(std::string_view scope, std::string_view stream, std::string_view key) {
     // These estimates include the hash table's node and buckets.
-    constexpr std::size_t scope_overhead_bytes = 256;
+    constexpr std::size_t scope_overhead_bytes = 400;
     constexpr std::size_t row_overhead_bytes = 80;
+    constexpr std::size_t stream_bytes = 48;
     if (bytes_ > bytes_max_) {
         scopes_.clear();
         bytes_ = 0;
@@ -25,11 +26,21 @@ row_numbers::find_or_add(std::string_view scope, std::string_view stream, std::s
             rows = {.generation = ++generations_};
         }
         row = rows.indexes.emplace(name, rows.indexes.size()).first;
-        const std::size_t added = row_overhead_bytes + heap_bytes(row->first);
+        std::size_t added = row_overhead_bytes + heap_bytes(row->first);
+        if (rows.stream_hashes.insert(std::hash<std::string_view>()(stream)).second)
+            added += stream_bytes;
         rows.bytes += added;
         bytes_ += added;
     }
     return {rows.generation, row->second};
+}
+
+void row_numbers::forget(const std::string& scope, const std::string& stream) {
+    const auto rows = scopes_.find(scope);
+    const std::size_t hash = std::hash<std::string_view>()(stream);
+    if (rows == scopes_.end() || !rows->second.stream_hashes.contains(hash)) return;
+    bytes_ -= rows->second.bytes;
+    rows->second = {.generation = ++generations_};
 }
 
 } // namespace streamld

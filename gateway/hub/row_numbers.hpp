@@ -8,6 +8,7 @@
 #include <string>
 #include <string_view>
 #include <unordered_map>
+#include <unordered_set>
 
 namespace streamld {
 
@@ -27,11 +28,15 @@ public:
     [[nodiscard]] row_number
     find_or_add(std::string_view scope, std::string_view stream, std::string_view key);
 
+    /// Call this if the filters miss events of a stream. If it has rows, a new generation starts.
+    void forget(const std::string& scope, const std::string& stream);
+
 private:
     struct numbering {
         std::uint64_t generation = 0;
         std::unordered_map<std::string, std::size_t> indexes;
-        std::size_t bytes = 0; // Of the indexes.
+        std::unordered_set<std::size_t> stream_hashes;
+        std::size_t bytes = 0;
     };
 
     std::unordered_map<std::string, numbering> scopes_;

@@ -35,6 +35,12 @@ public:
     /// Visits, within this call, the subscribers that are still waiting for their slice.
     void flush() noexcept;
 
+    /// Visits every subscriber within this call.
+    void visit_all() noexcept {
+        needs_pass_ = true;
+        flush();
+    }
+
     [[nodiscard]] std::size_t size() const noexcept { return entries_.size(); }
 
 private:

@@ -119,8 +119,8 @@ client_state subscription::observe_client() const noexcept {
 
 staleness subscription::observe_staleness() {
     if (!tracks_staleness_) return staleness::unchanged;
-    if (captures_version_ != hub_.captures_version()) {
-        captures_version_ = hub_.captures_version();
+    if (captures_version_ != hub_.stale.version()) {
+        captures_version_ = hub_.stale.version();
         is_stale_ = reads_stale_stream();
         repair_end_.reset();
     }

@@ -213,7 +213,7 @@ void write_replica(metric_writer& out, const std::optional<store::replica_figure
 void write_store(metric_writer& out, shard_list shards, const store::engine_figures& figures) {
     out.counter(
         "store_reads_total",
-        "Times that the gateway read a page of events from the store for a reader.",
+        "Times that the gateway read from the store for its clients.",
         sum(shards, &probes::store_reads)
     );
     out.gauge("store_bytes", "Size of the store in bytes.", figures.store_bytes);

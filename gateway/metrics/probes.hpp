@@ -149,10 +149,6 @@ public:
 
     void store_read() noexcept { store_reads.add(); }
 
-    void tail_holds(std::size_t bytes) noexcept {
-        tail_bytes.store(bytes, std::memory_order_relaxed);
-    }
-
     [[nodiscard]] std::uint64_t connections() const noexcept {
         return connections_opened.value() - connections_closed.value();
     }

@@ -97,6 +97,7 @@ void gateway::add_background_services(boost::asio::io_context& loop, const confi
         writer, loop, engine, fanout_, rules_, leases, settings.credentials.revocations
     );
     list.add<threaded_service<capture_repairer>>(writer_until_exit, settings, fanout_.captures());
+    list.add<threaded_service<journal_follower&>>(until_exit, services_.journal);
     list.add<memory_watch>(until_exit, loop, services_.limits.gate);
     keys_ = &list.add<key_refresher>(until_exit, loop, who_);
     if (!settings.mirror.upstream.empty()) {

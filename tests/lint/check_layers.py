@@ -85,6 +85,12 @@ SHARED_TEXT = {"store/common/byte_search.hpp", "store/common/encoding.hpp", "sto
 # The only ones that name a concrete engine.
 NAME_ENGINES = {"store/capture/operations.cpp", "store/open_store.cpp", "store/maintenance.cpp"}
 
+# The operations that api/ may call on the shared engine. All others are reads, which go through the shard's read_queue.
+UNLIMITED_OPERATIONS = {
+    "create", "delete_stream", "figures", "forget_consumer", "lease_stream", "probe", "remove_rule", "save_offset",
+    "save_pattern_consumer", "set_rule", "sync_capture", "trim",
+}
+
 INCLUDE = re.compile(r'^[ \t]*#[ \t]*include[ \t]*(<[^>]+>|"[^"]+")', re.MULTILINE)
 
 
@@ -129,6 +135,9 @@ def faults_in(path, text):
             fault = boost_fault(folder, named[1:-1])
         if fault:
             yield f"{path}:{text.count(chr(10), 0, include.start(1)) + 1}: {named}: {fault}"
+    for call in re.finditer(r"shared\.engine\s*\.(\w+)", text):
+        if folder.startswith("gateway/api") and call.group(1) not in UNLIMITED_OPERATIONS:
+            yield f"{path}:{text.count(chr(10), 0, call.start()) + 1}: {call.group(1)}: read with exchange::read()"
 
 
 def self_check():
@@ -172,6 +181,7 @@ def self_check():
     ]
     for path, header in bad:
         assert list(faults_in(path, f"#include {header}\n")), f"planted fault not seen: {path} {header}"
+    assert list(faults_in("gateway/api/a.cpp", "request.shared.engine.info(name)")), "planted read not seen"
     for path, header in good:
         assert not list(faults_in(path, f"#include {header}\n")), f"false alarm: {path} {header}"
 

@@ -61,7 +61,7 @@ def try_mutations(options):
     seeds = []
     for mutation in MUTATIONS:
         seed, report = search(builder.link(mutation), options.seed, options.seeds, options.steps)
-        print(f"{mutation.name:24}{report.splitlines()[0] if seed else 'NOT CAUGHT'}")
+        print(f"{mutation.name:26}{report.splitlines()[0] if seed else 'NOT CAUGHT'}")
         if seed:
             seeds.append(seed)
     unchanged = builder.link()

@@ -92,11 +92,10 @@ make_stream(exchange& request, const stream_wish& wish, const store::append_requ
     if (wish.ttl) making.attributes[ttl_attribute] = std::to_string(*wish.ttl);
     if (wish.ttl || wish.expires_at) {
         // A stream's own rule replaces all others, and a TTL must not lift the operator's limits.
-        const auto holding = co_await retention::read_effective_rule(
-            request.shared.engine,
-            request.shared.retention_rules,
-            request.names[0],
-            request.deadline()
+        const auto holding = co_await request.read(
+            retention::read_effective_rule,
+            std::cref(request.shared.retention_rules),
+            request.names[0]
         );
         making.rule = holding ? holding->rule : store::retention_rule();
         making.rule->expire_at = wish.ttl ? expiry_after(*wish.ttl) : *wish.expires_at;

@@ -7,6 +7,7 @@
 #include "api/exchange/answers.hpp"
 #include "api/exchange/conditions.hpp"
 #include "api/read/gap_answer.hpp"
+#include "api/read/mirror_wait.hpp"
 #include "api/read/replica_wait.hpp"
 #include "base/utc_time.hpp"
 #include "base/utf8.hpp"
@@ -72,7 +73,7 @@ boost::asio::awaitable<stream_state> look_up_for(exchange& request, std::string_
     }
     stream_state state = co_await look_up(request);
     if (place && place->after > state.bounds.head && shard_hub.limits().mirrored.has(stream)) {
-        co_await shard_hub.wait_for_copy(stream, state.bounds, place->after, place->epoch);
+        co_await await_copy(shard_hub, stream, state.bounds, place->after, place->epoch);
         state = co_await look_up(request);
     }
     co_return state;
@@ -105,8 +106,7 @@ read_stored(exchange& request, const read_start& start, bool is_from_oldest) {
         wanted.after = start.after;
         wanted.events_max = part_events_max;
         wanted.bytes_max = part_bytes_max;
-        const auto page =
-            co_await request.shared.engine.read(std::move(wanted), request.deadline());
+        const auto page = co_await request.read(&store::engine::read, std::move(wanted));
         const stream_place from{
             is_from_oldest ? page.bounds.horizon : start.after, part.bounds.epoch};
         require_place(request, from, page.bounds);
@@ -131,7 +131,7 @@ read_partial_character(exchange& request, store::offset_t after) {
         .after = std::max<store::offset_t>(after - 3, 0),
         .through = after};
     wanted.bytes_max = std::numeric_limits<std::size_t>::max();
-    const auto page = co_await request.shared.engine.read(std::move(wanted), request.deadline());
+    const auto page = co_await request.read(&store::engine::read, std::move(wanted));
     std::string end;
     for (const auto& event : page.events) {
         const std::string_view bytes = store::as_published(event).payload;
@@ -184,7 +184,7 @@ answer_t read_stream(exchange& request) {
     read_start start;
     const auto offset = value_or(request.query.find("offset"), "-1");
     hub& shard_hub = request.shard.hub;
-    start.notice.add_if(shard_hub.is_stale(request.names[0]), omission::stale);
+    start.notice.add_if(shard_hub.stale.has(request.names[0]), omission::stale);
     start.state = co_await look_up_for(request, offset);
     const auto& bounds = start.state.bounds;
     if (!bounds.exists) throw no_such_stream();
@@ -199,11 +199,12 @@ answer_t read_stream(exchange& request) {
         part = co_await wait_for_part(request, start);
     else if (mode != read_mode::event_stream)
         part = co_await read_stored(request, start, offset == "-1");
-    if (offset == "-1") {
-        const auto lost = co_await shard_hub.losses().lost_events(request.names[0], part.bounds);
+    if (offset == "-1" && part.bounds.horizon > 0) {
+        const read_queue::slot slot = co_await request.take_read_slot();
+        const auto lost = co_await shard_hub.losses.lost_events(request.names[0], part.bounds);
         start.notice.add(lost);
     }
-    start.notice.add_if(shard_hub.is_stale(request.names[0]), omission::stale);
+    start.notice.add_if(shard_hub.stale.has(request.names[0]), omission::stale);
     if (mode != read_mode::event_stream) co_return part_answer(request, start, std::move(part));
 
     if (start.state.type.essence.starts_with("text/") && start.after > bounds.horizon)

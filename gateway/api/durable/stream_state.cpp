@@ -24,7 +24,8 @@ boost::asio::awaitable<bool> is_exempt_from_expiry(exchange& request, std::int64
     std::vector<store::ruled_stream> streams(1);
     streams.front().name = request.names[0];
     streams.front().rule.expire_at = expire_at;
-    auto& retention = store::retention_store_of(request.shared.engine);
+    const read_queue::slot engine = co_await request.take_read_slot();
+    auto& retention = store::retention_store_of(*engine);
     const auto states =
         co_await retention.inspect(std::move(streams), present_moment(), request.deadline());
     co_return states.front().is_protected || states.front().is_needed_by_capture;
@@ -32,9 +33,8 @@ boost::asio::awaitable<bool> is_exempt_from_expiry(exchange& request, std::int64
 
 boost::asio::awaitable<store::described_stream>
 describe_unexpired(exchange& request, std::vector<std::string> attributes) {
-    auto& engine = request.shared.engine;
     for (const auto deadline = request.deadline();; require_time_left(deadline)) {
-        auto found = co_await engine.describe(request.names[0], attributes, deadline);
+        auto found = co_await request.read(&store::engine::describe, request.names[0], attributes);
         if (!is_expired(found)) co_return found;
         // Only the primary knows whether the stream was renewed, and its deletion will arrive.
         if (is_replica(request.shard)) co_return found;
@@ -46,7 +46,7 @@ describe_unexpired(exchange& request, std::vector<std::string> attributes) {
         removal.expected_head = found.info.bounds.head;
         removal.guard_consumers = found.rule->guard_consumers;
         try {
-            co_await engine.delete_stream(std::move(removal), deadline);
+            co_await request.shared.engine.delete_stream(std::move(removal), deadline);
         } catch (const store::error& fault) {
             const auto why = fault.which();
             if (why == store::errc::consumers_behind) co_return found;
@@ -60,7 +60,7 @@ boost::asio::awaitable<content_type> find_native_type(exchange& request) {
     store::read_request oldest;
     oldest.stream = request.names[0];
     oldest.events_max = 1;
-    const auto page = co_await request.shared.engine.read(std::move(oldest), request.deadline());
+    const auto page = co_await request.read(&store::engine::read, std::move(oldest));
     const auto type = page.events.empty() ? std::string_view()
                                           : store::as_published(page.events.front()).content_type;
     const bool is_json = type.empty() || store::is_json_type(type);

@@ -67,7 +67,7 @@ void append_stream(
 std::string status_tag(const exchange& request, const store::stream_info& info, bool is_stale) {
     std::string tag = stream_tag(info.bounds);
     if (info.bounds.floor() < info.bounds.horizon) tag.insert(tag.size() - 1, "-compacted");
-    if (const auto* capture = request.shard.hub.captures().find(info.stream)) {
+    if (const auto* capture = request.shard.hub.stale.captures()->find(info.stream)) {
         const auto hash = std::to_string(std::hash<std::string>()(capture_source_json(*capture)));
         tag.insert(tag.size() - 1, (is_stale ? "-stale-" : "-captured-") + hash);
     } else if (is_stale) {
@@ -78,8 +78,10 @@ std::string status_tag(const exchange& request, const store::stream_info& info, 
 
 net::response stream_answer(const exchange& request, int status, const store::stream_info& info) {
     auto answer = json_answer(status);
-    const bool is_stale = request.shard.hub.is_stale(info.stream);
-    append_stream(answer.body, info, request.shard.hub.captures().find(info.stream), is_stale);
+    const bool is_stale = request.shard.hub.stale.has(info.stream);
+    append_stream(
+        answer.body, info, request.shard.hub.stale.captures()->find(info.stream), is_stale
+    );
     answer.set("ETag", status_tag(request, info, is_stale));
     answer.set(
         "Link",
@@ -166,7 +168,7 @@ boost::asio::awaitable<void> reserve_response(exchange& request, std::size_t byt
 }
 
 boost::asio::awaitable<store::stream_info> require_stream(exchange& request, std::string stream) {
-    auto info = co_await request.shared.engine.info(std::move(stream), request.deadline());
+    auto info = co_await request.read(&store::engine::info, std::move(stream));
     if (!info)
         throw problem(
             kind::unknown_stream,

@@ -93,6 +93,22 @@ struct exchange {
     [[nodiscard]] store::deadline_t deadline() const {
         return std::chrono::steady_clock::now() + shard.settings.store_timeout;
     }
+
+    [[nodiscard]] read_queue& queue() const noexcept {
+        return method == "GET" ? shard.hub.queue : shard.writer_reads;
+    }
+
+    /// Reads the store within the limit on concurrent reads, as in
+    /// `read(&store::engine::info, name)`. This adds the engine and the deadline as arguments.
+    template <class Operation, class... Arguments>
+    [[nodiscard]] auto read(Operation operation, Arguments... arguments) const {
+        return queue().run(deadline(), operation, std::move(arguments)...);
+    }
+
+    /// For a read that has no final deadline argument.
+    [[nodiscard]] boost::asio::awaitable<read_queue::slot> take_read_slot() const {
+        return queue().take_slot(deadline());
+    }
 };
 
 /// The response, or none if the handler has streamed its response or upgraded the connection.

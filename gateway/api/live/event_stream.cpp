@@ -30,9 +30,7 @@ is_raw_read_over(const exchange& request, const opened_read& read, bool is_recon
     if (has_more && read.request.view.is_filtered()) {
         const store::read_request rest{
             .stream = read.request.stream, .after = read.stream.after, .through = bounds.head};
-        has_more = co_await may_have_matches(
-            request.shared.engine, rest, read.request.view, request.deadline()
-        );
+        has_more = co_await request.read(may_have_matches, rest, std::cref(read.request.view));
     }
     if (has_more) co_return false;
     if (bounds.is_abandoned) {

@@ -34,8 +34,8 @@ boost::asio::awaitable<void> await_copied(exchange& request, const mirror::quest
 /// The stale streams that the mirror requests and may read.
 std::vector<std::string> find_stale(const exchange& request, const mirror::question& asked) {
     if (!asked.known_stale) return {};
-    std::vector<std::string> stale = request.shard.hub.stale_copies(asked.patterns);
-    for (const store::capture_status& capture : request.shard.hub.captures())
+    std::vector<std::string> stale = request.shard.hub.stale.copies(asked.patterns);
+    for (const store::capture_status& capture : *request.shard.hub.stale.captures())
         if (capture.is_stale())
             stale.push_back(capture.streams.low + (capture.streams.is_prefix ? "*" : ""));
     if (const auto& token = request.rights.allowed(); token && !stale.empty())
@@ -71,10 +71,12 @@ boost::asio::awaitable<mirror::answer> wait_for_news(exchange& request, mirror::
         return request.rights.may(auth::right::subscribe, stream);
     };
     for (;;) {
+        read_queue::slot engine = co_await request.take_read_slot();
         reauthorize(request);
-        const mirror::source from{shard.shared.engine, may_read, request.deadline()};
+        const mirror::source from{*engine, may_read, request.deadline()};
         const mirror::progress before = progress(); // The answer has at least that much.
         mirror::answer given = co_await mirror::find_answer(from, asked);
+        engine.reset();
         given.upstream = before;
         auto stale = find_stale(request, asked);
         const bool has_other_stale = mirror::stale_digest(stale) != asked.known_stale.value_or("");

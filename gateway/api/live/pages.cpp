@@ -29,10 +29,10 @@ struct page_options {
 /// Events that arrive during the wait reveal neither a new stream's epoch nor that it has closed.
 boost::asio::awaitable<void> refresh_bounds(hub& shard_hub, page_facts& facts) {
     if (!facts.bounds.exists) {
-        facts.bounds = co_await shard_hub.look(facts.stream);
+        facts.bounds = co_await shard_hub.reads.bounds(facts.stream);
     } else if (facts.count > 0 && facts.last >= facts.bounds.head && !facts.bounds.is_closed) {
         try {
-            store::stream_bounds current = co_await shard_hub.look(facts.stream);
+            store::stream_bounds current = co_await shard_hub.reads.bounds(facts.stream);
             if (current.epoch == facts.bounds.epoch) facts.bounds = std::move(current);
         } catch (const store::error&) {
             // The events can still be returned, and the next page reports the close.

@@ -121,8 +121,7 @@ answer_t publish_whole_body(exchange& request) {
             request.shard, std::move(wanted.request), wanted.last_lines
         );
         if (!form.has_events) {
-            const auto info =
-                co_await request.shared.engine.info(request.names[0], request.deadline());
+            const auto info = co_await request.read(&store::engine::info, request.names[0]);
             form.is_abandoned = info && info->bounds.is_abandoned;
         }
         co_return published(request.names[0], form, outcome);

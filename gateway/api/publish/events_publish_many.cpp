@@ -77,7 +77,7 @@ check_batch_schemas(exchange& request, std::span<stream_batch> batches) {
         if (!rejection) continue;
         // A batch that was stored before the schema changed must get its original outcome.
         if (const std::string& key = batch.publish.idempotency_key; !key.empty()) {
-            auto lookup = request.shared.engine.find_publish(batch.stream, key, request.deadline());
+            auto lookup = request.read(&store::engine::find_publish, batch.stream, key);
             const auto earlier = co_await std::move(lookup);
             // With this head, the store can replay the batch but cannot store it.
             batch.publish.expected_head = store::offset_max;

@@ -81,8 +81,7 @@ public:
         co_await writer_.finish();
         // A retry that has no new events succeeds even if it comes too late.
         if (!wanted_.request.closes || writer_.stored().skipped < writer_.stored().count) co_return;
-        const auto info =
-            co_await request_.shared.engine.info(wanted_.request.stream, request_.deadline());
+        const auto info = co_await request_.read(&store::engine::info, wanted_.request.stream);
         is_abandoned_ = info && info->bounds.is_abandoned;
     }
 

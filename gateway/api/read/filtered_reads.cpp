@@ -13,17 +13,16 @@ constexpr offset_t scan_step_events = 1024;
 } // namespace
 
 boost::asio::awaitable<last_matches> locate_last_matches(
-    store::engine& engine,
-    const hub& shard_hub,
-    const std::string& stream,
-    const view_options& view,
-    search_cursor search
+    hub& shard_hub, const std::string& stream, const view_options& view, search_cursor search
 ) {
-    const auto deadline = read_deadline(shard_hub.limits());
+    // Each step takes its own slot, so that long searches take turns with other reads.
+    read_queue& queue = shard_hub.queue;
+    const auto deadline = queue.deadline();
     const store::start_point live;
     store::read_request request{
         .stream = stream, .events_max = scan_step_events, .key = view.only_key()};
-    const store::position current = co_await engine.locate(stream, live, request.key, deadline);
+    const store::position current =
+        co_await queue.run(deadline, &store::engine::locate, stream, live, request.key);
     const store::stream_bounds& bounds = current.info.bounds;
     const offset_t end = std::min(search.through, bounds.head);
     auto count = static_cast<std::size_t>(search.count);
@@ -35,7 +34,7 @@ boost::asio::awaitable<last_matches> locate_last_matches(
         request.after = start.after = std::max(lowest, start.after - scan_step_events);
         std::vector<offset_t> matches;
         while (request.after < request.through) {
-            const store::event_page page = co_await engine.read(request, deadline);
+            const auto page = co_await queue.run(deadline, &store::engine::read, request);
             for (const store::event_view& event : page.events)
                 if (view.matches(event)) matches.push_back(event.offset);
             if (page.events.empty()) break;
@@ -47,7 +46,8 @@ boost::asio::awaitable<last_matches> locate_last_matches(
     if (count == 0) co_return start;
     if (lowest <= bounds.horizon) {
         const offset_t wanted = view.is_filtered() ? 0 : std::max<offset_t>(end - distance, 0);
-        const auto lost = co_await shard_hub.losses().lost_events(stream, bounds, wanted, end);
+        const read_queue::slot slot = co_await queue.take_slot(deadline);
+        const auto lost = co_await shard_hub.losses.lost_events(stream, bounds, wanted, end);
         start.notice.add(lost);
     } else if (view.is_filtered()) {
         start.notice.stop_search({static_cast<offset_t>(count), lowest});

@@ -3,6 +3,7 @@
 // scanned_events_max events, and throws store::error.
 
 #include "hub/hub.hpp"
+#include "hub/read_notice.hpp"
 #include "hub/view.hpp"
 #include "store/engine.hpp"
 
@@ -16,11 +17,7 @@ struct last_matches {
 
 /// Searches for the last `search.count` matching events up to `search.through`.
 boost::asio::awaitable<last_matches> locate_last_matches(
-    store::engine& engine,
-    const hub& shard_hub,
-    const std::string& stream,
-    const view_options& view,
-    search_cursor search
+    hub& shard_hub, const std::string& stream, const view_options& view, search_cursor search
 );
 
 /// False only if the view certainly sends nothing after `request.after`, up to `request.through`.

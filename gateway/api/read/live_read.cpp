@@ -3,12 +3,12 @@
 #include "api/exchange/revocation_wait.hpp"
 #include "api/http/problem.hpp"
 #include "api/read/filtered_reads.hpp"
+#include "api/read/mirror_wait.hpp"
 #include "api/read/mistaken_comparison.hpp"
 #include "api/read/replica_wait.hpp"
 #include "api/read/saved_positions.hpp"
 #include "auth/policy.hpp"
 #include "hub/pattern/pattern_subscription.hpp"
-#include "hub/stale_streams.hpp"
 #include "hub/stream/stream_subscription.hpp"
 
 namespace streamld::api {
@@ -19,7 +19,7 @@ boost::asio::awaitable<opening>
 open_stream(shard_services& shard, const subscribe_request& request, wire_format format) {
     const bool is_range = has_fixed_end(request.kind);
     // This precedes all reads, so that a page without the repair's events is still marked as stale.
-    const bool is_stale = shard.hub.is_stale(request.stream);
+    const bool is_stale = shard.hub.stale.has(request.stream);
     read_notice notice;
     open_request wanted{
         .stream = request.stream,
@@ -38,15 +38,18 @@ open_stream(shard_services& shard, const subscribe_request& request, wire_format
     if (request.start.kind == store::start_kind::last && needs_search) {
         const search_cursor last =
             request.search.value_or(search_cursor{request.start.value, through});
-        const auto matches = co_await locate_last_matches(
-            shard.shared.engine, shard.hub, request.stream, request.view, last
-        );
+        const auto matches =
+            co_await locate_last_matches(shard.hub, request.stream, request.view, last);
         wanted.start = {store::start_kind::after, matches.after};
         through = std::min(through, matches.head);
         notice = matches.notice;
     }
     if (is_range) wanted.through = through;
-    opening found = co_await shard.hub.open(std::move(wanted));
+    // A range or a page does not wait for a mirror.
+    const bool may_wait = !is_range && shard.hub.limits().mirrored.has(request.stream);
+    auto start = may_wait ? open_copy(shard.hub, std::move(wanted))
+                          : streamld::open_stream(shard.hub, std::move(wanted));
+    opening found = co_await std::move(start);
     notice.add(found.notice);
     notice.add_if(is_stale, omission::stale);
     found.notice = notice;
@@ -84,13 +87,12 @@ boost::asio::awaitable<pattern_opening> open_pattern(
     }
     if (!consumer.empty() && !start.after) {
         const std::string pattern = consumer_pattern(request.pattern->names);
-        const std::string saved = co_await load_position(
-            shard.shared.engine, pattern, consumer, read_deadline(shard.hub.limits())
-        );
+        read_queue& queue = shard.hub.queue;
+        const auto saved = co_await queue.run(queue.deadline(), load_position, pattern, consumer);
         start.after = parse_position(saved).value_or(journal_position());
     }
     const feed_key feed{request.pattern->names, format, request.view};
-    const bool is_stale = has_stale_stream(shard.hub, feed.pattern, start.granted);
+    const bool is_stale = shard.hub.stale.has_any(feed.pattern, start.granted);
     pattern_opening found = co_await shard.feeds.open(feed, std::move(start));
     found.notice.add_if(is_stale, omission::stale);
     co_return found;
@@ -138,6 +140,7 @@ boost::asio::awaitable<opened_read> open_read(
         opened.pattern = co_await open_pattern(shard, rights, opened.request, format);
     else
         opened.stream = co_await open_stream(shard, opened.request, format);
+    if (const auto gap = opened.gap()) shard.counters.gap_told(reason_of(gap->reason));
     // Even without events, the result reveals the stream's head or a gap.
     if (must_wait_for_revocations(rights)) co_await wait_for_revocations(shard, rights);
     co_return opened;

@@ -5,6 +5,7 @@
 #include "api/exchange/access.hpp"
 #include "api/read/subscribe_request.hpp"
 #include "api/services/services.hpp"
+#include "hub/stream/stream_start.hpp"
 #include "hub/subscription.hpp"
 
 namespace streamld::api {

@@ -26,22 +26,23 @@ bool is_comparison(std::string_view pointer, payload_matcher& payload) {
 boost::asio::awaitable<store::event_page>
 read_newest_in_stream(shard_services& shard, const std::string& stream) {
     const auto deadline = read_deadline(shard.hub.limits());
-    const auto info = co_await shard.shared.engine.info(stream, deadline);
+    const read_queue::slot engine = co_await shard.hub.queue.take_slot(deadline);
+    const auto info = co_await engine->info(stream, deadline);
     if (!info) co_return store::event_page{};
     const store::read_request newest{
         .stream = stream,
         .after = std::max<offset_t>(info->bounds.head - 1, 0),
         .events_max = 1,
         .includes_kept = true};
-    co_return co_await shard.shared.engine.read(newest, deadline);
+    co_return co_await engine->read(newest, deadline);
 }
 
 boost::asio::awaitable<store::event_page>
 read_newest_in_pattern(shard_services& shard, const access& rights, const name_pattern& names) {
-    store::engine& engine = shard.shared.engine;
+    const read_queue::slot engine = co_await shard.hub.queue.take_slot();
     const hub_limits& limits = shard.hub.limits();
     const store::journal_request only_head{.entries_max = 0};
-    const auto journal = co_await engine.read_journal(only_head, read_deadline(limits));
+    const auto journal = co_await engine->read_journal(only_head, read_deadline(limits));
     slice_request wanted{.prefix = names.prefix};
     wanted.from.epoch = journal.epoch;
     wanted.from.place.entry = journal.head;
@@ -50,9 +51,10 @@ read_newest_in_pattern(shard_services& shard, const access& rights, const name_p
     };
     const view_options unfiltered;
     const search_cursor one_event{1};
-    const located_start start = co_await locate_last(engine, limits, wanted, unfiltered, one_event);
+    const located_start start =
+        co_await locate_last(*engine, limits, wanted, unfiltered, one_event);
     wanted.from.place = start.place;
-    journal_slice slice = co_await read_slice(engine, limits, wanted);
+    journal_slice slice = co_await read_slice(*engine, limits, wanted);
     if (slice.pieces.empty()) co_return store::event_page{};
     co_return std::move(slice.pieces.front().page);
 }

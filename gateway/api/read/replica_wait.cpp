@@ -46,7 +46,7 @@ awaitable<void> await_replay(
 }
 
 awaitable<bool> has_replayed_stream(hub& shard_hub, const expected_stream& expected) {
-    const store::stream_bounds bounds = co_await shard_hub.look(expected.name);
+    const store::stream_bounds bounds = co_await shard_hub.reads.bounds(expected.name);
     // A later epoch comes either from a restore, or from a recreation, which continues after the
     // head. Any other epoch is an earlier one.
     if (!expected.epoch.empty() && expected.epoch != bounds.epoch)
@@ -64,10 +64,8 @@ bool includes_position(const journal_position& head, journal_position position) 
 awaitable<store::journal_page>
 read_journal_head(shard_services& shard, store::journal_request request) {
     request.entries_max = 0;
-    const shared_reads::slot slot = co_await shard.hub.reads().take_slot();
-    auto journal =
-        co_await shard.shared.engine.read_journal(request, read_deadline(shard.hub.limits()));
-    co_return journal;
+    read_queue& queue = shard.hub.queue;
+    return queue.run(queue.deadline(), &store::engine::read_journal, std::move(request));
 }
 
 awaitable<bool> has_replayed_position(shard_services& shard, const journal_position& position) {

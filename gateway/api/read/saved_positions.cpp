@@ -2,7 +2,7 @@
 
 #include "hub/pattern/journal_slice.hpp"
 
-namespace streamld {
+namespace streamld::api {
 
 namespace {
 
@@ -30,13 +30,15 @@ boost::asio::awaitable<std::string> load_position(
 }
 
 boost::asio::awaitable<saved_position>
-save_position(store::engine& log, store::pattern_consumer wanted, store::deadline_t deadline) {
+save_position(shard_services& shard, store::pattern_consumer wanted, store::deadline_t deadline) {
     const store::journal_request head_only{.entries_max = 0};
     for (;;) {
+        read_queue::slot engine = co_await shard.writer_reads.take_slot(deadline);
         // In this order, a position that another client has just saved is not beyond the head.
         const std::string saved =
-            co_await load_position(log, wanted.pattern, wanted.consumer, deadline);
-        const store::journal_page journal = co_await log.read_journal(head_only, deadline);
+            co_await load_position(*engine, wanted.pattern, wanted.consumer, deadline);
+        const store::journal_page journal = co_await engine->read_journal(head_only, deadline);
+        engine.reset(); // The write can wait for a lock.
         const auto place = place_in(journal, wanted.position);
         if (!place)
             throw store::error(
@@ -45,9 +47,10 @@ save_position(store::engine& log, store::pattern_consumer wanted, store::deadlin
                 "restore"
             );
         if (place <= place_in(journal, saved)) co_return saved_position{saved, false};
-        const bool is_saved = co_await log.save_pattern_consumer(wanted, saved, deadline);
+        const bool is_saved =
+            co_await shard.shared.engine.save_pattern_consumer(wanted, saved, deadline);
         if (is_saved) co_return saved_position{wanted.position, true};
     }
 }
 
-} // namespace streamld
+} // namespace streamld::api

@@ -2,12 +2,11 @@
 // The saved positions of consumers that read a pattern. The store treats a position as text, so the
 // rule that it only advances is enforced here. The functions throw store::error.
 
-#include "hub/pattern/journal_position.hpp"
-#include "store/engine.hpp"
+#include "api/services/services.hpp"
 
 #include <string>
 
-namespace streamld {
+namespace streamld::api {
 
 /// Returns an empty string if the consumer has saved nothing.
 boost::asio::awaitable<std::string> load_position(
@@ -23,6 +22,6 @@ struct saved_position {
 /// earlier than any other. Throws errc::invalid_cursor if the new position is not one of this
 /// store.
 boost::asio::awaitable<saved_position>
-save_position(store::engine& log, store::pattern_consumer wanted, store::deadline_t deadline);
+save_position(shard_services& shard, store::pattern_consumer wanted, store::deadline_t deadline);
 
-} // namespace streamld
+} // namespace streamld::api

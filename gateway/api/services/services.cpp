@@ -20,7 +20,7 @@ hub_limits with_mirror_status(hub_limits limits, const mirror::status* mirroring
 }
 
 boost::asio::awaitable<std::size_t> count_readers_in(const hub& shard_hub, std::string stream) {
-    co_return shard_hub.readers_of(stream);
+    co_return shard_hub.tails.count_subscribers(stream);
 }
 
 } // namespace
@@ -36,7 +36,6 @@ shard_services::shard_services(
           with_mirror_status(std::move(limits), shared.mirroring)) {
     shared.shards.push_back(this);
     shared.limits.gate.join(counters);
-    hub.join_fanout();
 }
 
 boost::asio::awaitable<std::size_t> shared_services::count_readers(std::string stream) const {

@@ -86,7 +86,10 @@ struct shard_services {
     streamld::watchdog watchdog{turn.loop()};
     probes counters;
     streamld::hub hub;
-    pattern_feeds feeds{hub, shared.engine, shared.journal};
+    // A second limit, for the reads that writes need and for those of mirrors, which also copy
+    // revocations. Neither may wait behind subscribers.
+    read_queue writer_reads{shared.engine, turn, counters, hub.limits()};
+    pattern_feeds feeds{hub, shared.journal};
     streamld::publisher publisher{
         shared.engine, counters, shared.limits.waiting, shared.is_draining, settings.store_timeout};
     open_connections connections;

@@ -77,9 +77,8 @@ std::string counts_between(const std::vector<store::offset_t>& firsts) {
 
 answer_t tell_activity(exchange& request) {
     const activity_span asked = read_span(request.query);
-    auto& engine = request.shared.engine;
     const auto found =
-        co_await engine.find_moments(request.names[0], asked.borders(), request.deadline());
+        co_await request.read(&store::engine::find_moments, request.names[0], asked.borders());
     if (!found.bounds.exists)
         throw problem(
             kind::unknown_stream,

@@ -61,8 +61,8 @@ trim_or_refuse(exchange& request, const store::trim_request& wanted) {
 
 /// A manual trim keeps tombstones for as long as the stream's rule does.
 boost::asio::awaitable<std::int64_t> read_tombstone_age(exchange& request) {
-    const auto applied = co_await retention::read_effective_rule(
-        request.shared.engine, request.shared.retention_rules, request.names[0], request.deadline()
+    const auto applied = co_await request.read(
+        retention::read_effective_rule, std::cref(request.shared.retention_rules), request.names[0]
     );
     if (!applied) co_return store::default_tombstone_age;
     co_return applied->rule.tombstone_age.value_or(store::default_tombstone_age);
@@ -72,7 +72,7 @@ boost::asio::awaitable<std::int64_t> read_tombstone_age(exchange& request) {
 boost::asio::awaitable<bool>
 removes_kept_events(exchange& request, const store::trim_request& wanted) {
     if (wanted.keep_latest) co_return false;
-    const auto info = co_await request.shared.engine.info(wanted.stream, request.deadline());
+    const auto info = co_await request.read(&store::engine::info, wanted.stream);
     co_return info && info->bounds.floor() < std::min(wanted.through, info->bounds.horizon);
 }
 

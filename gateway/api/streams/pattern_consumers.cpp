@@ -49,9 +49,7 @@ std::string read_position_body(std::string_view body) {
 
 answer_t get_pattern_consumer(exchange& request) {
     const auto named = named_consumer(request, auth::right::subscribe);
-    const std::string saved = co_await load_position(
-        request.shared.engine, named.pattern, named.consumer, request.deadline()
-    );
+    const std::string saved = co_await request.read(load_position, named.pattern, named.consumer);
     auto answer = json_answer(200);
     json_object(answer.body)
         .text("consumer", named.consumer)
@@ -66,7 +64,7 @@ answer_t save_pattern_consumer(exchange& request) {
     refuse_conditions(request.request());
     co_await read_body(request, position_body_bytes_max);
     wanted.position = read_position_body(request.http->body());
-    const auto saved = co_await save_position(request.shared.engine, wanted, request.deadline());
+    const auto saved = co_await save_position(request.shard, wanted, request.deadline());
     auto answer = json_answer(200);
     json_object(answer.body)
         .text("position", saved.position)
@@ -82,7 +80,7 @@ answer_t forget_pattern_consumer(exchange& request) {
     const store::deadline_t deadline = request.deadline();
     for (bool is_deleted = false; !is_deleted;) {
         const std::string saved =
-            co_await load_position(engine, named.pattern, named.consumer, deadline);
+            co_await request.read(load_position, named.pattern, named.consumer);
         if (saved.empty()) break;
         is_deleted = co_await engine.save_pattern_consumer(named, saved, deadline);
     }
@@ -100,9 +98,8 @@ answer_t list_pattern_consumers(exchange& request) {
     std::string from = after == nullptr ? "" : *after + ' ';
     std::string list;
     for (std::size_t count = 0; count < limit;) {
-        const auto found = co_await request.shared.engine.pattern_consumers(
-            pattern, from, 1000, request.deadline()
-        );
+        const auto found =
+            co_await request.read(&store::engine::pattern_consumers, pattern, from, 1000U);
         if (found.empty()) break;
         from = found.back().consumer + ' ';
         for (const store::pattern_consumer& one : found) {

@@ -38,7 +38,7 @@ collect_rules(exchange& request, bool of_prefixes, const name_range& names, rule
     if (of_prefixes == list.start().is_prefix) from = std::max(names.text, list.start().name);
     while (from && is_within(*from) && !list.has_more()) {
         const auto page =
-            co_await retention::read_rule_page(request.shared.engine, of_prefixes, *from, deadline);
+            co_await request.queue().run(deadline, retention::read_rule_page, of_prefixes, *from);
         retention::rule_table rules;
         rules.replace(retention::source::store, page.range, page.rules);
         rules.replace(retention::source::configuration, page.range, configured->rules);
@@ -89,8 +89,9 @@ bool is_rule_preview(const exchange& request) {
 boost::asio::awaitable<std::string>
 rule_warnings(exchange& request, retention::proposed_change change) {
     std::string warning = co_await literal_star_warning(request, change.scope, "/retention");
+    const read_queue::slot engine = co_await request.take_read_slot();
     const auto stream = co_await retention::find_unprotected_table(
-        request.shared.engine, request.shared.retention_rules, std::move(change)
+        *engine, request.shared.retention_rules, std::move(change)
     );
     if (stream)
         warning = "stream " + *stream +
@@ -110,8 +111,9 @@ answer_t preview_rule_change(exchange& request, retention::proposed_change chang
         throw problem(kind::invalid_parameter, "`after` must be the `next` of the previous page");
     std::string warnings;
     if (after.empty()) warnings = co_await rule_warnings(request, change);
+    const read_queue::slot engine = co_await request.take_read_slot();
     const retention::preview_page page = co_await retention::preview_change(
-        request.shared.engine, request.shared.retention_rules, std::move(change), std::move(after)
+        *engine, request.shared.retention_rules, std::move(change), std::move(after)
     );
 
     std::string streams = "[";
@@ -162,8 +164,8 @@ answer_t remove_rule(exchange& request) {
 
 answer_t get_rule(exchange& request) {
     const auto& stream = request.names[0];
-    const auto effective = co_await retention::read_effective_rule(
-        request.shared.engine, request.shared.retention_rules, stream, request.deadline()
+    const auto effective = co_await request.read(
+        retention::read_effective_rule, std::cref(request.shared.retention_rules), stream
     );
 
     auto response = json_answer(200);

@@ -51,7 +51,8 @@ bool asks_to_enforce(const parameters& query) {
 }
 
 boost::asio::awaitable<void> refresh_schemas(exchange& request) {
-    return request.shared.schema_rules.refresh(request.shared.engine, request.deadline());
+    const read_queue::slot engine = co_await request.take_read_slot();
+    co_await request.shared.schema_rules.refresh(*engine, request.deadline());
 }
 
 } // namespace

@@ -15,13 +15,12 @@ answer_t create_stream(exchange& request) {
     const bool must_be_new = request.header("If-None-Match").has_value();
     co_await require_empty_body(request, "publish events with POST /streams/{name}/events");
     const auto expected = co_await choose_expected_head(request, std::move(condition));
-    auto& engine = request.shared.engine;
     if (expected.value_or(0) > 0) {
         // A stream that does not exist has head 0, and must not be created in vain.
-        const auto known = co_await engine.info(request.names[0], request.deadline());
+        const auto known = co_await request.read(&store::engine::info, request.names[0]);
         if (!known) throw store::another_head(0);
     }
-    const auto made = co_await engine.create(request.names[0], request.deadline());
+    const auto made = co_await request.shared.engine.create(request.names[0], request.deadline());
     if (made.is_new) request.shared.retention_rules.note_change(made.info.stream);
     // Nothing has changed if the stream was there before, so it is not too late to refuse.
     const auto head = made.info.bounds.head;

@@ -30,7 +30,7 @@ boost::asio::awaitable<void> await_captured_changes(exchange& request) {
 answer_t get_stream(exchange& request) {
     if (request.query.flag("sync")) co_await await_captured_changes(request);
     const auto info = co_await require_stream(request, request.names[0]);
-    const auto tag = status_tag(request, info, request.shard.hub.is_stale(info.stream));
+    const auto tag = status_tag(request, info, request.shard.hub.stale.has(info.stream));
     // `"0"` is also the tag of an empty stream that was deleted, whose epoch was another.
     if (info.bounds.head > 0 && is_known_to_client(request.request(), tag))
         co_return not_modified(tag);

@@ -30,13 +30,8 @@ answer_t list_streams(exchange& request) {
     auto prefix = name_part(request.query, "prefix");
     auto after = name_part(request.query, "after");
     // One more than wanted tells whether there is a next page.
-    auto found = co_await visible_streams(
-        request.shared.engine,
-        request.rights,
-        std::move(prefix),
-        std::move(after),
-        limit + 1,
-        request.deadline()
+    auto found = co_await request.read(
+        visible_streams, std::cref(request.rights), std::move(prefix), std::move(after), limit + 1
     );
     const bool has_more = found.size() > limit;
     if (has_more) found.resize(limit);
@@ -46,7 +41,10 @@ answer_t list_streams(exchange& request) {
     for (const auto& info : found) {
         if (list.size() > 1) list += ',';
         append_stream(
-            list, info, shard_hub.captures().find(info.stream), shard_hub.is_stale(info.stream)
+            list,
+            info,
+            shard_hub.stale.captures()->find(info.stream),
+            shard_hub.stale.has(info.stream)
         );
     }
     list += ']';

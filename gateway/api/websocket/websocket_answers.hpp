@@ -3,8 +3,8 @@
 // text. Only a message with a `ref` is answered, and the answer carries it: `ref_json` is its JSON
 // text. Pure.
 
-#include "hub/hub.hpp"
 #include "hub/pattern/journal_position.hpp"
+#include "hub/stream/stream_start.hpp"
 #include "store/engine.hpp"
 
 #include <string>

@@ -301,7 +301,7 @@ boost::asio::awaitable<void> websocket_session::save_offset(const websocket_mess
     if (auto named = message.to_pattern_consumer()) {
         rights_.require(auth::right::subscribe, named->pattern);
         rights_.require_consumer(named->pattern, named->consumer);
-        const auto stored = co_await save_position(shard_.shared.engine, *named, deadline);
+        const auto stored = co_await save_position(shard_, *named, deadline);
         named->position = stored.position;
         if (!message.ref_json().empty())
             send(position_saved_answer(*named, stored.has_advanced, message.ref_json()));

@@ -76,7 +76,7 @@ private:
         };
         stream.newest.emplace(1, request.through);
         if (request.through - request.after <= 1) co_return;
-        auto found = co_await latest_.conflated_offsets(std::move(request), stream.epoch);
+        auto found = co_await latest_.conflated_offsets(log_, std::move(request), stream.epoch);
         // A trim or a restore just before the search has hidden events from it.
         if (found.bounds.epoch != stream.bounds.epoch ||
             found.bounds.horizon > stream.bounds.horizon)

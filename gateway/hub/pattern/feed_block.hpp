@@ -55,7 +55,7 @@ public:
     /// In the order of their places.
     [[nodiscard]] const std::vector<feed_item>& items() const noexcept { return items_; }
 
-    [[nodiscard]] const journal_place& last_place() const noexcept { return items_.back().place; }
+    [[nodiscard]] const journal_place& last() const noexcept { return items_.back().place; }
 
     /// Items [from, to) as one piece.
     [[nodiscard]] std::string_view bytes(std::size_t from, std::size_t to) const noexcept;

@@ -34,6 +34,9 @@ void grant_index::record(
         }
         matches_[*group->match_index].last = place;
     };
+    if (stream.empty())
+        for (auto& each : audiences_)
+            extend(&each.second);
     if (const auto exact = audiences_.find(stream); exact != audiences_.end())
         extend(&exact->second);
     wildcards_.visit(stream, extend);

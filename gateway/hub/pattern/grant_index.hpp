@@ -15,7 +15,8 @@ public:
     void add(const name_set& granted, pattern_subscription& reader);
     void remove(const name_set& granted, pattern_subscription& reader);
 
-    /// Records the feed's next item, which directly follows the place `before`.
+    /// Records the feed's next item, which directly follows the place `before`. An empty `stream`
+    /// stands for all streams.
     void record(std::string_view stream, const journal_place& before, const journal_place& place);
 
     /// Tells the readers of the recorded items where those are, and returns these readers, some of

@@ -1,11 +1,7 @@
 #include "hub/pattern/journal_follower.hpp"
 
+#include "base/job_log.hpp"
 #include "hub/pattern/pattern_feeds.hpp"
-
-#include <boost/asio/post.hpp>
-
-#include <algorithm>
-#include <set>
 
 namespace streamld {
 
@@ -16,10 +12,18 @@ constexpr std::chrono::milliseconds journal_retry_pause{250};
 // recent.
 constexpr std::size_t full_update_changes = 256;
 
+std::size_t estimate_memory(const journal_slice::piece& piece) {
+    constexpr std::size_t overhead_bytes = 1024;
+    std::size_t bytes = overhead_bytes;
+    for (const store::event_view& event : piece.page.events)
+        bytes += sizeof(event) + event.payload.size() + event.key.size();
+    return bytes;
+}
+
 } // namespace
 
-journal_follower::journal_follower(store::engine& log, fanout& changes)
-    : engine_(log), fanout_(changes) {
+journal_follower::journal_follower(store::engine& engine, fanout& changes)
+    : engine_(engine), fanout_(changes), jobs_(turn_, log::failed_jobs_of("hub")) {
     fanout_.set_journal_observer(this);
 }
 
@@ -27,8 +31,16 @@ journal_follower::~journal_follower() {
     fanout_.set_journal_observer(nullptr);
 }
 
-std::size_t journal_follower::add_shard(pattern_feeds& feeds) {
+void journal_follower::run(const std::stop_token& stop) {
+    const std::stop_callback on_stop(stop, [this] {
+        boost::asio::post(loop_, [this] { work_.reset(); });
+    });
+    loop_.run();
+}
+
+std::size_t journal_follower::add_shard(pattern_feeds& feeds, const hub_limits& limits) {
     const std::lock_guard lock(mutex_);
+    limits_ = limits;
     shards_.push_back({&feeds});
     return shards_.size() - 1;
 }
@@ -55,8 +67,7 @@ void journal_follower::forget(const name_pattern& pattern, interest by) {
 
 std::uint64_t journal_follower::request_round(std::size_t shard) {
     const std::lock_guard lock(mutex_);
-    needs_round_ = true;
-    schedule(shard);
+    schedule();
     return shards_[shard].requested_round = rounds_started_ + 1;
 }
 
@@ -68,8 +79,7 @@ void journal_follower::streams_changed(std::span<const std::string_view> streams
     for (const std::string_view stream : streams)
         patterns_.visit(stream, [&](const interest& match) {
             if (match.is_feed) {
-                needs_round_ = true;
-                schedule(match.shard);
+                schedule();
             } else if (watching.insert(match.shard).second) {
                 notify_watches(match.shard);
             }
@@ -87,8 +97,7 @@ void journal_follower::update_all_shards() {
         shards_[shard].requested_round = rounds_started_ + 1;
         notify_watches(shard);
     }
-    needs_round_ = true;
-    schedule(0);
+    schedule();
 }
 
 void journal_follower::notify_watches(std::size_t shard) {
@@ -96,78 +105,125 @@ void journal_follower::notify_watches(std::size_t shard) {
         boost::asio::post(feeds->loop(), [feeds] { feeds->notify_watches(); });
 }
 
-void journal_follower::schedule(std::size_t preferred_shard) {
-    for (std::size_t i = 0; i < shards_.size() && needs_round_ && open_tasks_ == 0; ++i) {
-        const std::size_t shard = (preferred_shard + i) % shards_.size();
-        if (!shards_[shard].has_feeds()) continue;
-        pattern_feeds* const feeds = shards_[shard].feeds;
-        ++open_tasks_;
-        boost::asio::post(feeds->loop(), [this, feeds, shard] {
-            feeds->jobs_.spawn("follow the journal", read_round(feeds->hub_, shard));
-        });
+void journal_follower::schedule() {
+    needs_round_ = true;
+    if (std::exchange(is_reading_, true)) return;
+    boost::asio::post(loop_, [this] { jobs_.spawn("follow the journal", read_rounds()); });
+}
+
+boost::asio::awaitable<void> journal_follower::read_rounds() {
+    for (auto round = begin_round(); round; round = begin_round()) {
+        try {
+            co_await read_round(*round);
+        } catch (const std::exception&) { // The store's observer has logged it.
+            round->error = std::current_exception();
+        }
+        distribute(round);
+        if (!round->error) continue;
+        retry_timer_.expires_after(journal_retry_pause);
+        co_await retry_timer_.async_wait(boost::asio::use_awaitable);
     }
 }
 
-void journal_follower::end_task(std::size_t shard) {
-    const std::lock_guard lock(mutex_);
-    --open_tasks_;
-    schedule(shard);
-}
-
-boost::asio::awaitable<void> journal_follower::read_round(hub& reader, std::size_t shard) {
-    const std::shared_ptr<journal_round> round = begin_round();
-    slice_request wanted{round->from};
-    wanted.is_wanted = [this](std::string_view stream) { return is_wanted(stream); };
-    reader.shard_probes().store_read();
-    try {
-        round->slice = co_await read_slice(engine_, reader.limits(), std::move(wanted));
-    } catch (const std::exception&) { // The store's observer has logged it.
-        round->error = std::current_exception();
-    }
-    distribute(round);
-    if (round->error) co_await reader.pause(journal_retry_pause);
-    end_task(shard);
-}
-
+/// Returns null if no round is needed.
 std::shared_ptr<journal_round> journal_follower::begin_round() {
     const std::lock_guard lock(mutex_);
-    needs_round_ = false;
+    is_reading_ = std::exchange(needs_round_, false) && work_.owns_work() &&
+                  std::ranges::any_of(shards_, &shard_state::has_feeds);
+    if (!is_reading_) return nullptr;
     return std::make_shared<journal_round>(journal_round{++rounds_started_, position_});
 }
 
-bool journal_follower::is_wanted(std::string_view stream) {
-    const std::lock_guard lock(mutex_);
-    bool has_feed = false;
-    patterns_.visit(stream, [&has_feed](const interest& match) { has_feed |= match.is_feed; });
-    return has_feed;
+boost::asio::awaitable<void> journal_follower::read_round(journal_round& round) {
+    slice_request wanted{round.from};
+    wanted.is_wanted = [this](std::string_view stream) { return has_feed(stream); };
+    journal_slice slice;
+    auto entries = co_await read_entries(engine_, limits_, wanted, slice);
+    round.head.epoch = slice.epoch;
+    round.head.place.entry = slice.head;
+    round.head.origins = slice.origins;
+    round.is_restart = slice.verdict != store::verdict::resolvable;
+    round.is_skipped = !round.is_restart && !demand.begin_round(round.from.place, slice, limits_);
+    if (round.is_restart || round.is_skipped) {
+        round.to = round.head;
+        co_return;
+    }
+    std::vector<store::journal_entry> needed, unread;
+    for (store::journal_entry& entry : entries)
+        (demand.should_read(entry) ? needed : unread).push_back(std::move(entry));
+    auto reads = reads_for(needed, wanted.key, limits_);
+    co_await read_pieces(engine_, limits_, std::move(needed), std::move(reads), slice);
+
+    round.to.place = slice.scanned;
+    round.pieces = std::move(slice.pieces);
+    for (store::journal_entry& entry : unread)
+        if (entry.position <= slice.scanned.entry)
+            round.pieces.push_back({.entry = std::move(entry), .is_unread = true});
+    const auto position_of = [](const journal_slice::piece& piece) { return piece.entry.position; };
+    if (!unread.empty()) std::ranges::sort(round.pieces, {}, position_of);
+    for (const journal_slice::piece& piece : round.pieces)
+        round.memory += estimate_memory(piece);
 }
 
-void journal_follower::distribute(const std::shared_ptr<const journal_round>& round) {
+bool journal_follower::has_feed(std::string_view stream) {
+    const std::lock_guard lock(mutex_);
+    bool is_found = false;
+    patterns_.visit(stream, [&is_found](const interest& match) { is_found |= match.is_feed; });
+    return is_found;
+}
+
+void journal_follower::distribute(const round_ptr& round) {
     const std::lock_guard lock(mutex_);
     if (std::ranges::none_of(shards_, &shard_state::has_feeds)) return;
-    const journal_slice& slice = round->slice;
-    const bool is_restart = slice.verdict != store::verdict::resolvable;
-    if (!round->error) {
-        position_ = is_restart ? round->head() : round->from;
-        if (!is_restart) position_.place = slice.scanned;
-    }
-    needs_round_ |= round->error || position_.place < journal_place{slice.head};
+    position_ = round->to;
+    needs_round_ |= round->error || position_.place < round->head.place;
 
-    std::vector<bool> has_news(shards_.size(), is_restart);
-    for (const journal_slice::piece& piece : slice.pieces)
+    std::vector<bool> has_news(shards_.size(), round->is_restart || round->is_skipped);
+    for (const journal_slice::piece& piece : round->pieces)
         patterns_.visit(piece.entry.stream, [&](const interest& match) {
             has_news[match.shard] = true;
         });
     for (std::size_t shard = 0; shard < shards_.size(); ++shard) {
-        const shard_state& state = shards_[shard];
-        if (!state.has_feeds() || (!has_news[shard] && state.requested_round < round->number))
-            continue;
-        ++open_tasks_;
-        boost::asio::post(state.feeds->loop(), [this, feeds = state.feeds, round, shard] {
-            feeds->apply(*round);
-            end_task(shard);
-        });
+        const bool is_requested = shards_[shard].requested_round >= round->number;
+        if (shards_[shard].has_feeds() && (has_news[shard] || is_requested)) enqueue(shard, round);
     }
+}
+
+/// If the queue holds more than the shard could cache, one skipped round replaces all rounds since
+/// the last restart.
+void journal_follower::enqueue(std::size_t shard, round_ptr round) {
+    shard_state& state = shards_[shard];
+    if (state.queue.empty())
+        boost::asio::post(state.feeds->loop(), [this, shard] { deliver(shard); });
+    if (state.queued_bytes > limits_.feed_bytes_max() && !round->is_restart) {
+        journal_round merged{round->number, round->from, round->to, round->head};
+        merged.is_skipped = true;
+        merged.error = round->error;
+        for (; !state.queue.empty() && !state.queue.back()->is_restart; state.queue.pop_back()) {
+            merged.from = state.queue.back()->from;
+            state.queued_bytes -= state.queue.back()->memory;
+        }
+        round = std::make_shared<const journal_round>(std::move(merged));
+    }
+    state.queued_bytes += round->memory;
+    state.queue.push_back(std::move(round));
+}
+
+/// Runs on the shard. It applies only one round, so that the shard serves its clients in between.
+void journal_follower::deliver(std::size_t shard) {
+    std::unique_lock lock(mutex_);
+    shard_state& state = shards_[shard];
+    pattern_feeds* const feeds = state.feeds;
+    if (feeds == nullptr) return;
+    const round_ptr round = std::move(state.queue.front());
+    state.queue.pop_front();
+    state.queued_bytes -= round->memory;
+    const bool has_more = !state.queue.empty();
+    for (; rounds_counted_ < round->number; ++rounds_counted_)
+        feeds->hub_.shard_probes().store_read();
+    lock.unlock();
+    feeds->apply(*round);
+    if (has_more) boost::asio::post(feeds->loop(), [this, shard] { deliver(shard); });
 }
 
 } // namespace streamld

@@ -72,31 +72,6 @@ boost::asio::awaitable<void> skip_to_key(
     }
 }
 
-/// For the first entries that name events, as many as fill a page.
-std::vector<store::read_request> reads_for(
-    const std::vector<store::journal_entry>& entries,
-    const std::string& key,
-    const hub_limits& limits
-) {
-    std::vector<store::read_request> reads;
-    const std::size_t pages = key.empty() ? 1 : keyed_slice_pages;
-    auto room = static_cast<store::offset_t>(pages * limits.page_events_max);
-    for (const store::journal_entry& entry : entries) {
-        if (room == 0) break;
-        if (!names_events(entry)) continue;
-        const auto events = std::clamp<store::offset_t>(entry.through - entry.after, 1, room);
-        store::read_request& read = reads.emplace_back();
-        read.stream = entry.stream;
-        read.key = key;
-        read.after = entry.after;
-        read.through = entry.through;
-        read.events_max = static_cast<std::size_t>(events);
-        read.bytes_max = limits.page_bytes_max;
-        room -= events;
-    }
-    return reads;
-}
-
 /// Puts entries and pages together, up to the first event that was not read.
 void join_pieces(
     journal_slice& slice,
@@ -163,6 +138,30 @@ boost::asio::awaitable<std::vector<store::journal_entry>> read_entries(
     if (slice.verdict != store::verdict::resolvable) journal.entries.clear();
     keep_wanted(journal.entries, wanted);
     co_return std::move(journal.entries);
+}
+
+std::vector<store::read_request> reads_for(
+    const std::vector<store::journal_entry>& entries,
+    const std::string& key,
+    const hub_limits& limits
+) {
+    std::vector<store::read_request> reads;
+    const std::size_t pages = key.empty() ? 1 : keyed_slice_pages;
+    auto room = static_cast<store::offset_t>(pages * limits.page_events_max);
+    for (const store::journal_entry& entry : entries) {
+        if (room == 0) break;
+        if (!names_events(entry)) continue;
+        const auto events = std::clamp<store::offset_t>(entry.through - entry.after, 1, room);
+        store::read_request& read = reads.emplace_back();
+        read.stream = entry.stream;
+        read.key = key;
+        read.after = entry.after;
+        read.through = entry.through;
+        read.events_max = static_cast<std::size_t>(events);
+        read.bytes_max = limits.page_bytes_max;
+        room -= events;
+    }
+    return reads;
 }
 
 boost::asio::awaitable<void> read_pieces(

@@ -24,6 +24,7 @@ struct journal_slice {
         store::journal_entry entry; // Its `after` is behind what the reader has of it.
         store::event_page page;     // Read later than the entry: events may be gone by then.
         bool is_table_load = false; // See filter_batch.
+        bool is_unread = false;     // The journal_follower has not read its events.
 
         /// The verdict for a reader that needs the entry's events, or a table's rows after them.
         [[nodiscard]] store::read_verdict
@@ -68,6 +69,13 @@ read_slice(store::engine& log, const hub_limits& limits, slice_request wanted);
 /// in all of `slice` except its pieces.
 boost::asio::awaitable<std::vector<store::journal_entry>> read_entries(
     store::engine& log, const hub_limits& limits, const slice_request& wanted, journal_slice& slice
+);
+
+/// Reads for the first entries that name events, as many as fill a page.
+[[nodiscard]] std::vector<store::read_request> reads_for(
+    const std::vector<store::journal_entry>& entries,
+    const std::string& key,
+    const hub_limits& limits
 );
 
 /// The last step: adds the pieces. `reads` belong to the first entries that name events. If they do

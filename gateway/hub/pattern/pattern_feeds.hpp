@@ -1,25 +1,12 @@
 #pragma once
-// One shard's view of the journal, for readers of patterns. A feed is to a pattern what a tail is
-// to a stream: its newest items in memory. The journal_follower fills them. Owned by the shard.
-// Single thread.
+// One shard's feeds, and its reads for patterns. A feed is to a pattern what a tail is to a stream:
+// its newest items in memory. The journal_follower fills them. Owned by the shard. Single thread.
 
-#include "base/nursery.hpp"
-#include "base/pattern_index.hpp"
-#include "hub/conflation.hpp"
 #include "hub/hub.hpp"
 #include "hub/pattern/feed_block.hpp"
 #include "hub/pattern/grant_index.hpp"
 #include "hub/pattern/journal_follower.hpp"
-#include "hub/shared_reading.hpp"
-#include "hub/subscriber_list.hpp"
-
-#include <deque>
-#include <list>
-#include <map>
-#include <memory>
-#include <optional>
-#include <string>
-#include <utility>
+#include "hub/read_notice.hpp"
 
 namespace streamld {
 
@@ -35,24 +22,26 @@ struct feed_page {
     std::int64_t gaps_through = store::offset_max;
 };
 
-/// Lives as long as somebody has a share of it; none is left when the hub has closed.
+/// Its readers own it.
 struct pattern_feed : std::enable_shared_from_this<pattern_feed> {
     pattern_feeds* owner = nullptr;
     feed_key key;
-    // The blocks have all items behind this, up to the follower's position. Empty: not yet.
-    std::optional<journal_place> begin;
-    subscriber_list subscribers; // They may read all streams of the pattern.
+    // The items up to the owner's position, except for unread events. No block is empty.
+    frame_cache::queue<feed_block, journal_place> blocks;
+    std::int64_t unread_through = 0; // The last entry whose events the follower has left unread.
+    bool has_started = false;        // Until then, rounds can lack the entries of its pattern.
+    subscriber_list subscribers;     // They may read all streams of the pattern.
     subscriber_list restricted_subscribers;
-    grant_index grants;                // Of the restricted subscribers.
-    std::deque<feed_block_ptr> blocks; // None is empty.
+    grant_index grants; // Of the restricted subscribers.
     event_filter filter;
-    feed_block next_block; // Empty between two rounds of the follower.
-    // By position, last entry and grant.
-    using read_key = std::tuple<std::string, std::int64_t, std::vector<std::string>>;
-    std::map<read_key, std::shared_ptr<shared_reading<feed_page>>> readings;
+    // These two are empty between two rounds of the follower.
+    feed_block next_block;
+    std::int64_t next_unread = 0;
 
     // A conflated feed has no blocks. At each tick, its readers read the store.
     std::shared_ptr<conflation_timer> timer;
+
+    explicit pattern_feed(frame_cache& cache) : blocks(cache) {}
 
     void notify_all() noexcept;
 };
@@ -72,17 +61,16 @@ struct pattern_start {
 struct pattern_opening {
     feed_ptr feed;
     journal_position from;
-    journal_place head;                                  // Who gets here has all that there was.
-    store::verdict verdict = store::verdict::resolvable; // Else a gap, which is counted already.
+    journal_place head; // A reader has caught up when it gets here.
+    store::verdict verdict = store::verdict::resolvable;
     read_notice notice;
 };
 
-class pattern_feeds final : public feed_cache {
+class pattern_feeds final : public feed_owner {
 public:
-    pattern_feeds(hub& owner, store::engine& log, journal_follower& follower);
+    pattern_feeds(hub& owner, journal_follower& follower);
     ~pattern_feeds() override;
     pattern_feeds(const pattern_feeds&) = delete;
-    pattern_feeds& operator=(const pattern_feeds&) = delete;
 
     /// The head includes all that was committed before the call. Throws store::error.
     boost::asio::awaitable<pattern_opening> open(feed_key key, pattern_start start);
@@ -91,9 +79,15 @@ public:
     boost::asio::awaitable<std::vector<read_signal>>
     late_gaps(feed_ptr feed, journal_position end, name_set_ptr granted);
 
-    /// Readers that ask for the same at the same time share it. Throws store::error.
-    boost::asio::awaitable<feed_page>
-    catch_up(feed_ptr feed, journal_position from, std::int64_t through, name_set_ptr granted);
+    /// Reads the next page of the journal. `is_in_step` says that other readers probably ask for
+    /// the same position at the same time. Throws store::error.
+    boost::asio::awaitable<feed_page> catch_up(
+        feed_ptr feed,
+        journal_position from,
+        std::int64_t through,
+        name_set_ptr granted,
+        bool is_in_step
+    );
 
     /// Reads the next rows of a table. Its positions contain stream names, so readers with
     /// different permissions cannot share the page. Throws store::error.
@@ -103,22 +97,21 @@ public:
     /// The end of the last round that this shard has received.
     [[nodiscard]] const journal_position& position() const noexcept { return position_; }
 
+    [[nodiscard]] payload_demand& demand() noexcept { return follower_.demand; }
+
     void notify_all() noexcept override;
-    void shrink_cache(std::size_t bytes_max) noexcept override;
-    void expire_cache() noexcept override;
-    boost::asio::awaitable<void> close() override;
+
+    void close() override { follower_.remove_shard(shard_); }
 
 private:
     friend class journal_follower;
     friend class journal_watch;
-    using head_reading = shared_reading<journal_position>;
-
+    class shared_slice;
+    using slice_ptr = std::shared_ptr<shared_slice>;
+    // The pattern, key, position, last entry and grant. Only a conflated read has a last entry.
+    using slice_key =
+        std::tuple<name_pattern, std::string, std::string, std::int64_t, std::vector<std::string>>;
     using feed_group = std::vector<pattern_feed*>; // The feeds of one pattern.
-
-    struct kept_block {
-        std::weak_ptr<pattern_feed> feed;
-        std::size_t bytes = 0;
-    };
 
     [[nodiscard]] feed_ptr attach(const feed_key& key);
     void detach(pattern_feed* feed) noexcept;
@@ -127,29 +120,29 @@ private:
 
     void apply(const journal_round& round);
     void notify_watches() noexcept;
-    void begin_anew(const journal_position& head);
-    void share_out(const journal_slice& slice);
+    void restart(const journal_place& head);
+    void skip_to(const journal_place& end);
+    void add_pieces(const std::vector<journal_slice::piece>& pieces);
+    static void publish_unread(pattern_feed& feed);
     void publish_block(pattern_feed& feed);
-    void keep(pattern_feed& feed, feed_block_ptr block);
-    boost::asio::awaitable<void> serve_page(feed_ptr feed, slice_request wanted);
-    boost::asio::awaitable<feed_page> read_page(feed_ptr feed, slice_request wanted);
+    boost::asio::awaitable<journal_position> await_round(feed_ptr feed);
+    boost::asio::awaitable<slice_ptr> read_page(feed_ptr feed, slice_request wanted);
 
     hub& hub_;
-    store::engine& engine_;
     journal_follower& follower_;
     const std::size_t shard_;
-    shared_reads& reads_;
     std::map<feed_key, pattern_feed*> feeds_;
     std::map<name_pattern, feed_group> groups_;
     pattern_index<const feed_group*> by_pattern_;
-    std::vector<std::weak_ptr<pattern_feed>> new_feeds_; // They have no `begin`.
-    std::deque<kept_block> kept_;                        // Of all feeds, the oldest first.
-    std::size_t kept_bytes_ = 0;
-    std::size_t recent_bytes_ = 0; // Cached since the last call of expire_cache().
     std::list<wakeup*> watches_;
     journal_position position_;
-    std::map<std::uint64_t, std::shared_ptr<head_reading>> awaited_rounds_; // By number.
-    nursery jobs_;
+    // The number and the result of the last round.
+    std::uint64_t round_ = 0;
+    journal_position head_;
+    std::exception_ptr error_;
+    wakeup round_applied_{hub_.shard_turn()};
+    single_flight<std::monostate, journal_position> heads_{hub_.shard_turn(), hub_.queue.jobs()};
+    single_flight<slice_key, slice_ptr> slices_{hub_.shard_turn(), hub_.queue.jobs()};
 };
 
 } // namespace streamld

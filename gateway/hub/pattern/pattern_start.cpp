@@ -151,7 +151,7 @@ boost::asio::awaitable<located_start> locate_last(
 boost::asio::awaitable<located_start>
 locate_since(store::engine& log, const hub& owner, slice_request wanted, std::int64_t moment) {
     const hub_limits& limits = owner.limits();
-    moment_search search{log, limits, owner.losses(), moment};
+    moment_search search{log, limits, owner.losses, moment};
     std::vector<std::string> names;
     for (const name_range& range : covered_names(wanted.granted, wanted.prefix, "")) {
         if (!range.is_prefix) names.push_back(range.text);

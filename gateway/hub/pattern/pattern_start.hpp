@@ -5,6 +5,7 @@
 
 #include "hub/hub.hpp"
 #include "hub/pattern/journal_slice.hpp"
+#include "hub/read_notice.hpp"
 
 namespace streamld {
 

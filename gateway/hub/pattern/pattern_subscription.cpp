@@ -1,7 +1,5 @@
 #include "hub/pattern/pattern_subscription.hpp"
 
-#include "hub/stale_streams.hpp"
-
 #include <algorithm>
 #include <utility>
 
@@ -24,12 +22,21 @@ pattern_subscription::~pattern_subscription() {
 void pattern_subscription::join_feed() {
     (granted_ ? feed_->restricted_subscribers : feed_->subscribers).add(wakeup_, sink_);
     if (granted_) feed_->grants.add(*granted_, *this);
+    if (!has_fixed_end(kind_)) feed_->owner->demand().add(cached_streams());
     last_match_ = feed_->owner->position().place;
+    unread_through_ = granted_ ? feed_->unread_through : store::offset_max;
 }
 
 void pattern_subscription::leave_feed() {
     (granted_ ? feed_->restricted_subscribers : feed_->subscribers).remove(wakeup_);
     if (granted_) feed_->grants.remove(*granted_, *this);
+    if (!has_fixed_end(kind_)) feed_->owner->demand().remove(cached_streams());
+}
+
+/// The names and patterns of the streams whose events the reader takes from the feed.
+std::vector<std::string> pattern_subscription::cached_streams() const {
+    if (round_) return {};
+    return intersect_patterns(patterns_of(granted_), {&name(), 1});
 }
 
 void pattern_subscription::set_grant(const std::vector<std::string>& patterns) {
@@ -46,6 +53,15 @@ void pattern_subscription::set_grant(const std::vector<std::string>& patterns) {
 void pattern_subscription::expect_items(const journal_place& before, const journal_place& last) {
     if (!round_ && may_join_feed_ && has_passed_matches()) skip_to(before);
     last_match_ = std::max(last_match_, last);
+}
+
+void pattern_subscription::expect_unread() noexcept {
+    unread_through_ = feed_->unread_through;
+    wakeup_.notify();
+}
+
+bool pattern_subscription::needs_unread() const noexcept {
+    return position_.place < journal_place{std::min(unread_through_, feed_->unread_through)};
 }
 
 bool pattern_subscription::has_passed_matches() const noexcept {
@@ -80,16 +96,15 @@ next_item pattern_subscription::find_next() const noexcept {
     if (round_)
         return place < journal_place{round_->end()} ? next_item::stored : next_item::none_yet;
     if (may_join_feed_ && has_passed_matches()) return next_item::none_yet;
-    if (!may_join_feed_ || !feed_->begin || place < *feed_->begin) return next_item::stored;
-    const bool has_more = !feed_->blocks.empty() && place < feed_->blocks.back()->last_place();
-    return has_more ? next_item::cached : next_item::none_yet;
+    if (!may_join_feed_ || place < feed_->blocks.begins_after() || needs_unread())
+        return next_item::stored;
+    const feed_block_ptr* const newest = feed_->blocks.newest();
+    return newest != nullptr && place < (*newest)->last() ? next_item::cached : next_item::none_yet;
 }
 
 void pattern_subscription::send_cached() {
-    const feed_block_ptr& block =
-        *std::ranges::upper_bound(feed_->blocks, position_.place, {}, &feed_block::last_place);
-    if (send_items(block, granted_ ? last_match_ : block->last_place()))
-        skip_to(block->last_place());
+    const feed_block_ptr& block = feed_->blocks.find_after(position_.place);
+    if (send_items(block, granted_ ? last_match_ : block->last())) skip_to(block->last());
 }
 
 boost::asio::awaitable<std::optional<read_signal>> pattern_subscription::send_stored() {
@@ -97,15 +112,11 @@ boost::asio::awaitable<std::optional<read_signal>> pattern_subscription::send_st
     may_join_feed_ = false;
     pattern_feeds& feeds = *feed_->owner;
     const name_set_ptr granted = granted_;
-    // For a crowd, one read of a conflation round is cheaper than one for each grant.
-    constexpr std::size_t separate_rounds_max = 16;
-    const bool shares_round =
-        round_ && is_caught_up() && feed_->restricted_subscribers.size() > separate_rounds_max;
+    const bool is_in_step = is_caught_up() && (round_ || needs_unread());
     const std::int64_t through = round_ ? round_->end() : store::offset_max;
-    auto reading =
-        position_.place.table_stream
-            ? feeds.load_table(feed_, position_, granted)
-            : feeds.catch_up(feed_, position_, through, shares_round ? nullptr : granted);
+    auto reading = position_.place.table_stream
+                       ? feeds.load_table(feed_, position_, granted)
+                       : feeds.catch_up(feed_, position_, through, granted, is_in_step);
     const feed_page page = co_await std::move(reading);
     if (!may_send() || granted != granted_) co_return std::nullopt;
     if (page.verdict != store::verdict::resolvable) co_return pattern_gap(name(), page.verdict);
@@ -193,7 +204,7 @@ read_signal pattern_subscription::signal_at_cursor(signal_kind kind) const {
 }
 
 bool pattern_subscription::reads_stale_stream() const {
-    return has_stale_stream(hub_, feed_->key.pattern, granted_);
+    return hub_.stale.has_any(feed_->key.pattern, granted_);
 }
 
 /// This also waits for the follower, because entries of other streams would not wake the reader.
@@ -213,8 +224,9 @@ bool pattern_subscription::has_reached(std::int64_t head) const noexcept {
 }
 
 std::int64_t pattern_subscription::lag() const {
-    journal_place newest = std::max(head_, feed_->begin.value_or(head_));
-    if (!feed_->blocks.empty()) newest = std::max(newest, feed_->blocks.back()->last_place());
+    const feed_block_ptr* const block = feed_->blocks.newest();
+    const journal_place newest =
+        std::max(head_, block != nullptr ? (*block)->last() : feed_->blocks.begins_after());
     return std::max<std::int64_t>(
         0, std::max(newest.entry, feed_->timer ? feed_->timer->newest() : 0) - scanned().entry
     );

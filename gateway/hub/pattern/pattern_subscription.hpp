@@ -45,6 +45,9 @@ public:
     /// For grant_index: the new items that the reader may read are after `before`, up to `last`.
     void expect_items(const journal_place& before, const journal_place& last);
 
+    /// Says that the reader may read some of the feed's newest unread events.
+    void expect_unread() noexcept;
+
 private:
     [[nodiscard]] source_state poll() override;
     void send_cached() override;
@@ -60,6 +63,8 @@ private:
     boost::asio::awaitable<std::optional<read_signal>> check_late_gaps();
     void join_feed();
     void leave_feed();
+    [[nodiscard]] std::vector<std::string> cached_streams() const;
+    [[nodiscard]] bool needs_unread() const noexcept;
     [[nodiscard]] bool has_passed_matches() const noexcept;
     [[nodiscard]] const journal_place& scanned() const noexcept;
     [[nodiscard]] next_item find_next() const noexcept;
@@ -70,6 +75,7 @@ private:
     feed_ptr feed_;
     name_set_ptr granted_;
     journal_place last_match_; // With a grant, the feed has no readable item after this place.
+    std::int64_t unread_through_ = 0; // The feed's later unread events are not for this reader.
     journal_position position_;
     journal_place head_; // When the read opened. A range ends here.
     const bool only_loads_table_ =

@@ -49,13 +49,8 @@ boost::asio::awaitable<std::vector<store::stream_info>> next_table_streams(
 /// Reads one page from each of a list of tables, in order. It reads small tables ahead in batches.
 class table_pages {
 public:
-    table_pages(
-        store::engine& log,
-        shared_reads& reads,
-        const hub_limits& limits,
-        const slice_request& wanted
-    )
-        : log_(log), reads_(reads), limits_(limits), from_(wanted.from.place) {
+    table_pages(hub& owner, const slice_request& wanted)
+        : hub_(owner), limits_(owner.limits()), from_(wanted.from.place) {
         if (wanted.view != nullptr) keys_ = wanted.view->keys;
     }
 
@@ -68,7 +63,7 @@ public:
             if (!is_declined(request, ahead_.front())) page = std::move(ahead_.front());
             ahead_.pop_front();
         }
-        if (!page) page = co_await reads_.latest().search_and_read(request, false, keys_);
+        if (!page) page = co_await hub_.reads.latest().search_and_read(request, false, keys_);
         ++tables_;
         rows_ += page->events.size();
         for (const store::event_view& row : page->events)
@@ -111,15 +106,14 @@ private:
         std::vector<store::read_request> requests;
         for (const store::stream_info& info : remaining.first(std::min(count, remaining.size())))
             requests.push_back(request_for(info));
-        const shared_reads::slot slot = co_await reads_.take_slot();
-        auto pages = co_await log_.read_many(
+        const read_queue::slot engine = co_await hub_.queue.take_slot();
+        auto pages = co_await engine->read_many(
             std::move(requests), limits_.page_bytes_max - bytes_, read_deadline(limits_)
         );
         std::ranges::move(pages, std::back_inserter(ahead_));
     }
 
-    store::engine& log_;
-    shared_reads& reads_;
+    hub& hub_;
     const hub_limits& limits_;
     const journal_place& from_;
     std::vector<std::string> keys_;
@@ -137,8 +131,8 @@ skip_harmless_floors(hub& owner, const std::string& key, journal_slice& slice) {
         if (piece.judge(store::reader_kind::table).has_gap())
             tables.push_back({piece.entry.stream, piece.page.bounds});
     if (tables.empty()) co_return;
-    const shared_reads::slot slot = co_await owner.reads().take_slot();
-    const auto partial = co_await owner.losses().partial_tables(std::move(tables), key);
+    const read_queue::slot slot = co_await owner.queue.take_slot();
+    const auto partial = co_await owner.losses.partial_tables(std::move(tables), key);
     for (journal_slice::piece& piece : slice.pieces)
         if (piece.entry.after == 0 && !partial.contains(piece.entry.stream))
             piece.entry.after = piece.page.bounds.floor();
@@ -146,37 +140,34 @@ skip_harmless_floors(hub& owner, const std::string& key, journal_slice& slice) {
 
 } // namespace
 
-boost::asio::awaitable<bool>
-has_partial_table(store::engine& log, hub& owner, slice_request wanted) {
+boost::asio::awaitable<bool> has_partial_table(hub& owner, slice_request wanted) {
     for (const search_timer total(owner.limits()); !total.has_expired();) {
-        const shared_reads::slot slot = co_await owner.reads().take_slot();
+        const read_queue::slot engine = co_await owner.queue.take_slot();
         const search_timer step(owner.limits());
-        auto tables = co_await next_table_streams(log, owner.limits(), wanted, step);
+        auto tables = co_await next_table_streams(*engine, owner.limits(), wanted, step);
         if (tables.empty()) co_return false;
         wanted.from.place.table_stream = tables.back().stream;
-        const auto partial = co_await owner.losses().partial_tables(std::move(tables), wanted.key);
+        const auto partial = co_await owner.losses.partial_tables(std::move(tables), wanted.key);
         if (!partial.empty()) break;
     }
     co_return true;
 }
 
-boost::asio::awaitable<journal_slice>
-read_table_slice(store::engine& log, hub& owner, slice_request wanted) {
-    shared_reads& reads = owner.reads();
+boost::asio::awaitable<journal_slice> read_table_slice(hub& owner, slice_request wanted) {
     const hub_limits& limits = owner.limits();
     const journal_place& from = wanted.from.place;
     const search_timer timer(limits);
     journal_slice slice{.scanned = from};
     std::vector<store::stream_info> streams;
     {
-        const shared_reads::slot slot = co_await reads.take_slot();
-        streams = co_await next_table_streams(log, limits, wanted, timer);
-        slice.verdict = co_await rewind_heads(log, limits, wanted.from, streams, timer);
+        const read_queue::slot engine = co_await owner.queue.take_slot();
+        streams = co_await next_table_streams(*engine, limits, wanted, timer);
+        slice.verdict = co_await rewind_heads(*engine, limits, wanted.from, streams, timer);
     }
     if (slice.verdict != store::verdict::resolvable) co_return slice;
     if (streams.empty()) slice.scanned = {from.entry};
 
-    table_pages pages(log, reads, limits, wanted);
+    table_pages pages(owner, wanted);
     for (std::span rest(streams); !rest.empty() && !pages.is_slice_full(); rest = rest.subspan(1)) {
         const store::stream_info& info = rest.front();
         const store::offset_t through = table_pages::end_of(info);

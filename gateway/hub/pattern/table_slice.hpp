@@ -9,12 +9,10 @@ namespace streamld {
 
 /// Whether any wanted stream may have lost rows. The result is also true if the streams are too
 /// many to check within the timeout of a read. Throws store::error.
-boost::asio::awaitable<bool>
-has_partial_table(store::engine& log, hub& owner, slice_request wanted);
+boost::asio::awaitable<bool> has_partial_table(hub& owner, slice_request wanted);
 
 /// Reads about one page of rows after `wanted.from`, which must be a place in a table. The slice's
 /// places name only wanted streams. Throws store::error.
-boost::asio::awaitable<journal_slice>
-read_table_slice(store::engine& log, hub& owner, slice_request wanted);
+boost::asio::awaitable<journal_slice> read_table_slice(hub& owner, slice_request wanted);
 
 } // namespace streamld

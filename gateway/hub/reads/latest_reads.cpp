@@ -43,8 +43,8 @@ boost::asio::awaitable<store::event_page> latest_reads::search_and_read(
         index_ptr found = keys.empty() ? recall(request, is_conflated) : nullptr;
         if (!found && is_shared) found = co_await shared_index(request);
         if (!found) {
-            const read_queue::slot slot = co_await queue_.take_slot();
-            found = co_await find(request, is_conflated, keys);
+            const read_queue::slot engine = co_await queue_.take_slot();
+            found = co_await find(*engine, request, is_conflated, keys);
         }
         store::read_request narrowed = found->narrow(request);
         auto reading = is_shared && !narrowed.offsets.empty()
@@ -56,15 +56,16 @@ boost::asio::awaitable<store::event_page> latest_reads::search_and_read(
     }
 }
 
-boost::asio::awaitable<store::latest_offsets>
-latest_reads::conflated_offsets(store::read_request request, std::string epoch) {
+boost::asio::awaitable<store::latest_offsets> latest_reads::conflated_offsets(
+    store::engine& engine, store::read_request request, std::string epoch
+) {
     index_ptr found = recall(request, true);
     const auto ends_early = [&] {
         return found->scanned < found->through &&
                found->narrow(request).offsets.size() < request.events_max;
     };
     if (!found || found->bounds.epoch != epoch || found->through != request.through || ends_early())
-        found = co_await find(request, true);
+        found = co_await find(engine, request, true);
     co_return store::latest_offsets{found->bounds, found->narrow(std::move(request)).offsets};
 }
 
@@ -80,7 +81,10 @@ latest_reads::recall(const store::read_request& request, bool is_conflated) {
 }
 
 boost::asio::awaitable<latest_reads::index_ptr> latest_reads::find(
-    const store::read_request& request, bool is_conflated, std::vector<std::string> keys
+    store::engine& engine,
+    const store::read_request& request,
+    bool is_conflated,
+    std::vector<std::string> keys
 ) {
     const bool has_all_keys = keys.empty();
     store::latest_request wanted;
@@ -90,7 +94,7 @@ boost::asio::awaitable<latest_reads::index_ptr> latest_reads::find(
     wanted.through = request.through;
     wanted.includes_keyless = is_conflated && has_all_keys;
     wanted.offsets_max = offsets_max_;
-    table_index index = co_await build_index(engine_, queue_, std::move(wanted));
+    table_index index = co_await build_index(engine, queue_, std::move(wanted));
     index.is_conflated = is_conflated;
     const auto found = std::make_shared<table_index>(std::move(index));
     if (has_all_keys) kept_.push_front(found);
@@ -101,23 +105,26 @@ boost::asio::awaitable<latest_reads::index_ptr> latest_reads::find(
 /// Readers of a changing table start at different heads, but can all use one search.
 boost::asio::awaitable<latest_reads::index_ptr>
 latest_reads::shared_index(const store::read_request& request) {
-    for (int i = 0; i < running_reads::waits_max; ++i) {
-        const auto searched = searches_.join(request.stream, request.through);
-        if (!searched) break;
-        co_await searched->wait();
-        if (index_ptr found = recall(request, false)) co_return found;
+    for (int joins = 0; joins < cache_fill_joins_max; ++joins) {
+        const bool is_own = !searches_.is_running(request.stream);
+        auto search = searches_.join_running(request.stream, extend_or_find(request));
+        index_ptr found = co_await std::move(search);
+        if (is_own || found->can_serve(request)) co_return found;
     }
+    co_return co_await extend_or_find(request);
+}
+
+boost::asio::awaitable<latest_reads::index_ptr>
+latest_reads::extend_or_find(store::read_request request) {
+    const read_queue::slot engine = co_await queue_.take_slot();
+    if (index_ptr found = recall(request, false)) co_return found;
     const index_ptr older = find_extensible(request);
-    const running_reads::scope running(
-        searches_, request.stream, older ? older->through : request.through, store::offset_max
-    );
-    const read_queue::slot slot = co_await queue_.take_slot();
     for (bool is_usable = older != nullptr; is_usable;) {
         if (older->can_serve(request)) co_return older;
-        is_usable = co_await extend_index(engine_, queue_, *older);
+        is_usable = co_await extend_index(*engine, queue_, *older);
         enforce_memory_limit();
     }
-    co_return co_await find(request, false);
+    co_return co_await find(*engine, request, false);
 }
 
 latest_reads::index_ptr latest_reads::find_extensible(const store::read_request& request) const {

@@ -6,8 +6,8 @@
 
 #include "hub/reads/read_queue.hpp"
 #include "hub/reads/row_cache.hpp"
+#include "hub/reads/single_flight.hpp"
 #include "hub/reads/table_index.hpp"
-#include "hub/running_reads.hpp"
 #include "store/engine.hpp"
 
 #include <boost/asio/awaitable.hpp>
@@ -27,16 +27,13 @@ class latest_reads {
 public:
     /// `offsets_max` limits the result of one step of a search.
     latest_reads(
-        store::engine& log,
-        read_queue& queue,
-        const hub_limits& limits,
-        std::size_t offsets_max = 131'072
+        read_queue& queue, const hub_limits& limits, std::size_t offsets_max = 131'072
     ) noexcept
-        : engine_(log), queue_(queue), limits_(limits), offsets_max_(offsets_max) {}
+        : queue_(queue), limits_(limits), offsets_max_(offsets_max) {}
 
     /// As engine::read, of the events that are their key's newest up to `request.through`. It omits
     /// those that compaction has replaced. With a key, it returns all events of that key, because
-    /// locate_table() starts such a read before the newest one. A conflated read ignores the key,
+    /// open_stream() starts such a read before the newest one. A conflated read ignores the key,
     /// and counts the events without a key as one key. If `keys` is not empty, it may omit the
     /// events of other keys. Throws store::error.
     boost::asio::awaitable<store::event_page> read(
@@ -48,26 +45,30 @@ public:
     search_and_read(store::read_request request, bool is_conflated, std::vector<std::string> keys);
 
     /// The first events that a conflated read() would return. The bounds are those of the search,
-    /// which can be an earlier one with this epoch. The caller holds a slot. Throws store::error.
+    /// which can be an earlier one with this epoch. Throws store::error.
     boost::asio::awaitable<store::latest_offsets>
-    conflated_offsets(store::read_request request, std::string epoch);
+    conflated_offsets(store::engine& engine, store::read_request request, std::string epoch);
 
 private:
     using index_ptr = std::shared_ptr<table_index>;
 
     [[nodiscard]] index_ptr recall(const store::read_request& request, bool is_conflated);
-    boost::asio::awaitable<index_ptr>
-    find(const store::read_request& request, bool is_conflated, std::vector<std::string> keys = {});
+    boost::asio::awaitable<index_ptr> find(
+        store::engine& engine,
+        const store::read_request& request,
+        bool is_conflated,
+        std::vector<std::string> keys = {}
+    );
     boost::asio::awaitable<index_ptr> shared_index(const store::read_request& request);
+    boost::asio::awaitable<index_ptr> extend_or_find(store::read_request request);
     [[nodiscard]] index_ptr find_extensible(const store::read_request& request) const;
     void enforce_memory_limit();
 
-    store::engine& engine_;
     read_queue& queue_;
     const hub_limits& limits_;
     std::size_t offsets_max_;
     std::list<index_ptr> kept_; // The one that was used last comes first.
-    running_reads searches_{queue_.shard_turn()};
+    single_flight<std::string, index_ptr> searches_{queue_.shard_turn(), queue_.jobs()};
     row_cache rows_{queue_};
 };
 

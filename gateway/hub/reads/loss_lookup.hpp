@@ -1,8 +1,9 @@
 #pragma once
 // Finds what a stream had lost before a read without a cursor began. The bounds alone cannot show
 // that: a stream that was deleted and created again has a horizon, and the repair of a capture
-// restores trimmed rows. The store is asked only about streams that have a horizon. Every call can
-// throw store::error. The hub owns it. Single thread.
+// restores trimmed rows. The store is asked only about streams that have a horizon. The caller
+// holds a slot of the read_queue. Every call can throw store::error. The hub owns it. Single
+// thread.
 
 #include "hub/hub_limits.hpp"
 #include "store/capture/status.hpp"

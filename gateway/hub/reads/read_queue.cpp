@@ -1,8 +1,9 @@
 #include "hub/reads/read_queue.hpp"
 
 #include "base/job_log.hpp"
+#include "base/nothrow.hpp"
 
-#include <boost/scope_exit.hpp>
+#include <boost/asio/steady_timer.hpp>
 
 #include <algorithm>
 #include <exception>
@@ -30,24 +31,29 @@ struct read_queue::pending_read {
     wakeup done;
 };
 
+struct read_queue::slot_waiter {
+    boost::asio::steady_timer timer;
+    slot granted = {};
+};
+
 read_queue::read_queue(store::engine& log, turn& owner, probes& counters, const hub_limits& limits)
     : engine_(log), turn_(owner), probes_(counters), limits_(limits),
       jobs_(owner, log::failed_jobs_of("hub")) {}
 
 boost::asio::awaitable<store::event_page>
 read_queue::read(store::read_request request, read_lane lane) {
-    lane_state& state = lanes_.at(static_cast<std::size_t>(lane));
-    if (!state.is_served && under_way_ < std::min(reads_before_batching, limits_.reads_max)) {
+    lane_state& state = state_of(lane);
+    if (!state.is_served && slots_in_use_ < std::min(reads_before_batching, limits_.reads_max)) {
         // On Postgres, a batch of one short page is cheaper than read(), which is planned each
         // time.
-        const slot mine = co_await take_slot();
+        const slot engine = co_await take_slot();
         std::vector<store::read_request> one(1, request);
-        auto pages = co_await engine_.read_many(std::move(one), request.bytes_max, deadline());
+        auto pages = co_await engine->read_many(std::move(one), request.bytes_max, deadline());
         co_return std::move(pages.at(0));
     }
     const auto mine = std::make_shared<pending_read>(std::move(request), turn_);
     state.waiting.push_back(mine);
-    if (!std::exchange(state.is_served, true)) jobs_.spawn("batch", serve(state));
+    if (!std::exchange(state.is_served, true)) jobs_.spawn("batch", serve(lane));
     co_await mine->done.wait();
     if (mine->fault) std::rethrow_exception(mine->fault);
     if (mine->page) co_return std::move(*mine->page);
@@ -55,8 +61,8 @@ read_queue::read(store::read_request request, read_lane lane) {
 }
 
 boost::asio::awaitable<store::event_page> read_queue::read_alone(store::read_request request) {
-    const slot mine = co_await take_slot();
-    co_return co_await engine_.read(std::move(request), deadline());
+    const slot engine = co_await take_slot();
+    co_return co_await engine->read(std::move(request), deadline());
 }
 
 boost::asio::awaitable<store::stream_bounds> read_queue::bounds(std::string stream) {
@@ -65,14 +71,18 @@ boost::asio::awaitable<store::stream_bounds> read_queue::bounds(std::string stre
     co_return std::move(page.bounds);
 }
 
-boost::asio::awaitable<void> read_queue::serve(lane_state& lane) {
-    while (!lane.waiting.empty())
-        co_await read_batch(lane);
-    lane.is_served = false;
+boost::asio::awaitable<void> read_queue::serve(read_lane lane) {
+    lane_state& state = state_of(lane);
+    while (!state.waiting.empty()) {
+        // The one batch of live events may exceed the limit, so that it never waits for clients.
+        slot engine = lane == read_lane::live ? occupy_slot() : slot();
+        if (!engine) engine = co_await take_slot();
+        co_await read_batch(state, *engine);
+    }
+    state.is_served = false;
 }
 
-boost::asio::awaitable<void> read_queue::read_batch(lane_state& lane) {
-    const slot mine = co_await take_slot();
+boost::asio::awaitable<void> read_queue::read_batch(lane_state& lane, store::engine& engine) {
     std::size_t count = std::min(lane.waiting.size(), batch_pages_max);
     std::vector<store::event_page> pages;
     std::exception_ptr fault;
@@ -82,7 +92,7 @@ boost::asio::awaitable<void> read_queue::read_batch(lane_state& lane) {
         for (std::size_t i = 0; i < count; ++i)
             requests.push_back(lane.waiting[i]->request);
         const std::size_t bytes_max = limits_.page_bytes_max * batch_full_pages_max;
-        pages = co_await engine_.read_many(std::move(requests), bytes_max, deadline());
+        pages = co_await engine.read_many(std::move(requests), bytes_max, deadline());
     } catch (const store::error& error) {
         // Any other error may concern a single stream, so each stream is then read separately.
         if (error.which() == store::errc::unavailable || error.which() == store::errc::busy)
@@ -91,8 +101,9 @@ boost::asio::awaitable<void> read_queue::read_batch(lane_state& lane) {
         fault = std::current_exception();
     }
     // After short pages, the requests that did not fit stay for the next batch. Full pages are
-    // faster on parallel connections.
-    if (pages.size() > 2 * batch_full_pages_max) count = pages.size();
+    // faster on parallel connections, unless live events would have to wait for those.
+    const bool must_not_wait = &lane == &state_of(read_lane::live) && !slot_waiters_.empty();
+    if (pages.size() > (must_not_wait ? 0 : 2 * batch_full_pages_max)) count = pages.size();
     for (std::size_t i = 0; i < count; ++i) {
         pending_read& next = *lane.waiting.front();
         if (i < pages.size()) next.page = std::move(pages[i]);
@@ -102,29 +113,33 @@ boost::asio::awaitable<void> read_queue::read_batch(lane_state& lane) {
     }
 }
 
-boost::asio::awaitable<read_queue::slot> read_queue::take_slot() {
-    while (under_way_ >= limits_.reads_max) {
-        wakeup free{turn_};
-        waiting_for_slot_.push_back(&free);
-        BOOST_SCOPE_EXIT_ALL(this, &free) {
-            std::erase(waiting_for_slot_, &free);
-        };
-        co_await free.wait();
-    }
-    ++under_way_;
+boost::asio::awaitable<read_queue::slot> read_queue::take_slot(store::deadline_t until) {
+    if (slots_in_use_ < limits_.reads_max) co_return occupy_slot();
+    slot_waiter waiter{boost::asio::steady_timer(turn_.loop(), until)};
+    const auto place = slot_waiters_.insert(slot_waiters_.end(), &waiter);
+    const auto outcome = co_await waiter.timer.async_wait(nothrow);
+    if (waiter.granted) co_return std::move(waiter.granted);
+    slot_waiters_.erase(place);
+    if (const auto cancelled = std::get<0>(outcome)) throw boost::system::system_error(cancelled);
+    throw store::error(store::errc::busy, "too many reads are waiting for the store");
+}
+
+read_queue::slot read_queue::occupy_slot() noexcept {
+    ++slots_in_use_;
     probes_.store_read();
-    co_return slot{this};
+    return {&engine_, {this}};
 }
 
-void read_queue::leave_slot() noexcept {
-    --under_way_;
-    if (waiting_for_slot_.empty()) return;
-    waiting_for_slot_.front()->notify();
-    waiting_for_slot_.pop_front();
+void read_queue::release_slot() noexcept {
+    if (--slots_in_use_ >= limits_.reads_max || slot_waiters_.empty()) return;
+    slot_waiters_.front()->granted = occupy_slot();
+    slot_waiters_.front()->timer.cancel();
+    slot_waiters_.pop_front();
 }
 
-store::deadline_t read_queue::deadline() const {
-    return std::chrono::steady_clock::now() + limits_.read_timeout;
+boost::asio::awaitable<void> read_queue::close() {
+    is_closing_ = true;
+    return jobs_.join();
 }
 
 } // namespace streamld

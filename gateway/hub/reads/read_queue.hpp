@@ -1,7 +1,7 @@
 #pragma once
-// Limits the number of one shard's concurrent reads of the store, and batches reads while the store
-// is busy. A read always begins after it was requested, and at once if the store is idle. Owned by
-// shared_reads. Single thread.
+// Limits the number of concurrent reads that one shard makes for its clients, and batches pages
+// while the store is busy. A read always begins after it was requested. Background services and
+// health checks use the engine directly, so they never wait here. Single thread.
 
 #include "base/nursery.hpp"
 #include "hub/hub_limits.hpp"
@@ -10,23 +10,38 @@
 
 #include <array>
 #include <deque>
-#include <memory>
-#include <vector>
 
 namespace streamld {
 
 /// Each lane has its own batches, so that a crowd of new subscribers does not delay live events.
 enum class read_lane { live, bounds, history };
 
+/// The coroutines throw store::error. Their caller must not hold a slot, or it could deadlock.
 class read_queue {
-    struct leave {
-        void operator()(read_queue* queue) const noexcept { queue->leave_slot(); }
+    struct releaser {
+        read_queue* queue;
+
+        void operator()(store::engine* /*engine*/) const noexcept { queue->release_slot(); }
     };
 
 public:
+    /// Access to the engine for one read at a time.
+    using slot = std::unique_ptr<store::engine, releaser>;
+
     read_queue(store::engine& log, turn& owner, probes& counters, const hub_limits& limits);
 
-    /// The caller must not hold a slot. Throws store::error.
+    /// Callers get their slots in the order of arrival. Throws errc::busy at `until`.
+    boost::asio::awaitable<slot> take_slot(store::deadline_t until = store::deadline_t::max());
+
+    /// Invokes `operation` with the engine, the arguments and `until`, while it holds a slot.
+    template <class Operation, class... Arguments>
+    std::invoke_result_t<Operation, store::engine&, Arguments..., store::deadline_t>
+    run(store::deadline_t until, Operation operation, Arguments... arguments) {
+        const slot engine = co_await take_slot(until);
+        auto result = std::invoke(operation, *engine, std::move(arguments)..., until);
+        co_return co_await std::move(result);
+    }
+
     boost::asio::awaitable<store::event_page> read(store::read_request request, read_lane lane);
 
     /// The same for a page that is probably full, and therefore gains nothing from a batch.
@@ -35,41 +50,42 @@ public:
     /// Also returns the head of a deleted stream.
     boost::asio::awaitable<store::stream_bounds> bounds(std::string stream);
 
-    /// The right to read, given back when it is destroyed.
-    using slot = std::unique_ptr<read_queue, leave>;
-    boost::asio::awaitable<slot> take_slot();
-
     /// The deadline of a read that begins now.
-    [[nodiscard]] store::deadline_t deadline() const;
+    [[nodiscard]] store::deadline_t deadline() const { return read_deadline(limits_); }
 
     [[nodiscard]] turn& shard_turn() const noexcept { return turn_; }
 
-    /// Tells searches of many steps to stop. Single reads still complete.
-    void begin_close() noexcept { is_closing_ = true; }
+    /// Owns the reads that belong to no single client.
+    [[nodiscard]] nursery& jobs() noexcept { return jobs_; }
 
     [[nodiscard]] bool is_closing() const noexcept { return is_closing_; }
 
-    boost::asio::awaitable<void> close() { return jobs_.join(); }
+    /// Waits for the jobs. One with many steps must check is_closing() between them.
+    boost::asio::awaitable<void> close();
 
 private:
     struct pending_read;
+    struct slot_waiter;
 
     struct lane_state {
         std::deque<std::shared_ptr<pending_read>> waiting;
         bool is_served = false;
     };
 
-    boost::asio::awaitable<void> serve(lane_state& lane);
-    boost::asio::awaitable<void> read_batch(lane_state& lane);
-    void leave_slot() noexcept;
+    lane_state& state_of(read_lane lane) { return lanes_.at(static_cast<std::size_t>(lane)); }
+
+    boost::asio::awaitable<void> serve(read_lane lane);
+    boost::asio::awaitable<void> read_batch(lane_state& lane, store::engine& engine);
+    [[nodiscard]] slot occupy_slot() noexcept;
+    void release_slot() noexcept;
 
     store::engine& engine_;
     turn& turn_;
     probes& probes_;
     const hub_limits& limits_;
     std::array<lane_state, 3> lanes_;
-    std::size_t under_way_ = 0;
-    std::deque<wakeup*> waiting_for_slot_;
+    std::size_t slots_in_use_ = 0;
+    std::list<slot_waiter*> slot_waiters_;
     bool is_closing_ = false;
     nursery jobs_;
 };

@@ -61,17 +61,24 @@ struct row_cache::read_plan {
 
 boost::asio::awaitable<store::event_page> row_cache::read(store::read_request request) {
     read_plan plan = plan_read(request);
-    for (int i = 0; i < running_reads::waits_max && !plan.missing.offsets.empty(); ++i) {
-        const auto fetched = fetches_.join(request.stream, plan.missing.offsets.front());
-        if (!fetched) break;
-        co_await fetched->wait();
+    fetched_rows page;
+    for (int joins = 0; joins < cache_fill_joins_max && !plan.missing.offsets.empty(); ++joins) {
+        const auto& missing = plan.missing.offsets;
+        const row_range range{request.stream, missing.front(), missing.back()};
+        const bool is_own = !fetches_.is_running(range);
+        auto fetching = fetches_.join_running(range, fetch(plan.missing));
+        page = co_await std::move(fetching);
+        if (is_own) break;
+        // Another reader's page has other rows and older bounds, but it has filled the cache.
+        page = nullptr;
         plan = plan_read(request);
     }
-    store::event_page page = co_await fetch(std::move(plan.missing));
-    if (plan.cached.empty()) co_return page;
-    if (has_same_rows(plan.sources.front()->page.bounds, page.bounds))
-        co_return merge_rows(plan.cached, page, request.bytes_max);
-    co_return co_await fetch(std::move(request));
+    if (!page) page = co_await fetch(std::move(plan.missing));
+    if (plan.cached.empty()) co_return std::move(*page);
+    if (has_same_rows(plan.sources.front()->page.bounds, page->bounds))
+        co_return merge_rows(plan.cached, *page, request.bytes_max);
+    page = co_await fetch(std::move(request));
+    co_return std::move(*page);
 }
 
 row_cache::read_plan row_cache::plan_read(const store::read_request& request) {
@@ -110,19 +117,16 @@ row_cache::read_plan row_cache::plan_read(const store::read_request& request) {
     return plan;
 }
 
-boost::asio::awaitable<store::event_page> row_cache::fetch(store::read_request request) {
+boost::asio::awaitable<row_cache::fetched_rows> row_cache::fetch(store::read_request request) {
     store::event_page page;
     if (request.offsets.empty()) {
         page.bounds = co_await queue_.bounds(request.stream);
         page.scanned = std::max(request.after, std::min(request.through, page.bounds.head));
-        co_return page;
+    } else {
+        page = co_await queue_.read_alone(request);
+        keep(request.stream, page);
     }
-    const running_reads::scope running(
-        fetches_, request.stream, request.offsets.front(), request.offsets.back()
-    );
-    page = co_await queue_.read_alone(request);
-    keep(request.stream, page);
-    co_return page;
+    co_return std::make_shared<store::event_page>(std::move(page));
 }
 
 void row_cache::keep(const std::string& stream, const store::event_page& page) {

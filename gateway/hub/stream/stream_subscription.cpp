@@ -1,5 +1,7 @@
 #include "hub/stream/stream_subscription.hpp"
 
+#include "store/common/copy_marks.hpp"
+
 #include <algorithm>
 #include <utility>
 
@@ -37,7 +39,7 @@ next_item stream_subscription::find_next() const noexcept {
     // The tail can still have trimmed events, which a page must not return.
     if (kind_ == read_kind::page)
         return is_page_complete() ? next_item::end_of_range : next_item::stored;
-    if (tail_->is_abandoned()) return next_item::in_doubt;
+    if (!tail_->is_valid()) return next_item::in_doubt;
 
     const tail_view tail = tail_->view();
     if (!tail.is_placed || cursor_.is_among_latest()) return next_item::stored;
@@ -61,15 +63,15 @@ bool stream_subscription::is_page_complete() const noexcept {
 }
 
 [[gnu::flatten]] void stream_subscription::send_cached() {
-    const auto [block, from] =
-        tail_->format().view ? tail_->find_after(position()) : tail_->find(position() + 1);
+    const auto [block, from] = tail_->find_after(position());
     if (block == nullptr || (*block)->sequence(from) > through())
         return skip_to(std::min(tail_->view().last, through()));
     const auto noticed = (*block)->noticed_at();
     send_frames(*block, from);
     if (noticed != std::chrono::steady_clock::time_point{})
         hub_.shard_probes().reached_the_wire(hub_.shard_turn().now() - noticed);
-    hub_.release_delivered(*tail_, position());
+    // Per-user streams would otherwise fill the cache with frames that nobody reads again.
+    if (tail_.use_count() == 1 && position() >= tail_->view().last) tail_->drop_frames();
 }
 
 boost::asio::awaitable<std::optional<read_signal>> stream_subscription::send_stored() {
@@ -80,20 +82,20 @@ boost::asio::awaitable<std::optional<read_signal>> stream_subscription::send_sto
     // A reader that started before its stream existed has the epoch of the frames that it passed.
     if (epoch_.empty() && position() != start_) epoch_ = tail_->bounds.epoch;
     // A new tail may have another epoch, so the reader joins it only if the page shows no gap.
-    tail_lease new_tail;
-    if (tail_->is_abandoned()) new_tail = hub_.attach(name(), tail_->format());
+    tail_ptr new_tail;
+    if (!tail_->is_valid()) new_tail = hub_.tails.attach(name(), tail_->format());
     stream_tail& tail = new_tail ? *new_tail : *tail_;
     const offset_t round_end = round_ ? round_->end() : 0;
-    const page_ptr page = co_await hub_.catch_up(tail, cursor_, key_, round_end);
+    page_request wanted = next_page(tail, cursor_, key_, round_end);
+    const page_ptr page = co_await hub_.follower.catch_up(tail, std::move(wanted));
 
     const store::verdict gap = store::judge_read(reader(), page->bounds).gap;
     if (gap == store::verdict::foreign) {
         // A shared page may have been read before this reader's epoch began.
-        const store::stream_bounds current = co_await hub_.look(name());
+        const store::stream_bounds current = co_await hub_.reads.bounds(name());
         if (current.epoch == epoch_) co_return std::nullopt;
-        const offset_t known = std::max(position(), cursor_.latest_through());
-        const std::string continued = co_await hub_.continued_epoch(name(), epoch_, known);
-        if (std::exchange(epoch_, continued) != continued) co_return std::nullopt;
+        const bool is_adopted = co_await adopt_copy_epoch();
+        if (is_adopted) co_return std::nullopt;
     }
     if (!may_send()) co_return std::nullopt;
     if (gap != store::verdict::resolvable) co_return stream_gap(name(), gap, page->bounds);
@@ -108,6 +110,20 @@ boost::asio::awaitable<std::optional<read_signal>> stream_subscription::send_sto
     if (round_end > page->bounds.head) *round_ = conflation_round(page->bounds.head);
     send_page(*page);
     co_return std::nullopt;
+}
+
+/// A mirror's copy can get a new epoch and keep its events. Its readers then continue in that
+/// epoch.
+boost::asio::awaitable<bool> stream_subscription::adopt_copy_epoch() {
+    if (!hub_.limits().mirrored.has(name())) co_return false;
+    const std::vector<std::string> names(1, store::previous_epoch_attribute);
+    const read_queue::slot engine = co_await hub_.queue.take_slot();
+    const auto copy = co_await engine->describe(name(), names, hub_.queue.deadline());
+    const auto record = copy.attributes.find(store::previous_epoch_attribute);
+    const offset_t known = std::max(position(), cursor_.latest_through());
+    if (record == copy.attributes.end() || !store::is_shared_history(record->second, epoch_, known))
+        co_return false;
+    co_return std::exchange(epoch_, copy.info.bounds.epoch) != copy.info.bounds.epoch;
 }
 
 store::reader_state stream_subscription::reader() const noexcept {
@@ -174,7 +190,7 @@ read_signal stream_subscription::signal_at_cursor(signal_kind kind) const {
 }
 
 boost::asio::awaitable<std::int64_t> stream_subscription::read_head() {
-    const store::stream_bounds current = co_await hub_.look(name());
+    const store::stream_bounds current = co_await hub_.reads.bounds(name());
     co_return current.head;
 }
 

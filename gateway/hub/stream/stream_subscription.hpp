@@ -2,6 +2,7 @@
 // Supplies the events of one stream to the delivery loop (subscription.hpp). Its cache is the
 // stream's tail, and its cursor is a sequence number. Single thread.
 
+#include "hub/stream/stream_start.hpp"
 #include "hub/subscription.hpp"
 
 namespace streamld {
@@ -30,7 +31,7 @@ public:
     [[nodiscard]] offset_t through() const noexcept { return cursor_.through(); }
 
     /// The stream's bounds as far as this shard knows them.
-    [[nodiscard]] store::stream_bounds bounds() const { return hub::known_bounds(*tail_); }
+    [[nodiscard]] store::stream_bounds bounds() const { return tail_->known_bounds(); }
 
 private:
     [[nodiscard]] source_state poll() override;
@@ -42,7 +43,7 @@ private:
 
     [[nodiscard]] conflation_timer& timer() const noexcept override { return *tail_->timer; }
 
-    [[nodiscard]] bool reads_stale_stream() const override { return hub_.is_stale(name()); }
+    [[nodiscard]] bool reads_stale_stream() const override { return hub_.stale.has(name()); }
 
     [[nodiscard]] read_signal signal_at_cursor(signal_kind kind) const override;
     boost::asio::awaitable<std::int64_t> read_head() override;
@@ -51,11 +52,12 @@ private:
     [[nodiscard]] next_item find_next() const noexcept;
     [[nodiscard]] bool is_page_complete() const noexcept;
     [[nodiscard]] store::reader_state reader() const noexcept;
+    boost::asio::awaitable<bool> adopt_copy_epoch();
     void send_page(const frame_page& page);
     void send_frames(const block_ptr& block, std::size_t from);
     void skip_to(offset_t target);
 
-    tail_lease tail_;
+    tail_ptr tail_;
     cursor cursor_;
     std::string key_;   // If it is not empty, only the events with this key match.
     std::string epoch_; // Empty until the stream exists.

@@ -6,28 +6,17 @@
 
 namespace streamld {
 
-stream_tail::stream_tail(std::string stream, tail_format format)
+stream_tail::stream_tail(std::string stream, tail_format format, frame_cache& cache)
     : stream_(std::move(stream)), format_(std::move(format)),
-      filter_(format_.view ? std::make_unique<event_filter>() : nullptr) {}
-
-stream_tail::~stream_tail() {
-    BOOST_ASSERT(subscribers.size() == 0);
-}
+      filter_(format_.view ? std::make_unique<event_filter>() : nullptr), blocks_(cache) {}
 
 tail_change stream_tail::place(offset_t head) {
-    if (!is_placed_) {
-        is_placed_ = true;
-        last_ = dropped_through_ = head;
-        return tail_change::extended;
-    }
+    if (!is_placed_) restart(head);
     return head > last_ ? tail_change::hole : tail_change::known;
 }
 
 tail_change stream_tail::extend(block_ptr block, filter_batch* events) {
-    if (!is_placed_) {
-        is_placed_ = true;
-        last_ = dropped_through_ = block->first() - 1;
-    }
+    if (!is_placed_) restart(block->first() - 1);
     if (block->last() <= last_) return tail_change::known;
     if (block->first() > last_ + 1) return tail_change::hole;
     if (block->first() <= last_ && !filter_) return tail_change::hole;
@@ -36,14 +25,13 @@ tail_change stream_tail::extend(block_ptr block, filter_batch* events) {
     if (filter_) block = apply_view(*block, *events, previous_last);
     if (!block) return tail_change::extended;
     last_frame_ = block->last();
-    memory_ += block->memory();
     blocks_.push_back(std::move(block));
     return tail_change::extended;
 }
 
 block_ptr stream_tail::apply_view(const frame_block& stored, filter_batch& events, offset_t after) {
     if (timer) {
-        dropped_through_ = last_;
+        blocks_.reset(last_);
         timer->set_newest(last_);
         return nullptr;
     }
@@ -60,67 +48,40 @@ block_ptr stream_tail::apply_view(const frame_block& stored, filter_batch& event
 
 bool stream_tail::prepend(block_ptr block) {
     if (!is_placed_ || block->last() + 1 != view().first) return false;
-    memory_ += block->memory();
     blocks_.push_front(std::move(block));
     return true;
 }
 
-std::size_t stream_tail::drop_oldest() {
-    const std::size_t freed = blocks_.front()->memory();
-    dropped_through_ = blocks_.front()->last();
-    blocks_.pop_front();
-    memory_ -= freed;
-    return freed;
-}
-
-std::size_t stream_tail::expire() {
-    std::size_t freed = 0;
-    while (has_blocks() && blocks_.front()->last() <= expires_through_)
-        freed += drop_oldest();
-    expires_through_ = last_;
-    return freed;
-}
-
 void stream_tail::restart(offset_t head) {
-    blocks_.clear();
-    memory_ = 0;
+    blocks_.reset(head);
     if (filter_) filter_->reset();
-    last_ = dropped_through_ = head;
+    last_ = head;
     is_placed_ = true;
 }
 
-void stream_tail::abandon() noexcept {
+void stream_tail::invalidate() noexcept {
     subscribers.flush(); // A deletion must not overtake the last events.
     restart(0);
-    is_placed_ = false;
-    is_abandoned_ = true;
+    is_placed_ = is_valid_ = false;
     notify_all();
 }
 
-std::pair<const block_ptr*, std::size_t> stream_tail::find(offset_t sequence) const noexcept {
-    // Most readers are near the end. The deque's back() is much slower than rbegin().
-    const block_ptr& newest = *blocks_.rbegin();
-    if (newest->first() <= sequence)
-        return {&newest, static_cast<std::size_t>(sequence - newest->first())};
-    const auto behind = std::upper_bound(
-        blocks_.begin(),
-        blocks_.end(),
-        sequence,
-        [](offset_t wanted, const block_ptr& block) { return wanted < block->first(); }
-    );
-    const block_ptr& block = *std::prev(behind);
-    return {&block, static_cast<std::size_t>(sequence - block->first())};
+store::stream_bounds stream_tail::known_bounds() const {
+    store::stream_bounds known = bounds;
+    if (known.exists) known.head = std::max(known.head, last_);
+    return known;
 }
 
-std::pair<const block_ptr*, std::size_t> stream_tail::find_after(offset_t position) const noexcept {
-    if (blocks_.empty() || (*blocks_.rbegin())->last() <= position) return {};
-    const block_ptr& newest = *blocks_.rbegin();
-    if (newest->first() == position + 1) return {&newest, 0};
-    const block_ptr& block = *std::ranges::upper_bound(blocks_, position, {}, &frame_block::last);
+std::pair<const block_ptr*, std::size_t> stream_tail::find_after(offset_t position) const {
+    const block_ptr* block = blocks_.newest();
+    if (filter_ && (block == nullptr || last_frame_ <= position)) return {};
+    // Most readers need the newest block.
+    if ((*block)->first() > position + 1) block = &blocks_.find_after(position);
+    if (!filter_) return {block, static_cast<std::size_t>(position + 1 - (*block)->first())};
     std::size_t index = 0;
-    while (block->sequence(index) <= position)
+    while ((*block)->sequence(index) <= position)
         ++index;
-    return {&block, index};
+    return {block, index};
 }
 
 void stream_tail::notify_extended(offset_t previous_last) noexcept {

@@ -22,6 +22,8 @@ hub_limits choose_limits(choices& how) {
     limits.page_events_max = page_events[how.below(4)];
     limits.reads_max = reads[how.below(4)];
     if (how.is_one_in(4)) limits.page_bytes_max = 16;
+    constexpr std::size_t backlog_pages[] = {16, 16, 2, 1};
+    limits.backlog_pages_max = backlog_pages[how.below(4)];
     limits.read_timeout = store_timeout;
     limits.outage_patience = std::chrono::seconds(1);
     return limits;
@@ -32,11 +34,9 @@ hub_limits choose_limits(choices& how) {
 shard::shard(shard_links& links, const hub_limits& limits, std::string called)
     : name(std::move(called)), engine(links.engine), work(loop.get_executor()),
       shard_hub(engine, links.all_shards, shard_turn, counters, limits),
-      feeds(shard_hub, engine, links.journal),
+      feeds(shard_hub, links.journal),
       publishes(engine, counters, links.waiting, links.is_draining, store_timeout),
-      sessions(shard_turn, log::failed_jobs_of("simulation")) {
-    shard_hub.join_fanout();
-}
+      sessions(shard_turn, log::failed_jobs_of("simulation")) {}
 
 gateway::gateway(trace& seen, store::engine& log, choices limits) : trace_(seen), links_{log} {
     links_.waiting.most = waiting_publishes_max;
@@ -53,13 +53,15 @@ bool gateway::has_sessions() const {
 }
 
 bool gateway::run_one(std::size_t which) {
+    if (which % 2 == 0 && links_.journal.loop().poll_one() > 0) return true;
     shard& one = shard_at(which);
     return has_run(one, one.loop.poll_one());
 }
 
 bool gateway::run_all(std::size_t which) {
     shard& one = shard_at(which);
-    return has_run(one, one.loop.poll());
+    const bool has_followed = links_.journal.loop().poll() > 0;
+    return has_run(one, one.loop.poll()) || has_followed;
 }
 
 bool gateway::run_shards() {

@@ -51,7 +51,8 @@ public:
 
     [[nodiscard]] bool has_sessions() const;
 
-    /// These run handlers that are ready. False if there was none.
+    /// These run handlers that are ready, also those of the journal's follower. False if there was
+    /// none.
     bool run_one(std::size_t which);
     bool run_all(std::size_t which);
     bool run_shards();

@@ -280,6 +280,8 @@ bool world::restart(bool cuts_off) {
     wait_for_sessions("ends: a session outlasts the drain");
     gateway_->close_hubs();
     wait_for_sessions("ends: a hub does not close");
+    advance_clock(longest_pause); // The journal's follower may be waiting to retry.
+    settle();
     gateway_->check_nothing_is_left();
     notices_.clear();
     gateway_.emplace(trace_, engine_, limits_);

@@ -40,7 +40,7 @@ void staleness_checker::check_signal(bool is_stale) {
     );
     for (const std::size_t period : std::exchange(reported_periods_, {}))
         check_has_repair(ledger_.stale_periods().at(period));
-    for (const store::capture_status& capture : hub_.captures())
+    for (const store::capture_status& capture : *hub_.stale.captures())
         if (concerns_reader(capture)) reported_periods_.push_back(std::stoul(capture.table));
     require(reported_periods_.empty() != is_stale, "stale: a false signal", names_.text);
 }

@@ -25,7 +25,7 @@ boost::asio::awaitable<ending> stream_reader::subscribe(shard& at, choices how) 
     if (how.is_one_in(4)) format.how = framing::sse;
     if (asked == form::range && how.is_one_in(2)) asked = form::latest_range;
     // The transport reports the staleness at the start, or leaves it to the subscription.
-    const bool starts_stale = format.how == framing::sse && at.shard_hub.is_stale(stream_);
+    const bool starts_stale = format.how == framing::sse && at.shard_hub.stale.has(stream_);
     opening found = co_await open(at, asked, format);
     found.notice.add_if(starts_stale, omission::stale);
     if (found.gap) {
@@ -66,7 +66,7 @@ boost::asio::awaitable<opening> stream_reader::open(shard& at, form asked, wire_
         request.latest_through = account_.place().latest_through;
         request.allows_lost_rows = account_.allows_lost_rows();
     }
-    opening found = co_await at.shard_hub.open(request);
+    opening found = co_await open_stream(at.shard_hub, request);
     if (has_fixed_end(request.kind) && !found.bounds.exists)
         throw store::error(store::errc::unknown_stream);
     co_return found;

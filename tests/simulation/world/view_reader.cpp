@@ -49,7 +49,7 @@ boost::asio::awaitable<ending> stream_view_reader::subscribe(shard& at, choices 
         .key = view_.only_key(),
         .format = format,
         .latest_through = epoch_.empty() ? store::offset_max : latest_through_};
-    opening found = co_await at.shard_hub.open(request);
+    opening found = co_await open_stream(at.shard_hub, request);
     if (found.gap) {
         signal(*found.gap);
         co_return ending::gap;

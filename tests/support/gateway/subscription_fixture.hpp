@@ -95,9 +95,7 @@ struct subscription_fixture {
     std::deque<reading> readers;
 
     explicit subscription_fixture(hub_limits limits = small_pages())
-        : hub(engine, group, shard.shard_turn, shard.counters, limits) {
-        hub.join_fanout();
-    }
+        : hub(engine, group, shard.shard_turn, shard.counters, limits) {}
 
     ~subscription_fixture() {
         engine.let_go();
@@ -139,7 +137,7 @@ struct subscription_fixture {
         request.stream = "s";
         request.start = std::move(at);
         try {
-            one.found = co_await hub.open(request);
+            one.found = co_await open_stream(hub, request);
         } catch (const store::error& error) {
             one.fault = error.code().message();
         }

@@ -36,7 +36,7 @@ struct fanout_fixture : streamld::tests::subscription_fixture {
     static std::vector<std::size_t> block_sizes(const streamld::stream_tail& tail) {
         std::vector<std::size_t> sizes;
         for (auto next = tail.view().first; next <= tail.view().last;) {
-            const auto& block = **tail.find(next).first;
+            const auto& block = **tail.find_after(next - 1).first;
             BOOST_TEST(block.stream() == tail.stream());
             BOOST_CHECK(block.format() == tail.format().input());
             sizes.push_back(block.size());
@@ -53,9 +53,9 @@ BOOST_FIXTURE_TEST_SUITE(hub_fanout, fanout_fixture)
 using sizes = std::vector<std::size_t>;
 
 BOOST_AUTO_TEST_CASE(each_commit_gives_one_block_per_stream_and_format) {
-    const auto a = hub.attach("a", {});
-    const auto a_sse = hub.attach("a", streamld::wire_format{streamld::framing::sse});
-    const auto b = hub.attach("b", {});
+    const auto a = hub.tails.attach("a", {});
+    const auto a_sse = hub.tails.attach("a", streamld::wire_format{streamld::framing::sse});
+    const auto b = hub.tails.attach("b", {});
 
     for (const auto* const streams : {"abxaab", "a", "xba", "xx", "bbaba"})
         commit_to(streams);
@@ -66,7 +66,7 @@ BOOST_AUTO_TEST_CASE(each_commit_gives_one_block_per_stream_and_format) {
 }
 
 BOOST_AUTO_TEST_CASE(a_large_commit_is_split_into_blocks) {
-    const auto a = hub.attach("a", {});
+    const auto a = hub.tails.attach("a", {});
     events.front().payload.assign(60'000, 'x');
 
     commit_to("aaaaa");
@@ -75,13 +75,13 @@ BOOST_AUTO_TEST_CASE(a_large_commit_is_split_into_blocks) {
 }
 
 BOOST_AUTO_TEST_CASE(a_tail_can_leave_while_its_block_is_posted) {
-    auto a = hub.attach("a", {});
+    auto a = hub.tails.attach("a", {});
     group.committed(appends_to("a"));
     a = {};
     commit_to("a");
     BOOST_TEST(!group.is_followed("a"));
 
-    a = hub.attach("a", {});
+    a = hub.tails.attach("a", {});
     commit_to("a");
 
     BOOST_TEST(a->view().first == 3);
@@ -104,11 +104,11 @@ BOOST_AUTO_TEST_CASE(a_new_epoch_starts_a_new_block) {
 }
 
 BOOST_AUTO_TEST_CASE(only_small_blocks_are_kept_until_the_next_commit) {
-    const auto a = hub.attach("a", {});
+    const auto a = hub.tails.attach("a", {});
     const auto deliver = [&] {
         commit_to("a");
-        std::weak_ptr block = *a->find(heads["a"]).first;
-        hub.release_delivered(*a, heads["a"]);
+        std::weak_ptr block = *a->find_after(heads["a"] - 1).first;
+        a->drop_frames();
         return block;
     };
     const auto small = deliver();

@@ -20,7 +20,10 @@ struct keyed_log {
     streamld::read_queue queue{*engine, shard.shard_turn, shard.counters, limits};
     std::vector<store::offset_t> got;
 
-    ~keyed_log() { shard.run(engine->close()); }
+    ~keyed_log() {
+        shard.run(queue.close());
+        shard.run(engine->close());
+    }
 
     /// An event for each letter, which is its key; a dot has none.
     awaitable<void> publish(std::string keys) {
@@ -54,7 +57,7 @@ BOOST_AUTO_TEST_CASE(findings_and_pages_of_any_size_join_without_a_seam) {
     const std::vector<store::offset_t> newest{2, 3, 5, 6, 8, 9};
 
     for (std::size_t found_at_once = 1; found_at_once <= 7; ++found_at_once) {
-        streamld::latest_reads reads{*engine, queue, limits, found_at_once};
+        streamld::latest_reads reads{queue, limits, found_at_once};
         for (std::size_t size = 1; size <= 7; ++size) {
             shard.run(read_all(reads, {.stream = "s", .through = 11, .events_max = size}));
             BOOST_TEST(got == newest, boost::test_tools::per_element());
@@ -66,7 +69,7 @@ BOOST_AUTO_TEST_CASE(findings_and_pages_of_any_size_join_without_a_seam) {
 
 BOOST_AUTO_TEST_CASE(conflated_pages_continue_one_search_although_the_head_moves) {
     shard.run(publish("abcdef"));
-    streamld::latest_reads reads{*engine, queue, limits};
+    streamld::latest_reads reads{queue, limits};
     const auto page_after = [&](store::offset_t after) {
         const store::read_request request{.stream = "s", .after = after, .events_max = 2};
         std::string keys;
@@ -89,7 +92,7 @@ BOOST_AUTO_TEST_CASE(conflated_pages_continue_one_search_although_the_head_moves
 BOOST_AUTO_TEST_CASE(an_extended_index_gives_the_table_as_of_each_head) {
     const std::string keys = "abcdefgha.ziaabz";
     shard.run(publish(keys));
-    streamld::latest_reads reads{*engine, queue, limits};
+    streamld::latest_reads reads{queue, limits};
 
     for (const store::offset_t head : {8, 9, 16, 13, 14, 8, 11}) {
         std::vector<store::offset_t> newest;
@@ -103,7 +106,7 @@ BOOST_AUTO_TEST_CASE(an_extended_index_gives_the_table_as_of_each_head) {
 
 BOOST_AUTO_TEST_CASE(cached_rows_do_not_outlive_a_trim_that_nobody_reported) {
     shard.run(publish("abcdefc"));
-    streamld::latest_reads reads{*engine, queue, limits};
+    streamld::latest_reads reads{queue, limits};
     const auto read_after = [&](const store::trim_request& request) {
         const auto trim = [&]() -> awaitable<void> { co_await engine->trim(request, deadline); };
         shard.run(trim());

@@ -20,7 +20,8 @@ struct reads_fixture {
     streamld::tests::shard_loop shard;
     streamld::tests::scripted_engine engine{shard.shard_turn};
     hub_limits limits;
-    shared_reads reads{engine, shard.shard_turn, shard.counters, limits};
+    streamld::read_queue queue{engine, shard.shard_turn, shard.counters, limits};
+    shared_reads reads{queue, limits};
     std::vector<page_ptr> pages;
     std::vector<offset_t> heads;
 
@@ -32,7 +33,7 @@ struct reads_fixture {
 
     ~reads_fixture() {
         engine.let_go();
-        shard.run(reads.close());
+        shard.run(queue.close());
     }
 
     void ask_for_page(offset_t after) { shard.children.spawn("page", take_page(after)); }
@@ -43,7 +44,7 @@ struct reads_fixture {
         page_request wanted;
         wanted.stream = "s";
         wanted.after = after;
-        const page_ptr page = co_await reads.page(std::move(wanted));
+        const page_ptr page = co_await reads.page(wanted);
         pages.push_back(page);
     }
 

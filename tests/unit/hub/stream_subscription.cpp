@@ -22,7 +22,7 @@ struct advanced_fixture : subscription_fixture {
         at.kind = streamld::store::start_kind::after;
         at.value = after;
         const streamld::open_request request{"s", std::move(at)};
-        one.found = co_await hub.open(request);
+        one.found = co_await open_stream(hub, request);
         one.from.emplace(hub, std::move(*one.found), one.to, streamld::transport::websocket);
     }
 
@@ -239,7 +239,7 @@ BOOST_FIXTURE_TEST_CASE(trimmed_while_it_lagged_it_is_told_once, small_tails_fix
         commit(1);
     shard.settle();
     engine.logs["s"].horizon = 30;
-    hub.take_horizon("s", 30);
+    hub.follower.on_trim("s", 30);
     slow.to.is_slow = false;
     slow.to.resume();
 
@@ -394,12 +394,11 @@ BOOST_AUTO_TEST_CASE(tails_stay_within_the_total_of_bytes) {
     limits.tail_bytes_max = 20'000;
     streamld::fanout other_group{&streamld::tests::ignore_trouble};
     streamld::hub tight{engine, other_group, shard.shard_turn, shard.counters, limits};
-    tight.join_fanout();
     {
         opening found;
         const auto open = [&]() -> boost::asio::awaitable<void> {
             const streamld::open_request live{"s"};
-            found = co_await tight.open(live);
+            found = co_await open_stream(tight, live);
         };
         shard.run(open());
         for (offset_t offset = 1; offset <= 200; ++offset) {
@@ -409,8 +408,8 @@ BOOST_AUTO_TEST_CASE(tails_stay_within_the_total_of_bytes) {
             const std::string payload(500, '1');
             event.payload = payload;
             builder.add(event);
-            tight.take_block(builder.finish({}));
-            BOOST_TEST(found.tail->memory() <= limits.tail_bytes_max);
+            tight.follower.on_commit(builder.finish({}));
+            BOOST_TEST(shard.counters.tail_bytes.load() <= limits.tail_bytes_max);
         }
         BOOST_TEST(found.tail->view().last == 200);
         BOOST_TEST(found.tail->view().first > 100);

@@ -23,7 +23,8 @@ block_ptr block_of(offset_t first, offset_t last) {
 }
 
 struct fixture {
-    stream_tail tail{"s", wire_format{}};
+    streamld::frame_cache cache{1 << 20};
+    stream_tail tail{"s", wire_format{}, cache};
 };
 
 } // namespace
@@ -75,22 +76,18 @@ BOOST_AUTO_TEST_CASE(a_sequence_is_found_in_its_block) {
     tail.extend(block_of(21, 30));
 
     for (const offset_t wanted : {10, 15, 19, 20, 21, 30}) {
-        const auto [block, index] = tail.find(wanted);
+        const auto [block, index] = tail.find_after(wanted - 1);
         BOOST_TEST((*block)->sequence(index) == wanted);
     }
 }
 
-BOOST_AUTO_TEST_CASE(dropping_the_oldest_gives_its_memory_back) {
+BOOST_AUTO_TEST_CASE(an_eviction_moves_the_start_of_the_tail) {
     tail.extend(block_of(1, 100));
     tail.extend(block_of(101, 101));
-    const std::size_t before = tail.memory();
 
-    const std::size_t freed = tail.drop_oldest();
-
-    BOOST_TEST(tail.memory() == before - freed);
+    cache.evict_to(block_of(101, 101)->memory());
     BOOST_TEST(tail.view().first == 101);
-    tail.drop_oldest();
-    BOOST_TEST(tail.memory() == 0U);
+    cache.evict_to(0);
     BOOST_TEST(tail.view().first == 102);
     BOOST_TEST(tail.view().last == 101);
 }
