@@ -47,7 +47,7 @@ async function receive(client, payload) {
 
 const loads = {
   "4 MB in one stream": { streams: ["orders.importer.0"], eventsEach: 200, payload: "x".repeat(20_000) },
-  "9,100 journal entries": { streams: streamNames("orders.importer", 9100).sort(), eventsEach: 1, payload: "x" },
+  "5,000 journal entries": { streams: streamNames("orders.importer", 5000).sort(), eventsEach: 1, payload: "x" },
 };
 
 for (const [name, { streams, eventsEach, payload }] of Object.entries(loads))

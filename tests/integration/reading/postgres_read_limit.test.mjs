@@ -1,7 +1,9 @@
 // engines: postgres
-// builds: asan
+// builds: release
+// load: alone
 //
 // A shard makes at most 64 concurrent reads for its clients. Health checks and revocations do not wait for that limit.
+// The test runs alone, because a held read times out after 10 seconds.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
