@@ -60,8 +60,6 @@ MUTATIONS = [
              "if (stream.empty())", "if (false)"),
     Mutation("shard-loses-rounds", "pattern/journal_follower.cpp",
              "merged.from = state.queue.back()->from;", ""),
-    Mutation("old-page-joined", "pattern/pattern_feeds.cpp",
-             "slices_.join_next(", "slices_.join_running("),
     Mutation("feed-joined-early", "pattern/pattern_subscription.cpp",
              "may_join_feed_ = page.reaches_head && is_caught_up();", "may_join_feed_ = is_caught_up();"),
     Mutation("grant-skips-items", "pattern/pattern_subscription.cpp",

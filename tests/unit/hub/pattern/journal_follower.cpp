@@ -14,6 +14,7 @@ struct journal_engine final : tests::partial_engine {
     std::map<std::string, std::deque<std::string>> payloads;
     std::map<std::string, int> events_read;
     int journal_reads = 0;
+    std::function<void()> during_next_read;
 
     awaitable<store::journal_page>
     read_journal(store::journal_request request, deadline_t) override {
@@ -30,6 +31,7 @@ struct journal_engine final : tests::partial_engine {
     }
 
     awaitable<store::event_page> read(store::read_request request, deadline_t) override {
+        if (during_next_read) std::exchange(during_next_read, {})();
         const auto& stored = payloads.at(request.stream);
         store::event_page page{{true, only_epoch, std::ssize(stored)}, request.after};
         while (page.scanned < request.through && page.events.size() < request.events_max) {
@@ -250,6 +252,33 @@ BOOST_AUTO_TEST_CASE(a_removal_is_repeated_only_if_its_own_stream_had_unread_eve
     client.source->set_grant({"t.a"});
     publish("t.a", "0");
     BOOST_TEST(client.sequences == (std::vector<offset_t>{1, 4}));
+}
+
+// An older page could lack the signal for a trim that the second reader has already passed.
+BOOST_AUTO_TEST_CASE(a_reader_never_gets_a_page_whose_read_began_before_it_asked) {
+    std::vector<std::size_t> sizes;
+    pattern_opening start;
+    const auto open = [&]() -> boost::asio::awaitable<void> {
+        const feed_key key{name_pattern::of("t.*")};
+        const pattern_start at_head;
+        start = co_await first.feeds.open(key, at_head);
+    };
+    const auto read = [&]() -> boost::asio::awaitable<void> {
+        auto reading = first.feeds.catch_up(start.feed, start.from, store::offset_max, {}, false);
+        const feed_page page = co_await std::move(reading);
+        sizes.push_back(page.block->items().size());
+    };
+    first.runner.children.spawn("open", open());
+    settle();
+    publish("t.a");
+    engine.during_next_read = [&] {
+        commit("t.a");
+        first.runner.children.spawn("second reader", read());
+    };
+    first.runner.children.spawn("first reader", read());
+    settle();
+
+    BOOST_TEST(sizes == (std::vector<std::size_t>{1, 2}));
 }
 
 BOOST_AUTO_TEST_SUITE_END()
