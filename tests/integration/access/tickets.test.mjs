@@ -292,8 +292,10 @@ test("a caller who asks for very many tickets does not take those of others", as
   );
   const request = `POST /tickets HTTP/1.1\r\nHost: localhost\r\nAuthorization: Bearer ${tokenOf("nobody")}\r\nContent-Length: 0\r\n\r\n`;
 
-  for (let i = 0; i < 100; i += 1) connection.write(request.repeat(1010));
-  await until(() => answers > 100_000, "an answer to each");
+  // With ThreadSanitizer, the gateway issues only about a thousand tickets per second.
+  const thousands = process.env.STREAMLD_SANITIZE === "thread" ? 5 : 100;
+  for (let i = 0; i < thousands; i += 1) connection.write(request.repeat(1010));
+  await until(() => answers > thousands * 1000, "an answer to each");
 
   await withSse(gateway, path, { headers: { "last-event-id": "0" } }, async ({ status }) => assert.equal(status, 200));
 });
