@@ -1,6 +1,6 @@
 #pragma once
 // The journal (store/journal.hpp): publishers only queue their entries, so a reader first has
-// positions given to those that have committed. See sql/schema.sql. The engine's loop.
+// positions given to those that have committed. See sql/tables.sql. The engine's loop.
 
 #include "store/postgres/caller_lane.hpp"
 #include "store/postgres/restore_detector.hpp"

@@ -24,8 +24,7 @@ constexpr std::chrono::milliseconds failed_check_pause{10'000};
 
 // NOTIFY locks "database 0". streamld.publish_event() tests the advisory lock.
 constexpr const char* lock_if_contended = R"(
-SELECT CASE WHEN count(*) >= 3 AND NOT EXISTS (TABLE old_function)
-    THEN pg_try_advisory_xact_lock(1400130628, -5) ELSE false END
+SELECT CASE WHEN count(*) >= 3 THEN pg_try_advisory_xact_lock(1400130628, -5) ELSE false END
 FROM pg_locks
 WHERE NOT granted AND locktype = 'object' AND classid = 'pg_database'::regclass AND objid = 0)";
 
@@ -77,10 +76,7 @@ boost::asio::awaitable<bool> notification_relay::relay_if_contended() {
     const lease db = co_await background_.acquire(deadline);
     std::vector<query> statements;
     statements.emplace_back(queries::begin);
-    statements.emplace_back(
-        std::string("WITH old_function AS (") + queries::find_old_publish_function + ")" +
-        lock_if_contended
-    );
+    statements.emplace_back(lock_if_contended);
     statements.emplace_back(limit_relay_time);
     const auto results = co_await db->exchange(std::move(statements), deadline);
     const bool has_lock = results.at(1).boolean(0, 0);

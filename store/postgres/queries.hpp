@@ -1,7 +1,7 @@
 #pragma once
 
-// The statements of the Postgres engine, but those that stand with their only caller. The rules of
-// writing are functions of the schema (sql/schema.sql).
+// The short statements of the Postgres engine, except for those that stand with their only caller.
+// Long statements are files in sql/queries/.
 
 namespace streamld::store::postgres::queries {
 
@@ -186,12 +186,12 @@ LEFT JOIN streamld.changed_streams($1::pg_snapshot, $2, $3) AS c ON true)";
 
 inline constexpr const char* listen = "LISTEN streamld";
 
-// Returns a row if the store has the older publish_event(), which ignores the relay's lock.
-inline constexpr const char* find_old_publish_function = R"(
-SELECT
-FROM pg_proc
-WHERE pronamespace = 'streamld'::regnamespace AND proname = 'publish_event'
-    AND prosrc NOT LIKE '%pg_try_advisory_lock_shared%')";
+// The revision of the store's functions, or 0.
+inline constexpr const char* find_revision = R"(
+SELECT coalesce((
+    SELECT substring(description, '^revision ([0-9]+)$')::int
+    FROM pg_description
+    WHERE objoid = 'streamld.meta'::regclass AND classoid = 'pg_class'::regclass AND objsubid = 0), 0))";
 
 // A hint needs no standby to confirm it.
 inline constexpr const char* notify =

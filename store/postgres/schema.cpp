@@ -1,6 +1,5 @@
 #include "store/postgres/schema.hpp"
 
-#include "store/common/embedded_sql.hpp"
 #include "store/common/secret.hpp"
 #include "store/common/silent_observer.hpp"
 #include "store/common/trouble.hpp"
@@ -8,6 +7,7 @@
 #include "store/postgres/capture/state.hpp"
 #include "store/postgres/queries.hpp"
 #include "store/postgres/sequence_repair.hpp"
+#include "store/postgres/sql_files.hpp"
 
 #include <charconv>
 #include <thread>
@@ -39,18 +39,6 @@ namespace {
 
 constexpr int oldest_server = 130000;
 
-// IF NOT EXISTS would require the privilege to create a schema even if it exists.
-constexpr const char* create_namespace = R"(
-DO $$
-BEGIN
-    IF to_regnamespace('streamld') IS NULL THEN
-        CREATE SCHEMA streamld;
-    END IF;
-END
-$$;
-
-)";
-
 // to_regclass() uses a cache that can miss what was committed during the wait for the schema lock.
 constexpr const char* count_meta_tables = R"(
 SELECT count(*)
@@ -60,10 +48,6 @@ WHERE n.nspname = 'streamld' AND c.relname = 'meta')";
 
 constexpr const char* creation_advice = "; as the database owner, run: streamld sql --engine "
                                         "postgres | psql -v ON_ERROR_STOP=1 <database>";
-
-std::string creation_sql() {
-    return create_namespace + std::string(embedded_sql("postgres/sql/schema.sql"));
-}
 
 /// Waits until a standby is promoted or receives the current schema from its primary.
 void await_promotion(blocking_connection& db, deadline_t until, store_observer& observer) {
@@ -101,7 +85,7 @@ void create_schema(blocking_connection& db) {
     try {
         db.run_script(begin_schema_change);
         // Another gateway may have been faster.
-        if (read_format(db) == 0) db.run_script(creation_sql());
+        if (read_format(db) == 0) db.run_script(sql_file("create.sql"));
         db.run_script(queries::commit);
     } catch (const error& fault) {
         if (fault.which() != errc::foreign) throw;
@@ -199,6 +183,19 @@ int read_format(blocking_connection& db) {
     return version;
 }
 
+int current_revision() {
+    static const int revision = [] {
+        constexpr std::string_view marker = "IS 'revision ";
+        const std::string functions = sql_file("functions.sql");
+        return std::stoi(functions.substr(functions.rfind(marker) + marker.size()));
+    }();
+    return revision;
+}
+
+int read_revision(blocking_connection& db) {
+    return static_cast<int>(db.ask(queries::find_revision).integer(0, 0));
+}
+
 bool is_schema_only(blocking_connection& db) {
     // A full dump loads its rows before it creates this trigger, which only format 2 has.
     constexpr const char* find_trigger = R"(
@@ -209,11 +206,8 @@ bool is_schema_only(blocking_connection& db) {
 }
 
 void complete_schema_only(blocking_connection& db) {
-    const std::string_view schema = embedded_sql("postgres/sql/schema.sql");
-    const auto first = schema.rfind("INSERT INTO streamld.journal_head");
     db.run_script(begin_schema_change);
-    if (is_schema_only(db))
-        db.run_script(std::string(schema.substr(first, schema.rfind("REVOKE") - first)));
+    if (is_schema_only(db)) db.run_script(sql_file("initial_rows.sql"));
     db.run_script(queries::commit);
 }
 
@@ -254,8 +248,8 @@ std::string schema_script(bool with_roles) {
     std::string script =
         "-- Creates the streamld schema. The role that runs this script will own it:\n"
         "--   streamld sql --engine postgres | psql -v ON_ERROR_STOP=1 <database>\n\n";
-    script += begin_schema_change + creation_sql();
-    if (with_roles) script.append("\n").append(embedded_sql("postgres/sql/roles.sql"));
+    script += begin_schema_change + sql_file("create.sql");
+    if (with_roles) script.append("\n").append(sql_file("roles.sql"));
     return script + "\nCOMMIT;\n";
 }
 

@@ -24,6 +24,10 @@ open_setup_session(const dsn& where, std::chrono::milliseconds timeout, store_ob
 /// Returns 0 if there is no schema. Throws if the format is unknown.
 [[nodiscard]] int read_format(blocking_connection& db);
 
+/// A revision is a version of the functions within the current format; see sql/update.sql.
+[[nodiscard]] int current_revision();
+[[nodiscard]] int read_revision(blocking_connection& db);
+
 /// True if the schema comes from `pg_dump --schema-only`, and so lacks the rows of a new store. A
 /// gateway does not add them, because the data may be about to be loaded or replicated.
 [[nodiscard]] bool is_schema_only(blocking_connection& db);

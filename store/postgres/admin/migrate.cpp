@@ -1,11 +1,11 @@
 #include "store/postgres/admin/migrate.hpp"
 
-#include "store/common/embedded_sql.hpp"
 #include "store/common/silent_observer.hpp"
-#include "store/postgres/libpq/fault.hpp"
-#include "store/postgres/queries.hpp"
 #include "store/postgres/schema.hpp"
 #include "store/postgres/sequence_repair.hpp"
+#include "store/postgres/sql_files.hpp"
+
+#include <boost/algorithm/string/replace.hpp>
 
 #include <charconv>
 #include <filesystem>
@@ -54,17 +54,6 @@ SELECT (2 * (16777216 + 2 * pg_total_relation_size('streamld.stream_head')
         FROM streamld.event TABLESAMPLE SYSTEM (sample.percent)
         WHERE content_type LIKE 'application/vnd.streamld.attributed%')))::bigint
 FROM (SELECT least(100, 8e8 / (pg_relation_size('streamld.event') + 1))) AS sample (percent))";
-
-constexpr const char* find_outdated_triggers = R"(
-        SELECT
-        FROM pg_trigger
-        WHERE tgrelid IN (to_regclass('streamld.stream_head'), to_regclass('streamld.stream_identity'))
-            AND tgname IN ('continue_numbers', 'renew_journal', 'queue_sweep') AND tgenabled = 'O')";
-
-void replace_every(std::string& text, const std::string& from, const std::string& to) {
-    for (auto at = text.find(from); at != std::string::npos; at = text.find(from, at + to.size()))
-        text.replace(at, from.size(), to);
-}
 
 /// Behind a pooler, this differs from the process ID that the client was given when it connected.
 std::int64_t read_backend_pid(blocking_connection& db) {
@@ -143,75 +132,12 @@ void run_migration(blocking_connection& db, const job_watch& watch, bool must_be
     db.run_script("COMMIT");
 }
 
-bool lacks_close_after(blocking_connection& db) {
-    constexpr const char* find_old_function = R"(
-        SELECT
-        FROM pg_proc
-        WHERE pronamespace = 'streamld'::regnamespace AND proname = 'set_retention' AND pronargs = 11)";
-    return db.ask(find_old_function).rows() > 0;
+bool lacks_update(blocking_connection& db) {
+    return read_revision(db) < current_revision();
 }
 
-bool lacks_relay(blocking_connection& db) {
-    return db.ask(queries::find_old_publish_function).rows() > 0;
-}
-
-bool has_outdated_triggers(blocking_connection& db) {
-    return db.ask(find_outdated_triggers).rows() > 0;
-}
-
-/// Returns the part of schema.sql from `start` through the next `terminator`.
-std::string schema_part(const std::string& start, std::string_view terminator) {
-    std::string_view schema = embedded_sql("postgres/sql/schema.sql");
-    schema.remove_prefix(schema.find(start));
-    return std::string(schema.substr(0, schema.find(terminator) + terminator.size()));
-}
-
-std::string close_after_update() {
-    std::string update(embedded_sql("postgres/sql/migrations/add_close_after.sql"));
-    replace_every(
-        update,
-        "@SCHEMA@",
-        "CREATE OR REPLACE " + schema_part("VIEW streamld.retention ", ";\n") +
-            "CREATE OR REPLACE " + schema_part("FUNCTION streamld.set_retention(", "$$;")
-    );
-    return update;
-}
-
-std::string trigger_update() {
-    std::string triggers;
-    for (const std::string name : {"continue_numbers", "renew_journal", "queue_sweep"})
-        triggers += schema_part("CREATE TRIGGER " + name, "ALWAYS TRIGGER " + name + ";\n");
-    std::string update(embedded_sql("postgres/sql/migrations/always_fire_triggers.sql"));
-    replace_every(update, "@OUTDATED@", find_outdated_triggers);
-    replace_every(update, "@SCHEMA@", triggers);
-    return update;
-}
-
-std::string relay_update() {
-    return "CREATE OR REPLACE " + schema_part("FUNCTION streamld.publish_event(", "$$;\n");
-}
-
-/// A change within format 2, with which running gateways keep working.
-struct schema_update {
-    bool (*is_missing)(blocking_connection& db);
-    std::string (*sql)();
-    const char* advice; // For a gateway that cannot apply it.
-};
-
-constexpr schema_update schema_updates[] = {
-    {lacks_close_after, close_after_update, close_after_advice},
-    {has_outdated_triggers,
-     trigger_update,
-     "a session with session_replication_role = replica can reuse the sequence numbers of a "
-     "deleted stream until the owner of the schema runs `streamld migrate STORE`"},
-    {lacks_relay,
-     relay_update,
-     "concurrent calls of streamld.publish() are slower until the owner of the schema runs "
-     "`streamld migrate STORE`"},
-};
-
-void run_update(blocking_connection& db, const schema_update& update) {
-    db.run_script(begin_schema_change + update.sql() + "COMMIT");
+void update_if_outdated(blocking_connection& db) {
+    if (lacks_update(db)) db.run_script(begin_schema_change + update_sql() + "COMMIT");
 }
 
 } // namespace
@@ -224,8 +150,7 @@ schema_state schema_state_of(const std::string& url) {
     const std::string count =
         db.ask("SELECT value::text FROM streamld.meta WHERE key = 'additions'").first_text();
     std::from_chars(count.data(), count.data() + count.size(), state.additions);
-    for (const schema_update& update : schema_updates)
-        state.lacks_update |= update.is_missing(db);
+    state.lacks_update = lacks_update(db);
     return state;
 }
 
@@ -233,8 +158,7 @@ void migrate_store(const std::string& url, const job_watch& watch) {
     silent_observer nobody;
     auto db = open_setup_session(dsn::parse(url), postgres_options().start_patience, nobody);
     if (read_format(db) < current_format) run_migration(db, watch, false);
-    for (const schema_update& update : schema_updates)
-        if (update.is_missing(db)) run_update(db, update);
+    update_if_outdated(db);
     repair_sequences(db);
 }
 
@@ -252,34 +176,29 @@ void migrate_if_unused(blocking_connection& db, const open_options& options) {
 }
 
 void update_if_permitted(blocking_connection& db, store_observer& observer) {
-    for (const schema_update& update : schema_updates) {
-        if (!update.is_missing(db)) continue;
-        try {
-            run_update(db, update);
-        } catch (const error& failure) {
-            db.run_script("ROLLBACK");
-            observer.warning(std::string(update.advice) + " (" + failure.detail() + ")");
-        }
+    try {
+        update_if_outdated(db);
+    } catch (const error& failure) {
+        db.run_script("ROLLBACK");
+        observer.warning(
+            "the store has the SQL functions of an earlier version, which are slower and can lack "
+            "corrections, until the owner of the schema runs `streamld migrate STORE` (" +
+            failure.detail() + ")"
+        );
     }
 }
 
 std::string update_sql() {
-    std::string sql;
-    for (const schema_update& update : schema_updates)
-        sql += update.sql();
-    return sql;
+    const std::string revision = std::to_string(current_revision());
+    return boost::replace_first_copy(sql_file("update.sql"), "@REVISION@", revision);
 }
 
 std::string migration_sql() {
-    std::string schema(embedded_sql("postgres/sql/schema.sql"));
-    schema.erase(schema.rfind('\n', schema.find("-- new stores only")));
+    std::string schema = sql_file("schema.sql");
     for (const std::string create : {"\nCREATE TABLE ", "\nCREATE INDEX ", "\nCREATE SEQUENCE "})
-        replace_every(schema, create, create + "IF NOT EXISTS ");
-    for (const std::string kind : {"VIEW ", "FUNCTION "})
-        replace_every(schema, "\nCREATE " + kind, "\nCREATE OR REPLACE " + kind);
-    std::string migration(embedded_sql("postgres/sql/migrations/from_format_1.sql"));
-    replace_every(migration, "@SCHEMA@", schema);
-    return migration;
+        boost::replace_all(schema, create, create + "IF NOT EXISTS ");
+    boost::replace_all(schema, "\nCREATE VIEW ", "\nCREATE OR REPLACE VIEW ");
+    return boost::replace_first_copy(sql_file("migrations/from_format_1.sql"), "@SCHEMA@", schema);
 }
 
 } // namespace streamld::store::postgres

@@ -24,7 +24,7 @@ void migrate_if_unused(blocking_connection& db, const open_options& options);
 /// The migration as one statement, which must follow begin_schema_change.
 [[nodiscard]] std::string migration_sql();
 
-/// Updates the views and functions of format 2, or warns if it cannot. The store works without it.
+/// Brings the store to the current revision, or warns if it cannot. The store works without it.
 void update_if_permitted(blocking_connection& db, store_observer& observer);
 
 /// That update as one statement, which must follow begin_schema_change.

@@ -1,9 +1,9 @@
 #include "store/postgres/admin/verify.hpp"
 
-#include "store/common/embedded_sql.hpp"
 #include "store/postgres/admin/verify_journal.hpp"
 #include "store/postgres/blocking_connection.hpp"
 #include "store/postgres/schema.hpp"
+#include "store/postgres/sql_files.hpp"
 
 #include <charconv>
 #include <set>
@@ -117,7 +117,8 @@ WHERE (s.id IS NULL OR t.first < 1 OR t.last < t.first OR t.last > s.head OR oct
 std::set<std::string> created_parts(std::string_view sql) {
     std::set<std::string> parts;
     for (const std::string_view kind : {"TABLE", "VIEW", "INDEX", "FUNCTION", "TRIGGER"}) {
-        const std::string begin = "\nCREATE " + std::string(kind) + " ";
+        const std::string begin =
+            (kind == "FUNCTION" ? "\nCREATE OR REPLACE " : "\nCREATE ") + std::string(kind) + " ";
         for (auto at = sql.find(begin); at != std::string_view::npos;
              at = sql.find(begin, at + 1)) {
             std::string_view name = sql.substr(at + begin.size());
@@ -182,11 +183,14 @@ private:
         has_journal_ =
             is_current ||
             db_.ask(query("SELECT 1 FROM streamld.meta WHERE key = 'journal_epoch'")).rows() > 0;
-        const auto expected = is_current ? created_parts(embedded_sql("postgres/sql/schema.sql"))
-                                         : parts_of_format_1(has_journal_);
+        const auto expected =
+            is_current ? created_parts(sql_file("schema.sql")) : parts_of_format_1(has_journal_);
+        // Another revision can have other functions, and an update restores any that are missing.
+        const bool knows_functions = read_revision(db_) == current_revision();
         bool has_tables = true;
         for (const std::string& part : expected) {
-            if (found.contains(part)) continue;
+            if (found.contains(part) || (part.starts_with("function") && !knows_functions))
+                continue;
             report_.add_fault("the " + part + " is missing in the schema streamld");
             if (part.starts_with("table") || part.starts_with("view")) has_tables = false;
         }

@@ -1,6 +1,5 @@
--- Adds close_after to the view `retention` and to set_retention() in format 2, unless they have it. Running gateways are
--- not affected.
-DO $update$
+-- Adds close_after to the view `retention` and to set_retention(), unless they have it.
+DO $$
 DECLARE
     old pg_proc;
     statements text[];
@@ -12,8 +11,6 @@ BEGIN
     IF NOT FOUND THEN
         RETURN;
     END IF;
-    SET LOCAL search_path = pg_catalog, pg_temp;
-    SET LOCAL lock_timeout = '3s';
 
     -- Functions with a SQL-standard body refer to the old function by OID, and must be redefined.
     statements := ARRAY(
@@ -26,11 +23,18 @@ BEGIN
         FROM aclexplode(coalesce(old.proacl, acldefault('f', old.proowner))));
     EXECUTE format('ALTER FUNCTION %s RENAME TO old_set_retention', old.oid::regprocedure);
 
-    -- admin/migrate.cpp inserts the two definitions from schema.sql here.
-    EXECUTE $schema$
-@SCHEMA@
-$schema$;
+    CREATE OR REPLACE VIEW streamld.retention AS
+    SELECT
+        CASE WHEN NOT is_prefix THEN name END AS stream,
+        CASE WHEN is_prefix THEN name END AS prefix,
+        count, age, bytes, expire_after, expire_at, guard_consumers, keep_latest, keep_from_snapshot, tombstone_age,
+        close_after
+    FROM streamld.retention_rule;
 
+    -- functions.sql supplies the body.
+    EXECUTE format(
+        'CREATE OR REPLACE FUNCTION streamld.set_retention(%s, close_after bigint DEFAULT NULL) RETURNS void LANGUAGE sql AS %L',
+        pg_get_function_arguments(old.oid), '');
     EXECUTE format('ALTER FUNCTION streamld.set_retention OWNER TO %s', old.proowner::regrole);
     REVOKE ALL ON FUNCTION streamld.set_retention FROM PUBLIC;
     FOREACH statement IN ARRAY statements LOOP
@@ -38,4 +42,4 @@ $schema$;
     END LOOP;
     DROP FUNCTION streamld.old_set_retention;
 END
-$update$;
+$$;

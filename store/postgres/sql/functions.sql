@@ -1,0 +1,21 @@
+-- All functions. update.sql runs this file again if the store's revision is older than the one below.
+--
+-- Many functions override planner settings. A session keeps the plans that it made while the tables were small, and a
+-- bitmap scan visits every dead version of a row.
+
+\ir functions/streams.sql
+\ir functions/append.sql
+\ir functions/publish.sql
+\ir functions/consumers.sql
+\ir functions/rules.sql
+\ir functions/read.sql
+\ir functions/trim.sql
+\ir functions/import.sql
+\ir functions/journal.sql
+\ir functions/sweep.sql
+\ir functions/format_1.sql
+
+-- Raise the revision whenever you change a function or add an update. It is a comment and not a row, because dumps and
+-- logical replication can copy the rows without the functions.
+COMMENT ON TABLE streamld.meta IS 'revision 2';
+-- Checksum of this revision: 0
