@@ -17,8 +17,8 @@ namespace {
 using clock = std::chrono::steady_clock;
 using std::chrono::milliseconds;
 
-constexpr milliseconds relay_pause_active{10};
-constexpr milliseconds relay_pause_idle{50};
+// A step costs about the same for one change as for ten, so the relay also pauses while it is busy.
+constexpr milliseconds relay_pause{50};
 constexpr milliseconds relay_pause_max{1000};
 constexpr milliseconds sync_pause_min{8};
 constexpr milliseconds sync_pause_max{128};
@@ -33,11 +33,12 @@ constexpr std::size_t grown_streams_max = 10'000;
 boost::asio::awaitable<std::string>
 find_newest_queued(connection& db, std::string stream, std::string through, deadline_t until) {
     query find_objects(find_capture_generation);
+    find_objects.allow_prepare();
     const result objects = co_await ask(db, std::move(find_objects), until);
     const capture_generation generation = capture_generation_of(objects);
     if (generation == capture_generation::none) co_return std::string();
     query find_newest(capture_queries_for(generation).newest_queued);
-    find_newest.text(stream).text(through);
+    find_newest.text(stream).text(through).allow_prepare();
     const result newest = co_await ask(db, std::move(find_newest), until);
     co_return newest.text(0, 0);
 }
@@ -55,7 +56,7 @@ capture_relay::capture_relay(
       notifies_(options.postgres.notify), is_read_only_(options.postgres.is_read_only),
       inspection_interval_(
           is_read_only_ ? relay_pause_max
-                        : std::clamp(options.poll_interval, relay_pause_idle, relay_pause_max)
+                        : std::clamp(options.poll_interval, relay_pause, relay_pause_max)
       ),
       wakeup_(loop.executor()) {}
 
@@ -79,18 +80,22 @@ capture_relay::sync(caller_lane& lane, std::string stream, deadline_t until) {
         };
         through = co_await lane.look_up<std::string>(std::move(work), until);
         if (through.empty()) co_return true;
-        if (pause == sync_pause_min) wakeup_.notify();
+        if (pause == sync_pause_min) {
+            is_step_requested_ = true;
+            wakeup_.notify();
+        }
         co_await timer.wait(clock::now() + pause);
     }
     co_return false;
 }
 
 boost::asio::awaitable<void> capture_relay::run() {
-    milliseconds pause = relay_pause_active;
+    milliseconds pause = relay_pause;
     while (!is_closing_) {
-        co_await wakeup_.wait(clock::now() + pause);
+        if (!is_step_requested_) co_await wakeup_.wait(clock::now() + pause);
+        is_step_requested_ = false;
         if (is_closing_) break;
-        pause = relay_pause_idle;
+        pause = relay_pause;
         // After a restore, the epochs must be renewed before any sequence number is assigned.
         if (!is_read_only_ && !watcher_.restores().is_verified()) continue;
         pause = relay_pause_max;
@@ -113,13 +118,14 @@ boost::asio::awaitable<milliseconds> capture_relay::take_step() {
 
     const auto started = clock::now();
     query find_pending(capture_queries_for(generation_).backlog);
+    find_pending.allow_prepare();
     const result pending = co_await ask(*db, std::move(find_pending), started + relay_timeout);
     if (pending.rows() == 0) {
         // The poll becomes slow while an old snapshot retains the queue's deleted rows.
         const auto elapsed = std::chrono::duration_cast<milliseconds>(clock::now() - started);
-        co_return std::clamp(4 * elapsed, relay_pause_idle, relay_pause_max);
+        co_return std::clamp(4 * elapsed, relay_pause, relay_pause_max);
     }
-    milliseconds pause = relay_pause_active;
+    milliseconds pause = relay_pause;
     for (int row = 0; row < pending.rows() && !is_closing_; ++row) {
         const std::string stream = pending.text(row, 0);
         const bool has_more = co_await drain(*db, stream);
@@ -132,6 +138,7 @@ boost::asio::awaitable<milliseconds> capture_relay::take_step() {
 boost::asio::awaitable<void> capture_relay::inspect(connection& db, deadline_t until) {
     next_inspection_ = clock::now() + inspection_interval_;
     query find_objects(find_capture_generation);
+    find_objects.allow_prepare();
     const result objects = co_await ask(db, std::move(find_objects), until);
     generation_ = capture_generation_of(objects);
     const bool may_write = objects.boolean(0, 1) && !is_read_only_;
@@ -141,6 +148,7 @@ boost::asio::awaitable<void> capture_relay::inspect(connection& db, deadline_t u
         if (may_write) co_await check_grown_streams(db);
         until = clock::now() + relay_inspection_timeout;
         query read_stamp("SELECT streamld.capture_stamp()");
+        read_stamp.allow_prepare();
         const result row = co_await ask(db, std::move(read_stamp), until);
         stamp = row.text(0, 0);
     }
@@ -188,7 +196,8 @@ boost::asio::awaitable<void> capture_relay::check_grown_streams(connection& db) 
     pipeline
         .emplace_back("SELECT streamld.capture_check_heads(nullif(ARRAY(SELECT "
                       "json_array_elements_text($1::json)), '{}'))")
-        .text(column_names_json(names));
+        .text(column_names_json(names))
+        .allow_prepare();
     pipeline.emplace_back(queries::commit);
     grown_.clear();
     may_all_have_grown_ = false;
@@ -207,7 +216,8 @@ boost::asio::awaitable<bool> capture_relay::drain(connection& db, std::string st
     if (!notifies_) pipeline.emplace_back("SET LOCAL streamld.notify = off");
     pipeline.emplace_back(capture_queries_for(generation_).publish)
         .text(stream)
-        .text(cursors_[stream]);
+        .text(cursors_[stream])
+        .allow_prepare();
     pipeline.emplace_back(queries::commit);
     const std::vector<result> results = co_await db.exchange(std::move(pipeline), until);
     const result& cursor = results.at(results.size() - 2);

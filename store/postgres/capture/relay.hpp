@@ -63,7 +63,8 @@ private:
     deadline_t status_expires_{};
     std::set<std::string> grown_;
     bool may_all_have_grown_ = false;
-    bool has_captures_ = false; // And the server accepts writes.
+    bool has_captures_ = false;      // And the server accepts writes.
+    bool is_step_requested_ = false; // By sync(), which should not wait for the pause.
     bool is_closing_ = false;
     signal wakeup_;
 };

@@ -12,6 +12,7 @@ extern const char* const find_capture_generation;
 
 [[nodiscard]] capture_generation capture_generation_of(const result& row);
 
+/// The relay prepares all but `status`, so the result types of their functions must never change.
 struct capture_queries {
     /// Returns the rows of capture_list::add_row(), as text. A last column says whether
     /// capture_inspect() has work to do.
