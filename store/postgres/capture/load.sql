@@ -99,19 +99,29 @@ AS $$
     GROUP BY place / 1000
 $$;
 
--- Returns a statement that queues the corrections (place, stream, key, payload) of the query p_corrections. The caller
+-- Returns a statement that applies the corrections (place, stream, key, payload) of the query p_corrections. The caller
 -- must hold the capture's lock, which keeps all changes in the queue. A key with a queued change needs no correction.
--- Changes that the snapshot does not show are newer than the corrections, which therefore go to the front of the queue.
-CREATE OR REPLACE FUNCTION streamld.capture_correct_sql(p_capture text, p_corrections text)
+-- Changes that the snapshot does not show are newer than the corrections, which must therefore precede the whole queue.
+--
+-- The statement appends rows until their payloads exceed p_append_bytes_max. It puts the other corrections at the front
+-- of the queue, including tombstones, rows with a problem, and rows whose stream capture_try_append() has skipped.
+CREATE OR REPLACE FUNCTION streamld.capture_apply_sql(p_capture text, p_corrections text, p_append_bytes_max int)
 RETURNS text
 LANGUAGE sql
 AS $$
     SELECT streamld.capture_enqueue_sql((streamld.capture_serial() - 1e25)::text, format($query$
-        SELECT *
-        FROM (%s) AS c (place, stream, key, payload)
-        WHERE stream || chr(1) || key COLLATE "C" NOT IN (SELECT unnest(ARRAY(
-            SELECT stream || chr(1) || key FROM streamld.capture_queue WHERE stream >= %L AND stream < %L AND key <> '')))
-        $query$, p_corrections, low, high))
+        WITH correction AS (
+            SELECT *, sum(octet_length(payload)) OVER (ROWS UNBOUNDED PRECEDING) <= %s AND payload IS NOT NULL AND stream IS DISTINCT FROM %L
+                AND streamld.capture_is_valid_key(key) AND streamld.capture_payload_problem(payload) IS NULL AS can_append
+            FROM (%s) AS c (place, stream, key, payload)
+            WHERE stream || chr(1) || key COLLATE "C" NOT IN (SELECT unnest(ARRAY(
+                SELECT stream || chr(1) || key FROM streamld.capture_queue WHERE stream >= %L AND stream < %L AND key <> '')))),
+        skipped AS MATERIALIZED (
+            SELECT unnest(streamld.capture_try_append(array_agg(stream), array_agg(key), array_agg(payload))) FROM correction WHERE can_append)
+        SELECT place, stream, key, payload
+        FROM correction
+        WHERE can_append IS NOT TRUE OR stream IN (TABLE skipped)
+        $query$, p_append_bytes_max, prefix, p_corrections, low, high))
     FROM streamld.capture_scope
     WHERE capture = p_capture
 $$;
@@ -123,10 +133,10 @@ RETURNS void
 LANGUAGE plpgsql SET enable_seqscan = off SET enable_sort = off SET jit = off
 AS $$
 BEGIN
-    EXECUTE streamld.capture_correct_sql(p_capture, $query$
+    EXECUTE streamld.capture_apply_sql(p_capture, $query$
         SELECT place, entry ->> 0, entry ->> 1, NULL::text
         FROM json_array_elements($1) WITH ORDINALITY AS k (entry, place)
-        WHERE (entry ->> 2)::bigint = (SELECT sequence FROM streamld.capture_newest(entry ->> 0, entry ->> 1))$query$)
+        WHERE (entry ->> 2)::bigint = (SELECT sequence FROM streamld.capture_newest(entry ->> 0, entry ->> 1))$query$, 0)
     USING p_keys;
 END
 $$;
@@ -154,8 +164,11 @@ AS $$
     GROUP BY ordering
 $$;
 
--- Compares the p_limit rows that follow the primary key p_after with the streams, and queues those that differ. Returns
--- the last key and the number of rows. With NULL, it starts at the first row, and has no limit.
+-- Compares the p_limit rows that follow the primary key p_after with the streams, and appends or queues those that
+-- differ. Returns the last key and the number of rows. If p_after is NULL, it starts at the first row.
+--
+-- A script passes no limit. All rows are then queued, because appending would block the table's writers for longer. An
+-- earlier script installs a version that always queues, so a caller must not rely on any row being appended.
 CREATE OR REPLACE FUNCTION streamld.capture_queue_rows(
     p_table regclass, p_spec streamld.capture_spec, p_after text[], p_limit int, OUT last_key text[], OUT count bigint
 )
@@ -172,11 +185,12 @@ BEGIN
         streamld.capture_row_payload_sql('t', p_spec.columns),
         streamld.capture_list_sql('t.%I::text COLLATE "C"', streamld.capture_primary_key(p_table)),
         streamld.capture_page_sql(p_table, p_after IS NULL),
-        streamld.capture_correct_sql(p_spec.stream, $query$
+        streamld.capture_apply_sql(p_spec.stream, $query$
             SELECT place, stream, key, payload
             FROM page
             WHERE stream IS NOT NULL
-                AND convert_to(payload, 'UTF8') IS DISTINCT FROM (SELECT n.payload FROM streamld.capture_newest(page.stream, page.key) AS n)$query$))
+                AND convert_to(payload, 'UTF8') IS DISTINCT FROM (SELECT n.payload FROM streamld.capture_newest(page.stream, page.key) AS n)$query$,
+            CASE WHEN p_limit IS NULL THEN 0 ELSE 16777216 END))
     INTO last_key, count
     USING p_after, p_limit;
 END

@@ -109,68 +109,42 @@ BEGIN
 END
 $$;
 
--- Appends events to open streams that the caller has locked. A NULL payload is a tombstone. An event is omitted if it
+-- Appends changes to open streams that the caller has locked. A NULL payload is a tombstone. A change is omitted if it
 -- equals the previous event of its key.
-CREATE OR REPLACE FUNCTION streamld.capture_append_rows(
-    p_streams text[], p_ids bigint[], p_floors bigint[],       -- One element per stream.
-    p_stream_indexes int[], p_keys text[], p_payloads bytea[] -- One element per event.
+CREATE OR REPLACE FUNCTION streamld.capture_append_changes(
+    p_streams text[], p_ids bigint[], p_floors bigint[],     -- One element per stream.
+    p_stream_indexes int[], p_keys text[], p_payloads text[] -- One element per change.
 )
 RETURNS void
 LANGUAGE plpgsql
 AS $$
 DECLARE
-    tombstone constant text := 'application/vnd.streamld.tombstone+json';
-    all_indexes constant int[] := ARRAY(SELECT generate_subscripts(p_streams, 1));
-    events record;
-    appended record;
+    skipped text[];
 BEGIN
-    SELECT count(*)::int AS count, array_agg(stream) AS streams, array_agg(ordinal) AS ordinals, array_agg(key) AS keys,
-        array_agg(coalesce(payload, 'null')) AS payloads,
-        array_agg(CASE WHEN payload IS NULL THEN tombstone END) AS types,
-        array_agg(length(payload) > 128 AND encode(payload, 'escape') ~ '^(?:[^[{]*[[{]){65}') AS may_be_deep
-    INTO events
+    SELECT streamld.capture_try_append(array_agg(p_streams[stream]), array_agg(key), array_agg(payload))
+    INTO skipped
     FROM (
-        SELECT stream, key, payload, row_number() OVER (PARTITION BY stream ORDER BY place)::int AS ordinal
+        SELECT stream, key, payload
         FROM (
             SELECT u.*, lag(coalesce(payload, '')) OVER (PARTITION BY stream, key COLLATE "C" ORDER BY place) AS previous
             FROM unnest(p_stream_indexes, p_keys, p_payloads) WITH ORDINALITY AS u (stream, key, payload, place)
         ) AS c
-        WHERE coalesce(payload, '') IS DISTINCT FROM coalesce(previous, (
+        WHERE convert_to(coalesce(payload, ''), 'UTF8') IS DISTINCT FROM coalesce(convert_to(previous, 'UTF8'), (
             -- The range and the order make the planner use event_key, whatever the statistics say.
             SELECT CASE
                 WHEN e.sequence <= p_floors[c.stream] THEN NULL
-                WHEN e.content_type = tombstone THEN ''
+                WHEN e.content_type = 'application/vnd.streamld.tombstone+json' THEN ''
                 WHEN e.content_type IS NULL THEN e.payload
             END
             FROM streamld.event AS e
             WHERE e.stream_id = p_ids[c.stream] AND e.key >= c.key AND e.key <= c.key
             ORDER BY e.key DESC, e.sequence DESC
             LIMIT 1))
+        ORDER BY place
     ) AS changed;
-    IF events.count = 0 THEN
-        RETURN;
+    IF skipped IS NOT NULL THEN
+        RAISE EXCEPTION 'streamld: the stream "%" rejected the captured changes', skipped[1];
     END IF;
-
-    SELECT max(status) AS status, array_agg(first) AS firsts, array_agg(head) AS heads
-    INTO appended
-    FROM streamld.append_events(
-        p_streams, all_indexes, ARRAY(SELECT count(*)::int - 1 FROM unnest(all_indexes || events.streams) AS n GROUP BY n ORDER BY n),
-        '{}', '{}', '{}', '{}', events.streams, events.ordinals, events.keys, array_fill(false, ARRAY[events.count]),
-        events.types, events.payloads, '{}', '{}', 0);
-    IF appended.status <> 0 THEN
-        RAISE EXCEPTION 'streamld: a stream rejected the captured changes with status %', appended.status;
-    END IF;
-
-    -- A JSON column can exceed the limit of 64 levels, so gateways must check a payload with more brackets than that.
-    UPDATE streamld.event
-    SET is_validated = false
-    FROM unnest(events.streams, events.ordinals, events.may_be_deep) AS u (stream, ordinal, may_be_deep)
-    WHERE u.may_be_deep AND ctid = (
-        SELECT ctid FROM streamld.event WHERE stream_id = p_ids[u.stream] AND sequence = appended.firsts[u.stream] + u.ordinal - 1);
-
-    -- A notification has room for 14 names of any length.
-    PERFORM streamld.notify_gateways(CASE WHEN count(*) <= 14 THEN string_agg(head || ' ' || name, E'\n') ELSE '*' END)
-    FROM unnest(appended.heads, p_streams) AS u (head, name);
 END
 $$;
 
@@ -198,13 +172,15 @@ DECLARE
     floors bigint[] := '{}';
     stream_indexes int[] := '{}';
     keys text[] := '{}';
-    payloads bytea[] := '{}';
+    payloads text[] := '{}';
 BEGIN
     IF NOT streamld.capture_lock(p_capture, p_wait) THEN
         RETURN NULL;
     END IF;
     SELECT * INTO scope FROM streamld.capture_scope WHERE capture = p_capture;
-    PERFORM streamld.capture_distribute(scope) WHERE scope.prefix IS NOT NULL;
+    IF scope.prefix IS NOT NULL THEN
+        PERFORM streamld.capture_distribute(scope) WHERE EXISTS (SELECT 1 FROM streamld.capture_queue WHERE stream = scope.prefix);
+    END IF;
 
     name := greatest(p_after, scope.prefix);
     WHILE budget > 0 LOOP
@@ -212,6 +188,10 @@ BEGIN
         EXIT WHEN name IS NULL;
         locked := streamld.capture_lock_stream(name, p_wait);
         CONTINUE WHEN locked.stream_id IS NULL;
+        IF locked.head <> coalesce((SELECT head FROM streamld.capture_head WHERE stream_id = locked.stream_id), 0) THEN
+            PERFORM streamld.capture_check_heads(ARRAY[name]);
+            PERFORM streamld.capture_save_heads(ARRAY[locked.stream_id]);
+        END IF;
         streams := array_append(streams, name);
         ids := array_append(ids, locked.stream_id);
         floors := array_append(floors, locked.floor);
@@ -242,11 +222,11 @@ BEGIN
                 END LOOP;
                 UPDATE streamld.capture_queue SET key = entry.key WHERE ctid = entry.ctid AND entry.key IS NOT NULL;
                 EXIT WHEN FOUND;
-            ELSIF octet_length(entry.key) BETWEEN 1 AND 512 AND entry.key !~ E'[\\u0001-\\u001f\\u007f-\\u009f]' THEN
+            ELSIF streamld.capture_is_valid_key(entry.key) THEN
                 stream_indexes := array_append(stream_indexes, cardinality(streams));
                 keys := array_append(keys, entry.key);
-                payloads := array_append(payloads, convert_to(entry.payload::text, 'UTF8'));
-                budget := budget - coalesce(length(payloads[cardinality(keys)]), 0) / 4096;
+                payloads := array_append(payloads, entry.payload::text);
+                budget := budget - coalesce(octet_length(payloads[cardinality(keys)]), 0) / 4096;
             ELSE
                 entry.problem := 'invalid-key';
             END IF;
@@ -259,9 +239,7 @@ BEGIN
         END LOOP;
     END LOOP;
 
-    PERFORM streamld.capture_check_heads(streams);
-    PERFORM streamld.capture_append_rows(streams, ids, floors, stream_indexes, keys, payloads);
-    PERFORM streamld.capture_save_heads(ids);
+    PERFORM streamld.capture_append_changes(streams, ids, floors, stream_indexes, keys, payloads);
     DELETE FROM streamld.capture_queue WHERE ctid = ANY (taken);
     RETURN CASE WHEN name IS NULL AND is_finished THEN NULL ELSE coalesce(name, '') END;
 END

@@ -61,6 +61,7 @@ std::string shared_statements() {
           "fingerprint",
           "state",
           "streams",
+          "append",
           "relay",
           "trigger",
           "load",
