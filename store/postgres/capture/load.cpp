@@ -15,7 +15,7 @@ constexpr std::int64_t removed_keys_max = 500'000; // Limits the memory of one s
 // Rows can have any size, so the size of a batch follows the time that the previous one took.
 constexpr std::chrono::milliseconds batch_time_target{100};
 constexpr std::int64_t batch_rows_first = 100;
-constexpr std::int64_t batch_rows_max = 1600; // A change can wait until a whole batch is published.
+constexpr std::int64_t batch_rows_max = 3200; // A change can wait until a whole batch is published.
 
 class capture_loader {
 public:

@@ -69,13 +69,14 @@ RETURNS TABLE (sequence bigint, payload bytea)
 LANGUAGE sql STABLE
 AS $$
     SELECT e.sequence, CASE WHEN e.content_type IS NULL THEN e.payload END
-    FROM streamld.stream_identity AS i
-    CROSS JOIN LATERAL (
-        SELECT * FROM streamld.event WHERE stream_id = i.id AND key >= p_key COLLATE "C" AND key <= p_key COLLATE "C"
+    FROM (
+        SELECT *
+        FROM streamld.event
+        WHERE stream_id = (SELECT id FROM streamld.stream_identity WHERE name = p_stream COLLATE "C")
+            AND key >= p_key COLLATE "C" AND key <= p_key COLLATE "C"
         ORDER BY key DESC, sequence DESC
         LIMIT 1) AS e
-    WHERE i.name = p_stream COLLATE "C"
-        AND e.sequence > (SELECT floor FROM streamld.stream_head WHERE stream_id = i.id ORDER BY generation DESC LIMIT 1)
+    WHERE e.sequence > (SELECT floor FROM streamld.stream_head WHERE stream_id = e.stream_id ORDER BY generation DESC LIMIT 1)
 $$;
 
 -- Returns the keys that the streams have and the table lacks, in JSON arrays of [stream, key, sequence]. It reads the
@@ -185,11 +186,13 @@ BEGIN
         streamld.capture_row_payload_sql('t', p_spec.columns),
         streamld.capture_list_sql('t.%I::text COLLATE "C"', streamld.capture_primary_key(p_table)),
         streamld.capture_page_sql(p_table, p_after IS NULL),
-        streamld.capture_apply_sql(p_spec.stream, $query$
+        streamld.capture_apply_sql(p_spec.stream, format($query$
             SELECT place, stream, key, payload
             FROM page
             WHERE stream IS NOT NULL
-                AND convert_to(payload, 'UTF8') IS DISTINCT FROM (SELECT n.payload FROM streamld.capture_newest(page.stream, page.key) AS n)$query$,
+                AND convert_to(payload, 'UTF8') IS DISTINCT FROM (SELECT n.payload FROM streamld.capture_newest(%s, page.key) AS n)$query$,
+            -- With a constant name, Postgres looks up the stream once instead of once per row.
+            CASE WHEN p_spec.is_template THEN 'page.stream' ELSE quote_literal(p_spec.stream) END),
             CASE WHEN p_limit IS NULL THEN 0 ELSE 16777216 END))
     INTO last_key, count
     USING p_after, p_limit;
